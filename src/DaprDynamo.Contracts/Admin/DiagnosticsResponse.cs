@@ -45,6 +45,12 @@ public sealed record ProcessDiagnostics
     /// </summary>
     public double? CpuThrottledShare { get; init; }
 
+    /// <summary>
+    /// The share of time, 0 to 1, in which the machine's processors were busy with any process or taken by a hypervisor; null if the
+    /// operating system does not report it, or before release 0.4.0.
+    /// </summary>
+    public double? HostCpuShare { get; init; }
+
     /// <summary>The working set, in bytes. The limit is that of the control group, or else the machine's memory.</summary>
     public required ResourceUsage MemoryBytes { get; init; }
 

@@ -27,6 +27,16 @@ internal sealed class ControlGroup(string rootFolder = "/")
             .Min();
     }
 
+    /// <summary>Returns the CPU counters of the whole machine; null if the system does not report them.</summary>
+    internal HostCpuTicks? ReadHostCpuTicks()
+    {
+        // The first line has the form "cpu USER NICE SYSTEM IDLE IOWAIT IRQ SOFTIRQ STEAL ...". The later fields are included in these.
+        var line = ReadLines(rootFolder, "proc/stat").FirstOrDefault();
+        var idle = ParseWord(line, 4) + ParseWord(line, 5);
+        var total = Enumerable.Range(1, 8).Sum(wordIndex => ParseWord(line, wordIndex) ?? 0);
+        return idle is null ? null : new HostCpuTicks(total - idle.Value, total);
+    }
+
     private static CpuQuota? ReadCpuQuota(string folder)
     {
         var quota = ReadNumber(folder, "cpu.max") ?? ReadNumber(folder, "cpu.cfs_quota_us");
@@ -93,3 +103,11 @@ internal sealed class ControlGroup(string rootFolder = "/")
 /// <param name="PeriodCount">The number of scheduling periods in which the group has run; null if unknown.</param>
 /// <param name="ThrottledPeriodCount">The number of those periods in which the group exhausted its quota; null if unknown.</param>
 internal sealed record CpuQuota(double Cores, double? PeriodCount, double? ThrottledPeriodCount);
+
+/// <summary>The time of all processors since the machine started, in clock ticks.</summary>
+internal sealed record HostCpuTicks(double Busy, double Total)
+{
+    /// <summary>Returns the busy share of the time since an earlier sample; null if no tick has passed.</summary>
+    internal double? BusyShareSince(HostCpuTicks? earlier) =>
+        Total > earlier?.Total ? Math.Clamp((Busy - earlier.Busy) / (Total - earlier.Total), 0, 1) : null;
+}

@@ -42,6 +42,7 @@ internal sealed class ProcessMonitor : BackgroundService
                 elapsed > TimeSpan.Zero ? (latest.CpuTime - oldest.CpuTime) / elapsed : null,
                 Math.Min(latest.Quota?.Cores ?? double.MaxValue, Environment.ProcessorCount)),
             CpuThrottledShare = ThrottledShareBetween(oldest.Quota, latest.Quota),
+            HostCpuShare = latest.Host?.BusyShareSince(oldest.Host),
             MemoryBytes = new(Environment.WorkingSet, _controlGroup.ReadMemoryLimitBytes() ?? ProcessLimits.MemorySizeBytes),
             HeapBytes = new(ReadHeapSizeBytes(), ProcessLimits.MemorySizeBytes),
             FileDescriptors = new(CountFileDescriptors(), ProcessLimits.MaxOpenFiles),
@@ -104,7 +105,8 @@ internal sealed class ProcessMonitor : BackgroundService
         Interlocked.Decrement(ref _runningCount);
     }
 
-    private CpuSample TakeCpuSample() => new(Stopwatch.GetTimestamp(), Environment.CpuUsage.TotalTime, _controlGroup.ReadCpuQuota());
+    private CpuSample TakeCpuSample() =>
+        new(Stopwatch.GetTimestamp(), Environment.CpuUsage.TotalTime, _controlGroup.ReadCpuQuota(), _controlGroup.ReadHostCpuTicks());
 
-    private sealed record CpuSample(long Timestamp, TimeSpan CpuTime, CpuQuota? Quota);
+    private sealed record CpuSample(long Timestamp, TimeSpan CpuTime, CpuQuota? Quota, HostCpuTicks? Host);
 }

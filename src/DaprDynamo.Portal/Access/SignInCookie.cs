@@ -1,5 +1,6 @@
 using System.Security.Claims;
 using System.Xml.Linq;
+using DaprDynamo.Portal.Polling;
 using Microsoft.AspNetCore.Antiforgery;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.Cookies;
@@ -22,7 +23,7 @@ internal static class SignInCookie
         var services = authentication.Services;
         services.AddSingleton<CookieStateDirectory>();
         services.AddSingleton<SignInRegistry>();
-        services.AddHostedService<SignInExpiry>();
+        services.AddPollSource<SignInExpiry>();
         services.AddOptions<KeyManagementOptions>().Configure<CookieStateDirectory, ILoggerFactory>(static (keys, folder, loggers) =>
             keys.XmlRepository = folder.Path is { } path
                 ? new FileSystemXmlRepository(new DirectoryInfo(path), loggers)

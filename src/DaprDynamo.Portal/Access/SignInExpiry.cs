@@ -1,19 +1,20 @@
+using DaprDynamo.Portal.Polling;
+
 namespace DaprDynamo.Portal.Access;
 
 /// <summary>
-/// A background service that ends expired sign-ins and closes their streams. It polls instead of setting timers, because a timer would
-/// ignore adjustments of the system clock.
+/// Ends expired sign-ins and closes their streams. It polls instead of setting timers, because a timer would ignore adjustments
+/// of the system clock.
 /// </summary>
-internal sealed class SignInExpiry(SignInRegistry signIns, TimeProvider time) : BackgroundService
+internal sealed class SignInExpiry(SignInRegistry signIns) : IPollSource
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public IEnumerable<PollJob> ListJobs() => [new("end expired sign-ins", EndExpiredAsync)];
+
+    private async Task<TimeSpan> EndExpiredAsync(CancellationToken cancellationToken)
     {
-        using var timer = new PeriodicTimer(PollInterval, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken))
-        {
-            await signIns.EndExpiredAsync();
-        }
+        await signIns.EndExpiredAsync();
+        return PollInterval;
     }
 }

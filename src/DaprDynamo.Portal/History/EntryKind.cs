@@ -14,6 +14,7 @@ internal enum EntryKind
     ActivityOf30Seconds = 9,
     ActivityOf2Minutes = 10,
     ActivityOf5Minutes = 11,
+    Incident = 12,
 }
 
 /// <summary>An entry to add to the history database.</summary>

@@ -37,6 +37,7 @@ internal sealed record EntryQuota(EntryKind Kind, int MaxEntries, long MaxSizeBy
             new(EntryKind.Event, HistoryRetention.MaxEvents, 2 * unitBytes, retention),
             new(EntryKind.Snapshot, 3000, 20 * unitBytes, retention) { PreferredAge = hour },
             new(EntryKind.Ring, 1000, 4 * unitBytes, retention + RingRenewalInterval),
+            new(EntryKind.Incident, 500, unitBytes, retention),
             new(EntryKind.UnknownInterval, 2000, unitBytes, retention),
             new(EntryKind.ActivityOf5Seconds, 1500, 8 * unitBytes, retention < FinestActivityMaxAge ? retention : FinestActivityMaxAge),
             new(EntryKind.ActivityOf30Seconds, 3000, 12 * unitBytes, retention),

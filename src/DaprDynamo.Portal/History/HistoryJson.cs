@@ -22,6 +22,7 @@ internal static class HistoryJson
     [
         (typeof(PortalSnapshot), nameof(PortalSnapshot.Activity)),
         (typeof(PortalSnapshot), nameof(PortalSnapshot.Events)),
+        (typeof(PortalSnapshot), nameof(PortalSnapshot.Incidents)),
         (typeof(PortalSnapshot), nameof(PortalSnapshot.Traces)),
         (typeof(PortalSnapshot), nameof(PortalSnapshot.TraceSummary)),
         (typeof(ClusterSnapshot), nameof(ClusterSnapshot.Ring)),

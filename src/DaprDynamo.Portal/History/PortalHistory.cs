@@ -1,5 +1,6 @@
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Live.Health;
 
 namespace DaprDynamo.Portal.History;
 
@@ -18,6 +19,7 @@ public sealed class PortalHistory : IDisposable
     private readonly ClockJumpDetector _clockJumpDetector;
     private readonly TraceArchive _traces;
     private readonly EventArchive _events;
+    private readonly IncidentArchive _incidents;
     private readonly ActivityArchive _activity;
     private readonly SnapshotArchive _snapshots;
     private string? _clusterId;
@@ -32,6 +34,7 @@ public sealed class PortalHistory : IDisposable
         Database = new HistoryDatabase(options, time, logger);
         _traces = new TraceArchive(stores.Traces, Database, time);
         _events = new EventArchive(stores.Events, Database, time);
+        _incidents = new IncidentArchive(Database);
         _activity = new ActivityArchive(stores.Activity, Database, time);
         _snapshots = new SnapshotArchive(Database);
     }
@@ -84,6 +87,12 @@ public sealed class PortalHistory : IDisposable
     public Task<IReadOnlyList<ClusterEvent>> ReadEventsAsync(DateTimeOffset from, DateTimeOffset to, CancellationToken cancellationToken) =>
         _events.ReadAsync(new TimeRange(from, to), int.MaxValue, cancellationToken);
 
+    /// <summary>Returns the retained incidents, oldest first.</summary>
+    /// <param name="recent">The incidents of the current snapshot, which may be newer than their stored versions.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    public Task<IReadOnlyList<Incident>> ReadIncidentsAsync(IReadOnlyList<Incident> recent, CancellationToken cancellationToken) =>
+        _incidents.ReadAsync(_time.GetUtcNow() - Retention.Duration, recent, cancellationToken);
+
     /// <summary>
     /// Returns the snapshot that pages showed at a past time. Its traces are the retained ones of the minute before, and its activity has
     /// no latest samples of the nodes.
@@ -100,10 +109,12 @@ public sealed class PortalHistory : IDisposable
         var events = await _events.ReadAsync(TimeRange.EndingAt(at, Retention.Duration), EventsPerSnapshot, cancellationToken);
         var traces = await _traces.ReadAsync(
             TimeRange.EndingAt(at, TimeSpan.FromMinutes(1)), isErrorsOnly: false, static _ => true, TracesPerSnapshot, cancellationToken);
+        var incidents = await ReadIncidentsAsync(recent: [], cancellationToken);
         return snapshot with
         {
             Activity = new ActivityWindow(activity.Steps, []) { UnknownIntervals = activity.UnknownIntervals },
             Events = events,
+            Incidents = [.. incidents.Where(incident => incident.Start <= at).Select(incident => incident.AsOf(at))],
             Traces = [.. traces.Reverse()],
         };
     }
@@ -124,6 +135,7 @@ public sealed class PortalHistory : IDisposable
         await FollowClusterAsync(current.Cluster.Members?.Formation);
         await _traces.SaveAsync(isFinal);
         await _events.SaveAsync();
+        await _incidents.SaveAsync(current.Incidents, _time.GetUtcNow());
         await _activity.SaveAsync(isFinal);
         await SaveSnapshotAsync(current, _time.GetUtcNow());
     }

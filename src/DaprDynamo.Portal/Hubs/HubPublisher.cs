@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Hub;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Polling;
 using Microsoft.AspNetCore.SignalR;
 
 namespace DaprDynamo.Portal.Hubs;
@@ -16,9 +17,8 @@ internal sealed class HubPublisher(
     HubMessageFactory messages,
     LiveCluster cluster,
     KeyOperationLog operations,
-    TimeProvider time,
-    ILogger<HubPublisher> logger)
-    : BackgroundService
+    TimeProvider time)
+    : IPollSource
 {
     private const int MaxTraces = 500;
     private static readonly TimeSpan SendInterval = TimeSpan.FromMilliseconds(250);
@@ -29,31 +29,15 @@ internal sealed class HubPublisher(
     private (ImmutableSortedDictionary<string, NodeSnapshot>? Nodes, long At) _lastActivityState;
     private long _activityVersion;
 
+    public IEnumerable<PollJob> ListJobs() =>
+        subscriptions.IsEmpty ? [] : [PollJob.Every(SendInterval, "send updates to SignalR clients", PublishAll)];
+
     /// <summary>Sends pending updates to every subscriber that has no send in progress.</summary>
     internal void PublishAll()
     {
         PublishRing();
         PublishTraces();
         PublishActivity();
-    }
-
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        while (true)
-        {
-            await subscriptions.WaitForSubscriberAsync(stoppingToken);
-            await Task.Delay(SendInterval, time, stoppingToken);
-            try
-            {
-                PublishAll();
-            }
-#pragma warning disable CA1031 // Logged and retried: an unhandled exception would stop the portal.
-            catch (Exception failure)
-            {
-                logger.LogError(failure, "Failed to send updates to SignalR clients; retrying");
-            }
-#pragma warning restore CA1031
-        }
     }
 
     private void PublishRing()

@@ -165,11 +165,8 @@ public sealed record ActivityGauges(long HintsPending, long LiveKeys, long Tombs
     /// <summary>The number of open streams and long polls.</summary>
     public long OpenWatches { get; init; }
 
-    /// <summary>
-    /// Returns a copy for deciding whether anything has happened. It omits the size, which grows even on an idle node, because the node
-    /// probes its disk with a small write every few seconds.
-    /// </summary>
-    internal ActivityGauges WithoutSize() => this with { SizeBytes = 0 };
+    /// <summary>The resource usage of one node; null for a sum, and if the node has not reported it.</summary>
+    public ResourceGauges? Resources { get; init; }
 
     internal static ActivityGauges Of(StatsResponse stats) =>
         new(stats.Hints.Pending.Values.Sum(), stats.Store.LiveKeys, stats.Store.Tombstones, stats.Store.SizeBytes, stats.Store.Conflicts)
@@ -186,4 +183,16 @@ public sealed record ActivityGauges(long HintsPending, long LiveKeys, long Tombs
     {
         OpenWatches = parts.Sum(part => part.OpenWatches),
     };
+}
+
+/// <summary>A node's resource usage. A value is null if the node's system does not report it.</summary>
+/// <param name="CpuPercent">The average CPU usage of the last minute, as a percentage of the node's limit.</param>
+/// <param name="MemoryBytes">The working set.</param>
+/// <param name="FreeDiskBytes">The free space on the volume of the data directory.</param>
+public sealed record ResourceGauges(double? CpuPercent, double? MemoryBytes, double? FreeDiskBytes)
+{
+    internal static ResourceGauges Of(DiagnosticsResponse node) => new(
+        100 * node.Process.CpuCores.Used / node.Process.CpuCores.Limit,
+        node.Process.MemoryBytes.Used,
+        node.Disk?.SpaceBytes.Limit - node.Disk?.SpaceBytes.Used);
 }

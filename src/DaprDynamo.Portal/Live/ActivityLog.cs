@@ -23,20 +23,23 @@ public sealed class ActivityLog : IChangeSource
 
     private readonly Lock _lock = new();
     private readonly ChangeNotifier _subscribers = new();
-    private readonly ActivityViewCache _views = new();
     private readonly ActivityRecorder _recorder;
     private readonly ClockJumpDetector? _clockJumpDetector;
     private DateTimeOffset _latestUpdateAt;
+
+    // The results for pages, which are built on demand and kept until the next change.
+    private ActivityWindow? _window = new([], []);
+    private HotItems? _hot = HotItems.None;
 
     /// <summary>Creates an empty log.</summary>
     /// <param name="time">The clock of the sample times. If it jumps, the stored samples shift with it. Null disables this.</param>
     public ActivityLog(TimeProvider? time = null)
     {
-        _recorder = new(PortalErrors, _views);
+        _recorder = new(PortalErrors);
         _clockJumpDetector = time is null ? null : new(time);
     }
 
-    /// <summary>The activity of all nodes in the last 15 minutes. It stays the same instance while the cluster is idle.</summary>
+    /// <summary>The activity of all nodes in the last 15 minutes.</summary>
     public ActivityWindow Current
     {
         get
@@ -44,21 +47,21 @@ public sealed class ActivityLog : IChangeSource
             lock (_lock)
             {
                 AdjustForClockJump();
-                _views.Window ??= _recorder.BuildWindow(nodeId: null, _latestUpdateAt);
-                return _views.Window;
+                _window ??= _recorder.BuildWindow(nodeId: null, _latestUpdateAt);
+                return _window;
             }
         }
     }
 
-    /// <summary>The most used keys, prefixes and callers of the whole cluster. It stays the same instance while there are none.</summary>
+    /// <summary>The most used keys, prefixes and callers of the whole cluster.</summary>
     public HotItems Hot
     {
         get
         {
             lock (_lock)
             {
-                _views.Hot ??= _recorder.MergeHotItems();
-                return _views.Hot;
+                _hot ??= _recorder.MergeHotItems(_latestUpdateAt);
+                return _hot;
             }
         }
     }
@@ -92,6 +95,15 @@ public sealed class ActivityLog : IChangeSource
         }
     }
 
+    /// <summary>Records a node's resource usage, which its following samples include.</summary>
+    internal void RecordResources(string nodeId, ResourceGauges resources)
+    {
+        lock (_lock)
+        {
+            _recorder.RecordResources(nodeId, resources);
+        }
+    }
+
     /// <summary>Records that a node's process has ended, so the requests since its latest sample will never be counted.</summary>
     internal void RecordStop(string nodeId, DateTimeOffset at) => Update(at, () => _recorder.RecordStop(nodeId, at));
 
@@ -100,24 +112,20 @@ public sealed class ActivityLog : IChangeSource
     /// <param name="isPolled">Whether the portal still polls the node with this ID.</param>
     internal void Advance(DateTimeOffset at, Func<string, bool> isPolled) => Update(at, () => _recorder.Advance(at, isPolled));
 
-    /// <summary>Applies a change under the lock, and notifies the subscribers if they can see a difference.</summary>
+    /// <summary>Applies a change under the lock, and notifies the subscribers.</summary>
     private void Update(DateTimeOffset at, Action apply)
     {
-        bool hasChanged;
         lock (_lock)
         {
             AdjustForClockJump();
             _latestUpdateAt = at > _latestUpdateAt ? at : _latestUpdateAt;
             _recorder.BeginUpdate(at);
             apply();
-            _recorder.UpdateResponsiveness(at);
-            hasChanged = _views.TakeHasChanged();
+            _window = null;
+            _hot = null;
         }
 
-        if (hasChanged)
-        {
-            _subscribers.Notify();
-        }
+        _subscribers.Notify();
     }
 
     private void AdjustForClockJump()
@@ -130,6 +138,6 @@ public sealed class ActivityLog : IChangeSource
 
         _latestUpdateAt += change;
         _recorder.ShiftTimestamps(change);
-        _views.ShiftTimestamps(change);
+        _window = null;
     }
 }

@@ -15,8 +15,8 @@ internal sealed class ActivityNode(string nodeId, ActivitySample firstSample)
     /// <summary>Whether the process that sent the latest sample is known to have ended, or is no longer polled.</summary>
     internal bool HasStopped { get; set; }
 
-    /// <summary>Whether subscribers were told that the node is unresponsive.</summary>
-    internal bool IsPublishedAsUnresponsive { get; set; }
+    /// <summary>The usage in the latest diagnostics of the node's current process; null if there are none.</summary>
+    internal ResourceGauges? Resources { get; set; }
 
     internal bool IsUnresponsiveAt(DateTimeOffset now) => HasStopped || now - LatestSample.At > ActivityLog.UnresponsiveAfter;
 

@@ -5,8 +5,7 @@ namespace DaprDynamo.Portal.Live;
 /// for which a node's counts are missing. Guarded by the log's lock.
 /// </summary>
 /// <param name="portalErrors">The errors that the portal has returned and that no step contains yet.</param>
-/// <param name="views">Is informed of every change that pages can see.</param>
-internal sealed class ActivityRecorder(PortalErrors portalErrors, ActivityViewCache views)
+internal sealed class ActivityRecorder(PortalErrors portalErrors)
 {
     private static readonly TimeSpan Window = ActivityLog.StepDuration * ActivityLog.MaxRetainedTimeSteps;
 
@@ -30,18 +29,6 @@ internal sealed class ActivityRecorder(PortalErrors portalErrors, ActivityViewCa
         foreach (var node in _nodes.Values.Where(node => node.HasStopped && now - node.LatestSample.At > Window).ToList())
         {
             _nodes.Remove(node.NodeId);
-            views.InvalidateWindow();
-        }
-    }
-
-    /// <summary>Reports the nodes that have stopped or resumed responding as a change. Call it after each change.</summary>
-    internal void UpdateResponsiveness(DateTimeOffset now)
-    {
-        foreach (var node in _nodes.Values.Where(node => node.IsPublishedAsUnresponsive != node.IsUnresponsiveAt(now)))
-        {
-            node.IsPublishedAsUnresponsive = node.IsUnresponsiveAt(now);
-            views.RecordActivity(now);
-            views.InvalidateHotItems();
         }
     }
 
@@ -57,6 +44,9 @@ internal sealed class ActivityRecorder(PortalErrors portalErrors, ActivityViewCa
             AddFirstSample(nodeId, sample);
         }
     }
+
+    /// <inheritdoc cref="ActivityLog.RecordResources"/>
+    internal void RecordResources(string nodeId, ResourceGauges resources) => _nodes.GetValueOrDefault(nodeId)?.Resources = resources;
 
     /// <inheritdoc cref="ActivityLog.RecordStop"/>
     internal void RecordStop(string nodeId, DateTimeOffset at)
@@ -82,7 +72,7 @@ internal sealed class ActivityRecorder(PortalErrors portalErrors, ActivityViewCa
             // An error that was relayed from an unresponsive node would wait for that node's next sample, which may never come.
             var errors = portalErrors.Collect(source => _nodes.GetValueOrDefault(source)?.IsUnresponsiveAt(at) != false);
             _portalCounters = ActivityCounters.Sum([_portalCounters, errors]);
-            AddStep(_portalSeries, new NodeStep(NodeStep.PortalId, covered.Value.TotalSeconds, errors, ActivityGauges.None), at);
+            _portalSeries.Add(new NodeStep(NodeStep.PortalId, covered.Value.TotalSeconds, errors, ActivityGauges.None), at);
         }
     }
 
@@ -103,8 +93,8 @@ internal sealed class ActivityRecorder(PortalErrors portalErrors, ActivityViewCa
     }
 
     /// <summary>Merges the hot items in the latest samples of the responsive nodes.</summary>
-    internal HotItems MergeHotItems() => HotItemMerger.Merge(
-        [.. _nodes.Values.Where(node => !node.IsPublishedAsUnresponsive).Select(node => (node.NodeId, node.LatestSample.Hot))]);
+    internal HotItems MergeHotItems(DateTimeOffset now) => HotItemMerger.Merge(
+        [.. _nodes.Values.Where(node => !node.IsUnresponsiveAt(now)).Select(node => (node.NodeId, node.LatestSample.Hot))]);
 
     /// <summary>Moves all recorded times, to follow a jump of the wall clock.</summary>
     internal void ShiftTimestamps(TimeSpan change)
@@ -124,8 +114,6 @@ internal sealed class ActivityRecorder(PortalErrors portalErrors, ActivityViewCa
     {
         var node = new ActivityNode(nodeId, sample);
         _nodes[nodeId] = node;
-        views.InvalidateWindow();
-        views.InvalidateHotItems();
 
         // The counts of a node that started long before the portal belong to the past, and appear only in the totals.
         var start = sample.AtProcessStart;
@@ -143,21 +131,12 @@ internal sealed class ActivityRecorder(PortalErrors portalErrors, ActivityViewCa
         {
             CloseUnreportedInterval(node, sample.AtProcessStart.At);
             node.RelayedErrors = ActivityCounters.None;
+            node.Resources = null;
         }
         else if (node.HasStopped)
         {
             // The process was only unreachable, and this sample contains the missing counts.
             _closedIntervals.RemoveAll(interval => interval.NodeId == node.NodeId && interval.From == previous.At);
-        }
-
-        if (hasRestarted || sample.HasHotItems || previous.HasHotItems)
-        {
-            views.InvalidateHotItems();
-        }
-
-        if (hasRestarted || sample.Gauges.WithoutSize() != previous.Gauges.WithoutSize())
-        {
-            views.RecordActivity(sample.At);
         }
 
         node.HasStopped = false;
@@ -167,7 +146,6 @@ internal sealed class ActivityRecorder(PortalErrors portalErrors, ActivityViewCa
         {
             // The counts of such a long gap are not added, because they would appear as recent activity.
             _closedIntervals.Add(new UnknownInterval(node.NodeId, baseline.At, sample.At));
-            views.InvalidateWindow();
         }
 
         AddActivitySince(baseline, node);
@@ -195,25 +173,8 @@ internal sealed class ActivityRecorder(PortalErrors portalErrors, ActivityViewCa
         {
             // Two samples can have the same time if the clock is coarse or was adjusted, but a rate needs a duration.
             var seconds = covered > TimeSpan.Zero ? covered.TotalSeconds : 1;
-            AddStep(node.Series, new NodeStep(node.NodeId, seconds, counters, sample.Gauges), sample.At);
+            node.Series.Add(new NodeStep(node.NodeId, seconds, counters, sample.Gauges with { Resources = node.Resources }), sample.At);
         }
-    }
-
-    private void AddStep(ActivitySeries series, NodeStep step, DateTimeOffset at)
-    {
-        if (step.Counters.HasActivity)
-        {
-            views.RecordActivity(at);
-        }
-
-        var isScrolling = views.IsScrollingAt(at) || _nodes.Values.Any(node => node.IsUnresponsiveAt(at));
-        var isFirstStepOfNode = !step.IsPortal && series.IsEmpty;
-        if (isFirstStepOfNode || (isScrolling && series.IsInNewStep(at)))
-        {
-            views.InvalidateWindow();
-        }
-
-        series.Add(step, at);
     }
 
     private void CloseUnreportedInterval(ActivityNode node, DateTimeOffset end)
@@ -222,7 +183,6 @@ internal sealed class ActivityRecorder(PortalErrors portalErrors, ActivityViewCa
         {
             node.HasStopped = true;
             _closedIntervals.Add(node.UnreportedUntil(end));
-            views.InvalidateWindow();
         }
     }
 }

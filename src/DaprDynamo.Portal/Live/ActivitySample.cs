@@ -15,8 +15,6 @@ internal sealed record ActivitySample(
 {
     internal bool CountsAllRequests => ProcessRunId is not null;
 
-    internal bool HasHotItems => Hot is not null && Hot.Keys.Total + Hot.Callers.Total > 0;
-
     /// <summary>The sample that the process would have reported when it started, with all counters at zero.</summary>
     internal ActivitySample AtProcessStart =>
         this with { At = At.AddSeconds(-UptimeSeconds), UptimeSeconds = 0, SinceStart = ActivityCounters.None };

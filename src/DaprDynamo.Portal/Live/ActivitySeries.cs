@@ -5,8 +5,6 @@ internal sealed class ActivitySeries
 {
     private LinkedList<(long Index, NodeStep Step)> _steps = [];
 
-    internal bool IsEmpty => _steps.Count == 0;
-
     /// <summary>Combines several series into the consecutive steps of the 15 minutes that end at <paramref name="now"/>.</summary>
     internal static IReadOnlyList<ActivityStep> CombineLatestSteps(IEnumerable<ActivitySeries> series, DateTimeOffset now)
     {
@@ -19,20 +17,16 @@ internal sealed class ActivitySeries
         ];
     }
 
-    /// <summary>Returns whether activity at this time would begin a new step.</summary>
-    internal bool IsInNewStep(DateTimeOffset at) => _steps.Last is not { Value.Index: var last } || last < StepIndexOf(at);
-
     /// <summary>Adds activity to the step that contains <paramref name="at"/>, or to the latest step if that is later.</summary>
     internal void Add(NodeStep activity, DateTimeOffset at)
     {
         var index = StepIndexOf(at);
-        if (IsInNewStep(at))
+        if (_steps.Last is not { } latest || latest.Value.Index < index)
         {
             _steps.AddLast((index, activity));
         }
         else
         {
-            var latest = _steps.Last!;
             latest.Value = (latest.Value.Index, latest.Value.Step.MergeWith(activity));
         }
 

@@ -2,12 +2,13 @@ using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Nodes;
+using DaprDynamo.Portal.Polling;
 
 namespace DaprDynamo.Portal.Live;
 
 /// <summary>
-/// Keeps the portal's view of the cluster up to date. It polls one node for the member list and the ring, and runs a <see cref="NodeFeed"/>
-/// for every member. The portal only pulls, so nodes need no configuration and any number of portals can run.
+/// Polls one node for the member list and the ring. The portal only pulls, so nodes need no configuration and any number of portals can
+/// run.
 /// </summary>
 internal sealed class ClusterPoller(
     PortalOptions options,
@@ -17,66 +18,26 @@ internal sealed class ClusterPoller(
     TimeProvider time,
     ILogger<ClusterPoller> logger,
     INodeStarter? local = null)
-    : BackgroundService
+    : IPollSource
 {
     private const int BestMemberListRank = 3;
     private const string ProcessingError = "The portal failed to process a node's report. See the portal's log.";
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan MinRefreshInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
     // How long the cluster must be unreachable before that is logged. Nodes that start at the same time as the portal need some time.
     private static readonly TimeSpan UnreachableLogDelay = TimeSpan.FromSeconds(10);
 
-    private readonly SemaphoreSlim _refreshRequested = new(0, 1);
-    private readonly Dictionary<string, (NodeFeed Feed, CancellationTokenSource Stop, Task Run)> _feeds = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, EventCursor> _cursors = new(StringComparer.Ordinal);
     private readonly PersistentErrorLogGate _unreachableLogGate = new(UnreachableLogDelay, time);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        try
+    public IEnumerable<PollJob> ListJobs() =>
+    [
+        new("read the cluster's members", async cancellationToken => await RefreshAsync(cancellationToken) ? PollInterval : RetryInterval)
         {
-            while (true)
-            {
-                var succeeded = await TryRefreshAsync(stoppingToken);
-                await _refreshRequested.WaitAsync(succeeded ? PollInterval : RetryInterval, stoppingToken);
-                await Task.Delay(MinRefreshInterval, time, stoppingToken);
-            }
-        }
-        finally
-        {
-            await Task.WhenAll(_feeds.Values.ToList().Select(StopFeedAsync));
-        }
-    }
-
-    public override void Dispose()
-    {
-        _refreshRequested.Dispose();
-        base.Dispose();
-    }
-
-    /// <summary>Refreshes the cluster state and catches all exceptions, so that an unexpected response cannot stop the portal.</summary>
-    private async Task<bool> TryRefreshAsync(CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await RefreshAsync(cancellationToken);
-        }
-#pragma warning disable CA1031 // Logged and retried.
-        catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
-        {
-            if (stores.Cluster.Current.Error != ProcessingError)
-            {
-                // Log only the first failure, because every retry is likely to fail in the same way.
-                logger.LogError(failure, "Failed to process cluster state; retrying");
-            }
-
-            SetError(ProcessingError);
-            return false;
-        }
-#pragma warning restore CA1031
-    }
+            Inputs = (stores.Events.Current, stores.Cluster.Current.ReachableNodes.Count()),
+            OnFailure = () => SetError(ProcessingError),
+        },
+    ];
 
     /// <summary>Polls the nodes for the member list and the ring, and updates the cluster snapshot.</summary>
     /// <returns>True if a node that serves clients returned the member list.</returns>
@@ -121,7 +82,7 @@ internal sealed class ClusterPoller(
 
         _unreachableLogGate.Reset();
         var present = GetCurrentMembers(response);
-        await UpdateFeedsAsync(present, cancellationToken);
+        UpdateNodes(present);
         if (response.Trouble is null)
         {
             await remembered.WriteAsync(present.Values, cancellationToken);
@@ -149,8 +110,8 @@ internal sealed class ClusterPoller(
         (clusterId is null || members.Formation == clusterId ? 2 : 0) + (members.Trouble is null ? 1 : 0);
 
     /// <summary>
-    /// Returns whether the snapshot already contains the member list in this response. The caller then keeps the snapshot, which avoids
-    /// re-rendering pages and sending SignalR messages.
+    /// Returns whether the snapshot already contains the member list in this response. The caller then keeps the snapshot, because
+    /// the hub sends its ring message only when something has changed.
     /// </summary>
     private static bool IsUnchanged(ClusterSnapshot snapshot, MembersResponse response) =>
         snapshot.Members is { } known
@@ -212,68 +173,14 @@ internal sealed class ClusterPoller(
         .Select(member => new NodeAddress(member.NodeId, new Uri(member.Address)) { ClusterId = response.Formation })
         .ToDictionary(node => node.Name, StringComparer.Ordinal);
 
-    private async Task UpdateFeedsAsync(Dictionary<string, NodeAddress> present, CancellationToken cancellationToken)
+    private void UpdateNodes(Dictionary<string, NodeAddress> present) => stores.Cluster.Update(snapshot =>
     {
-        foreach (var (nodeId, feed) in _feeds.Where(feed => present.GetValueOrDefault(feed.Key) != feed.Value.Feed.Node).ToList())
-        {
-            _feeds.Remove(nodeId);
-            await StopFeedAsync(feed);
-        }
-
-        stores.Cluster.Update(snapshot =>
-        {
-            var removed = snapshot.Nodes.Keys.Where(nodeId => !present.ContainsKey(nodeId)).ToList();
-            var added = present.Where(node => snapshot.Nodes.GetValueOrDefault(node.Key)?.Address != node.Value)
-                .Select(node => KeyValuePair.Create(node.Key, new NodeSnapshot(node.Value, FeedState.Connecting, time.GetUtcNow())))
-                .ToList();
-            return removed.Count + added.Count == 0
-                ? snapshot
-                : snapshot with { Nodes = snapshot.Nodes.RemoveRange(removed).SetItems(added) };
-        });
-        foreach (var (nodeId, address) in present.Where(node => !_feeds.ContainsKey(node.Key)))
-        {
-            var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            if (!_cursors.TryGetValue(nodeId, out var cursor))
-            {
-                // An idle node can still buffer events that history has already expired. They must not be stored again.
-                cursor = new EventCursor(backlogStart: time.GetUtcNow() - options.HistoryDuration);
-                _cursors[nodeId] = cursor;
-            }
-
-            var feed = new NodeFeed(address, cursor, api, stores, RequestRefresh, time, logger);
-            _feeds[nodeId] = (feed, stop, feed.RunAsync(stop.Token));
-        }
-    }
-
-    private void RequestRefresh()
-    {
-        // Signal a refresh only if none is pending, because one refresh serves all node pollers that request it.
-        if (_refreshRequested.CurrentCount == 0)
-        {
-            try
-            {
-                _refreshRequested.Release();
-            }
-            catch (SemaphoreFullException)
-            {
-                // Another thread has just requested a refresh, so one is already pending.
-            }
-        }
-    }
-
-    private static async Task StopFeedAsync((NodeFeed Feed, CancellationTokenSource Stop, Task Run) feed)
-    {
-        await feed.Stop.CancelAsync();
-        try
-        {
-            await feed.Run;
-        }
-        catch (OperationCanceledException)
-        {
-            // Expected: the feed was cancelled above.
-        }
-
-        feed.Stop.Dispose();
-        feed.Feed.Dispose();
-    }
+        var removed = snapshot.Nodes.Keys.Where(nodeId => !present.ContainsKey(nodeId)).ToList();
+        var added = present.Where(node => snapshot.Nodes.GetValueOrDefault(node.Key)?.Address != node.Value)
+            .Select(node => KeyValuePair.Create(node.Key, new NodeSnapshot(node.Value, FeedState.Connecting, time.GetUtcNow())))
+            .ToList();
+        return removed.Count + added.Count == 0
+            ? snapshot
+            : snapshot with { Nodes = snapshot.Nodes.RemoveRange(removed).SetItems(added) };
+    });
 }

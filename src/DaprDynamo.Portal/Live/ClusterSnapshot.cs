@@ -43,6 +43,9 @@ public sealed record NodeSnapshot(NodeAddress Address, FeedState Feed, DateTimeO
     /// <summary>The error from the last statistics request; null if it succeeded.</summary>
     public string? Error { get; init; }
 
+    /// <summary>The kind of <see cref="Error"/>.</summary>
+    public ReportFailure? Failure { get; init; }
+
     /// <summary>The error that prevents the portal from reading the node's events; null if there is none.</summary>
     public string? EventsError { get; init; }
 
@@ -54,30 +57,6 @@ public sealed record NodeSnapshot(NodeAddress Address, FeedState Feed, DateTimeO
 
     /// <summary>The number of requests that the node did not trace because it samples under heavy load.</summary>
     public long UntracedRequestCount { get; init; }
-
-    /// <summary>
-    /// Returns whether two snapshots render identically. Counters that advance on an idle node, such as the uptime, are ignored, because
-    /// they would cause constant renders.
-    /// </summary>
-    internal bool RendersSameAs(NodeSnapshot other) =>
-        (this with { Stats = null }) == (other with { Stats = null }) && RendersSameAs(Stats, other.Stats);
-
-    private static bool RendersSameAs(StatsResponse? one, StatsResponse? other) => one is null || other is null
-        ? one == other
-        : one.Version == other.Version && WithSizeInWholeMiB(one.Store) == WithSizeInWholeMiB(other.Store)
-            && HaveSameContent(one.ConditionalWrites, other.ConditionalWrites)
-            && one.Hints.Pending.Count == other.Hints.Pending.Count
-            && one.Hints.Pending.All(hint => other.Hints.Pending.TryGetValue(hint.Key, out var pending) && pending == hint.Value);
-
-    // Ignores small changes of a store's size. The disk probe of an idle node adds a page to SQLite's log every few seconds.
-    private static StoreStatsResponse WithSizeInWholeMiB(StoreStatsResponse store) =>
-        store with { SizeBytes = store.SizeBytes / (1024 * 1024) };
-
-    private static bool HaveSameContent(ConditionalWriteStatusResponse? one, ConditionalWriteStatusResponse? other) =>
-        one is null || other is null
-            ? one == other
-            : one.IsClusterTimeKnown == other.IsClusterTimeKnown && one.UnsupportedMembers.SequenceEqual(other.UnsupportedMembers)
-                && one.IncompletePartitions.SequenceEqual(other.IncompletePartitions);
 }
 
 /// <summary>The state of the portal's connection to a node.</summary>

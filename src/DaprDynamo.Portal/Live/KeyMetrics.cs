@@ -51,9 +51,4 @@ public sealed record KeyMetrics(
         double? EstimateDistinct(ActivityStep step, Func<ActivityGauges, long> gauge) =>
             step.SumGauge(gauge) is { } stored ? Math.Ceiling((stored * members / step.ReportingNodeCount / copies) - 1e-6) : null;
     }
-
-    internal bool IsSameAs(KeyMetrics other) =>
-        Requests.SequenceEqual(other.Requests) && P99Ms.SequenceEqual(other.P99Ms) && Keys.SequenceEqual(other.Keys)
-            && Conflicts.SequenceEqual(other.Conflicts) && ErrorRate.SequenceEqual(other.ErrorRate)
-            && OldNodeIds.SequenceEqual(other.OldNodeIds, StringComparer.Ordinal);
 }

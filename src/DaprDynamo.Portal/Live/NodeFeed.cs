@@ -1,80 +1,81 @@
 using System.Net.Sockets;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.Portal.Configuration;
+using DaprDynamo.Portal.Polling;
 
 namespace DaprDynamo.Portal.Live;
 
-/// <summary>Polls one node: long-polls its events, and reads its statistics every two seconds. It retries until cancelled.</summary>
-internal sealed class NodeFeed(
-    NodeAddress node, EventCursor cursor, DaprDynamoAdminClient api, LiveStores stores, Action onClusterEvent, TimeProvider time,
-    ILogger logger) : IDisposable
+/// <summary>Long-polls the events of every member, and reads its statistics every two seconds.</summary>
+internal sealed class NodeFeed(PortalOptions options, DaprDynamoAdminClient api, LiveStores stores, TimeProvider time) : IPollSource
 {
+    private const string ProcessingError = "The portal failed to process this node's events. See the portal's log.";
+
     private static readonly TimeSpan StatsInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(2);
 
-    private readonly SemaphoreSlim _statsRequested = new(0, 1);
-    private readonly EvictedErrorCounts _evictedErrors = new(stores.Activity.PortalErrors.PortalId);
+    // The portal records its own errors, and the passing of time, even if no node responds.
+    private static readonly TimeSpan ActivityInterval = TimeSpan.FromSeconds(1);
 
-    internal NodeAddress Node => node;
+    // A cursor outlives its member, so that the events of a node that joins again are not read twice.
+    private readonly Dictionary<string, EventCursor> _cursors = new(StringComparer.Ordinal);
 
-    public void Dispose() => _statsRequested.Dispose();
-
-    /// <summary>Polls the node until cancelled.</summary>
-    internal Task RunAsync(CancellationToken cancellationToken) =>
-        Task.WhenAll(
-            RunWithRetryAsync(
-                PollEventsAsync,
-                () => SetEventsError("The portal failed to process this node's events. See the portal's log."),
-                cancellationToken),
-            RunWithRetryAsync(PollStatsAsync, static () => { }, cancellationToken));
-
-    /// <summary>Runs a polling loop and restarts it after an unexpected exception, so that one bad response cannot stop the feed.</summary>
-    private async Task RunWithRetryAsync(Func<CancellationToken, Task> poll, Action onFailure, CancellationToken cancellationToken)
+    public IEnumerable<PollJob> ListJobs()
     {
-        while (true)
+        yield return PollJob.Every(
+            ActivityInterval, "record activity", () => stores.Activity.Advance(time.GetUtcNow(), stores.Cluster.Current.Nodes.ContainsKey));
+        foreach (var snapshot in stores.Cluster.Current.Nodes.Values)
         {
-            try
+            var node = snapshot.Address;
+            var cursor = GetOrAddCursor(node.Name);
+            yield return new($"read the events of {node.Name}", cancellationToken => PollEventsAsync(node, cursor, cancellationToken))
             {
-                await poll(cancellationToken);
-            }
-#pragma warning disable CA1031 // Logged and retried.
-            catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
+                OnFailure = () => SetEventsError(node, ProcessingError),
+            };
+
+            // The long poll is the first request to notice that a node has stopped.
+            yield return new($"read the statistics of {node.Name}", cancellationToken => PollStatsAsync(node, cancellationToken))
             {
-                logger.LogError(failure, "Failed to process events from {NodeId}; reconnecting to the node", node.Name);
-                onFailure();
-                await Task.Delay(RetryInterval, time, cancellationToken);
-            }
-#pragma warning restore CA1031
+                Inputs = (node, snapshot.EventsError),
+            };
         }
     }
 
-    private async Task PollEventsAsync(CancellationToken cancellationToken)
+    private EventCursor GetOrAddCursor(string nodeId)
     {
-        while (true)
+        if (!_cursors.TryGetValue(nodeId, out var cursor))
         {
-            try
-            {
-                var isFirst = cursor.LastSequenceNumber == 0;
-                var response = await api.ReadEventsByRequestAsync(node, cursor.LastSequenceNumber, cursor.PollTimeout, cancellationToken);
-                var events = cursor.Advance(response);
-                if (events is not null)
-                {
-                    ApplyEvents(response with { Events = events }, isFirst);
-                    SetEventsError(error: null);
-                }
+            // An idle node can still buffer events that history has already expired. They must not be stored again.
+            cursor = new EventCursor(backlogStart: time.GetUtcNow() - options.HistoryDuration);
+            _cursors[nodeId] = cursor;
+        }
 
-                await Task.Delay(cursor.PollPause, time, cancellationToken);
-            }
-            catch (DaprDynamoException failure)
+        return cursor;
+    }
+
+    private async Task<TimeSpan> PollEventsAsync(NodeAddress node, EventCursor cursor, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var isFirst = cursor.LastSequenceNumber == 0;
+            var response = await api.ReadEventsByRequestAsync(node, cursor.LastSequenceNumber, cursor.PollTimeout, cancellationToken);
+            var events = cursor.Advance(response);
+            if (events is not null)
             {
-                SetEventsError(failure.Message);
-                RequestStats();
-                await Task.Delay(RetryInterval, time, cancellationToken);
+                ApplyEvents(node, cursor, response with { Events = events }, isFirst);
+                SetEventsError(node, error: null);
             }
+
+            return cursor.PollPause;
+        }
+        catch (DaprDynamoException failure)
+        {
+            SetEventsError(node, failure.Message);
+            return RetryInterval;
         }
     }
 
-    private void ApplyEvents(TelemetryResponse response, bool isFirst)
+    private void ApplyEvents(NodeAddress node, EventCursor cursor, TelemetryResponse response, bool isFirst)
     {
         stores.Traces.Add(response.NodeId, response.Events.OfType<RequestEvent>());
         if (response.UntracedErrors is { } untracedErrors && untracedErrors > cursor.UntracedErrors)
@@ -86,72 +87,50 @@ internal sealed class NodeFeed(
         foreach (var telemetryEvent in response.Events.Where(telemetryEvent => telemetryEvent is not RequestEvent))
         {
             stores.Events.Add(response.NodeId, telemetryEvent);
-            onClusterEvent();
         }
 
-        // Count the events that the node discarded before the portal read them, except on the first poll: those predate the portal's
-        // connection.
-        if (response.Dropped > 0 && !isFirst)
-        {
-            UpdateSnapshot(current => current with { EventsDropped = current.EventsDropped + response.Dropped });
-        }
-
-        UpdateSnapshot(current =>
-            current.UntracedRequestCount == response.SampledOut ? current : current with { UntracedRequestCount = response.SampledOut });
+        // The events that the node discarded before the first poll predate the portal's connection, so they do not count.
+        var dropped = isFirst ? 0 : response.Dropped;
+        stores.Cluster.UpdateNode(
+            node, current => current with { EventsDropped = current.EventsDropped + dropped, UntracedRequestCount = response.SampledOut });
     }
 
-    private async Task PollStatsAsync(CancellationToken cancellationToken)
+    private async Task<TimeSpan> PollStatsAsync(NodeAddress node, CancellationToken cancellationToken)
     {
-        while (true)
+        try
         {
-            try
-            {
-                var stats = await api.ReadStatsAsync(node, cancellationToken);
-                stores.Activity.Add(node.Name, _evictedErrors.Restore(stats), time.GetUtcNow());
+            var stats = await api.ReadStatsAsync(node, cancellationToken);
+            stores.Activity.Add(node.Name, stats, time.GetUtcNow());
 
-                // The hub publishes these statistics and the history stores them. Neither needs each node's list of hot keys.
-                UpdateSnapshot(current => WithFeedState(current, FeedState.Live, null) with { Stats = stats with { Hot = null } });
-            }
-            catch (DaprDynamoException failure)
-            {
-                // Only a refused connection shows that the process has ended. After a timeout, the node may still serve other clients.
-                if (failure.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
-                {
-                    stores.Activity.RecordStop(node.Name, time.GetUtcNow());
-                }
-
-                UpdateSnapshot(current => WithFeedState(current, FeedState.Lost, failure.Message));
-            }
-
-            await _statsRequested.WaitAsync(StatsInterval, cancellationToken);
+            // The hub publishes these statistics and the history stores them. Neither needs each node's list of hot keys.
+            stores.Cluster.UpdateNode(node, current => WithResult(current, failure: null) with { Stats = stats with { Hot = null } });
         }
+        catch (DaprDynamoException failure)
+        {
+            // Only a refused connection shows that the process has ended. After a timeout, the node may still serve other clients.
+            if (failure.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
+            {
+                stores.Activity.RecordStop(node.Name, time.GetUtcNow());
+            }
+
+            stores.Cluster.UpdateNode(node, current => WithResult(current, failure));
+        }
+
+        return StatsInterval;
     }
 
-    private NodeSnapshot WithFeedState(NodeSnapshot current, FeedState feed, string? error) => current.Feed == feed
-        ? current with { Error = error }
-        : current with { Feed = feed, FeedSince = time.GetUtcNow(), Error = error };
-
-    private void SetEventsError(string? error) =>
-        UpdateSnapshot(current => current.EventsError == error ? current : current with { EventsError = error });
-
-    private void UpdateSnapshot(Func<NodeSnapshot, NodeSnapshot> change) => stores.Cluster.Update(
-        snapshot =>
-        {
-            if (!snapshot.Nodes.TryGetValue(node.Name, out var current))
-            {
-                return snapshot;
-            }
-
-            var next = change(current);
-            return ReferenceEquals(next, current) ? snapshot : snapshot with { Nodes = snapshot.Nodes.SetItem(node.Name, next) };
-        },
-        (before, after) => !after.Nodes[node.Name].RendersSameAs(before.Nodes[node.Name]));
-
-    private void RequestStats()
+    private NodeSnapshot WithResult(NodeSnapshot current, DaprDynamoException? failure)
     {
-        if (_statsRequested.CurrentCount == 0)
+        var feed = failure is null ? FeedState.Live : FeedState.Lost;
+        return current with
         {
-            _statsRequested.Release();
-        }
+            Feed = feed,
+            FeedSince = feed == current.Feed ? current.FeedSince : time.GetUtcNow(),
+            Error = failure?.Message,
+            Failure = failure is null ? null : ReportFailures.Classify(failure),
+        };
     }
+
+    private void SetEventsError(NodeAddress node, string? error) =>
+        stores.Cluster.UpdateNode(node, current => current with { EventsError = error });
 }

@@ -1,3 +1,6 @@
+using System.Collections.Immutable;
+using DaprDynamo.Portal.Live.Health;
+
 namespace DaprDynamo.Portal.Live;
 
 /// <summary>
@@ -26,6 +29,9 @@ public sealed record PortalSnapshot
 
     /// <summary>The latest cluster events, oldest first.</summary>
     public IReadOnlyList<ClusterEvent> Events { get; init; } = [];
+
+    /// <summary>The latest incidents.</summary>
+    public ImmutableList<Incident> Incidents { get; init; } = [];
 
     /// <summary>The latest request traces, in the order in which they reached the portal.</summary>
     public IReadOnlyList<RequestTrace> Traces { get; init; } = [];

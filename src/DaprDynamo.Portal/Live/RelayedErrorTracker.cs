@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.Portal.Polling;
 
 namespace DaprDynamo.Portal.Live;
 
@@ -7,7 +8,7 @@ namespace DaprDynamo.Portal.Live;
 /// reports an error with that trace ID in time. The node may have been killed, or may run a release that does not trace the request.
 /// Thread-safe.
 /// </summary>
-internal sealed class RelayedErrorTracker : BackgroundService
+internal sealed class RelayedErrorTracker : IPollSource, IDisposable
 {
     /// <summary>How long to wait for a node's report, which normally arrives within a second.</summary>
     internal static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(5);
@@ -30,12 +31,9 @@ internal sealed class RelayedErrorTracker : BackgroundService
         _subscription = traces.Subscribe(RemoveReportedErrors);
     }
 
-    /// <inheritdoc/>
-    public override void Dispose()
-    {
-        _subscription.Dispose();
-        base.Dispose();
-    }
+    public void Dispose() => _subscription.Dispose();
+
+    public IEnumerable<PollJob> ListJobs() => [PollJob.Every(CheckInterval, "trace unreported errors", TraceUnreportedErrors)];
 
     /// <summary>Starts to wait for a node's report of an error that has a trace ID. The caller must limit the rate of its calls.</summary>
     internal void AwaitReport(RequestEvent error)
@@ -62,16 +60,6 @@ internal sealed class RelayedErrorTracker : BackgroundService
         if (overdue.Count > 0)
         {
             _traces.Add(RequestTrace.PortalId, overdue);
-        }
-    }
-
-    /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        using var timer = new PeriodicTimer(CheckInterval, _time);
-        while (await timer.WaitForNextTickAsync(stoppingToken))
-        {
-            TraceUnreportedErrors();
         }
     }
 

@@ -1,3 +1,5 @@
+using DaprDynamo.Portal.Live.Health;
+
 namespace DaprDynamo.Portal.Live;
 
 /// <summary>
@@ -11,14 +13,19 @@ public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILog
 
     private static readonly TimeSpan MinPublishInterval = TimeSpan.FromMilliseconds(250);
 
-    // The minimum interval between updates of statistics. They arrive many times per second, which is faster than users can read them.
-    private static readonly TimeSpan MinStatisticsInterval = TimeSpan.FromSeconds(1);
+    // The minimum interval between updates of statistics. Each node is polled this often, but at another moment than the others.
+    private static readonly TimeSpan MinStatisticsInterval = TimeSpan.FromSeconds(2);
 
+    // Nodes that start together with the portal are no incident, unless they take longer than this.
+    private static readonly TimeSpan StartupGracePeriod = TimeSpan.FromSeconds(30);
+
+    private readonly long _startedAt = time.GetTimestamp();
     private readonly ChangeNotifier _subscribers = new();
     private readonly ChangeNotifier _subscribersExceptTraces = new();
     private readonly Lock _lock = new();
     private volatile PortalSnapshot _current = PortalSnapshot.Empty;
     private bool _isFailing;
+    private bool _hasSeenNoFault;
 
     /// <summary>The latest snapshot.</summary>
     public PortalSnapshot Current => _current;
@@ -57,25 +64,35 @@ public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILog
         }
     }
 
-    /// <summary>Recomputes the derived parts if their inputs have changed. A part whose content is unchanged keeps its instance.</summary>
-    private static PortalSnapshot WithDerivedParts(PortalSnapshot next, PortalSnapshot previous)
+    /// <summary>Recomputes the derived parts if their inputs have changed.</summary>
+    private PortalSnapshot WithDerivedParts(PortalSnapshot next, PortalSnapshot previous)
     {
         var hasNewActivity = !ReferenceEquals(next.Activity, previous.Activity);
         var hasNewRing = !ReferenceEquals(next.Cluster.Ring, previous.Cluster.Ring);
         if (next.Activity.Steps.Count > 0 && (hasNewActivity || hasNewRing))
         {
             var members = Math.Max(1, next.Cluster.Ring?.Members.Count ?? 1);
-            var metrics = KeyMetrics.Of(next.Activity, members, copies: Math.Min(members, next.Cluster.Ring?.Replicas ?? 1));
-            next = metrics.IsSameAs(previous.Metrics) ? next : next with { Metrics = metrics };
+            next = next with { Metrics = KeyMetrics.Of(next.Activity, members, Math.Min(members, next.Cluster.Ring?.Replicas ?? 1)) };
         }
 
-        if (hasNewActivity || !ReferenceEquals(next.Cluster, previous.Cluster))
+        var hasNewObservations = hasNewActivity || !ReferenceEquals(next.Cluster, previous.Cluster);
+        return hasNewObservations ? WithHealth(next) : next;
+    }
+
+    private PortalSnapshot WithHealth(PortalSnapshot snapshot)
+    {
+        var health = ClusterHealth.Evaluate(snapshot.Cluster, RecentErrors.Of(snapshot.Activity.LastMinute, snapshot.Traces));
+        if (health is null)
         {
-            var health = ClusterHealth.Evaluate(next.Cluster, next.Activity.LastMinute.Sum(counters => counters.Failures) ?? 0);
-            next = health == previous.Health ? next : next with { Health = health };
+            return snapshot with { Health = null };
         }
 
-        return next;
+        _hasSeenNoFault |= health.Reasons.All(reason => reason.Kind != ReasonKind.Fault);
+        var isStarting = !_hasSeenNoFault && time.GetElapsedTime(_startedAt) < StartupGracePeriod;
+        var incidents = isStarting
+            ? snapshot.Incidents
+            : IncidentRules.Advance(snapshot.Incidents, health, snapshot.Activity.Steps, time.GetUtcNow());
+        return snapshot with { Health = health, Incidents = incidents };
     }
 
     private void PublishOrLog(bool includeStatistics)
@@ -134,7 +151,7 @@ public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILog
         }
 
         var cluster = previous.Cluster with { Error = ProcessingError, ErrorSince = previous.Cluster.ErrorSince ?? time.GetUtcNow() };
-        return next with { Cluster = cluster, Health = ClusterHealth.Evaluate(cluster, failuresLastMinute: 0) };
+        return next with { Cluster = cluster, Health = ClusterHealth.Evaluate(cluster, RecentErrors.None) };
     }
 
     private PortalSnapshot WithLatestLogs(PortalSnapshot snapshot) =>
@@ -143,7 +160,7 @@ public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILog
     private PortalSnapshot Build(PortalSnapshot previous, bool includeStatistics)
     {
         var next = WithLatestLogs(previous);
-        var cluster = stores.Cluster.Displayed;
+        var cluster = stores.Cluster.Current;
         if (includeStatistics)
         {
             next = next with { Cluster = cluster, Activity = stores.Activity.Current, Hot = stores.Activity.Hot };

@@ -3,6 +3,7 @@ using DaprDynamo.Portal.Audit;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Nodes;
+using DaprDynamo.Portal.Polling;
 using DaprDynamo.ServiceDefaults.Guard;
 using DaprDynamo.ServiceDefaults.Requests;
 
@@ -26,8 +27,7 @@ internal static class ProxySetup
             provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping));
         services.AddSingleton<ProxyErrorRecorder>();
         services.AddSingleton<IKeyRequestObserver>(provider => provider.GetRequiredService<ProxyErrorRecorder>());
-        services.AddSingleton<RelayedErrorTracker>();
-        services.AddHostedService(provider => provider.GetRequiredService<RelayedErrorTracker>());
+        services.AddPollSource<RelayedErrorTracker>();
         services.AddSingleton(provider => new ClientRateLimiter(provider.GetRequiredService<PortalOptions>()));
         services.AddSingleton(new RequestBodyReader());
         services.AddSingleton<ProxyAccess>();

@@ -1,6 +1,6 @@
 using DaprDynamo.Client;
-using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Nodes;
+using DaprDynamo.Portal.Polling;
 
 namespace DaprDynamo.Portal.Restarts;
 
@@ -8,11 +8,16 @@ namespace DaprDynamo.Portal.Restarts;
 /// Advances the rolling restart, even if no page is open. In a local cluster, it also stops and starts the nodes. It does not poll while no
 /// rolling restart is in progress.
 /// </summary>
-internal sealed class RestartDriver(
-    RestartGuide guide, RestartProbe probe, TimeProvider time, ILogger<RestartDriver> logger, INodeSwitch? local = null) : BackgroundService
+internal sealed class RestartDriver(RestartGuide guide, RestartProbe probe, TimeProvider time, INodeSwitch? local = null) : IPollSource
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
+
+    private bool _hasRecordedInterruptions;
+
+    // The job is always listed, because cancelling it between the stop and the start of a local node would leave the node stopped.
+    public IEnumerable<PollJob> ListJobs() =>
+        [new("advance the rolling restart", PollAsync) { Inputs = (guide.Current?.Entry.Id, guide.Current?.CurrentNode?.NodeId) }];
 
     /// <summary>Observes the node whose turn it is once, and acts on the result.</summary>
     /// <returns>The node's new state; null if no node's turn is in progress.</returns>
@@ -39,32 +44,17 @@ internal sealed class RestartDriver(
         return await guide.UpdateNodeAsync(restart, current => current with { SwitchError = error });
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    private async Task<TimeSpan> PollAsync(CancellationToken cancellationToken)
     {
-        var signal = new ChangeSignal();
-        using var subscription = guide.Subscribe(signal.Set);
-        await guide.RecordInterruptedRestartsAsync();
-        while (true)
+        if (!_hasRecordedInterruptions)
         {
-            if (guide.Current?.CurrentNode is null)
-            {
-                await signal.WaitAsync(stoppingToken);
-                continue;
-            }
-
-            try
-            {
-                var node = await StepAsync(stoppingToken);
-                await Task.Delay(node?.SwitchError is null ? PollInterval : RetryInterval, time, stoppingToken);
-            }
-#pragma warning disable CA1031 // Logged and retried: an unexpected response must not stop the portal.
-            catch (Exception failure) when (!stoppingToken.IsCancellationRequested)
-            {
-                logger.LogError(failure, "Failed to advance the rolling restart; retrying");
-                await Task.Delay(RetryInterval, time, stoppingToken);
-            }
-#pragma warning restore CA1031
+            await guide.RecordInterruptedRestartsAsync();
+            _hasRecordedInterruptions = true;
         }
+
+        var node = await StepAsync(cancellationToken);
+        var pause = node?.SwitchError is null ? PollInterval : RetryInterval;
+        return guide.Current?.CurrentNode is null ? Timeout.InfiniteTimeSpan : pause;
     }
 
     private async Task<NodeRestart?> ObserveAndAdvanceAsync(RollingRestart restart, NodeRestart node, CancellationToken cancellationToken)

@@ -2,6 +2,7 @@ using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Live.Health;
 using DaprDynamo.Portal.Nodes;
 
 namespace DaprDynamo.Portal.Restarts;

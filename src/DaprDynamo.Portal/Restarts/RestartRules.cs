@@ -1,5 +1,6 @@
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Live.Health;
 
 namespace DaprDynamo.Portal.Restarts;
 

@@ -1,3 +1,5 @@
+using DaprDynamo.Portal.Polling;
+
 namespace DaprDynamo.Portal.Restarts;
 
 /// <summary>Registers the services of the guided rolling restart.</summary>
@@ -6,5 +8,5 @@ internal static class RestartSetup
     internal static IServiceCollection AddRollingRestart(this IServiceCollection services) => services
         .AddSingleton<RestartGuide>()
         .AddSingleton<RestartProbe>()
-        .AddHostedService<RestartDriver>();
+        .AddPollSource<RestartDriver>();
 }

@@ -218,6 +218,8 @@ window.daprDynamo = {
 
     // Returns the UTC offsets of the browser's time zone, from a year ago until the latest possible expiry of a value.
     timeZonePeriods() {
+        if (document.documentElement.dataset.timeZone === "UTC") return [{ fromUnixMs: 0, offsetMinutes: 0 }];
+
         const minute = 60_000;
         const week = 7 * 24 * 60 * minute;
         const offsetAt = unixMs => -Math.round(new Date(unixMs).getTimezoneOffset());

@@ -254,6 +254,19 @@ public sealed class DiagnosticsTests
     [Fact]
     public void Limits_are_unknown_without_control_groups() => AssertLimits(quota: null, memoryBytes: null);
 
+    [Fact]
+    public void Host_is_busy_unless_it_is_idle_or_waits_for_a_disk()
+    {
+        using var root = new TempFolder();
+        var group = new ControlGroup(root.Path);
+        Assert.Null(group.ReadHostCpuTicks());
+        Directory.CreateDirectory(Path.Combine(root.Path, "proc"));
+
+        File.WriteAllText(Path.Combine(root.Path, "proc/stat"), "cpu  150 10 20 515 5 0 0 100 70 0\ncpu0 1 1 1 1 1 1 1 1 1 1\n");
+
+        Assert.Equal(0.9, group.ReadHostCpuTicks()!.BusyShareSince(new(Busy: 100, Total: 600)));
+    }
+
     private static void AssertLimits(CpuQuota? quota, double? memoryBytes, params (string Path, string Text)[] files)
     {
         using var root = new TempFolder();

@@ -2,6 +2,7 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.History;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Live.Health;
 using DaprDynamo.Portal.Tests.Components.Pages.Cluster;
 using DaprDynamo.Portal.Tests.Live;
 using Xunit;
@@ -120,6 +121,24 @@ public sealed class ClusterStateHistoryTests : IDisposable
         await _rig.SaveAfterAsync(Tick);
 
         Assert.Equal(2, (await _rig.ReadAllEventsAsync()).Count);
+    }
+
+    [Fact]
+    public async Task Incidents_survive_a_restart_and_an_ongoing_one_becomes_interrupted()
+    {
+        IncidentPhase[] phases = [new(HistoryRig.Start, HealthLevel.Degraded, "node-2 is not responding.", "")];
+        var outage = new Incident(IncidentKind.Outage, HistoryRig.Start) { Phases = phases };
+        var rejections = outage with { Kind = IncidentKind.Rejections };
+        _rig.Snapshot = _rig.Snapshot with { Incidents = [outage, rejections] };
+        await RunAsync(ticks: 5);
+        _rig.Snapshot = _rig.Snapshot with { Incidents = [outage with { End = _rig.Clock.Now, State = IncidentState.Ended }, rejections] };
+        await _rig.RestartAsync();
+
+        var incidents = await _rig.History.ReadIncidentsAsync(recent: [], CancellationToken.None);
+        var during = (await ReadSnapshotAsync(HistoryRig.Start.AddSeconds(5)))!.Incidents.Single(it => it.Kind == IncidentKind.Outage);
+
+        Assert.Equal([IncidentState.Ended, IncidentState.Interrupted], incidents.OrderBy(it => it.Kind).Select(it => it.State));
+        Assert.Equal((IncidentState.Ongoing, HistoryRig.Start.AddSeconds(5)), (during.State, during.End));
     }
 
     [Fact]

@@ -6,6 +6,7 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.History;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Live.Health;
 using DaprDynamo.TestKit.Traces;
 using Xunit;
 
@@ -64,7 +65,9 @@ public sealed class HistoryJsonTests
     public void Every_property_with_its_own_value_is_stored()
     {
         var types = new HashSet<Type>();
-        Array.ForEach([typeof(PortalSnapshot), typeof(RingResponse), typeof(NodeStep), typeof(TracePart), typeof(ClusterEvent)], Visit);
+        Array.ForEach(
+            [typeof(PortalSnapshot), typeof(RingResponse), typeof(NodeStep), typeof(TracePart), typeof(ClusterEvent), typeof(Incident)],
+            Visit);
 
         var missing =
             from type in types

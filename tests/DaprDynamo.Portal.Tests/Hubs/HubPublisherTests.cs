@@ -5,12 +5,11 @@ using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Live;
 using DaprDynamo.TestKit.Traces;
 using Microsoft.AspNetCore.SignalR;
-using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Hubs;
 
-public sealed class HubPublisherTests : IDisposable
+public sealed class HubPublisherTests
 {
     private readonly LiveCluster _cluster = new();
     private readonly TraceLog _traces;
@@ -29,11 +28,8 @@ public sealed class HubPublisherTests : IDisposable
             new HubMessageFactory(_cluster, TimeProvider.System),
             _cluster,
             operations,
-            TimeProvider.System,
-            NullLogger<HubPublisher>.Instance);
+            TimeProvider.System);
     }
-
-    public void Dispose() => _publisher.Dispose();
 
     [Fact]
     public void Slow_client_does_not_delay_others()

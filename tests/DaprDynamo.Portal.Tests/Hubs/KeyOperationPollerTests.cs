@@ -3,7 +3,7 @@ using DaprDynamo.Contracts.Hub;
 using DaprDynamo.Portal.Hubs;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Live;
-using Microsoft.Extensions.Logging.Abstractions;
+using DaprDynamo.Portal.Tests.Polling;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Hubs;
@@ -18,22 +18,22 @@ public sealed class KeyOperationPollerTests : IAsyncLifetime, IDisposable
     private readonly HubSubscriptions _subscriptions;
     private readonly DaprDynamoAdminClient _api;
     private readonly KeyOperationPoller _poller;
+    private RunningPolls? _polls;
 
     public KeyOperationPollerTests()
     {
         _cluster.Update(_ => TestSnapshots.Of(1));
         _subscriptions = new HubSubscriptions(_log, _clock);
         _api = new DaprDynamoAdminClient(_node);
-        _poller = new KeyOperationPoller(_subscriptions, _log, _cluster, _api, _clock, NullLogger<KeyOperationPoller>.Instance);
+        _poller = new KeyOperationPoller(_subscriptions, _log, _cluster, _api);
     }
 
-    public Task InitializeAsync() => _poller.StartAsync(CancellationToken.None);
+    public async Task InitializeAsync() => _polls = await RunningPolls.StartAsync(_poller);
 
-    public Task DisposeAsync() => _poller.StopAsync(CancellationToken.None);
+    public Task DisposeAsync() => _polls!.DisposeAsync().AsTask();
 
     public void Dispose()
     {
-        _poller.Dispose();
         _api.Dispose();
         _node.Dispose();
     }

@@ -30,19 +30,6 @@ public sealed class ActivityErrorTests
     }
 
     [Fact]
-    public void Eviction_of_a_portal_at_the_node_hides_and_repeats_no_error()
-    {
-        var ownId = _log.PortalErrors.PortalId;
-        var evicted = new EvictedErrorCounts(ownId);
-        Add(2, evicted.Restore(Stats(102, Error(503, 40, "old"), Error(503, 9, "returning"), Error(503, 7, ownId))));
-        Add(4, evicted.Restore(Stats(104, Error(503, 3), Error(503, 1, "new"), Error(503, 2, "returning"))));
-        Assert.Equal("503: 55", ErrorsOf("node-1"));
-
-        Add(6, evicted.Restore(Restarted(Stats(1, Error(503, 1)))));
-        Assert.Equal("503: 56", ErrorsOf("node-1"));
-    }
-
-    [Fact]
     public void Errors_of_the_portal_are_shown_while_no_node_responds()
     {
         _log.PortalErrors.Add("node-1", "get", 504);

@@ -116,49 +116,6 @@ public sealed class ActivityLogTests
     }
 
     [Fact]
-    public void Idle_samples_within_one_time_bucket_do_not_mark_the_activity_log_as_changed()
-    {
-        _log.Add("node-1", TestStats.Of(100), Start);
-        _log.Add("node-1", TestStats.Of(101), Start.AddSeconds(1));
-        var window = _log.Current;
-        _log.Add("node-1", TestStats.Of(102), Start.AddSeconds(2));
-        Assert.Same(window, _log.Current);
-        _log.Add("node-1", TestStats.Of(103, 0, (1, 1)), Start.AddSeconds(3));
-        Assert.NotSame(window, _log.Current);
-        window = _log.Current;
-        _log.Add("node-1", TestStats.Of(105, 0, (1, 1)), Start.AddSeconds(5));
-        Assert.NotSame(window, _log.Current);
-    }
-
-    [Fact]
-    public void Idle_cluster_changes_nothing_once_its_last_activity_has_left_the_key_metrics()
-    {
-        var lastActiveSecond = (int)ActivityViewCache.ScrollDuration.TotalSeconds + 2;
-        _log.Add("node-1", TestStats.Of(100), Start);
-        AddSamplesAfterOneRequest(2, lastActiveSecond);
-        var (window, hot) = (_log.Current, _log.Hot);
-        var notifications = 0;
-        using var subscription = _log.Subscribe(() => notifications++);
-
-        AddSamplesAfterOneRequest(lastActiveSecond + 2, 3600);
-
-        Assert.All(KeyMetrics.Of(window, members: 1, copies: 1).Requests, rate => Assert.Equal(0, rate));
-        Assert.Same(window, _log.Current);
-        Assert.Same(hot, _log.Hot);
-        Assert.Equal(0, notifications);
-
-        void AddSamplesAfterOneRequest(int firstSecond, int lastSecond)
-        {
-            for (var second = firstSecond; second <= lastSecond; second += 2)
-            {
-                var stats = TestStats.Of(100 + second, 0, (1, 1)).WithDiskProbes();
-                _log.Add("node-1", stats, Start.AddSeconds(second));
-                _log.Advance(Start.AddSeconds(second), _ => true);
-            }
-        }
-    }
-
-    [Fact]
     public void Activity_log_loses_no_sample_under_concurrent_adds_and_reads()
     {
         Parallel.For(0, 8, node =>

@@ -4,6 +4,7 @@ using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Tests.Polling;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
@@ -30,10 +31,8 @@ public sealed class ClusterPollerTests
                 return members with { Members = [members.Members[0] with { Address = "nowhere" }] };
             }));
         var cluster = new LiveCluster();
-        using var poller = CreatePoller(api, cluster, "http://n1:80");
-        await poller.StartAsync(CancellationToken.None);
-        await polledAgain.Task;
-        await poller.StopAsync(CancellationToken.None);
+        await using var running = await StartAsync(api, cluster, new TraceLog(), "http://n1:80");
+        await polledAgain.Task.WithTimeoutAsync();
         Assert.Contains("failed to process", cluster.Current.Error, StringComparison.Ordinal);
     }
 
@@ -50,10 +49,8 @@ public sealed class ClusterPollerTests
                 return isReplaced ? members with { Formation = "another", Trouble = null } : members;
             }));
         var cluster = new LiveCluster();
-        using var poller = CreatePoller(api, cluster, "http://n1:80", "http://n2:80");
-        await poller.StartAsync(CancellationToken.None);
+        await using var running = await StartAsync(api, cluster, new TraceLog(), "http://n1:80", "http://n2:80");
         await Poll.UntilAsync(() => polls["n2"] >= 3, () => $"Requests per node: {string.Join(", ", polls)}.");
-        await poller.StopAsync(CancellationToken.None);
         Assert.Equal("ours", cluster.Current.Members!.Formation);
     }
 
@@ -66,30 +63,23 @@ public sealed class ClusterPollerTests
         node.Add("expired", now.AddHours(-25));
         node.Add("retained", now.AddHours(-23));
         using var api = new DaprDynamoAdminClient(node);
-        using var poller = CreatePoller(api, new LiveCluster(), traces, "http://n1:80");
 
-        await poller.StartAsync(CancellationToken.None);
+        await using var running = await StartAsync(api, new LiveCluster(), traces, "http://n1:80");
         await Poll.UntilAsync(() => traces.Current.Count > 0, () => "The backlog was not read.");
         node.Add("wrong clock", now.AddDays(-400));
         await Poll.UntilAsync(() => traces.Current.Count > 1, () => "The new event was not read.");
-        await poller.StopAsync(CancellationToken.None);
 
         Assert.Equal(["retained", "wrong clock"], traces.Current.Select(trace => trace.Request.Key));
     }
 
-    private static ClusterPoller CreatePoller(DaprDynamoAdminClient api, LiveCluster cluster, params string[] nodes) =>
-        CreatePoller(api, cluster, new TraceLog(), nodes);
-
-    private static ClusterPoller CreatePoller(DaprDynamoAdminClient api, LiveCluster cluster, TraceLog traces, params string[] nodes)
+    private static Task<RunningPolls> StartAsync(DaprDynamoAdminClient api, LiveCluster cluster, TraceLog traces, params string[] nodes)
     {
         var options = new PortalOptions { Nodes = nodes, RememberNodes = false };
-        return new(
-            options,
-            api,
-            new LiveStores(cluster, traces, new EventLog(), new ActivityLog()),
-            new KnownNodesFile(options, TimeProvider.System, NullLogger<KnownNodesFile>.Instance),
-            TimeProvider.System,
-            NullLogger<ClusterPoller>.Instance);
+        var stores = new LiveStores(cluster, traces, new EventLog(), new ActivityLog());
+        var known = new KnownNodesFile(options, TimeProvider.System, NullLogger<KnownNodesFile>.Instance);
+        return RunningPolls.StartAsync(
+            new ClusterPoller(options, api, stores, known, TimeProvider.System, NullLogger<ClusterPoller>.Instance),
+            new NodeFeed(options, api, stores, TimeProvider.System));
     }
 
     private sealed class FakeNode(Func<string, MembersResponse> getMembers) : HttpMessageHandler

@@ -29,7 +29,6 @@ public sealed class EventLogTests
         log.Add("node-1", new HealthEvent("node-3", true) { At = Start });
         log.Add("node-2", new HealthEvent("node-3", true) { At = Start });
         Assert.Equal(2, log.Current.Count);
-        Assert.Equal("node-3 is unreachable (reported by node-2).", EventMessage.Format(log.Current[1]));
     }
 
     [Fact]

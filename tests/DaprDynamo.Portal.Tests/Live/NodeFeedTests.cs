@@ -2,22 +2,37 @@ using System.Net;
 using System.Net.Http.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Tests.Polling;
 using DaprDynamo.TestKit.Traces;
-using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Live;
 
-public sealed class NodeFeedTests
+public sealed class NodeFeedTests : IDisposable
 {
     private readonly LiveCluster _cluster = new();
     private readonly TraceLog _traces = new();
     private readonly EventLog _events = new();
-    private readonly EventCursor _cursor = new();
+    private readonly FakeNode _node = new();
+    private readonly DaprDynamoAdminClient _api;
+    private readonly NodeFeed _feed;
 
-    public NodeFeedTests() => _cluster.Update(_ => TestSnapshots.Of(1));
+    public NodeFeedTests()
+    {
+        _cluster.Update(_ => TestSnapshots.Of(1));
+        _api = new DaprDynamoAdminClient(_node);
+        var stores = new LiveStores(_cluster, _traces, _events, new ActivityLog());
+        _feed = new NodeFeed(new PortalOptions(), _api, stores, new FakeTimeProvider());
+    }
+
+    public void Dispose()
+    {
+        _api.Dispose();
+        _node.Dispose();
+    }
 
     [Fact]
     public async Task Restarted_event_feed_resumes_after_its_last_event_without_duplicates()
@@ -112,46 +127,21 @@ public sealed class NodeFeedTests
     [Fact]
     public async Task Feed_polls_again_without_a_pause_after_a_full_page_of_events()
     {
-        var longPollStarted = new TaskCompletionSource();
-        await RunFeedAsync(
-            async (path, cancellation) =>
-            {
-                if (path.Contains("after=0", StringComparison.Ordinal))
-                {
-                    return Json(
-                        EventPage(
-                            "s", 500, [.. Enumerable.Range(1, 500).Select(number => TestRequests.Put(1) with { Sequence = number })]));
-                }
+        var page = EventPage("s", 500, [.. Enumerable.Range(1, 500).Select(number => TestRequests.Put(1) with { Sequence = number })]);
+        _node.GetEvents = (_, _) => Task.FromResult(Json(page));
 
-                longPollStarted.TrySetResult();
-                await Task.Delay(Timeout.Infinite, cancellation);
-                return Json("");
-            },
-            longPollStarted.Task,
-            time: new FakeTimeProvider());
-        Assert.Equal(500, _traces.Read(_ => true).Count);
+        var pause = await _feed.ListJobs().Single(job => job.Name == "read the events of node-1").RunAsync(CancellationToken.None);
+
+        Assert.Equal((TimeSpan.Zero, 500), (pause, _traces.Read(_ => true).Count));
     }
 
     private async Task RunFeedAsync(
-        Func<string, CancellationToken, Task<HttpResponseMessage>> getEvents,
-        Task until,
-        Action? onStats = null,
-        TimeProvider? time = null)
+        Func<string, CancellationToken, Task<HttpResponseMessage>> getEvents, Task until, Action? onStats = null)
     {
-        using var api = new DaprDynamoAdminClient(new FakeNode(getEvents, onStats));
-        using var feed = new NodeFeed(
-            _cluster.Current.Nodes["node-1"].Address,
-            _cursor,
-            api,
-            new LiveStores(_cluster, _traces, _events, new ActivityLog()),
-            () => { },
-            time ?? TimeProvider.System,
-            NullLogger.Instance);
-        using var stop = new CancellationTokenSource();
-        var run = feed.RunAsync(stop.Token);
+        _node.GetEvents = getEvents;
+        _node.OnStats = onStats;
+        await using var polls = await RunningPolls.StartAsync(_feed);
         await until.WithTimeoutAsync();
-        await stop.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => run);
     }
 
     private static TelemetryResponse EventPage(string session, long next, params TelemetryEvent[] events) =>
@@ -162,18 +152,21 @@ public sealed class NodeFeedTests
         Content = body is string text ? new StringContent(text, System.Text.Encoding.UTF8, "application/json") : JsonContent.Create(body),
     };
 
-    private sealed class FakeNode(Func<string, CancellationToken, Task<HttpResponseMessage>> getEvents, Action? onStats)
-        : HttpMessageHandler
+    private sealed class FakeNode : HttpMessageHandler
     {
+        internal Func<string, CancellationToken, Task<HttpResponseMessage>>? GetEvents { get; set; }
+
+        internal Action? OnStats { get; set; }
+
         protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
             var path = request.RequestUri!.PathAndQuery;
             if (path.StartsWith("/telemetry", StringComparison.Ordinal))
             {
-                return getEvents(path, cancellationToken);
+                return GetEvents!(path, cancellationToken);
             }
 
-            onStats?.Invoke();
+            OnStats?.Invoke();
             return Task.FromResult(Json(TestStats.Of(1)));
         }
     }

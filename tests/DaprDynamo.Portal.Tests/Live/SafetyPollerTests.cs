@@ -2,9 +2,8 @@ using System.Net;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Live.Health;
 using DaprDynamo.Portal.Tests.Components;
-using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Live;
@@ -14,7 +13,6 @@ public sealed class SafetyPollerTests : IDisposable
     private static readonly SafetyResponse Safe = new() { Verdict = SafetyVerdict.Safe, PartitionsAtRisk = [], Reasons = [] };
 
     private readonly FakeNodes _nodes = new() { Respond = RespondSafe };
-    private readonly FakeTimeProvider _time = new();
     private readonly LiveCluster _cluster = new();
     private readonly DaprDynamoAdminClient _api;
     private readonly SafetyPoller _poller;
@@ -23,27 +21,23 @@ public sealed class SafetyPollerTests : IDisposable
     {
         _cluster.Update(_ => TestSnapshots.Of(3));
         _api = new DaprDynamoAdminClient(_nodes);
-        _poller = new SafetyPoller(_cluster, _api, _time, NullLogger<SafetyPoller>.Instance);
+        _poller = new SafetyPoller(_cluster, _api);
     }
 
     public void Dispose()
     {
-        _poller.Dispose();
         _api.Dispose();
         _nodes.Dispose();
     }
 
     [Fact]
-    public async Task Idle_cluster_gets_only_periodic_cheap_checks_that_keep_the_snapshot()
+    public async Task Repeated_checks_are_the_cheap_kind_and_keep_equal_verdicts()
     {
         await PollAsync();
         var confirmed = _cluster.Current;
         await PollAsync();
-        Assert.Equal(3, _nodes.Requests.Count);
-        _time.Advance(SafetyPoller.CheckInterval);
-        await PollAsync();
         Assert.Equal(Enumerable.Repeat("GET /admin/ok-to-stop?check=stop", 6), _nodes.Requests);
-        Assert.Same(confirmed, _cluster.Current);
+        Assert.Equal(confirmed, _cluster.Current);
         Assert.Equal(SafetyLevel.Safe, DataSafety.Of(confirmed).Level);
     }
 
@@ -56,11 +50,13 @@ public sealed class SafetyPollerTests : IDisposable
             await release.Task;
             return await RespondSafe(request);
         };
+        var inputs = _poller.ListJobs().First().Inputs;
         var checks = PollAsync();
         _cluster.Update(cluster => cluster.With("node-2", member => member with { IsReady = true }));
         release.SetResult();
         await checks;
         Assert.Empty(_cluster.Current.GetCurrentSafety());
+        Assert.NotEqual(inputs, _poller.ListJobs().First().Inputs);
         await PollAsync();
         Assert.Equal(3, _cluster.Current.GetCurrentSafety().Count);
     }
@@ -73,7 +69,6 @@ public sealed class SafetyPollerTests : IDisposable
     {
         await PollAsync();
         _nodes.Respond = _ => Task.FromResult(FakeNodes.Json(new { }, status));
-        _time.Advance(SafetyPoller.CheckInterval);
         await PollAsync();
         var result = _cluster.Current.Safety["node-1"];
         Assert.Equal((SafetyVerdict.Unknown, isUnsupported), (result.Stop.Verdict, result.IsUnsupported));
@@ -85,7 +80,6 @@ public sealed class SafetyPollerTests : IDisposable
         _nodes.Respond = _ => Task.FromResult(new HttpResponseMessage(HttpStatusCode.NotFound));
         await PollAsync();
         _cluster.Update(cluster => cluster.With("node-2", member => member with { IsReady = true }));
-        _time.Advance(SafetyPoller.CheckInterval);
         await PollAsync();
         Assert.Equal(3, _nodes.Requests.Count);
         Assert.Equal(3, _cluster.Current.GetCurrentSafety().Values.Count(result => result.IsUnsupported));
@@ -94,7 +88,6 @@ public sealed class SafetyPollerTests : IDisposable
         _cluster.Update(cluster => cluster
             .With("node-1", node => node with { FeedSince = node.FeedSince.AddHours(1) })
             .With("node-2", node => node with { Stats = TestStats.Of(1) with { Version = "0.3.0" } }));
-        _time.Advance(SafetyPoller.CheckInterval);
         await PollAsync();
         Assert.Equal(
             [SafetyVerdict.Safe, SafetyVerdict.Safe, SafetyVerdict.Unknown],
@@ -113,5 +106,5 @@ public sealed class SafetyPollerTests : IDisposable
     private static Task<HttpResponseMessage> RespondSafe(HttpRequestMessage request) =>
         Task.FromResult(FakeNodes.Json(new OkToStopResponse { NodeId = request.RequestUri!.Host, Stop = Safe, LoseDisk = Safe }));
 
-    private Task PollAsync() => _poller.StartDueChecks(CancellationToken.None);
+    private async Task PollAsync() => await Task.WhenAll(_poller.ListJobs().Select(job => job.RunAsync(CancellationToken.None)));
 }

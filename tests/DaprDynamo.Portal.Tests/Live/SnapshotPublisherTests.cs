@@ -1,5 +1,6 @@
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Live.Health;
 using DaprDynamo.TestKit.Traces;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
@@ -36,7 +37,7 @@ public sealed class SnapshotPublisherTests : IDisposable
             () => _publisher.Current.Events.Count == 1, () => $"The event was not published. Events: {_publisher.Current.Events.Count}");
         Assert.Same(first.Cluster, _publisher.Current.Cluster);
 
-        _time.Advance(TimeSpan.FromSeconds(1));
+        _time.Advance(TimeSpan.FromSeconds(2));
         await Poll.UntilAsync(
             () => _publisher.Current.Cluster.Nodes["node-1"].Stats!.UptimeSeconds == 2,
             () => $"No statistics. {_publisher.Current.Cluster.Nodes["node-1"]}");
@@ -67,7 +68,6 @@ public sealed class SnapshotPublisherTests : IDisposable
         _publisher.Publish();
 
         Assert.NotSame(first.Cluster, _publisher.Current.Cluster);
-        Assert.Same(first.Health, _publisher.Current.Health);
         Assert.Same(first.Metrics, _publisher.Current.Metrics);
         Assert.Same(first.Traces, _publisher.Current.Traces);
     }
@@ -112,7 +112,7 @@ public sealed class SnapshotPublisherTests : IDisposable
     {
         await StartAsync();
         var valid = _stores.Cluster.Current;
-        var validHealth = _publisher.Current.Health;
+        var validLevel = _publisher.Current.Health!.Level;
 
         _stores.Cluster.Update(cluster => cluster with { Ring = cluster.Ring! with { PreferenceLists = null! } });
         await AdvanceUntilAsync(snapshot => snapshot.Cluster.ErrorSince is not null);
@@ -125,7 +125,21 @@ public sealed class SnapshotPublisherTests : IDisposable
         Assert.NotNull(_publisher.Current.Cluster.Error);
 
         _stores.Cluster.Update(_ => valid);
-        await AdvanceUntilAsync(snapshot => snapshot.Cluster.Error is null && snapshot.Health == validHealth);
+        await AdvanceUntilAsync(snapshot => snapshot.Cluster.Error is null && snapshot.Health!.Level == validLevel);
+    }
+
+    [Fact]
+    public void Nodes_that_start_with_the_portal_are_an_incident_only_if_they_take_long()
+    {
+        _stores.Cluster.Update(_ => ClusterSnapshot.Empty with { Error = "Connection refused." });
+        _publisher.Publish();
+        Assert.Empty(_publisher.Current.Incidents);
+
+        _time.Advance(TimeSpan.FromSeconds(30));
+        _stores.Activity.Advance(_time.GetUtcNow(), _ => true);
+        _publisher.Publish();
+
+        Assert.Equal(HealthLevel.Unreachable, Assert.Single(_publisher.Current.Incidents).WorstPhase.Level);
     }
 
     private Task AdvanceUntilAsync(Func<PortalSnapshot, bool> condition) => Poll.UntilAsync(

@@ -61,6 +61,12 @@ internal static class TestSnapshots
     internal static ClusterSnapshot With(this ClusterSnapshot cluster, string nodeId, Func<NodeSnapshot, NodeSnapshot> change) =>
         cluster with { Nodes = cluster.Nodes.SetItem(nodeId, change(cluster.Nodes[nodeId])) };
 
+    /// <summary>Returns a copy of the snapshot in which both the portal and the other nodes miss some nodes.</summary>
+    internal static ClusterSnapshot WithDead(this ClusterSnapshot cluster, params string[] nodeIds) => nodeIds.Aggregate(
+        cluster,
+        (rest, nodeId) => rest.With(nodeId, node => node with { Feed = FeedState.Lost })
+            .With(nodeId, member => member with { Health = MemberHealth.Suspect }));
+
     /// <summary>
     /// Returns a copy of the snapshot in which every reachable node has a current verdict. A node is unsafe to stop if it stores a
     /// partition whose other replicas include one of the given failed nodes, and safe otherwise.

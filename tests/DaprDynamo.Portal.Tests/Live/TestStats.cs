@@ -25,8 +25,4 @@ internal static class TestStats
         AntiEntropy = new AntiEntropyStatsResponse(0, 0, 0, 0, []),
         Tombstones = new TombstoneStatsResponse(new Dictionary<string, int>(), 0),
     };
-
-    /// <summary>Grows the store as a real node's disk probes do, by one page every four seconds of uptime.</summary>
-    internal static StatsResponse WithDiskProbes(this StatsResponse stats) =>
-        stats with { Store = stats.Store with { SizeBytes = stats.Store.SizeBytes + (4096 * (long)(stats.UptimeSeconds / 4)) } };
 }

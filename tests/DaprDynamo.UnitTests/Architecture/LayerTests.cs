@@ -44,7 +44,7 @@ public partial class LayerTests
         ],
         ["DaprDynamo.Portal"] =
         [
-            "Configuration", "Http", "Nodes", "Live", "History", "Audit", "Access", "Proxy", "Keys", "Transfers", "Restarts",
+            "Configuration", "Http", "Nodes", "Polling", "Live", "History", "Audit", "Access", "Proxy", "Keys", "Transfers", "Restarts",
             "Hubs", "Components.Shared", "Components.Charts", "Components.Pages", "Components.Layout", "Components",
         ],
         ["DaprDynamo.StateStore"] = ["Protocol", "Configuration", "Sockets", "State", "Components"],

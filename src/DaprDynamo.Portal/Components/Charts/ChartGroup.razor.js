@@ -17,12 +17,13 @@ export function attach(group) {
         return Math.round(Math.min(1, Math.max(0, (event.clientX - left) / width)) * (number("count") - 1));
     };
 
-    // Formats a step's start in the browser's time zone, with the same rules as TimeAxis.Format.
+    // Formats a step's start in the page's time zone, with the same rules as TimeAxis.Format.
     const formatTime = step => {
-        const offsetOf = someStep => new Date(timeOf(someStep)).getTimezoneOffset();
+        const { timeZone } = document.documentElement.dataset;
+        const offsetOf = someStep => timeZone ? 0 : new Date(timeOf(someStep)).getTimezoneOffset();
         const date = number("count") * number("step") > 12 * 3_600_000 ? { month: "short", day: "numeric" } : {};
         const offset = offsetOf(0) === offsetOf(number("count")) ? {} : { timeZoneName: "longOffset" };
-        const time = { hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23" };
+        const time = { hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23", timeZone };
         return new Date(timeOf(step)).toLocaleString("en-US", { ...date, ...time, ...offset }).replace("GMT", "UTC");
     };
 

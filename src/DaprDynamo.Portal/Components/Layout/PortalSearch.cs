@@ -31,6 +31,9 @@ public sealed class PortalSearch(SnapshotPublisher snapshots, PortalHistory hist
     [
         new("Keys in conflict", "filter", Icons.Material.Outlined.CallSplit, "keys?conflicts=1"),
         new("Failed requests", "filter", Icons.Material.Outlined.ErrorOutline, "traces?failures=1"),
+        new("Incidents and outages", "filter", Icons.Material.Outlined.ReportProblem, "events?kind=outage"),
+        new("Audit log", "page", Icons.Material.Outlined.History, "cluster?tab=audit"),
+        new("API reference (docs)", "page", Icons.Material.Outlined.MenuBook, "docs"),
         new("Rolling restart", "page", Icons.Material.Outlined.RestartAlt, "cluster/actions/restart"),
         new("Import, export, back up and restore", "page", Icons.Material.Outlined.ImportExport, "keys/import-export"),
     ];

@@ -34,6 +34,9 @@ public sealed class BrowserZone
         return TimeSpan.FromMinutes(period.OffsetMinutes);
     }
 
+    /// <summary>Returns the zone's name at a point in time, such as <c>UTC</c> or <c>UTC+05:30</c>.</summary>
+    public string NameAt(DateTimeOffset at) => OffsetAt(at) == TimeSpan.Zero ? "UTC" : Format(at, "'UTC'zzz");
+
     /// <summary>Converts a point in time to this zone. A time within a day of the calendar's limits is returned unchanged.</summary>
     public DateTimeOffset ToLocal(DateTimeOffset at)
     {

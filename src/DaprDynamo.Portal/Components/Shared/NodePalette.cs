@@ -3,7 +3,7 @@ using System.Globalization;
 namespace DaprDynamo.Portal.Components.Shared;
 
 /// <summary>
-/// Assigns each node one of eight colorblind-safe hues. The hue depends only on the ID (its trailing number, or else a hash), so membership
+/// Assigns each node one of eight hues. The hue depends only on the ID (its trailing number, or else a hash), so membership
 /// changes do not affect it. Nodes can share a hue, so pages always show a name with it.
 /// </summary>
 public static class NodePalette

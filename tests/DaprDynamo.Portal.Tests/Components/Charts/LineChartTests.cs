@@ -47,18 +47,6 @@ public sealed class LineChartTests : PortalTestContext
     }
 
     [Fact]
-    public void Chart_renders_again_only_when_its_values_change()
-    {
-        var chart = RenderChart([new("get", [1, 2])]);
-        var renderCount = chart.RenderCount;
-        chart.Render(
-            parameters => parameters.Add(it => it.Lines, [new("get", [1, 2])]).Add(it => it.Times, TimesFrom(Start.AddSeconds(5))));
-        Assert.Equal(renderCount, chart.RenderCount);
-        chart.Render(parameters => parameters.Add(it => it.Lines, [new("get", [1, 3])]));
-        Assert.Equal(renderCount + 1, chart.RenderCount);
-    }
-
-    [Fact]
     public void Chart_outside_a_group_is_an_image_and_takes_no_focus()
     {
         var chart = Render<LineChart>(parameters => parameters

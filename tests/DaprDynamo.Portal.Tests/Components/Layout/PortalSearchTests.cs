@@ -1,6 +1,8 @@
+using System.Reflection;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Layout;
 using DaprDynamo.TestKit.Traces;
+using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
@@ -15,6 +17,7 @@ public sealed class PortalSearchTests : PortalTestContext
     [InlineData("add a", "Add a node", "cluster?change=join")]
     [InlineData("rebalance", "Rebalance", "cluster?change=rebalance")]
     [InlineData("stop", "Remove a dead node", "cluster?change=remove")]
+    [InlineData("audit", "Audit log", "cluster?tab=audit")]
     [InlineData("rolling", "Rolling restart", "cluster/actions/restart")]
     [InlineData("not there/yet", "not there/yet", "keys?key=not%20there%2Fyet")]
     public async Task Search_finds_pages_nodes_and_partitions(string text, string title, string href) =>
@@ -27,6 +30,15 @@ public sealed class PortalSearchTests : PortalTestContext
         Assert.DoesNotContain(
             await Services.GetRequiredService<PortalSearch>().FindAsync(text, mayChange: false, CancellationToken.None),
             found => found.Kind == "action");
+
+    [Fact]
+    public async Task Search_offers_every_page_that_needs_no_parameter()
+    {
+        var routes = typeof(PortalSearch).Assembly.GetTypes().SelectMany(type => type.GetCustomAttributes<RouteAttribute>())
+            .Select(route => route.Template[1..]).Where(route => !route.Contains('{', StringComparison.Ordinal));
+
+        Assert.Equal(["not-found", "sign-in"], routes.Except((await FindAsync("")).Select(found => found.Href)).Order());
+    }
 
     [Fact]
     public async Task Search_finds_traces_by_id_prefix()

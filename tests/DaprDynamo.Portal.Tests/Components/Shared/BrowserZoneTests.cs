@@ -14,6 +14,12 @@ public sealed class BrowserZoneTests
     ]);
 
     [Theory]
+    [InlineData(0, "UTC")]
+    [InlineData(-210, "UTC-03:30")]
+    public void Zone_is_named_by_its_offset(int offsetMinutes, string name) =>
+        Assert.Equal(name, BrowserZone.Of([new(0, offsetMinutes)]).NameAt(DateTimeOffset.UtcNow));
+
+    [Theory]
     [InlineData("2026-03-29T00:59:59Z", "01:59:59")]
     [InlineData("2026-03-29T01:00:00Z", "03:00:00")]
     [InlineData("1960-01-01T00:00:00Z", "01:00:00")]

@@ -21,7 +21,7 @@ public sealed class SnapshotComponentTests : PortalTestContext
     private FakeTimeProvider Time => (FakeTimeProvider)Services.GetRequiredService<TimeProvider>();
 
     [Fact]
-    public void Changes_within_one_refresh_interval_cause_one_render()
+    public void Changes_within_one_refresh_interval_are_shown_after_it()
     {
         var page = Render<ErrorText>();
         SetError("first");
@@ -31,22 +31,9 @@ public sealed class SnapshotComponentTests : PortalTestContext
             SetError($"change {change}");
         }
 
+        Assert.Equal("first", page.Markup);
         Time.Advance(RefreshInterval);
         page.WaitForState(() => page.Markup == "change 100");
-        Assert.Equal(3, page.RenderCount);
-    }
-
-    [Fact]
-    public async Task Change_of_a_part_that_the_component_does_not_display_causes_no_render()
-    {
-        var page = Render<ErrorText>();
-        Cluster.Update(cluster => cluster with { Members = null });
-        await page.Instance.FirstEvaluation.Task.WithTimeoutAsync();
-
-        SetError("later");
-        Time.Advance(RefreshInterval);
-        page.WaitForState(() => page.Markup == "later");
-        Assert.Equal(2, page.RenderCount);
     }
 
     [Fact]
@@ -57,10 +44,10 @@ public sealed class SnapshotComponentTests : PortalTestContext
         await visibility.ChangeAsync(isVisible: false);
         SetError("first");
         SetError("second");
+        Assert.Equal("", page.Markup);
 
         await visibility.ChangeAsync(isVisible: true);
         page.WaitForState(() => page.Markup == "second");
-        Assert.Equal(2, page.RenderCount);
     }
 
     [Fact]
@@ -90,18 +77,7 @@ public sealed class SnapshotComponentTests : PortalTestContext
 
     private sealed class ErrorText : SnapshotComponent
     {
-        /// <summary>Completes when the component has evaluated a snapshot without members.</summary>
-        internal TaskCompletionSource FirstEvaluation { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        protected override object? SelectState(PortalSnapshot snapshot)
-        {
-            if (snapshot.Cluster.Members is null)
-            {
-                FirstEvaluation.TrySetResult();
-            }
-
-            return snapshot.Cluster.Error;
-        }
+        protected override object? SelectState(PortalSnapshot snapshot) => snapshot.Cluster.Error;
 
         protected override void BuildRenderTree(RenderTreeBuilder builder) => builder.AddContent(0, Snapshot.Cluster.Error);
     }

@@ -2,6 +2,7 @@ using System.Globalization;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Live.Health;
 
 namespace DaprDynamo.Portal.Components.Pages.Cluster;
 
@@ -35,6 +36,12 @@ public enum ChangeStage
 public sealed record ChangeProgress(
     ChangeStage Stage, string Text, int PartitionsDone = 0, int PartitionsTotal = 0, double? SecondsLeft = null)
 {
+    /// <summary>Whether a new node is running, but has not been admitted to the ring yet.</summary>
+    public bool IsWaitingToJoin { get; init; }
+
+    /// <summary>Why the change is blocked, and the remedy, as sentences; null if no obstacle is known.</summary>
+    public string? Obstacle { get; init; }
+
     /// <summary>Whether the change has not started yet.</summary>
     public bool IsPending => Stage is ChangeStage.NotStarted or ChangeStage.Waiting;
 
@@ -50,12 +57,15 @@ public sealed record ChangeProgress(
         ArgumentNullException.ThrowIfNull(cluster);
         var members = cluster.Members?.Members ?? [];
         var member = members.FirstOrDefault(member => member.NodeId == change.ChangingNodeId);
-        return change.Kind switch
+        var progress = change.Kind switch
         {
             RingChangeKind.Join or RingChangeKind.Replace => ComputeJoinProgress(change, member, members),
             RingChangeKind.Leave or RingChangeKind.Remove => ComputeLeaveProgress(change, member, members),
             _ => ComputeRebalanceProgress(members),
         };
+        var obstacle = member is null ? null : HealthWording.ExplainWait(member, cluster);
+        var advice = obstacle is not null && cluster.NeedsRecovery() ? $" {HealthWording.AdviseRecovery(cluster)}" : null;
+        return progress with { Obstacle = obstacle is null ? cluster.Members?.ChangeWaitsFor : obstacle + advice };
     }
 
     private static ChangeProgress ComputeJoinProgress(
@@ -65,7 +75,8 @@ public sealed record ChangeProgress(
             // a former member whose ID the new node reuses.
             null or { State: MemberState.Left } or { IsRemoved: true } =>
                 new(ChangeStage.NotStarted, $"{change.ChangingNodeId} has not started yet"),
-            { State: MemberState.New } => new(ChangeStage.Waiting, $"{member.NodeId} is running and waiting to join"),
+            { State: MemberState.New } =>
+                new(ChangeStage.Waiting, $"{member.NodeId} is running and waiting to join") { IsWaitingToJoin = true },
             { State: MemberState.Ready, Phase: ChangePhase.None } => new(
                 ChangeStage.Done,
                 change.Kind == RingChangeKind.Replace

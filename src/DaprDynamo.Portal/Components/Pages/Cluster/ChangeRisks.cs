@@ -1,6 +1,7 @@
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Live.Health;
 
 namespace DaprDynamo.Portal.Components.Pages.Cluster;
 
@@ -37,7 +38,7 @@ public static class ChangeRisks
         var risks = new List<ChangeRisk>();
         if (cluster.NeedsRecovery())
         {
-            risks.Add(new(Tone.Bad, $"This change cannot start without a majority of the nodes. {HealthWording.RecoveryAdvice}"));
+            risks.Add(new(Tone.Bad, $"This change cannot start without a majority of the nodes. {HealthWording.AdviseRecovery(cluster)}"));
         }
 
         if (change.CanLoseData)

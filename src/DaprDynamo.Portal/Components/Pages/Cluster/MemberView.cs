@@ -1,6 +1,7 @@
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Live.Health;
 
 namespace DaprDynamo.Portal.Components.Pages.Cluster;
 
@@ -67,6 +68,14 @@ public sealed record MemberView
         _ => [],
     };
 
+    /// <summary>The join or replacement for which the member is waiting; null unless it is new.</summary>
+    public RingChange? PendingJoin => Member switch
+    {
+        { State: not MemberState.New } or { IsRemoved: true } => null,
+        { Replaces: { } replacedId } => new(RingChangeKind.Replace, replacedId, ReplacementId: Member.NodeId),
+        _ => new(RingChangeKind.Join, Member.NodeId),
+    };
+
     /// <summary>Creates the view models of all members, with their latencies and start times.</summary>
     /// <param name="snapshot">The current snapshot.</param>
     /// <param name="zone">The time zone in which times are displayed.</param>
@@ -79,7 +88,7 @@ public sealed record MemberView
             StringComparer.Ordinal);
         return
         [
-            .. Of(snapshot.Cluster, RecentActivity.Of(snapshot), zone)
+            .. Of(snapshot.Cluster, snapshot.Activity.LastMinute, zone)
                 .Select(view => view with { StartedAt = startTimes.GetValueOrDefault(view.Member.NodeId) }),
         ];
     }
@@ -121,7 +130,7 @@ public sealed record MemberView
                 ClusterNeedsRecovery = needsRecovery,
                 Tone = tone,
                 State = state,
-                Reason = DescribeStateReason(member, node, zone ?? BrowserZone.Utc),
+                Reason = DescribeStateReason(member, node, snapshot, zone ?? BrowserZone.Utc),
                 PrimaryPartitionCount = load?.Primaries ?? 0,
                 StoredPartitionCount = load?.ReplicaPartitions ?? 0,
                 RelativeLoad = load is { ReplicaPartitions: > 0 } && mean > 0 ? load.ReplicaPartitions / mean : null,
@@ -131,22 +140,23 @@ public sealed record MemberView
         }
     }
 
-    private static string? DescribeStateReason(MemberResponse member, NodeSnapshot? node, BrowserZone zone) => member switch
-    {
-        { IsRemoved: true, State: not MemberState.Left } => "other nodes are copying its data",
-        { IsRemoved: true } or { State: MemberState.Left } => member.Warning,
-        _ when node?.Feed == FeedState.Lost => $"no response since {zone.Format(node.FeedSince)}",
-        { Health: MemberHealth.Suspect } => "unreachable from other nodes",
-        { State: MemberState.New, ChangeWaitsFor: { } cause } => $"waiting to join: {cause}",
-        { State: MemberState.New } => "waiting to join",
-        { State: MemberState.Pending, Phase: ChangePhase.Copying } => "copying its data",
-        { State: MemberState.Leaving, Phase: ChangePhase.Copying } => "other nodes are copying its data",
-        { Phase: ChangePhase.Copying } => "copying additional partitions",
-        { Phase: not ChangePhase.None } => "propagating the ring change",
-        { IncompleteCopies: { } incomplete } =>
-            $"may be missing older writes in {DisplayFormat.Count(incomplete.Partitions, "partition")} "
-            + $"until {(incomplete.WaitsFor.Count == 0 ? "all nodes are" : $"{string.Join(" or ", incomplete.WaitsFor)} is")} back",
-        _ when node?.EventsError is { } error => error,
-        _ => member.Replaces is { } replaced ? $"replaces {replaced}" : null,
-    };
+    private static string? DescribeStateReason(
+        MemberResponse member, NodeSnapshot? node, ClusterSnapshot cluster, BrowserZone zone) => member switch
+        {
+            { IsRemoved: true, State: not MemberState.Left } => "other nodes are copying its data",
+            { IsRemoved: true } or { State: MemberState.Left } => member.Warning,
+            _ when node?.Feed == FeedState.Lost => $"no response since {zone.Format(node.FeedSince)}",
+            { Health: MemberHealth.Suspect } => "unreachable from other nodes",
+            { State: MemberState.New } when HealthWording.ExplainWait(member, cluster) is { } cause => $"waiting to join. {cause}",
+            { State: MemberState.New } => "waiting to join",
+            { State: MemberState.Pending, Phase: ChangePhase.Copying } => "copying its data",
+            { State: MemberState.Leaving, Phase: ChangePhase.Copying } => "other nodes are copying its data",
+            { Phase: ChangePhase.Copying } => "copying additional partitions",
+            { Phase: not ChangePhase.None } => "propagating the ring change",
+            { IncompleteCopies: { } incomplete } =>
+                $"may be missing older writes in {DisplayFormat.Count(incomplete.Partitions, "partition")} "
+                + $"until {(incomplete.WaitsFor.Count == 0 ? "all nodes are" : $"{string.Join(" or ", incomplete.WaitsFor)} is")} back",
+            _ when node?.EventsError is { } error => error,
+            _ => member.Replaces is { } replaced ? $"replaces {replaced}" : null,
+        };
 }

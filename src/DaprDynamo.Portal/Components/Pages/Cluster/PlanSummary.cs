@@ -7,6 +7,9 @@ namespace DaprDynamo.Portal.Components.Pages.Cluster;
 /// <summary>Formats the data volume and the estimated duration of a ring change.</summary>
 internal static class PlanSummary
 {
+    // If the bounds of an estimate differ by more than this factor, the upper one says nothing.
+    private const double MaxEstimateSpread = 3;
+
     /// <summary>Describes how many partition replicas will move, compared with the theoretical minimum.</summary>
     internal static string DescribeMoves(PlanResponse plan)
     {
@@ -29,7 +32,12 @@ internal static class PlanSummary
     /// <summary>Describes the estimated duration.</summary>
     /// <param name="plan">The plan.</param>
     /// <param name="speed">The speed of recent transfers; null if there were none.</param>
-    internal static string DescribeDuration(PlanResponse plan, TransferSpeed? speed) => speed is null
-        ? "Unknown: no node has copied data since the portal started"
-        : $"About {DisplayFormat.Duration(Math.Max(1, Math.Ceiling(speed.EstimateSeconds(plan))))}, at the speed of the last transfer";
+    internal static string DescribeDuration(PlanResponse plan, TransferSpeed? speed) => speed?.EstimateSeconds(plan) switch
+    {
+        null => "Unknown: no node has copied data since the portal started",
+        var (min, max) when max <= MaxEstimateSpread * Math.Max(1, min) => $"About {Format(max)}, at the speed of the last transfer",
+        var (min, _) => $"At least {Format(min)}. The partitions of the last transfer were too different in size for a better estimate.",
+    };
+
+    private static string Format(double seconds) => DisplayFormat.Duration(Math.Max(1, Math.Ceiling(seconds)));
 }

@@ -39,11 +39,7 @@ public sealed class RingChangeStarter(
         ArgumentNullException.ThrowIfNull(change);
         try
         {
-            if (!(await authorization.AuthorizeAsync(user, null, Policies.ModifyPolicy)).Succeeded)
-            {
-                throw new DaprDynamoException("You have read-only access.");
-            }
-
+            await AuthorizeAsync(user);
             var started = await BeginAsync(change, isForced);
             var tracked = new TrackedChange(await audit.BeginAsync(user, started.AuditDescription, started.QueryString), started);
             tracker.Track(tracked);
@@ -56,6 +52,43 @@ public sealed class RingChangeStarter(
         }
     }
 
+    /// <summary>Cancels a join or replacement that is still pending. A new node that is already waiting is told to leave.</summary>
+    /// <param name="user">The requesting user.</param>
+    /// <param name="change">The change.</param>
+    /// <param name="tracked">The change's record; null if it was not started through this portal.</param>
+    /// <exception cref="DaprDynamoException">The user is not authorized, or the new node did not accept the request.</exception>
+    internal async Task CancelAsync(ClaimsPrincipal user, RingChange change, TrackedChange? tracked)
+    {
+        await AuthorizeAsync(user);
+        var snapshot = cluster.Current;
+        var progress = ChangeProgress.Of(change, snapshot);
+        if (!progress.IsPending)
+        {
+            throw new DaprDynamoException("The change has already started, so it cannot be cancelled here.");
+        }
+
+        if (progress.IsWaitingToJoin)
+        {
+            await nodes.LeaveAsync(GetAddress(snapshot, change.ChangingNodeId), CancellationToken.None);
+        }
+
+        await (tracked is null
+            ? audit.WriteAsync(user, change.AuditDescription, ChangeOutcome.Cancelled.Describe())
+            : tracker.CancelAsync(tracked));
+    }
+
+    private static NodeAddress GetAddress(ClusterSnapshot snapshot, string nodeId) =>
+        snapshot.Nodes.GetValueOrDefault(nodeId)?.Address ?? throw new DaprDynamoException($"Unknown node {nodeId}.");
+
+    private async Task AuthorizeAsync(ClaimsPrincipal user)
+    {
+        var result = await authorization.AuthorizeAsync(user, null, Policies.ModifyPolicy);
+        if (!result.Succeeded)
+        {
+            throw new DaprDynamoException("You have read-only access.");
+        }
+    }
+
     // Starts the ring change. These calls are not cancelled when the user leaves the page, because the change may already have started.
     private async Task<RingChange> BeginAsync(RingChange change, bool isForced)
     {
@@ -64,9 +97,7 @@ public sealed class RingChangeStarter(
             case RingChangeKind.Join when starter is not null:
                 return change with { NodeId = await starter.StartAsync(change.Zone, CancellationToken.None) };
             case RingChangeKind.Leave:
-                var leaving = cluster.Current.Nodes.GetValueOrDefault(change.NodeId)?.Address
-                    ?? throw new DaprDynamoException($"Unknown node {change.NodeId}.");
-                await nodes.LeaveAsync(leaving, CancellationToken.None);
+                await nodes.LeaveAsync(GetAddress(cluster.Current, change.NodeId), CancellationToken.None);
                 break;
             case RingChangeKind.Remove:
                 await nodes.RemoveAsync(PickNodeExcept(except: change.NodeId), change.NodeId, isForced, CancellationToken.None);

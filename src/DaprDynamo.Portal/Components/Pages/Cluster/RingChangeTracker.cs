@@ -2,6 +2,7 @@ using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Audit;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Polling;
 
 namespace DaprDynamo.Portal.Components.Pages.Cluster;
 
@@ -9,9 +10,8 @@ namespace DaprDynamo.Portal.Components.Pages.Cluster;
 /// Polls the progress of each ring change that was started through the portal, and records its outcome in the audit log. It runs even if no
 /// page is open, and resumes from the audit log after a restart. It does not poll while there are no changes.
 /// </summary>
-public sealed class RingChangeTracker(
-    AuditLog audit, LiveCluster cluster, DaprDynamoAdminClient nodes, TimeProvider time,
-    ILogger<RingChangeTracker> logger) : BackgroundService, IChangeSource
+public sealed class RingChangeTracker(AuditLog audit, LiveCluster cluster, DaprDynamoAdminClient nodes, TimeProvider time)
+    : IPollSource, IChangeSource
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
@@ -20,10 +20,10 @@ public sealed class RingChangeTracker(
     private static readonly TimeSpan StartTimeout = TimeSpan.FromHours(1);
     private static readonly TimeSpan ManualStartTimeout = TimeSpan.FromDays(1);
 
-    private readonly SemaphoreSlim _changeAdded = new(0);
     private readonly Lock _lock = new();
     private readonly ChangeNotifier _subscribers = new();
     private volatile TrackedChanges _current = TrackedChanges.None;
+    private bool _hasResumed;
 
     /// <summary>The unfinished changes and the latest outcomes.</summary>
     public TrackedChanges Current => _current;
@@ -32,64 +32,42 @@ public sealed class RingChangeTracker(
     public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
 
     /// <summary>Starts tracking a change.</summary>
-    internal void Track(TrackedChange started)
-    {
-        Update(current => current with { Unfinished = current.Unfinished.Add(started) });
-        _changeAdded.Release();
-    }
+    internal void Track(TrackedChange started) => Update(current => current with { Unfinished = current.Unfinished.Add(started) });
 
     /// <summary>Stops tracking a change that has not started, and records it as cancelled.</summary>
     internal Task CancelAsync(TrackedChange waiting) => CompleteAsync(waiting, ChangeOutcome.Cancelled);
 
-    /// <inheritdoc/>
-    public override void Dispose()
+    IEnumerable<PollJob> IPollSource.ListJobs() => [new("read the progress of ring changes", PollAsync) { Inputs = _current }];
+
+    private async Task<TimeSpan> PollAsync(CancellationToken cancellationToken)
     {
-        _changeAdded.Dispose();
-        base.Dispose();
+        if (!_hasResumed)
+        {
+            await ResumeFromAuditLogAsync();
+            _hasResumed = true;
+        }
+
+        foreach (var tracked in _current.Unfinished)
+        {
+            var outcome = await EvaluateOutcomeAsync(tracked, cancellationToken);
+            if (outcome is not null && _current.Unfinished.Contains(tracked))
+            {
+                await CompleteAsync(tracked, outcome.Value);
+            }
+        }
+
+        return _current.Unfinished.IsEmpty ? Timeout.InfiniteTimeSpan : PollInterval;
     }
 
-    /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    private async Task ResumeFromAuditLogAsync()
     {
-        foreach (var entry in (await audit.ReadLatestAsync(int.MaxValue)).Where(entry => entry.IsPending).Reverse())
+        var pending = (await audit.ReadLatestAsync(int.MaxValue)).Where(entry => entry.IsPending).Reverse();
+        foreach (var entry in pending.ExceptBy(_current.Unfinished.Select(tracked => tracked.Entry.Id), entry => entry.Id))
         {
             if (RingChange.Parse(entry.Watched) is { } change)
             {
                 Track(new(entry, change));
             }
-        }
-
-        while (true)
-        {
-            if (_current.Unfinished.IsEmpty)
-            {
-                await _changeAdded.WaitAsync(stoppingToken);
-            }
-
-            await Task.Delay(PollInterval, time, stoppingToken);
-            await RecordFinishedChangesAsync(stoppingToken);
-        }
-    }
-
-    private async Task RecordFinishedChangesAsync(CancellationToken cancellationToken)
-    {
-        foreach (var tracked in _current.Unfinished)
-        {
-            try
-            {
-                var outcome = await EvaluateOutcomeAsync(tracked, cancellationToken);
-                if (outcome is not null && _current.Unfinished.Contains(tracked))
-                {
-                    await CompleteAsync(tracked, outcome.Value);
-                }
-            }
-#pragma warning disable CA1031 // Logged and retried: a failure for one change must not stop the tracking of the others.
-            catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
-            {
-                logger.LogWarning("Failed to read the progress of '{What}': {Failure}", tracked.Entry.What, failure.Message);
-                await Task.Delay(TimeSpan.FromSeconds(5), time, cancellationToken);
-            }
-#pragma warning restore CA1031
         }
     }
 

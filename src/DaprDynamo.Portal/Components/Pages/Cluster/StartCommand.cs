@@ -7,7 +7,7 @@ using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Components.Pages.Cluster;
 
-/// <summary>Generates the shell command that starts a new node for this cluster. It must be run from the repository's root.</summary>
+/// <summary>Generates the shell command that starts a new node for this cluster.</summary>
 internal static class StartCommand
 {
     private const int MaxSeeds = 2;
@@ -42,7 +42,7 @@ internal static class StartCommand
                 "--placement-host-address", " ", "--scheduler-host-address", " ", "--",
             ]
             : [];
-        arguments.AddRange(["dotnet", "run", "--project", "src/DaprDynamo.Node", "--"]);
+        arguments.AddRange(["daprdynamo", "node"]);
         // Add the listen address, and the node ID unless Dapr is used. With Dapr, the node takes its ID from the sidecar's app ID.
         arguments.AddRange(["--urls", isDapr || isLocal ? $"http://127.0.0.1:{portText}" : $"http://*:{portText}"]);
         arguments.Add(isDapr ? "--Dynamo:Transport=Dapr" : $"--Dynamo:NodeId={change.ChangingNodeId}");

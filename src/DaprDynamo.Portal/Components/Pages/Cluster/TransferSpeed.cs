@@ -40,12 +40,15 @@ public sealed record TransferSpeed(double PartitionsPerSecond, double BytesPerSe
     }
 
     /// <summary>
-    /// Estimates a plan's copy time in seconds. Nodes copy in parallel, so the node that gains the most partitions determines it.
+    /// Returns the bounds of a plan's copy time, in seconds. One average cannot say whether partitions or bytes limited the earlier
+    /// transfers, so each yields one bound. Nodes copy in parallel, so the node that gains the most partitions determines the time.
     /// </summary>
-    internal double EstimateSeconds(PlanResponse plan)
+    internal (double Min, double Max) EstimateSeconds(PlanResponse plan)
     {
         var maxGains = plan.Members.Select(member => member.Gains).DefaultIfEmpty(0).Max();
         var bytes = plan.MovedReplicas == 0 ? 0 : (double)plan.MovedSizeBytes * maxGains / plan.MovedReplicas;
-        return Math.Max(maxGains / PartitionsPerSecond, BytesPerSecond > 0 ? bytes / BytesPerSecond : 0);
+        var byPartitions = maxGains / PartitionsPerSecond;
+        var byBytes = bytes == 0 ? byPartitions : bytes / BytesPerSecond;
+        return (Math.Min(byPartitions, byBytes), Math.Max(byPartitions, byBytes));
     }
 }

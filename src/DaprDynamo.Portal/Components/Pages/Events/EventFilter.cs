@@ -15,7 +15,7 @@ public sealed record EventFilter(Tone? Tone = null, string? NodeId = null, Event
 
     /// <summary>The selectable categories and their labels.</summary>
     public static IReadOnlyList<(EventKind Kind, string Label)> Kinds { get; } =
-        [(EventKind.Change, "Joins and leaves"), (EventKind.Outage, "Outages"), (EventKind.Hints, "Hints")];
+        [(EventKind.Change, "Joins and leaves"), (EventKind.Outage, "Incidents and outages"), (EventKind.Hints, "Hints")];
 
     /// <summary>Whether no condition is set.</summary>
     public bool IsEmpty => this == new EventFilter();
@@ -46,12 +46,13 @@ public sealed record EventFilter(Tone? Tone = null, string? NodeId = null, Event
     {
         ArgumentNullException.ThrowIfNull(timelineEvent);
         return (Tone is null || timelineEvent.Tone == Tone) && (Kind is null || timelineEvent.Kind == Kind)
-            && (NodeId is null || timelineEvent.NodeId == NodeId || timelineEvent.HintHolderId == NodeId)
+            && (NodeId is null || timelineEvent.NodeIds.Contains(NodeId))
             && (Search ?? "").Split(' ', StringSplitOptions.RemoveEmptyEntries).All(word => Mentions(timelineEvent, word));
     }
 
     private static bool Mentions(TimelineEvent timelineEvent, string word) => timelineEvent.Steps.Select(step => step.Sentence)
         .Prepend(timelineEvent.Message)
+        .Append(timelineEvent.Impact ?? "")
         .Append(LabelOf(timelineEvent.Tone))
         .Append(Kinds.First(known => known.Kind == timelineEvent.Kind).Label)
         .Any(text => text.Contains(word, StringComparison.OrdinalIgnoreCase));

@@ -3,10 +3,14 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Live.Health;
 
 namespace DaprDynamo.Portal.Components.Pages.Events;
 
-/// <summary>Groups the nodes' raw events into one timeline event per ring change, outage or hint backlog.</summary>
+/// <summary>
+/// Groups the nodes' raw events and the portal's incidents into one timeline event per ring change, incident or hint backlog. It is the
+/// only place that interprets events, so all pages tell the same story.
+/// </summary>
 public sealed class EventTimeline
 {
     // How long after a ring change has finished further reports still count as part of it. Nodes learn of its steps at different times.
@@ -16,29 +20,37 @@ public sealed class EventTimeline
     // this limit it would merge unrelated incidents.
     private static readonly TimeSpan NewIncidentAfter = TimeSpan.FromMinutes(5);
 
+    // Nodes notice the start and the end of an incident at other times than the portal does.
+    private static readonly TimeSpan IncidentMargin = TimeSpan.FromSeconds(15);
+
+    private readonly IReadOnlyList<Incident> _incidents;
     private readonly List<TimelineEvent> _events = [];
     private readonly Dictionary<string, (int Index, string? Verb)> _ringChangesByNode = new(StringComparer.Ordinal);
     private readonly Dictionary<string, DateTimeOffset> _lastChangeFinishedAt = new(StringComparer.Ordinal);
     private readonly Dictionary<string, OpenOutage> _outages = new(StringComparer.Ordinal);
-    private readonly Dictionary<(string HolderId, string OwnerId), (int Index, long Peak)> _hintBacklogEvents = [];
+    private readonly Dictionary<string, HintBacklog> _hintBacklogs = new(StringComparer.Ordinal);
 
-    private EventTimeline()
-    {
-    }
+    private EventTimeline(IReadOnlyList<Incident> incidents) => _incidents = incidents;
 
     /// <summary>Builds the timeline, most recently updated event first.</summary>
     /// <param name="events">The raw events, in any order.</param>
-    public static IReadOnlyList<TimelineEvent> Of(IReadOnlyList<ClusterEvent> events)
+    /// <param name="incidents">The incidents. They replace the nodes' reports of the same outages and of the resulting hints.</param>
+    public static IReadOnlyList<TimelineEvent> Of(IReadOnlyList<ClusterEvent> events, IReadOnlyList<Incident> incidents)
     {
         ArgumentNullException.ThrowIfNull(events);
-        var timeline = new EventTimeline();
-        foreach (var clusterEvent in events.OrderBy(clusterEvent => clusterEvent.Payload.At).WithoutFalseRecoveries())
+        var timeline = new EventTimeline(incidents);
+        foreach (var clusterEvent in events.OrderBy(clusterEvent => clusterEvent.Payload.At))
         {
             timeline.Add(clusterEvent);
         }
 
-        return [.. timeline._events.OrderByDescending(timelineEvent => timelineEvent.UpdatedAt)];
+        return [.. timeline._events.Concat(incidents.Select(TimelineEvent.Of)).OrderByDescending(entry => entry.UpdatedAt)];
     }
+
+    /// <summary>Returns whether a report comes from, or is about, a node that had a fault in an incident at that time.</summary>
+    private bool IsPartOfIncident(ClusterEvent report, string subjectId) => _incidents.Any(incident =>
+        report.Payload.At >= incident.Start - IncidentMargin && report.Payload.At <= incident.End + IncidentMargin
+        && (incident.NodeIds.Contains(subjectId) || incident.NodeIds.Contains(report.NodeId)));
 
     private void Add(ClusterEvent clusterEvent)
     {
@@ -57,11 +69,11 @@ public sealed class EventTimeline
                         CultureInfo.InvariantCulture, $"{step}: {transfer.PartitionsDone} of {transfer.PartitionsTotal}."),
                 };
                 break;
-            case HealthEvent health:
+            case HealthEvent health when _outages.ContainsKey(health.NodeId) || !IsPartOfIncident(clusterEvent, health.NodeId):
                 AddHealthReport(clusterEvent, health);
                 break;
             case HintsEvent hints:
-                AddOrUpdateHintCountEvent(clusterEvent, hints);
+                AddHintCount(clusterEvent, hints);
                 break;
             default:
                 break;
@@ -109,6 +121,7 @@ public sealed class EventTimeline
         _events[change.Index] = existing with
         {
             UpdatedAt = member.At,
+            State = isFinished ? IncidentState.Ended : IncidentState.Ongoing,
             Tone = isFinished ? Tone.Good : Tone.Busy,
             Message = !isFinished || isNew || member.IsRemoved
                 ? message
@@ -141,7 +154,7 @@ public sealed class EventTimeline
         {
             if (!health.IsSuspect)
             {
-                // Ignore a recovery report without a known outage: the outage began before the oldest retained event.
+                // The outage began before the oldest retained event, or its node was removed, which peers report like a recovery.
                 return;
             }
 
@@ -155,7 +168,8 @@ public sealed class EventTimeline
         _events[outage.EventIndex] = existing with
         {
             UpdatedAt = health.At,
-            Tone = outage.HasEnded ? Tone.Good : Tone.Bad,
+            State = outage.HasEnded ? IncidentState.Ended : IncidentState.Ongoing,
+            Tone = Tone.Bad,
             Message = outage.HasEnded
                 ? DescribeRecovery(existing, health.At)
                 : $"{health.NodeId} is not responding to {string.Join(", ", outage.ReporterIds.Order(NodePalette.NaturalOrder))}.",
@@ -181,7 +195,8 @@ public sealed class EventTimeline
         var existing = _events[outage.EventIndex];
         if (suspicion.At - existing.UpdatedAt > NewIncidentAfter)
         {
-            _events[outage.EventIndex] = existing with { Tone = Tone.Good, Message = DescribeRecovery(existing, existing.UpdatedAt) };
+            var message = DescribeRecovery(existing, existing.UpdatedAt);
+            _events[outage.EventIndex] = existing with { State = IncidentState.Ended, Message = message };
             _outages.Remove(suspicion.NodeId);
         }
     }
@@ -198,38 +213,42 @@ public sealed class EventTimeline
         _events[outage.EventIndex] = existing with
         {
             UpdatedAt = member.At,
-            Tone = Tone.Good,
+            State = IncidentState.Ended,
             Message = $"{member.NodeId} did not respond for {duration}, and is no longer a member.",
         };
         _outages.Remove(member.NodeId);
     }
 
     private static string DescribeRecovery(TimelineEvent outage, DateTimeOffset at) =>
-        $"{outage.NodeId} is reachable again after {DisplayFormat.Duration((at - outage.StartedAt).TotalSeconds)}.";
+        $"{outage.NodeIds[0]} did not respond for {DisplayFormat.Duration((at - outage.StartedAt).TotalSeconds)}.";
 
-    /// <summary>
-    /// Records the number of hints that one node holds for another. The number changes constantly, so each backlog has one timeline
-    /// event that is updated in place.
-    /// </summary>
-    private void AddOrUpdateHintCountEvent(ClusterEvent clusterEvent, HintsEvent hints)
+    /// <summary>Updates the one event for all hints that wait for a node, because their number changes constantly.</summary>
+    private void AddHintCount(ClusterEvent clusterEvent, HintsEvent hints)
     {
-        var pair = (clusterEvent.NodeId, hints.OwnerId);
-        var hasBacklog = _hintBacklogEvents.TryGetValue(pair, out var line);
-        if (!hasBacklog || (_events[line.Index].Tone == Tone.Good && hints.At - _events[line.Index].UpdatedAt > NewIncidentAfter))
+        var backlog = _hintBacklogs.GetValueOrDefault(hints.OwnerId);
+        var isRecent = backlog is not null && (backlog.Pending > 0 || hints.At - _events[backlog.EventIndex].UpdatedAt <= NewIncidentAfter);
+        var startsBacklog = hints.Pending > 0 && !IsPartOfIncident(clusterEvent, hints.OwnerId);
+        if (!startsBacklog && backlog is not { Pending: > 0 })
         {
-            line = (_events.Count, 0);
-            _events.Add(CreateEvent(clusterEvent, EventKind.Hints, hints.OwnerId) with { HintHolderId = clusterEvent.NodeId });
+            return;
         }
 
-        var peak = Math.Max(line.Peak, hints.Pending);
-        _hintBacklogEvents[pair] = (line.Index, peak);
-        _events[line.Index] = _events[line.Index] with
+        if (!isRecent)
+        {
+            backlog = new HintBacklog(_events.Count);
+            _hintBacklogs[hints.OwnerId] = backlog;
+            _events.Add(CreateEvent(clusterEvent, EventKind.Hints, hints.OwnerId));
+        }
+
+        backlog!.Record(clusterEvent.NodeId, hints.Pending);
+        _events[backlog.EventIndex] = _events[backlog.EventIndex] with
         {
             UpdatedAt = hints.At,
-            Tone = hints.Pending == 0 ? Tone.Good : Tone.Warn,
-            Message = hints.Pending > 0 || peak == 0
-                ? EventMessage.Format(clusterEvent)!
-                : $"{clusterEvent.NodeId} delivered all hints to {hints.OwnerId} (peak backlog: {DisplayFormat.Count(peak)}).",
+            State = backlog.Pending == 0 ? IncidentState.Ended : IncidentState.Ongoing,
+            Tone = backlog.Pending == 0 ? Tone.Good : Tone.Warn,
+            Message = backlog.Pending == 0
+                ? $"All hints for {hints.OwnerId} were delivered (peak backlog: {DisplayFormat.Count(backlog.Peak)})."
+                : $"{DisplayFormat.Count(backlog.Pending, "hint")} pending for {hints.OwnerId}.",
         };
     }
 
@@ -237,9 +256,10 @@ public sealed class EventTimeline
     {
         Id = clusterEvent.Id,
         Kind = kind,
-        NodeId = nodeId,
+        NodeIds = [nodeId],
         StartedAt = clusterEvent.Payload.At,
         UpdatedAt = clusterEvent.Payload.At,
+        State = IncidentState.Ongoing,
         Tone = Tone.Unknown,
         Message = "",
     };

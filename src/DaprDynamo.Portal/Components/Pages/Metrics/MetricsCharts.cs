@@ -1,4 +1,5 @@
 using DaprDynamo.Portal.Components.Charts;
+using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Components.Pages.Metrics;
@@ -39,6 +40,9 @@ public sealed class MetricsCharts
         KeyCopies = [CreateGaugeLine("live", gauges => gauges.LiveKeys), CreateGaugeLine("tombstones", gauges => gauges.Tombstones)];
         StoreSize = [CreateGaugeLine("size", gauges => gauges.SizeBytes)];
         OpenWatches = [CreateGaugeLine("open", gauges => gauges.OpenWatches)];
+        Cpu = CreateResourceLines(steps, resources => resources.CpuPercent);
+        Memory = CreateResourceLines(steps, resources => resources.MemoryBytes);
+        FreeDisk = CreateResourceLines(steps, resources => resources.FreeDiskBytes);
         HasNoReplicationActivity = new[] { Siblings, ReroutedRequests, Repairs, Hints }.All(lines => lines.All(line => line.IsEmptyOrZero));
 
         ChartLine CreateRateLine(string name, Func<ActivityCounters, long> count) =>
@@ -81,8 +85,31 @@ public sealed class MetricsCharts
     /// <summary>The number of open streams and long polls.</summary>
     public IReadOnlyList<ChartLine> OpenWatches { get; }
 
+    /// <summary>Each node's CPU usage, as a percentage of its limit.</summary>
+    public IReadOnlyList<ChartLine> Cpu { get; }
+
+    /// <summary>Each node's working set, in bytes.</summary>
+    public IReadOnlyList<ChartLine> Memory { get; }
+
+    /// <summary>Each node's free disk space, in bytes.</summary>
+    public IReadOnlyList<ChartLine> FreeDisk { get; }
+
     /// <summary>Whether the range has no siblings, rerouted requests, repairs or hints.</summary>
     public bool HasNoReplicationActivity { get; }
+
+    private static List<ChartLine> CreateResourceLines(List<ActivityStep> steps, Func<ResourceGauges, double?> select)
+    {
+        var nodeIds = steps.SelectMany(step => step.Nodes).Where(node => ValueOf(node) is not null).Select(node => node.NodeId);
+        return [.. nodeIds.Distinct(StringComparer.Ordinal).Order(NodePalette.NaturalOrder).Select(CreateLine)];
+
+        double? ValueOf(NodeStep? node) => node?.Gauges.Resources is { } resources ? select(resources) : null;
+
+        ChartLine CreateLine(string nodeId) =>
+            new(nodeId, steps.ConvertAll(step => ValueOf(step.Nodes.FirstOrDefault(node => node.NodeId == nodeId))))
+            {
+                Style = SeriesStyle.OfNode(nodeId),
+            };
+    }
 
     private static ChartLine CreateRequestLine(List<ActivityStep> steps, string operation)
     {

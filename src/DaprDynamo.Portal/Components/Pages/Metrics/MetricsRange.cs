@@ -86,6 +86,10 @@ public sealed record MetricsRange(MetricsSpan Span, DateTimeOffset From = defaul
         DateTimeOffset Clamp(DateTimeOffset at) => new(Math.Clamp(at.UtcTicks, (end - retention).UtcTicks, end.UtcTicks), TimeSpan.Zero);
     }
 
+    /// <summary>Returns the start of the interval that contains a time.</summary>
+    internal static DateTimeOffset RoundDown(DateTimeOffset at, TimeSpan interval) =>
+        new(at.UtcTicks - (at.UtcTicks % interval.Ticks), TimeSpan.Zero);
+
     /// <summary>Formats a time for the <c>from</c> and <c>to</c> query parameters, in UTC.</summary>
     internal static string FormatForUrl(DateTimeOffset at) => at.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture);
 

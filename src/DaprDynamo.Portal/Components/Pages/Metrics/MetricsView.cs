@@ -1,4 +1,5 @@
 using DaprDynamo.Portal.Components.Charts;
+using DaprDynamo.Portal.Components.Pages.Events;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
 
@@ -13,9 +14,9 @@ public sealed class MetricsView
     /// <summary>Computes the view.</summary>
     /// <param name="query">The selected range, node and operation.</param>
     /// <param name="window">The activity of the selected node, or of all nodes, in the range.</param>
-    /// <param name="events">The events of all nodes in the range, oldest first.</param>
+    /// <param name="events">The timeline of all nodes.</param>
     /// <param name="to">The end of the range.</param>
-    public MetricsView(MetricsQuery query, ActivityWindow window, IReadOnlyList<ClusterEvent> events, DateTimeOffset to)
+    public MetricsView(MetricsQuery query, ActivityWindow window, IReadOnlyList<TimelineEvent> events, DateTimeOffset to)
     {
         ArgumentNullException.ThrowIfNull(query);
         ArgumentNullException.ThrowIfNull(window);

@@ -1,3 +1,4 @@
+using DaprDynamo.Portal.Components.Pages.Events;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.History;
 using DaprDynamo.Portal.Live;
@@ -5,7 +6,7 @@ using DaprDynamo.Portal.Live;
 namespace DaprDynamo.Portal.Components.Pages.Metrics;
 
 /// <summary>Computes what the metrics page shows, once per time step for all pages with the same URL. Thread-safe.</summary>
-public sealed class MetricsViewCache(SnapshotPublisher publisher, PortalHistory history, TimeProvider time)
+public sealed class MetricsViewCache(SnapshotPublisher publisher, PortalHistory history, TimelineCache timelines, TimeProvider time)
 {
     private const int MaxCachedQueries = 32;
 
@@ -19,9 +20,8 @@ public sealed class MetricsViewCache(SnapshotPublisher publisher, PortalHistory 
     {
         var snapshot = publisher.Current;
         var now = time.GetUtcNow();
-        var end = MetricsProgress.RoundDown(now, ActivityLog.StepDuration);
-        var progress = MetricsProgress.Of(snapshot, now, ActivityLog.StepDuration);
-        return _views.GetAsync(query, (end, progress), () => ComputeAsync(query, snapshot, end));
+        var end = MetricsRange.RoundDown(now, ActivityLog.StepDuration);
+        return _views.GetAsync(query, (end, snapshot.Activity.LatestNodeSamples.Count), () => ComputeAsync(query, snapshot, end));
     }
 
     private async Task<MetricsView> ComputeAsync(MetricsQuery query, PortalSnapshot snapshot, DateTimeOffset end)
@@ -46,7 +46,7 @@ public sealed class MetricsViewCache(SnapshotPublisher publisher, PortalHistory 
             steps = TrimEmptyStart(window.Steps);
         }
 
-        var events = await history.ReadEventsAsync(from, to, CancellationToken.None);
+        var events = await timelines.GetAsync();
         var trimmed = new ActivityWindow(steps, window.LatestNodeSamples)
         {
             UnknownIntervals = window.UnknownIntervals,

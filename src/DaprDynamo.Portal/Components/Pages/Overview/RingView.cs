@@ -1,6 +1,7 @@
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Live.Health;
 
 namespace DaprDynamo.Portal.Components.Pages.Overview;
 

@@ -13,7 +13,7 @@ export function create(canvas, page) {
     const timeAt = x => Math.round(begin + (Math.min(Math.max(x, left), width) - left) / (width - left) * (end - begin));
     const yOf = ms =>
         top + (1 - Math.log(Math.min(Math.max(ms, minMs), maxMs) / minMs) / Math.log(maxMs / minMs)) * (height - top - bottom);
-    const formatTime = at => new Date(at).toLocaleTimeString("en-GB");
+    const formatTime = at => new Date(at).toLocaleTimeString("en-GB", { timeZone: document.documentElement.dataset.timeZone });
     const formatDuration = ms => ms >= 1000 ? `${ms / 1000} s` : `${ms} ms`;
 
     function fit() {

@@ -2,8 +2,8 @@ using Bunit;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Pages.Cluster;
 using DaprDynamo.Portal.Live;
-using DaprDynamo.Portal.Nodes;
 using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.Portal.Tests.Polling;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;
@@ -13,7 +13,7 @@ public sealed class ChangePanelTests : ClusterPageTestContext
     [Fact]
     public async Task Confirmed_leave_shows_its_progress_and_is_audited()
     {
-        await Tracker.StartAsync(default);
+        await using var polls = await RunningPolls.StartAsync(Tracker);
         Nodes.Respond = static request => Task.FromResult(
             request.Method == HttpMethod.Get
                 ? FakeNodes.Json(TestPlans.WithNodes(2))
@@ -38,7 +38,6 @@ public sealed class ChangePanelTests : ClusterPageTestContext
         panel.WaitForState(() => Tracker.Current.Unfinished.Count == 0);
         Assert.Equal(["operator: decommission node-3: done"], await ReadAuditAsync());
         Assert.DoesNotContain("/admin", panel.Markup, StringComparison.Ordinal);
-        await Tracker.StopAsync(default);
     }
 
     [Fact]
@@ -70,6 +69,22 @@ public sealed class ChangePanelTests : ClusterPageTestContext
         panel.WaitForState(() => Tracker.Current.Unfinished.Count == 0);
         Assert.Equal(["operator: replace node-2 with node-4: cancelled before it started"], await ReadAuditAsync());
         Assert.EndsWith("/cluster", Navigation.Uri, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Replacement_without_a_majority_shows_the_cause_and_can_be_cancelled()
+    {
+        Cluster.Update(_ => TestSnapshots.Of(4).WithDead("node-2", "node-3")
+            .With("node-4", member => member with { State = MemberState.New, Replaces = "node-3" }));
+        var join = MemberView.Of(Cluster.Current).Single(view => view.Member.NodeId == "node-4").PendingJoin;
+
+        var panel = RenderPanel(join!);
+
+        Assert.All(["majority", "daprdynamo recover"], text => AssertShows(panel, text));
+        await ClickAsync(panel, "Cancel");
+        panel.WaitForAssertion(() => Assert.EndsWith("/cluster", Navigation.Uri, StringComparison.Ordinal));
+        Assert.Equal(["POST /admin/leave"], Nodes.Requests);
+        Assert.Equal(["operator: replace node-3 with node-4: cancelled before it started"], await ReadAuditAsync());
     }
 
     [Fact]
@@ -127,13 +142,4 @@ public sealed class ChangePanelTests : ClusterPageTestContext
 
     private static AngleSharp.Dom.IElement Button(IRenderedComponent<ChangePanel> panel, string text) =>
         panel.FindAll("button").Single(button => button.TextContent.Trim() == text);
-
-    private sealed class FakeStarter : INodeStarter
-    {
-        public IReadOnlyList<string> RunningNodeIdsAndAddresses => [];
-
-        public string NextId => "node-4";
-
-        public Task<string> StartAsync(string? zone, CancellationToken cancellationToken) => Task.FromResult("node-5");
-    }
 }

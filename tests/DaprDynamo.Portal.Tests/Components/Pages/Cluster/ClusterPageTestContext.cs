@@ -1,8 +1,6 @@
 using DaprDynamo.Portal.Components.Pages.Cluster;
 using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;
 
@@ -10,10 +8,7 @@ namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;
 public abstract class ClusterPageTestContext : PortalTestContext
 {
     protected ClusterPageTestContext()
-        : base(
-            static services => services.AddSingleton<ILogger<RingChangeTracker>>(NullLogger<RingChangeTracker>.Instance)
-                .AddSingleton<RingChangeTracker>()
-                .AddSingleton<RingChangeStarter>())
+        : base(static services => services.AddSingleton<RingChangeTracker>().AddSingleton<RingChangeStarter>())
     {
         Nodes.Respond = static request => Task.FromResult(request.Method == HttpMethod.Get
             ? FakeNodes.Json(TestPlans.WithNodes(3))

@@ -1,4 +1,5 @@
 using DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
+using DaprDynamo.Portal.Live;
 using Xunit;
 using static DaprDynamo.Portal.Tests.Components.Pages.Cluster.TestDiagnostics;
 
@@ -18,6 +19,12 @@ public sealed class DiagnosisRulesTests
     [InlineData(2, 900, 900, "")]
     public void Disk_is_slow_if_enough_samples_are_much_worse_than_on_peers(int samples, double p50Ms, double p90Ms, string causes) =>
         AssertCauses(causes, Healthy(3).WithFsync("node-2", new(samples, p50Ms, p90Ms)));
+
+    [Theory]
+    [InlineData(0.5, "")]
+    [InlineData(0.97, "node-2 BusyHost")]
+    public void Saturated_host_is_named_although_the_node_uses_little_CPU(double share, string causes) =>
+        AssertCauses(causes, Healthy(3).WithProcess("node-2", process => process with { HostCpuShare = share }));
 
     [Theory]
     [InlineData(30, "")]

@@ -2,7 +2,6 @@ using DaprDynamo.Client;
 using DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Live;
-using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 using static DaprDynamo.Portal.Tests.Components.Pages.Cluster.TestDiagnostics;
@@ -21,7 +20,7 @@ public sealed class DiagnosticsPollerTests
         var responseOfNode2 = Task.CompletedTask;
         using var nodes = new FakeNodes { Respond = request => RespondAsync(request.RequestUri!.Host) };
         using var api = new DaprDynamoAdminClient(nodes, timeout: TestTimeout.Max);
-        using var poller = new DiagnosticsPoller(cluster, api, time, NullLogger<DiagnosticsPoller>.Instance);
+        var poller = new DiagnosticsPoller(cluster, api, new ActivityLog(), time);
         await poller.PollAsync(CancellationToken.None);
         var resumption = new TaskCompletionSource();
         responseOfNode2 = resumption.Task;

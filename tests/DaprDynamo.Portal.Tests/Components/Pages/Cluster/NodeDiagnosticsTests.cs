@@ -1,11 +1,12 @@
 using System.Net;
-using System.Reflection;
 using Bunit;
 using DaprDynamo.Portal.Components.Pages.Cluster;
 using DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
+using DaprDynamo.Portal.Components.Pages.Metrics;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.Portal.Tests.Polling;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 using static DaprDynamo.Portal.Tests.Components.Pages.Cluster.TestDiagnostics;
@@ -96,104 +97,6 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
         Assert.Equal("no response since 05:30:00", list.Find(".state small").TextContent);
     }
 
-    [Fact]
-    public async Task Idle_cluster_renders_nothing_although_its_figures_jitter()
-    {
-        var startedAt = DateTimeOffset.UtcNow.AddSeconds(-60);
-        Activity.Add("node-1", TestStats.Of(100), startedAt);
-        await PollAsync(Healthy(3));
-        var page = RenderNode("node-1");
-        var list = Render<NodeList>();
-        var panel = Render<ClusterDiagnosticsPanel>();
-        var renderCounts = (page.RenderCount, list.RenderCount, panel.RenderCount);
-        var shown = Poller.Current;
-
-        for (var poll = 1; poll <= 12; poll++)
-        {
-            var jitter = poll % 3;
-            Activity.Add("node-1", TestStats.Of(100 + (5 * poll)), startedAt.AddSeconds(5 * poll));
-            await PollAsync(Healthy(3).WithLinks("node-1", 0.3 + (0.4 * jitter)).WithProcess("node-1", process => process with
-            {
-                CpuCores = new(0.005 + (0.01 * jitter), 2),
-                MemoryBytes = new(100e6 + (poll * 1e6), 1e9),
-                FileDescriptors = new(200 + jitter, 4096),
-                GcPauses = new(9 * jitter, 4 * jitter),
-            }));
-        }
-
-        Assert.Same(shown, Poller.Current);
-        Assert.Null(RecentActivity.Of(Publisher.Current));
-        Assert.Equal(renderCounts, (page.RenderCount, list.RenderCount, panel.RenderCount));
-        await PollAsync(Healthy(3).WithLinks("node-1", 90));
-        page.WaitForAssertion(() => Assert.Equal("Slow link", page.Find(".diagnosis h3").TextContent));
-        Assert.Equal(renderCounts.Item2, list.RenderCount);
-    }
-
-    [Fact]
-    public async Task Idle_cluster_on_a_loaded_machine_pauses_its_figures_but_shows_a_new_cause()
-    {
-        await PollAsync(Healthy(3));
-        var (page, panel) = (RenderNode("node-1"), Render<ClusterDiagnosticsPanel>());
-        var selected = SelectStates(page, panel);
-
-        await PollAsync(Healthy(3).WithLinks("node-1", 15).WithFsync("node-1", new(100, 9, 60))
-            .WithProcess("node-1", process => process with { CpuCores = new(0.4, 2), ProcessPauses = new(900, 300) }));
-
-        Assert.Equal(selected, SelectStates(page, panel));
-        Assert.All([page.Markup, panel.Markup], markup => Assert.Contains("paused as of", markup, StringComparison.Ordinal));
-        await PollAsync(Healthy(3).WithFsync("node-1", new(100, 150, 150)));
-        page.WaitForAssertion(() => Assert.Equal("Slow disk", page.Find(".diagnosis h3").TextContent));
-        panel.WaitForAssertion(() => Assert.Equal("Slow disk", panel.Find(".cause").TextContent.Trim()));
-    }
-
-    [Fact]
-    public void Cluster_that_the_portal_cannot_read_is_not_called_idle()
-    {
-        var idle = Publisher.Current;
-
-        Assert.True(DisplayedContent.IsIdle(idle));
-        Assert.False(DisplayedContent.IsIdle(idle with { Cluster = idle.Cluster with { Error = "node-1 cannot be reached." } }));
-    }
-
-    [Fact]
-    public async Task Pages_of_a_busy_cluster_render_only_for_the_figures_that_they_show()
-    {
-        Activity.Add("node-1", TestStats.Of(100), DateTimeOffset.UtcNow.AddSeconds(-5));
-        Activity.Add("node-1", TestStats.Of(105, gets: (1, 50)), DateTimeOffset.UtcNow);
-        await PollAsync(Healthy(3));
-        var (page, panel) = (RenderNode("node-1"), Render<ClusterDiagnosticsPanel>());
-        var selected = SelectStates(page, panel);
-
-        await PollAsync(Healthy(3).WithProcess("node-2", process => process with { CpuCores = new(1.2, 2) }));
-
-        Assert.Equal(selected, SelectStates(page, panel));
-        Assert.Empty(page.FindAll(".paused-figures"));
-        await PollAsync(Healthy(3).WithLinks("node-2", 9, "node-3").WithProcess("node-1", it => it with { CpuCores = new(1.2, 2) }));
-        page.WaitForAssertion(() => Assert.Contains("1.2 cores", page.Markup, StringComparison.Ordinal));
-        panel.WaitForAssertion(() => Assert.Contains("node-3: 9 ms", panel.Markup, StringComparison.Ordinal));
-    }
-
-    [Theory]
-    [InlineData(8 * 1024, true)]
-    [InlineData(2 * 1024 * 1024, false)]
-    public void Growth_of_an_idle_store_by_a_disk_probe_causes_no_render(long sizeBytes, bool rendersSame)
-    {
-        var stats = TestStats.Of(100);
-        var node = Cluster.Current.Nodes["node-1"] with { Stats = stats };
-
-        Assert.Equal(
-            rendersSame, node.RendersSameAs(node with { Stats = stats with { Store = stats.Store with { SizeBytes = sizeBytes } } }));
-    }
-
-    [Fact]
-    public async Task Smoothing_does_not_hide_the_approach_to_a_limit()
-    {
-        await PollAsync(Healthy(3).WithProcess("node-1", process => process with { MemoryBytes = new(880e6, 1e9) }));
-        await PollAsync(Healthy(3).WithProcess("node-1", process => process with { MemoryBytes = new(910e6, 1e9) }));
-
-        Assert.Equal(Cause.MemoryLimit, Assert.Single(Poller.Current.FindingsOf("node-1")).Cause);
-    }
-
     [Theory]
     [InlineData("rpc error: code = Unavailable desc = connection error", "Sidecar unavailable", "unavailable")]
     [InlineData("code = Internal desc = error invoking app channel: connection refused", "Only the sidecar responds", "available")]
@@ -209,17 +112,6 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
 
         var cells = Render<ClusterDiagnosticsPanel>().FindAll(".causes tbody tr:first-child td");
         Assert.Equal([cause, sidecar], cells.Take(2).Select(cell => cell.TextContent.Trim()));
-    }
-
-    [Fact]
-    public async Task Cause_follows_a_small_change_across_its_threshold()
-    {
-        await PollAsync(Healthy(3).WithFsync("node-1", new(100, 19, 19)));
-        await PollAsync(Healthy(3).WithFsync("node-1", new(100, 21, 21)));
-        Assert.Equal(Cause.SlowDisk, Assert.Single(Poller.Current.FindingsOf("node-1")).Cause);
-
-        await PollAsync(Healthy(3).WithFsync("node-1", new(100, 19, 19)));
-        Assert.Empty(Poller.Current.FindingsOf("node-1"));
     }
 
     [Fact]
@@ -240,7 +132,7 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
     {
         await PollAsync(Healthy(3).WithFarZone(30, "node-3").WithFailure("node-3", ReportFailure.Unsupported));
 
-        Assert.Equal(nameof(Tone.Good), RenderNode("node-1").Find(".diagnosis .state-mark").GetAttribute("data-tone"));
+        Assert.DoesNotContain("node-3", RenderNode("node-1").Find(".diagnosis").TextContent, StringComparison.Ordinal);
         Assert.Equal("none found", Render<ClusterDiagnosticsPanel>().Find(".cause").TextContent.Trim());
     }
 
@@ -250,9 +142,36 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
         await PollAsync(Healthy(3));
         Nodes.Respond = _ => throw new InvalidOperationException();
 
-        await Poller.PollAsync(CancellationToken.None);
+        await using var polls = await RunningPolls.StartAsync(Poller);
 
-        Assert.Equal("Not measured yet", RenderNode("node-1").Find(".diagnosis h3").TextContent);
+        var page = RenderNode("node-1");
+        page.WaitForAssertion(() => Assert.Equal("Not measured yet", page.Find(".diagnosis h3").TextContent));
+    }
+
+    [Theory]
+    [InlineData(5, Tone.Unknown)]
+    [InlineData(2000, Tone.Warn)]
+    public async Task Unknown_cause_is_never_green_and_a_warning_if_the_node_is_slow(double latencyMs, Tone tone)
+    {
+        Activity.Add("node-1", TestStats.Of(1, gets: (latencyMs, 50)), DateTimeOffset.UtcNow);
+        await PollAsync(Healthy(3));
+
+        Assert.Equal(tone.ToString(), RenderNode("node-1").Find(".diagnosis .state-mark").GetAttribute("data-tone"));
+    }
+
+    [Fact]
+    public async Task Metrics_show_the_CPU_memory_and_free_disk_space_of_each_node()
+    {
+        var start = DateTimeOffset.UtcNow.AddSeconds(-30);
+        Activity.Add("node-2", TestStats.Of(100), start);
+        await PollAsync(Healthy(3).WithProcess("node-2", process => process with { CpuCores = new(0.5, 2) }));
+        Activity.Add("node-2", TestStats.Of(105), start.AddSeconds(5));
+
+        var charts = (await Services.GetRequiredService<MetricsViewCache>().GetAsync(new(new(MetricsSpan.FiveMinutes)))).Charts;
+
+        Assert.Equal(
+            [("node-2", 25), ("node-2", 100e6), ("node-2", (double?)90e9)],
+            charts.Cpu.Concat(charts.Memory).Concat(charts.FreeDisk).Select(line => (line.Name, line.Values.Max())));
     }
 
     [Fact]
@@ -273,16 +192,6 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
                 ? FakeNodes.Json(node)
                 : new HttpResponseMessage(HttpStatusCode.NotFound));
         return Poller.PollAsync(CancellationToken.None);
-    }
-
-    /// <summary>
-    /// Returns the states whose change makes the pages render. A render count would not prove that nothing renders, because a live update
-    /// can be delayed.
-    /// </summary>
-    private (object? Page, object? Panel) SelectStates(IRenderedComponent<NodePage> page, IRenderedComponent<ClusterDiagnosticsPanel> panel)
-    {
-        var selectState = typeof(SnapshotComponent).GetMethod("SelectState", BindingFlags.Instance | BindingFlags.NonPublic)!;
-        return (selectState.Invoke(page.Instance, [Publisher.Current]), selectState.Invoke(panel.Instance, [Publisher.Current]));
     }
 
     private IRenderedComponent<NodePage> RenderNode(string nodeId) =>

@@ -40,6 +40,12 @@ public sealed class PlanSummaryTests
             PlanSummary.DescribeDuration(TestPlans.WithNodes(3), TransferSpeed.Of(events)));
     }
 
+    [Fact]
+    public void Byte_rate_of_almost_empty_partitions_is_not_extrapolated() => Assert.StartsWith(
+        "At least 7 s",
+        PlanSummary.DescribeDuration(TestPlans.WithNodes(3), new TransferSpeed(PartitionsPerSecond: 10, BytesPerSecond: 75)),
+        StringComparison.Ordinal);
+
     private static ClusterEvent TransferProgress(long id, string reporterId, int second, int total, int done) =>
         new(id, reporterId, new TransferEvent("node-4", done, total, done * 1000L) { At = DateTimeOffset.UnixEpoch.AddSeconds(second) });
 }

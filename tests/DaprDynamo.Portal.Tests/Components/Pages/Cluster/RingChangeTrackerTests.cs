@@ -6,6 +6,7 @@ using DaprDynamo.Portal.Components.Pages.Cluster;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.Portal.Tests.Polling;
 using DaprDynamo.TestKit.Processes;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
@@ -21,11 +22,13 @@ public sealed class RingChangeTrackerTests : IDisposable
     private readonly LiveCluster _cluster = new();
     private readonly FakeNodes _nodes = new();
     private readonly AuditLog _audit;
+    private readonly RingChangeTracker _tracker;
 
     public RingChangeTrackerTests()
     {
         _audit = new AuditLog(new PortalOptions { DataDirectory = _folder.Path }, TimeProvider.System, NullLogger<AuditLog>.Instance);
         _cluster.Update(_ => TestSnapshots.Of(3));
+        _tracker = new RingChangeTracker(_audit, _cluster, new DaprDynamoAdminClient(_nodes), TimeProvider.System);
     }
 
     [Fact]
@@ -33,16 +36,15 @@ public sealed class RingChangeTrackerTests : IDisposable
     {
         var change = new RingChange(RingChangeKind.Leave, "node-3");
         await _audit.BeginAsync(Operator, change.AuditDescription, change.QueryString);
-        using var tracker = await StartAsync();
+        await using var polls = await RunningPolls.StartAsync(_tracker);
         await Poll.UntilAsync(
-            () => tracker.Current.Unfinished.Count == 1,
-            () => $"The change is not tracked. Unfinished: {string.Join(", ", tracker.Current.Unfinished)}");
+            () => _tracker.Current.Unfinished.Count == 1,
+            () => $"The change is not tracked. Unfinished: {string.Join(", ", _tracker.Current.Unfinished)}");
         _cluster.Update(cluster => cluster.With("node-3", member => member with { State = MemberState.Left }));
         await Poll.UntilAsync(
-            () => tracker.Current.Unfinished.Count == 0,
-            () => $"The change does not complete. Unfinished: {string.Join(", ", tracker.Current.Unfinished)}");
+            () => _tracker.Current.Unfinished.Count == 0,
+            () => $"The change does not complete. Unfinished: {string.Join(", ", _tracker.Current.Unfinished)}");
         Assert.Equal("done", Assert.Single(await _audit.ReadLatestAsync(10)).Outcome);
-        await tracker.StopAsync(default);
     }
 
     [Fact]
@@ -54,7 +56,7 @@ public sealed class RingChangeTrackerTests : IDisposable
         var earlier = new AuditLog(options, twoHoursAgo, NullLogger<AuditLog>.Instance);
         await earlier.BeginAsync(Operator, change.AuditDescription, change.QueryString);
 
-        using var tracker = await StartAsync();
+        await using var polls = await RunningPolls.StartAsync(_tracker);
         var outcome = "";
         await Poll.UntilAsync(
             async () =>
@@ -63,7 +65,6 @@ public sealed class RingChangeTrackerTests : IDisposable
                 return outcome == "failed to start";
             },
             () => $"The audited outcome is '{outcome}'.");
-        await tracker.StopAsync(default);
     }
 
     [Fact]
@@ -71,32 +72,23 @@ public sealed class RingChangeTrackerTests : IDisposable
     {
         var remainingMoves = 12;
         _nodes.Respond = _ => Task.FromResult(FakeNodes.Json(TestPlans.WithNodes(3, moved: remainingMoves, unavoidable: remainingMoves)));
-        using var tracker = await StartAsync();
+        await using var polls = await RunningPolls.StartAsync(_tracker);
         var change = new RingChange(RingChangeKind.Rebalance);
         var tracked =
             new TrackedChange(await _audit.BeginAsync(Operator, change.AuditDescription, change.QueryString), change);
-        tracker.Track(tracked);
+        _tracker.Track(tracked);
         await Poll.UntilAsync(
             () => _nodes.Requests.Count >= 2, () => $"The plan is not requested twice. Requests: {string.Join(", ", _nodes.Requests)}");
-        Assert.Null(tracker.Current.OutcomeOf(tracked));
+        Assert.Null(_tracker.Current.OutcomeOf(tracked));
         remainingMoves = 0;
         await Poll.UntilAsync(
-            () => tracker.Current.OutcomeOf(tracked) == ChangeOutcome.Done,
-            () => $"The change does not complete. Outcome: {tracker.Current.OutcomeOf(tracked)}");
-        await tracker.StopAsync(default);
+            () => _tracker.Current.OutcomeOf(tracked) == ChangeOutcome.Done,
+            () => $"The change does not complete. Outcome: {_tracker.Current.OutcomeOf(tracked)}");
     }
 
     public void Dispose()
     {
         _nodes.Dispose();
         _folder.Dispose();
-    }
-
-    private async Task<RingChangeTracker> StartAsync()
-    {
-        var tracker = new RingChangeTracker(
-            _audit, _cluster, new DaprDynamoAdminClient(_nodes), TimeProvider.System, NullLogger<RingChangeTracker>.Instance);
-        await tracker.StartAsync(default);
-        return tracker;
     }
 }

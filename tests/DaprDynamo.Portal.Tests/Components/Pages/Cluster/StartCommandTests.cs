@@ -15,7 +15,7 @@ public sealed class StartCommandTests
 
     [Fact]
     public void Start_command_for_a_node_on_another_machine_lists_two_members_as_seeds() => Assert.Equal(
-        "dotnet run --project src/DaprDynamo.Node -- --urls 'http://*:5081' --Dynamo:NodeId=node-4 --Dynamo:AllowAnonymous=true "
+        "daprdynamo node --urls 'http://*:5081' --Dynamo:NodeId=node-4 --Dynamo:AllowAnonymous=true "
         + "--Dynamo:Seeds:0=node-1=http://node-1 --Dynamo:Seeds:1=node-2=http://node-2",
         StartCommand.Build(new RingChange(RingChangeKind.Join, "node-4"), DefaultCluster(), OptionsWithoutTokens, 5081));
 
@@ -52,7 +52,7 @@ public sealed class StartCommandTests
         Assert.StartsWith("dapr run --app-id node-4 --app-port 6081 --app-protocol h2c ", command, StringComparison.Ordinal);
         Assert.Contains(" --placement-host-address ' ' --scheduler-host-address ' ' -- ", command, StringComparison.Ordinal);
         Assert.EndsWith(
-            " -- dotnet run --project src/DaprDynamo.Node -- --urls http://127.0.0.1:5081 --Dynamo:Transport=Dapr "
+            " -- daprdynamo node --urls http://127.0.0.1:5081 --Dynamo:Transport=Dapr "
                 + "--Dynamo:Seeds:0=node-1 --Dynamo:Seeds:1=node-2",
             command,
             StringComparison.Ordinal);

@@ -2,9 +2,9 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Components.Pages.Events;
 using DaprDynamo.Portal.Components.Pages.Metrics;
-using DaprDynamo.Portal.Components.Pages.Overview;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Live.Health;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Events;
@@ -14,6 +14,9 @@ public sealed class EventTimelineTests
     private static readonly DateTimeOffset Start = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
 
     private readonly List<ClusterEvent> _events = [];
+    private readonly List<Incident> _incidents = [];
+
+    private IReadOnlyList<TimelineEvent> Timeline => EventTimeline.Of(_events, _incidents);
 
     [Fact]
     public void Node_join_is_shown_as_one_event_with_its_steps()
@@ -21,11 +24,11 @@ public sealed class EventTimelineTests
         AddEvent("node-1", Member("node-6", MemberState.New, ChangePhase.None, 0));
         AddEvent("node-1", Member("node-6", MemberState.Pending, ChangePhase.Copying, 1));
         AddEvent("node-2", new TransferEvent("node-6", 49, 126, 1000) { At = Start.AddSeconds(2) });
-        var joining = Assert.Single(EventTimeline.Of(_events));
+        var joining = Assert.Single(Timeline);
         Assert.Equal((Tone.Busy, "node-6 is joining and copying its partitions: 49 of 126."), (joining.Tone, joining.Message));
 
         AddEvent("node-1", Member("node-6", MemberState.Ready, ChangePhase.None, 12));
-        var joined = Assert.Single(EventTimeline.Of(_events));
+        var joined = Assert.Single(Timeline);
         Assert.Equal((Tone.Good, "node-6 joined in 12 s.", 3, joining.Id), (joined.Tone, joined.Message, joined.Steps.Count, joined.Id));
     }
 
@@ -36,7 +39,7 @@ public sealed class EventTimelineTests
         AddEvent("node-1", Member("node-6", MemberState.Ready, ChangePhase.None, 3));
         AddEvent("node-2", Member("node-6", MemberState.Ready, ChangePhase.Switched, 2));
         AddEvent("node-3", Member("node-6", MemberState.Ready, ChangePhase.Switched, 4));
-        Assert.Equal("node-6 joined in 2 s.", Assert.Single(EventTimeline.Of(_events)).Message);
+        Assert.Equal("node-6 joined in 2 s.", Assert.Single(Timeline).Message);
     }
 
     [Fact]
@@ -46,7 +49,7 @@ public sealed class EventTimelineTests
         AddEvent("node-1", Member("node-6", MemberState.Ready, ChangePhase.None, 1));
         AddEvent("node-1", Member("node-6", MemberState.Leaving, ChangePhase.Copying, 5));
         AddEvent("node-1", Member("node-6", MemberState.Left, ChangePhase.None, 8));
-        Assert.Equal(["node-6 left in 3 s.", "node-6 joined in 1 s."], EventTimeline.Of(_events).Select(entry => entry.Message));
+        Assert.Equal(["node-6 left in 3 s.", "node-6 joined in 1 s."], Timeline.Select(entry => entry.Message));
     }
 
     [Fact]
@@ -57,25 +60,23 @@ public sealed class EventTimelineTests
         AddEvent("node-1", new HealthEvent("node-3", false) { At = Start.AddSeconds(9) });
         Assert.Equal(
             (Tone.Bad, "node-3 is not responding to node-2."),
-            EventTimeline.Of(_events).Select(entry => (entry.Tone, entry.Message)).Single());
+            Timeline.Select(entry => (entry.Tone, entry.Message)).Single());
 
         AddEvent("node-2", new HealthEvent("node-3", false) { At = Start.AddSeconds(14) });
         Assert.Equal(
-            (Tone.Good, "node-3 is reachable again after 14 s."),
-            EventTimeline.Of(_events).Select(entry => (entry.Tone, entry.Message)).Single());
+            (Tone.Bad, "node-3 did not respond for 14 s."),
+            Timeline.Select(entry => (entry.Tone, entry.Message)).Single());
     }
 
     [Fact]
-    public void Hints_are_grouped_into_one_event_per_pair_of_nodes()
+    public void Hints_are_grouped_into_one_event_per_absent_node()
     {
         foreach (var (holder, pending) in new[] { ("node-1", 3), ("node-1", 34), ("node-2", 1), ("node-1", 0) })
         {
             AddEvent(holder, new HintsEvent("node-3", pending) { At = Start.AddSeconds(_events.Count) });
         }
 
-        Assert.Equal(
-            ["node-1 delivered all hints to node-3 (peak backlog: 34).", "node-2 holds 1 hint for node-3."],
-            EventTimeline.Of(_events).Select(entry => entry.Message));
+        Assert.Equal("1 hint pending for node-3.", Assert.Single(Timeline).Message);
     }
 
     [Fact]
@@ -86,8 +87,8 @@ public sealed class EventTimelineTests
         AddEvent("node-1", new HealthEvent("node-3", false) { At = Start.AddSeconds(9) });
         AddEvent("node-1", new HealthEvent("node-3", true) { At = Start.AddHours(5) });
         Assert.Equal(
-            ["node-3 is not responding to node-1.", "node-3 is reachable again after 9 s."],
-            EventTimeline.Of(_events).Select(entry => entry.Message));
+            ["node-3 is not responding to node-1.", "node-3 did not respond for 9 s."],
+            Timeline.Select(entry => entry.Message));
     }
 
     [Fact]
@@ -99,8 +100,8 @@ public sealed class EventTimelineTests
         AddEvent("node-1", new HealthEvent("node-3", false) { At = Start.AddSeconds(20) });
         AddEvent("node-1", new HealthEvent("node-2", false) { At = Start.AddSeconds(25) });
         Assert.Equal(
-            ["node-2 is reachable again after 15 s.", "node-3 is reachable again after 20 s."],
-            EventTimeline.Of(_events).Select(entry => entry.Message));
+            ["node-2 did not respond for 15 s.", "node-3 did not respond for 20 s."],
+            Timeline.Select(entry => entry.Message));
     }
 
     [Fact]
@@ -112,11 +113,8 @@ public sealed class EventTimelineTests
 
         Assert.Equal(
             ["node-3 did not respond for 30 s, and is no longer a member.", "node-3 was removed."],
-            EventTimeline.Of(_events).Select(entry => entry.Message));
-        Assert.Equal(
-            ["node-3 stopped responding.", "node-3 was removed."],
-            MetricsAnnotations.Of(_events, [], Start).Markers.Select(marker => marker.Text));
-        Assert.Equal(2, EventDigest.Of(_events, count: 5).Count);
+            Timeline.Select(entry => entry.Message));
+        Assert.Equal([Tone.Bad, Tone.Good, Tone.Good], MetricsAnnotations.Of(Timeline, [], Start).Markers.Select(marker => marker.Tone));
     }
 
     [Fact]
@@ -124,7 +122,7 @@ public sealed class EventTimelineTests
     {
         AddEvent("node-1", Member("node-2", MemberState.Ready, ChangePhase.None, 0));
         AddEvent("node-5", Member("node-2", MemberState.Ready, ChangePhase.None, 600));
-        Assert.Equal(Start, Assert.Single(EventTimeline.Of(_events)).UpdatedAt);
+        Assert.Equal(Start, Assert.Single(Timeline).UpdatedAt);
     }
 
     [Fact]
@@ -136,16 +134,38 @@ public sealed class EventTimelineTests
         }
 
         Assert.Equal(
-            ["node-1 delivered all hints to node-3 (peak backlog: 2).", "node-1 delivered all hints to node-3 (peak backlog: 30)."],
-            EventTimeline.Of(_events).Select(entry => entry.Message));
+            ["All hints for node-3 were delivered (peak backlog: 2).", "All hints for node-3 were delivered (peak backlog: 30)."],
+            Timeline.Select(entry => entry.Message));
+    }
+
+    [Fact]
+    public void Incident_replaces_the_reports_of_its_nodes_but_not_those_of_others()
+    {
+        _incidents.Add(new(IncidentKind.Outage, Start)
+        {
+            End = Start.AddSeconds(45),
+            State = IncidentState.Ended,
+            NodeIds = ["node-3"],
+            Phases = [new(Start, HealthLevel.Degraded, "node-3 is frozen or cut off.", "")],
+        });
+        AddEvent("node-1", new HealthEvent("node-3", true) { At = Start.AddSeconds(-2) });
+        AddEvent("node-1", new HintsEvent("node-3", 7) { At = Start.AddSeconds(5) });
+        AddEvent("node-4", new HealthEvent("node-5", true) { At = Start.AddSeconds(10) });
+        AddEvent("node-3", new HealthEvent("node-1", true) { At = Start.AddSeconds(45) });
+        AddEvent("node-1", new HealthEvent("node-3", false) { At = Start.AddSeconds(46) });
+        AddEvent("node-1", new HintsEvent("node-3", 0) { At = Start.AddSeconds(90) });
+
+        Assert.Equal(["node-3", "node-5"], Timeline.Select(entry => Assert.Single(entry.NodeIds)));
+        Assert.Equal((Start, Start.AddSeconds(45)), (Timeline[0].StartedAt, Timeline[0].UpdatedAt));
+        Assert.True(EventFilter.Of("problem", "node-3", kind: null).Accepts(Timeline[0]));
     }
 
     [Fact]
     public void Filter_survives_a_round_trip_through_the_URL()
     {
         AddEvent("node-2", new HintsEvent("node-3", 1) { At = Start });
-        var hints = EventTimeline.Of(_events)[0];
-        var filter = new EventFilter(Tone.Warn, "node-2", EventKind.Hints);
+        var hints = Timeline[0];
+        var filter = new EventFilter(Tone.Warn, "node-3", EventKind.Hints);
         var query = filter.ToQuery();
         Assert.Equal(filter, EventFilter.Of(query["severity"] as string, query["node"] as string, query["kind"] as string));
         Assert.True(filter.Accepts(hints));

@@ -3,6 +3,7 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Components.Pages.Events;
 using DaprDynamo.Portal.Components.Shared;
+using DaprDynamo.Portal.Tests.Live;
 using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
 using MudBlazor;
@@ -70,6 +71,23 @@ public sealed class EventsPageTests : PortalTestContext
         page.WaitForAssertion(() => Assert.Equal(200, page.FindAll(".event").Count));
         await page.Find(".older button").ClickAsync();
         Assert.Equal(india.Format(_start, "MMM d, HH:mm:ss"), page.FindAll(".event time")[200].TextContent);
+    }
+
+    [Fact]
+    public void Past_incident_leads_the_page_and_links_to_its_time()
+    {
+        Cluster.Update(_ => TestSnapshots.Of(3).WithDead("node-2", "node-3"));
+        Cluster.Update(_ => TestSnapshots.Of(3));
+        Events.Add("node-1", new MemberEvent("node-6", MemberState.Ready, ChangePhase.None, false) { At = _start.AddDays(1) });
+
+        var incident = Render<EventsPage>().WaitForElement(".event");
+
+        Assert.Equal(["node-2", "node-3"], incident.QuerySelectorAll(".node-name").Select(node => node.TextContent));
+        Assert.Contains("Reads and writes fail", incident.QuerySelector(".impact")!.TextContent, StringComparison.Ordinal);
+        Assert.Collection(
+            incident.QuerySelectorAll(".period a").Select(link => link.GetAttribute("href")),
+            href => Assert.Matches(@"^traces\?from=.+&to=", href),
+            href => Assert.Matches(@"^charts\?from=.+&to=", href));
     }
 
     private void AddMemberEvent(string nodeId) =>

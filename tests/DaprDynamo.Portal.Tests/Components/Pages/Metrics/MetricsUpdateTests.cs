@@ -14,7 +14,7 @@ namespace DaprDynamo.Portal.Tests.Components.Pages.Metrics;
 public sealed class MetricsUpdateTests : PortalTestContext
 {
     private static readonly DateTimeOffset Start =
-        MetricsProgress.RoundDown(DateTimeOffset.UtcNow.AddMinutes(-12), TimeSpan.FromMinutes(1));
+        MetricsRange.RoundDown(DateTimeOffset.UtcNow.AddMinutes(-12), TimeSpan.FromMinutes(1));
 
     private readonly FakeTimeProvider _time;
     private long _requests;
@@ -92,32 +92,6 @@ public sealed class MetricsUpdateTests : PortalTestContext
     }
 
     [Fact]
-    public async Task Idle_cluster_renders_nothing_until_the_next_request()
-    {
-        Render<MudPopoverProvider>();
-        RunNode(seconds: 10, requestsPerSecond: 1);
-        RunNode(seconds: 60, requestsPerSecond: 0);
-        var page = Render<MetricsPage>();
-        page.WaitForElement(".paused");
-        var tiles = page.FindComponent<MetricsTiles>();
-        var renderCount = tiles.RenderCount;
-        for (var step = 0; step < 20; step++)
-        {
-            RunNode(seconds: 5, requestsPerSecond: 0);
-            await page.InvokeAsync(() => { });
-        }
-
-        Assert.Equal(renderCount, tiles.RenderCount);
-        await Poll.UntilAsync(
-            () =>
-            {
-                RunNode(seconds: 5, requestsPerSecond: 1);
-                return page.FindAll(".paused").Count == 0;
-            },
-            () => $"The charts did not resume.\n{page.Markup}");
-    }
-
-    [Fact]
     public async Task Page_opened_with_the_portal_shows_the_first_counts_of_an_idle_cluster()
     {
         Render<MudPopoverProvider>();
@@ -129,10 +103,10 @@ public sealed class MetricsUpdateTests : PortalTestContext
         await Poll.UntilAsync(
             () =>
             {
-                _time.Advance(TimeSpan.FromSeconds(1));
-                return page.FindComponent<MetricsTiles>().Instance is { View.Total.HasData: true, IsPaused: true };
+                RunNode(seconds: 1, requestsPerSecond: 0);
+                return page.FindComponent<MetricsTiles>().Instance.View.Total.HasData;
             },
-            () => $"The charts did not show the first step and then pause.\n{page.Markup}");
+            () => $"The charts did not show the first step.\n{page.Markup}");
     }
 
     [Fact]
@@ -167,7 +141,7 @@ public sealed class MetricsUpdateTests : PortalTestContext
                 ReadsWithSiblings = 0,
                 Hints = new(new Dictionary<string, long> { ["node-2"] = hasHints ? 5 : 0 }, 100, 0, 0, 0, 1),
             };
-            Activity.Add("node-1", stats.WithDiskProbes(), now);
+            Activity.Add("node-1", stats, now);
         }
     }
 }

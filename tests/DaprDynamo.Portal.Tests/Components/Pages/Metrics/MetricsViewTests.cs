@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Bunit;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.Portal.Components.Pages.Events;
 using DaprDynamo.Portal.Components.Pages.Metrics;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
@@ -121,29 +122,12 @@ public sealed class MetricsViewTests : PortalTestContext
             new HealthEvent("node-3", false) { At = Start.AddSeconds(3) },
             new HealthEvent("node-3", false) { At = Start.AddSeconds(4) },
             new MemberEvent("node-4", MemberState.Left, ChangePhase.None, false) { At = Start.AddSeconds(5) },
-            new MemberEvent("node-2", MemberState.Ready, ChangePhase.None, false) { At = Start.AddSeconds(6) },
         ];
         var events = reports.Select((report, index) => new ClusterEvent(index, "node-1", report));
         Assert.Equal(
-            ["node-3 stopped responding.", "node-3 is reachable again.", "node-4 has left."],
-            MetricsAnnotations.Of([.. events], [], Start).Markers.Select(marker => marker.Text));
-    }
-
-    [Theory]
-    [InlineData(5)]
-    [InlineData(60)]
-    public void Charts_pause_while_the_cluster_is_idle_and_resume_with_a_request(int intervalSeconds)
-    {
-        NodeStep[] idle = [Served("node-1", "get", 0)];
-        NodeStep[] busy = [Served("node-1", "get", 1)];
-        var paused = ProgressAfter([idle, busy, .. Enumerable.Repeat(idle, 30)]);
-        Assert.True(paused.IsPaused);
-        Assert.Equal(paused, ProgressAfter([idle, busy, .. Enumerable.Repeat(idle, 100)]));
-        Assert.False(ProgressAfter([idle, busy, .. Enumerable.Repeat(idle, 100), busy, idle]).IsPaused);
-        Assert.False(ProgressAfter([idle, busy, .. Enumerable.Repeat(idle, 100), [], []]).IsPaused);
-
-        MetricsProgress ProgressAfter(NodeStep[][] steps) => MetricsProgress.Of(
-            new PortalSnapshot { Activity = WindowOf(steps) }, Start.AddSeconds(5 * steps.Length), TimeSpan.FromSeconds(intervalSeconds));
+            [(0, Tone.Bad), (3, Tone.Good), (5, Tone.Good)],
+            MetricsAnnotations.Of(EventTimeline.Of([.. events], []), [], Start).Markers
+                .Select(marker => ((marker.At - Start).Seconds, marker.Tone)).Order());
     }
 
     private static MetricsView ViewOf(ActivityWindow window, MetricsQuery? query = null) =>

@@ -3,6 +3,7 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Components.Pages.Overview;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Live.Health;
 using DaprDynamo.Portal.Tests.Live;
 using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
@@ -49,23 +50,23 @@ public sealed class OverviewPageTests : PortalTestContext
     public void Time_in_the_URL_moves_the_whole_page()
     {
         var then = TestSnapshots.Of(5).With("node-2", node => node with { Feed = FeedState.Lost }).WithVerdicts("node-2");
-        var snapshot = new PortalSnapshot { Cluster = then, Health = ClusterHealth.Evaluate(then, 0) };
+        var snapshot = new PortalSnapshot { Cluster = then, Health = ClusterHealth.Evaluate(then, RecentErrors.None) };
         AddPastSnapshot(snapshot, DateTimeOffset.UtcNow.AddMinutes(-3.1));
         AddPastSnapshot(new PortalSnapshot { Cluster = TestSnapshots.Of(3) }, DateTimeOffset.UtcNow.AddMinutes(-1));
         Cluster.Update(cluster => cluster.WithVerdicts());
-        Events.Add("node-1", new HealthEvent("node-3", IsSuspect: false) { At = DateTimeOffset.UtcNow });
+        Events.Add("node-1", new HealthEvent("node-3", IsSuspect: true) { At = DateTimeOffset.UtcNow });
 
         var page = Open($"?at={TimeTravel.FormatForUrl(DateTimeOffset.UtcNow.AddMinutes(-3))}");
         page.WaitForAssertion(() => Assert.Equal(5, page.FindAll("g.node").Count));
         Assert.Equal(5, page.FindAll(".nodes tbody tr").Count);
-        Assert.StartsWith("Do not stop any node", page.Find(".safety h2").TextContent, StringComparison.Ordinal);
+        Assert.StartsWith("Do not stop any node", page.Find(".stop-check h2").TextContent, StringComparison.Ordinal);
         Assert.Empty(page.FindAll(".events li"));
         Assert.Contains("&to=", page.FindAll("a.tile")[1].GetAttribute("href"), StringComparison.Ordinal);
         Assert.Contains("The health in the header stays live", page.Find(".past-notice").TextContent, StringComparison.Ordinal);
 
         page.FindAll("button").Single(button => button.TextContent.Trim() == "Back to now").Click();
         page.WaitForAssertion(() => Assert.Equal(3, page.FindAll("g.node").Count));
-        Assert.Equal("Any one node can fail", page.Find(".safety h2").TextContent);
+        Assert.Equal("Good", page.Find(".safety").GetAttribute("data-tone"));
         Assert.Single(page.FindAll(".events li"));
     }
 
@@ -125,7 +126,7 @@ public sealed class OverviewPageTests : PortalTestContext
     {
         Cluster.Update(cluster => cluster.WithVerdicts().With("node-2", member => member with { IsReady = true }));
         var page = Open("");
-        Assert.Equal(DataSafety.Checking.Headline, page.Find(".safety h2").TextContent);
+        Assert.Equal(DataSafety.Checking.Headline, page.Find(".stop-check h2").TextContent);
         Assert.All(page.FindAll(".verdict"), cell => Assert.Equal("unknown", cell.TextContent));
     }
 
@@ -157,15 +158,27 @@ public sealed class OverviewPageTests : PortalTestContext
     }
 
     [Fact]
-    public void Empty_cluster_offers_sample_data_to_operators()
+    public void Only_an_empty_local_cluster_offers_sample_data_and_only_to_operators()
     {
         Cluster.Update(_ => ClusterWithoutKeys());
-        var demo = Assert.Single(Open("").FindAll("section.demo"));
-        Assert.DoesNotContain("Add a node", demo.TextContent, StringComparison.Ordinal);
+        Assert.Empty(Open("").FindAll("section.demo"));
+        Starter = new FakeStarter();
+        Assert.Single(Open("").FindAll("section.demo"));
         User.MayChange = false;
         var page = Open("");
         Assert.Empty(page.FindAll("section.demo"));
         Assert.DoesNotContain(page.FindAll("button"), button => button.TextContent.Contains("Demo", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Banner_shows_what_fails_and_then_the_cause_with_its_remedy()
+    {
+        Cluster.Update(cluster => cluster.WithDead("node-2", "node-3"));
+
+        var statements = Open("").FindAll(".safety .statement");
+
+        Assert.Equal(["impact", "reason", "stop-check"], statements.Select(statement => statement.ClassList[1]));
+        Assert.Contains("daprdynamo recover", statements[1].TextContent, StringComparison.Ordinal);
     }
 
     private static ClusterSnapshot ClusterWithoutKeys()

@@ -39,19 +39,6 @@ public sealed class RingDiagramTests : PortalTestContext
     }
 
     [Fact]
-    public void New_statistics_redraw_neither_the_copies_nor_the_marks()
-    {
-        var cluster = TestSnapshots.Of(5, 256);
-        var view = RingView.Of(cluster)!;
-        var diagram = RenderDiagram(view);
-        var next = RingView.Of(cluster.With("node-1", node => node with { Stats = TestStats.Of(1) }), animation: null, view)!;
-        var (bands, marks) = (diagram.FindComponent<RingBands>(), diagram.FindComponent<RingMarks>());
-        var renderCounts = (bands.RenderCount, marks.RenderCount);
-        diagram.Render(parameters => parameters.Add(ring => ring.View, next));
-        Assert.Equal(renderCounts, (bands.RenderCount, marks.RenderCount));
-    }
-
-    [Fact]
     public void Unreachable_node_is_labelled_and_its_copies_are_hatched()
     {
         var diagram = RenderDiagram(RingView.Of(TestSnapshots.Of(4).With("node-2", node => node with { Feed = FeedState.Lost }))!);

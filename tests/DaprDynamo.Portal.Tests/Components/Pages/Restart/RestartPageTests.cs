@@ -11,7 +11,6 @@ using DaprDynamo.Portal.Nodes;
 using DaprDynamo.Portal.Restarts;
 using DaprDynamo.Portal.Tests.Live;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Restart;
@@ -262,7 +261,7 @@ public sealed class RestartPageTests : PortalTestContext
     private async Task StepAsync(FakeSwitch? local = null)
     {
         var probe = new RestartProbe(Services.GetRequiredService<DaprDynamoAdminClient>(), Cluster, local);
-        using var driver = new RestartDriver(Guide, probe, TimeProvider.System, NullLogger<RestartDriver>.Instance, local);
+        var driver = new RestartDriver(Guide, probe, TimeProvider.System, local);
         await driver.StepAsync(CancellationToken.None);
     }
 

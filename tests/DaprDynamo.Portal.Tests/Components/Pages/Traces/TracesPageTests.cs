@@ -174,24 +174,6 @@ public sealed class TracesPageTests : PortalTestContext
         Assert.Equal("08:34:06.000", page.Find(".trace-row .time").TextContent);
     }
 
-    [Fact]
-    public void Polls_of_an_idle_cluster_do_not_render_the_list()
-    {
-        AddTraces(RequestWithKey("one", 1));
-        var page = Render<TracesPage>();
-        page.WaitForAssertion(() => Assert.Empty(page.FindAll(".count [role=status]")));
-        var list = page.FindComponent<LiveList>();
-        var renderCount = list.RenderCount;
-
-        Traces.Add("node-1", []);
-        Cluster.Update(snapshot => snapshot with { });
-
-        // The notice refreshes less often than the list. Once it shows a later change, the list has seen the idle polls too.
-        Traces.AddUntracedErrors(1, TestRequests.Start);
-        page.WaitForElement(".flood");
-        Assert.Equal(renderCount, list.RenderCount);
-    }
-
     private static string EmptyStateText(IRenderedComponent<TracesPage> page) =>
         page.WaitForElement(".empty-state").TextContent;
 

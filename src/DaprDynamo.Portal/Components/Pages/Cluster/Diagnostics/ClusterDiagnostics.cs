@@ -1,5 +1,6 @@
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Shared;
+using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
 
@@ -12,7 +13,6 @@ public sealed class ClusterDiagnostics
     {
         Reports = reports;
         _findings = DiagnosisRules.Diagnose(reports);
-        Content = new DisplayedContent(this);
     }
 
     /// <summary>The snapshot before the first poll.</summary>
@@ -20,9 +20,6 @@ public sealed class ClusterDiagnostics
 
     /// <summary>The report of each node that has been polled, in natural ID order.</summary>
     public IReadOnlyList<NodeReport> Reports { get; }
-
-    /// <summary>What each page displays of this snapshot.</summary>
-    internal DisplayedContent Content { get; }
 
     /// <summary>Returns a node's report; null if the node has not been polled.</summary>
     public NodeReport? ReportOf(string nodeId) => Reports.FirstOrDefault(report => report.NodeId == nodeId);
@@ -43,18 +40,13 @@ public sealed class ClusterDiagnostics
     internal bool HasBadLinkToOldNode(string nodeId) =>
         ListUnexplainedLinks(nodeId).Exists(link => ReportOf(link.NodeId)?.Failure == ReportFailure.Unsupported);
 
-    /// <summary>Returns the snapshot after a poll of all nodes; this instance if nothing has changed materially.</summary>
+    /// <summary>Returns the snapshot after a poll of all nodes.</summary>
     /// <param name="arrived">The reports that have arrived.</param>
     /// <param name="lateIds">The nodes whose reports are still awaited. They keep their previous reports.</param>
     internal ClusterDiagnostics With(IEnumerable<NodeReport> arrived, IReadOnlyCollection<string> lateIds)
     {
         var latest = arrived.Select(report => KeepLinksTo(lateIds, report)).Concat(lateIds.Select(ReportOf).OfType<NodeReport>());
-        var exact = new ClusterDiagnostics([.. latest.OrderBy(report => report.NodeId, NodePalette.NaturalOrder)]);
-        var reports = exact.Reports.Select(Smooth).ToList();
-        var smoothed = reports.SequenceEqual(Reports) ? this : new ClusterDiagnostics(reports);
-
-        // A figure can cross a rule's threshold with a change that is too small to display. The causes must follow the exact figures.
-        return smoothed.ListCauses().SequenceEqual(exact.ListCauses()) ? smoothed : exact;
+        return new([.. latest.OrderBy(report => report.NodeId, NodePalette.NaturalOrder)]);
     }
 
     /// <summary>
@@ -72,11 +64,4 @@ public sealed class ClusterDiagnostics
         var links = node.Peers.Select(link => lateIds.Contains(link.NodeId) ? previous?.LinkTo(link.NodeId) ?? link : link);
         return report with { Diagnostics = node with { Peers = [.. links] } };
     }
-
-    private IEnumerable<(string NodeId, Cause Cause)> ListCauses() =>
-        Reports.SelectMany(report => FindingsOf(report.NodeId).Select(finding => (report.NodeId, finding.Cause)));
-
-    private NodeReport Smooth(NodeReport report) => report.Diagnostics is { } latest
-        ? report with { Diagnostics = ReportSmoothing.Apply(ReportOf(report.NodeId)?.Diagnostics, latest) }
-        : report;
 }

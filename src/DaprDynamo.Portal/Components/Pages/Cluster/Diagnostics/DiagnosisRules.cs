@@ -1,5 +1,6 @@
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Shared;
+using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
 
@@ -50,6 +51,7 @@ public static class DiagnosisRules
             node.Disk?.Fault is { } fault ? new Finding(Cause.DiskFault, fault) : null,
             FindStall(node.Process) ?? FindSlowDisk(node, running.Where(peer => peer.NodeId != report.NodeId)),
             links.FindSlowLinks(report.NodeId),
+            FindBusyHost(node.Process),
             FindExhaustion(Cause.MemoryLimit, node.Process.MemoryBytes, DisplayFormat.Size)
                 ?? FindExhaustion(Cause.MemoryLimit, node.Process.HeapBytes, DisplayFormat.Size, "In use on the managed heap"),
             FindExhaustion(Cause.FileDescriptorLimit, node.Process.FileDescriptors, DisplayFormat.Rounded),
@@ -109,6 +111,13 @@ public static class DiagnosisRules
         var usage = DiagnosticsFormat.Usage(process.CpuCores, DiagnosticsFormat.Cores);
         return isCpuLimited ? new Finding(Cause.CpuLimit, $"The process used {usage} in the last minute{throttling}.{StallNote}") : null;
     }
+
+    private static Finding? FindBusyHost(ProcessDiagnostics process) => process.HostCpuShare is >= NearLimitShare and var share
+        ? new Finding(
+            Cause.BusyHost,
+            $"The machine's processors were busy for {DiagnosticsFormat.Percent(share)} of the last minute. "
+            + $"This process used {DiagnosticsFormat.Usage(process.CpuCores, DiagnosticsFormat.Cores)}.")
+        : null;
 
     private static string Describe(PauseSummary pauses) =>
         $"{DisplayFormat.Milliseconds(pauses.TotalMs)} of the last minute; "

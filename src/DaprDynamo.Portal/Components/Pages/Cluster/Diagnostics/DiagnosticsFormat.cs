@@ -1,13 +1,16 @@
 using System.Globalization;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Shared;
+using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
 
-/// <summary>Formats a node's measurements, without more precision than <see cref="ReportSmoothing"/> preserves.</summary>
+/// <summary>Formats a node's measurements.</summary>
 internal static class DiagnosticsFormat
 {
     internal static string Percent(double share) => string.Create(CultureInfo.InvariantCulture, $"{100 * share:0} %");
+
+    internal static string HostCpu(ProcessDiagnostics process) => process.HostCpuShare is { } share ? Percent(share) : "unknown";
 
     internal static string Cores(double cores) =>
         string.Create(CultureInfo.InvariantCulture, $"{cores:0.##} {(cores == 1 ? "core" : "cores")}");

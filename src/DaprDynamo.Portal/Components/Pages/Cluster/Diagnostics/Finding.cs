@@ -21,6 +21,7 @@ public sealed record Finding(Cause Cause, string Evidence)
             "Look for a suspended or migrating virtual machine, swapping, a debugger, or other programs that occupy the processors."),
         Cause.GarbageCollection => ("Garbage collection", "Give the node more memory, or reduce the size of values and batches."),
         Cause.CpuLimit => ("CPU limit", "Raise the node's CPU limit, or add nodes."),
+        Cause.BusyHost => ("Host CPU saturated", "Move other programs off the machine, or give it more processors."),
         Cause.DiskFault => ("Faulty disk", "Check the machine's kernel log, and replace the volume if it does not recover."),
         Cause.SlowDisk => ("Slow disk", "Check the volume's I/O limits, and whether other programs use the same disk."),
         Cause.SlowLink => ("Slow link", "Check the network between these nodes, including any proxy or Dapr sidecar on the path."),
@@ -52,6 +53,9 @@ public enum Cause
 
     /// <summary>The process uses all the CPU time that it may.</summary>
     CpuLimit,
+
+    /// <summary>All processors of the machine are busy, so the process must wait for one.</summary>
+    BusyHost,
 
     /// <summary>The disk is stalled or returns errors.</summary>
     DiskFault,

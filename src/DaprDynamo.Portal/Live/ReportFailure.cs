@@ -1,0 +1,55 @@
+using System.Net;
+using DaprDynamo.Client;
+
+namespace DaprDynamo.Portal.Live;
+
+/// <summary>The reason why the portal did not get a report from a node.</summary>
+public enum ReportFailure
+{
+    /// <summary>The node runs a release before 0.3.0, which has no diagnostics.</summary>
+    Unsupported,
+
+    /// <summary>The request got no response in time.</summary>
+    TimedOut,
+
+    /// <summary>The node's Dapr sidecar responded, but could not pass the request to the node.</summary>
+    OnlySidecarResponds,
+
+    /// <summary>The portal's Dapr sidecar could not connect to the node's sidecar.</summary>
+    SidecarUnreachable,
+
+    /// <summary>Dapr's name resolution found no healthy instance of the node.</summary>
+    NotFoundByDapr,
+
+    /// <summary>The connection failed, or the response was another error.</summary>
+    Failed,
+}
+
+/// <summary>
+/// Classifies a failed request for a node's report. If the portal calls the node through Dapr, the node cannot report an outage of its
+/// own sidecar, so the only evidence is the error message of the portal's sidecar.
+/// </summary>
+internal static class ReportFailures
+{
+    // Excerpts from the messages of Dapr 1.17, which returns all these errors with status 500.
+    private static readonly (string Excerpt, ReportFailure Failure)[] DaprErrors =
+    [
+        ("app channel", ReportFailure.OnlySidecarResponds),
+        ("app is not in a healthy state", ReportFailure.OnlySidecarResponds),
+        ("code = Unavailable", ReportFailure.SidecarUnreachable),
+        ("code = DeadlineExceeded", ReportFailure.TimedOut),
+        ("no healthy services found", ReportFailure.NotFoundByDapr),
+        ("failed to query healthy consul services", ReportFailure.NotFoundByDapr),
+        ("couldn't find service", ReportFailure.NotFoundByDapr),
+    ];
+
+    internal static ReportFailure Classify(DaprDynamoException failure) => failure switch
+    {
+        { InnerException: OperationCanceledException } => ReportFailure.TimedOut,
+        { Status: HttpStatusCode.InternalServerError, ProblemType: null } => DaprErrors
+            .Where(error => failure.Message.Contains(error.Excerpt, StringComparison.Ordinal))
+            .Select(error => error.Failure)
+            .FirstOrDefault(ReportFailure.Failed),
+        _ => ReportFailure.Failed,
+    };
+}
