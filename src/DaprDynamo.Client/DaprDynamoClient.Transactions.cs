@@ -49,6 +49,7 @@ public sealed partial class DaprDynamoClient
     /// <param name="keys">The keys to read. Each counts as one of the transaction's 10,000 operations.</param>
     /// <param name="update">
     /// Adds writes and checks, on any keys, to the transaction. It may be called several times. If it adds none, nothing is sent.
+    /// An asynchronous function must be <c>async</c> or return a <see cref="Task"/>: a returned <see cref="ValueTask"/> is not awaited.
     /// </param>
     /// <param name="maxTries">The maximum number of attempts, 1 or more. The delay between attempts increases, up to one second.</param>
     /// <param name="cancellationToken">Cancels the update. The transaction may still take effect.</param>

@@ -28,15 +28,17 @@ internal sealed class VoteReader(NodeContext node, AcceptorClient acceptors)
             operation.Key,
             static votes => UncommittedWrite.Find(votes) is not null || UncommittedWrite.FindIntent(votes) is not null);
         var write = UncommittedWrite.Find(VotesOf(round));
+        var withheldSizeBytes = round.WithheldSizeBytes;
         if (write is null && UncommittedWrite.FindIntent(VotesOf(round)) is { Role: Intent intent } proposal)
         {
             var atAnchor = await ReadUntilAsync(
                 operation, intent.Anchor, votes => UncommittedWrite.FindAtAnchor(proposal, votes) is not null);
             write = UncommittedWrite.FindAtAnchor(proposal, VotesOf(atAnchor));
+            withheldSizeBytes = Math.Max(withheldSizeBytes, atAnchor.WithheldSizeBytes);
         }
 
         return write is null
-            ? new(Record: null, round.WithheldSizeBytes)
+            ? new(Record: null, withheldSizeBytes)
             : new(CompleteResponsesOf(round).Aggregate(write, static (all, response) => all.Merge(response.Versions)), 0);
     }
 

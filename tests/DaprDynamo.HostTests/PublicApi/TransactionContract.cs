@@ -164,6 +164,16 @@ public abstract class TransactionContract(IApiUnderTest target, ITestOutputHelpe
         Assert.Equal([null], await ReadAsync(_a));
     }
 
+    [Fact]
+    public async Task Query_that_asks_to_keep_siblings_rejects_an_unconditional_put()
+    {
+        var body = $$"""{"atomic":true,"operations":[{{Put(_a, "1")}}]}""";
+
+        (await Api.SendAsync(HttpMethod.Post, "/v1?overwrite=false", body)).ShouldBeProblem(400);
+
+        Assert.Equal([null], await ReadAsync(_a));
+    }
+
     private static string Put(string key, string value) => $$"""{"put":"{{key}}","value":{{value}}}""";
 
     private static string Get(string key) => $$"""{"get":"{{key}}"}""";

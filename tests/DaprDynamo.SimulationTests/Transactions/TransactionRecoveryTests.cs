@@ -164,11 +164,13 @@ public sealed class TransactionRecoveryTests
     }
 
     [Theory]
-    [InlineData(true, true)]
-    [InlineData(true, false)]
-    [InlineData(false, true)]
-    public void Quorum_read_learns_the_outcome_of_a_small_transaction_without_any_proposer(bool isDecided, bool writesAnchor)
+    [InlineData(true, true, 3)]
+    [InlineData(true, true, 100_000)]
+    [InlineData(true, false, 3)]
+    [InlineData(false, true, 3)]
+    public void Quorum_read_learns_the_outcome_of_a_small_transaction_without_any_proposer(bool isDecided, bool writesAnchor, int size)
     {
+        var anchorValue = new string('a', size);
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var keys = scenario.SpreadKeys(2);
         scenario.Transact(Put(keys[0], "old"), Put(keys[1], "old"));
@@ -177,16 +179,26 @@ public sealed class TransactionRecoveryTests
         var intentId = scenario.Step(new WriteIntent(keys[1], attemptId, 1, [Put(keys[1], "new")], keys[0]) { MayRespondEarly = true }).Id;
         if (isDecided)
         {
-            var onAnchor = writesAnchor ? Put(keys[0], "new") : Check(keys[0], Condition.AnyValue);
+            var onAnchor = writesAnchor ? Put(keys[0], anchorValue) : Check(keys[0], Condition.AnyValue);
             scenario.Step(new Decide(keys[0], attemptId, 1, [onAnchor]) { Intents = [new(keys[1], intentId)], MayRespondEarly = true });
         }
 
         scenario.Run(TimeSpan.FromMilliseconds(50));
-        scenario.Cluster.Network.Conditions.Block((_, _, request) => request.Unbundle().Any(part => part is CoordinateOperation));
+        var forwarded = new List<CoordinateOperation>();
+        scenario.Cluster.Network.Conditions.Block((_, _, request) =>
+        {
+            var operations = request.Unbundle().OfType<CoordinateOperation>().ToList();
+            forwarded.AddRange(operations);
+            return operations.Count > 0;
+        });
 
-        var values = keys.SelectMany(key => Scenario.ValuesOf(scenario.Execute(scenario.AnyNode(), new ReadKey(key, null)).Versions));
+        foreach (var node in scenario.Cluster.Nodes)
+        {
+            var values = keys.SelectMany(key => Scenario.ValuesOf(scenario.Execute(node, new ReadKey(key, null)).Versions));
+            Assert.Equal([isDecided && writesAnchor ? anchorValue : "old", isDecided ? "new" : "old"], values);
+        }
 
-        Assert.Equal([isDecided && writesAnchor ? "new" : "old", isDecided ? "new" : "old"], values);
+        Assert.DoesNotContain(forwarded, request => request.Operation is ReadKey);
     }
 
     [Fact]

@@ -25,7 +25,7 @@ internal sealed class TransactionParser(OperationRules rules)
         foreach (var (index, item) in request.Items.Index())
         {
             var options = request.OptionsOf(item);
-            var problem = item.Problem ?? FindUnsupportedOption(item);
+            var problem = item.Problem ?? FindUnsupportedOption(item, options);
             var (single, invalid) = problem is null ? ParseOperation(item, options) : (null, problem);
             if (single is null)
             {
@@ -59,21 +59,22 @@ internal sealed class TransactionParser(OperationRules rules)
         return (new(transaction, parsed), null);
     }
 
-    private static Problem? FindUnsupportedOption(BatchItem item) => item.Options switch
+    private static Problem? FindUnsupportedOption(BatchItem item, OperationOptions withDefaults) => item.Options switch
     {
         { Quorum: not null } => Problem.BadRequest("A transaction has one quorum. Send it as the query parameter 'quorum'."),
         { IdempotencyKey.Count: > 0 } =>
             Problem.BadRequest("A transaction has one idempotency key. Send it as the header 'Idempotency-Key'."),
         { TimeToLive: not null } when item.IsGet => Problem.BadRequest("A 'get' in a transaction cannot extend an expiry."),
         { Conditions.HasAnyCondition: false } when item.IsCheck => Problem.BadRequest("A 'check' needs 'ifMatch' or 'ifNoneMatch'."),
-        { Conditions.HasAnyCondition: false, OverwritesAllSiblings: not true } when AsksToKeepSiblings(item) => Problem.BadRequest(
-            "A write in a transaction replaces all values of its key, so 'clock' and 'overwrite': false cannot protect unseen values. "
-            + "Send the key's ETag in 'ifMatch'."),
+        { Conditions.HasAnyCondition: false, OverwritesAllSiblings: not true } when AsksToKeepSiblings(item, withDefaults) =>
+            Problem.BadRequest(
+                "A write in a transaction replaces all values of its key, so 'clock' and 'overwrite': false cannot protect unseen values. "
+                + "Send the key's ETag in 'ifMatch'."),
         _ => null,
     };
 
-    private static bool AsksToKeepSiblings(BatchItem item) => HttpMethods.IsPut(item.Method)
-        ? item.Body.CausalContextToken is not null || item.Options.OverwritesAllSiblings is false
+    private static bool AsksToKeepSiblings(BatchItem item, OperationOptions withDefaults) => HttpMethods.IsPut(item.Method)
+        ? item.Body.CausalContextToken is not null || withDefaults.OverwritesAllSiblings is false
         : item.Body.CausalContextToken is not null && HttpMethods.IsDelete(item.Method);
 
     private (ParsedOperation? Parsed, Problem? Problem) ParseOperation(BatchItem item, OperationOptions options)
