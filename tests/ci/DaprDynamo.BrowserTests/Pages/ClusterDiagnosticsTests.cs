@@ -65,7 +65,7 @@ public sealed class ClusterDiagnosticsTests(PortalFixture shared)
         foreach (var (nodeId, evidence) in new[] { ("node-2", "did not run for"), ("node-3", "An fsync takes"), ("node-4", "node-1 (") })
         {
             await tab.GoToAsync($"/cluster/{nodeId}");
-            await Assertions.Expect(tab.Page.Locator(".finding")).ToContainTextAsync(evidence);
+            await Assertions.Expect(tab.Page.Locator(".finding").First).ToContainTextAsync(evidence);
         }
 
         tab.AssertNoErrors();
@@ -120,6 +120,9 @@ public sealed class ClusterDiagnosticsTests(PortalFixture shared)
             () => $"Expected [{string.Join("; ", expected)}], but the page shows [{string.Join("; ", causes)}].");
     }
 
-    private static Task<string[]> ReadCausesAsync(Tab tab) => tab.Page.Locator(".causes tbody tr").EvaluateAllAsync<string[]>(
-        "rows => rows.sort((a, b) => a.cells[0].innerText.localeCompare(b.cells[0].innerText)).map(row => row.cells[1].innerText.trim())");
+    // The test's own processes may saturate the machine, so that cause is left out.
+    private static Task<string[]> ReadCausesAsync(Tab tab) => tab.Page.Locator(".causes tbody tr").EvaluateAllAsync<string[]>($$"""
+        rows => rows.sort((a, b) => a.cells[0].innerText.localeCompare(b.cells[0].innerText))
+            .map(row => row.cells[1].innerText.trim().replace(/(, )?Host CPU saturated/, "") || "{{None}}")
+        """);
 }

@@ -13,7 +13,7 @@ namespace DaprDynamo.BrowserTests.Pages;
 [Collection(PortalFixture.Name)]
 public sealed class ClusterPageTests(PortalFixture shared)
 {
-    private const string DotnetRunPrefix = "dotnet run --project src/DaprDynamo.Node -- ";
+    private const string ToolPrefix = "daprdynamo ";
 
     [Fact]
     public async Task Node_leave_and_join_started_on_the_page_run_to_completion()
@@ -98,11 +98,11 @@ public sealed class ClusterPageTests(PortalFixture shared)
         await tab.Page.GetByLabel("Type node-3 to confirm").FillAsync("node-3");
         await confirm.ClickAsync();
         var command = await tab.Page.GetByLabel("Command", new() { Exact = true }).TextContentAsync();
-        Assert.StartsWith(DotnetRunPrefix, command, StringComparison.Ordinal);
+        Assert.StartsWith(ToolPrefix, command, StringComparison.Ordinal);
 
-        // Run the displayed command unchanged, except that the already built assembly replaces "dotnet run".
-        var built = command!.Replace(
-            DotnetRunPrefix, $"exec dotnet '{Path.Combine(AppContext.BaseDirectory, "DaprDynamo.Node.dll")}' ", StringComparison.Ordinal);
+        // Run the displayed command unchanged, except that the already built assembly replaces the installed tool.
+        var tool = Path.Combine(AppContext.BaseDirectory, "DaprDynamo.LocalCluster.dll");
+        var built = $"exec dotnet '{tool}' {command![ToolPrefix.Length..]}";
         using var folder = new TempFolder();
         await using var pasted = ChildProcess.StartProgram("pasted command", "/bin/sh", ["-c", built], folder.Path);
         await tab.Page.ReloadAsync();

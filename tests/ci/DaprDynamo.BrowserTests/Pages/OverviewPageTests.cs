@@ -90,7 +90,7 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
         var node = tab.Page.Locator("[data-node=node-3]");
         await Assertions.Expect(node).ToHaveAttributeAsync("data-tone", "Good");
         var safety = tab.Page.GetByRole(AriaRole.Region, new() { Name = "Is my data safe?" });
-        await Assertions.Expect(safety).ToContainTextAsync("Any one node can fail");
+        await Assertions.Expect(safety).ToContainTextAsync("Your data survives the loss of any one node");
         await portal.Cluster.Node("node-3").KillAsync();
         try
         {
@@ -106,7 +106,7 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
         }
 
         await Assertions.Expect(node).ToHaveAttributeAsync("data-tone", "Good");
-        await Assertions.Expect(safety).ToContainTextAsync("Any one node can fail");
+        await Assertions.Expect(safety).ToContainTextAsync("Your data survives the loss of any one node");
         tab.AssertNoErrors();
     }
 

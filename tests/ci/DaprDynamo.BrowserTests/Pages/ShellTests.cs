@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.RegularExpressions;
 using DaprDynamo.SmokeTests;
 using DaprDynamo.TestKit.Processes;
 using Microsoft.Playwright;
@@ -67,6 +68,32 @@ public sealed class ShellTests(PortalFixture portal)
         await tab.GoToAsync("/keys");
         Assert.Equal("light", await FirstThemeAsync(tab));
         tab.AssertNoErrors();
+    }
+
+    [Fact]
+    public async Task Time_zone_is_named_and_can_be_switched_to_UTC()
+    {
+        Needs.Chromium();
+        await using var tab = await portal.Browser.OpenAsync(portal.Portal.Address);
+        var session = await tab.Page.Context.NewCDPSessionAsync(tab.Page);
+        await session.SendAsync("Emulation.setTimezoneOverride", new() { ["timezoneId"] = "Asia/Kolkata" });
+        await tab.GoToAsync("/cluster");
+
+        await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Time zone: UTC+05:30" }).ClickAsync();
+        await tab.Page.GetByText("Show times in UTC").ClickAsync();
+
+        await Assertions.Expect(tab.Page.Locator("html")).ToHaveAttributeAsync("data-time-zone", "UTC");
+        await tab.GoToAsync("/cluster");
+        await Assertions.Expect(tab.Page.Locator(".zone-menu")).ToHaveTextAsync("UTC");
+        await Assertions.Expect(tab.Page.Locator("time").First).ToHaveAttributeAsync("title", new Regex(@"UTC\+00:00$"));
+        tab.AssertNoErrors();
+    }
+
+    [Fact]
+    public async Task Live_pages_are_excluded_from_translation()
+    {
+        await using var tab = await portal.OpenAsync("/");
+        Assert.False(await tab.Page.Locator(".health-chip").EvaluateAsync<bool>("element => element.translate"));
     }
 
     [Fact]
