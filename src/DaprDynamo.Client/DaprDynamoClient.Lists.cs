@@ -52,6 +52,36 @@ public sealed partial class DaprDynamoClient
     }
 
     /// <summary>
+    /// Lists a folder's keys and subfolders, in the order of their UTF-8 bytes. Keys that contain the delimiter after the prefix are
+    /// grouped into subfolders. The cost depends on the number of entries, and not on the number of keys in the subfolders.
+    /// </summary>
+    /// <example>
+    /// <code>
+    /// await foreach (var entry in client.ListFolderAsync("orders/", "/"))
+    /// {
+    ///     Console.WriteLine(entry.IsFolder ? $"folder {entry.Name}" : entry.Name);
+    /// }
+    /// </code>
+    /// </example>
+    /// <param name="prefix">The folder, normally with the delimiter at its end; empty for the top level.</param>
+    /// <param name="delimiter">The text that ends a folder's name, such as <c>/</c>, or <c>||</c> for Dapr state.</param>
+    /// <param name="after">The entry after which the list starts; empty to start with the first entry.</param>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
+    /// <exception cref="ArgumentException"><paramref name="delimiter"/> is null or empty.</exception>
+    /// <exception cref="DaprDynamoException">
+    /// A request failed. The problem type is <see cref="ProblemTypes.NotSupportedYet"/> if it reached a node of a release before 0.4.0.
+    /// </exception>
+    public IAsyncEnumerable<FolderEntry> ListFolderAsync(
+        string prefix, string delimiter, string after = "", CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(delimiter);
+        KeyAddress.ValidateAndCountUtf8Bytes(prefix);
+        KeyAddress.ValidateAndCountUtf8Bytes(delimiter);
+        KeyAddress.ValidateAndCountUtf8Bytes(after);
+        return new PrefixOperations(_keyConnection).ReadFolderAsync(prefix, delimiter, after, cancellationToken);
+    }
+
+    /// <summary>
     /// Reads one page of keys with their values and each value's expiry. Use it to copy data, or to control paging yourself. Nodes before
     /// release 0.3.0 report the latest expiry of a key's values for each of them.
     /// </summary>

@@ -167,6 +167,11 @@ public interface IDaprDynamoClient
         string prefix = "", string after = "", CancellationToken cancellationToken = default) =>
         throw NotImplemented();
 
+    /// <inheritdoc cref="DaprDynamoClient.ListFolderAsync"/>
+    IAsyncEnumerable<FolderEntry> ListFolderAsync(
+        string prefix, string delimiter, string after = "", CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
     /// <inheritdoc cref="DaprDynamoClient.ListPageAsync"/>
     Task<KeyEntryPage<T>> ListPageAsync<T>(
         string prefix = "",

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.Json;
 using DaprDynamo.Contracts.PublicApi;
 
@@ -15,16 +16,42 @@ internal sealed class PrefixOperations(KeyConnection store)
     // node has read the whole page.
     private const int ValuesPerPage = 100;
 
+    private static readonly Comparer<byte[]> ByteOrder = Comparer<byte[]>.Create(static (x, y) => x.AsSpan().SequenceCompareTo(y));
+
     internal async IAsyncEnumerable<string> ReadKeysAsync(
         string prefix, string after, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         for (string? next = after; next is not null;)
         {
-            using var response = await ReadPageAsync(prefix, next, withValues: false, cancellationToken).ConfigureAwait(false);
+            using var response = await ReadPageAsync(prefix, next, delimiter: "", withValues: false, cancellationToken)
+                .ConfigureAwait(false);
             var page = response.ReadBody(ApiJson.Context.KeyNamePageResponse);
             foreach (var key in page.Keys)
             {
                 yield return key;
+            }
+
+            next = page.Next;
+        }
+    }
+
+    internal async IAsyncEnumerable<FolderEntry> ReadFolderAsync(
+        string prefix, string delimiter, string after, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        for (string? next = after; next is not null;)
+        {
+            using var response = await ReadPageAsync(prefix, next, delimiter, withValues: false, cancellationToken).ConfigureAwait(false);
+            var page = response.ReadBody(ApiJson.Context.KeyNamePageResponse);
+            var folders = page.Prefixes ?? throw new DaprDynamoException("Listing folders needs nodes of release 0.4.0 or later.")
+            {
+                ProblemType = ProblemTypes.NotSupportedYet,
+                Outcome = OperationOutcome.NotApplied,
+            };
+            var entries = page.Keys.Select(static key => new FolderEntry(key, IsFolder: false))
+                .Concat(folders.Select(static folder => new FolderEntry(folder, IsFolder: true)));
+            foreach (var entry in entries.OrderBy(static entry => Encoding.UTF8.GetBytes(entry.Name), ByteOrder))
+            {
+                yield return entry;
             }
 
             next = page.Next;
@@ -36,7 +63,8 @@ internal sealed class PrefixOperations(KeyConnection store)
     {
         for (string? next = after; next is not null;)
         {
-            using var response = await ReadPageAsync(prefix, next, withValues: true, cancellationToken).ConfigureAwait(false);
+            using var response = await ReadPageAsync(prefix, next, delimiter: "", withValues: true, cancellationToken)
+                .ConfigureAwait(false);
             var page = response.ReadBody(ApiJson.Context.KeyEntryPageResponse);
             foreach (var entry in page.Keys)
             {
@@ -117,14 +145,16 @@ internal sealed class PrefixOperations(KeyConnection store)
         return new KeyRequest(method, "", Quorum: null) { MultiKeyPathAndQuery = $"{KeyApi.Path}?{string.Join('&', query)}" };
     }
 
-    private Task<KeyResponse> ReadPageAsync(string prefix, string after, bool withValues, CancellationToken cancellationToken)
+    private Task<KeyResponse> ReadPageAsync(
+        string prefix, string after, string delimiter, bool withValues, CancellationToken cancellationToken)
     {
         var request = CreateRequest(
             HttpMethod.Get,
             (KeyApi.PrefixParameter, prefix),
             (KeyApi.AfterParameter, after),
             (KeyApi.LimitParameter, (withValues ? ValuesPerPage : KeysPerPage).ToString(CultureInfo.InvariantCulture)),
-            (KeyApi.ValuesParameter, withValues ? "true" : ""));
+            (KeyApi.ValuesParameter, withValues ? "true" : ""),
+            (KeyApi.DelimiterParameter, delimiter));
         return store.SendIdempotentAsync(request, cancellationToken);
     }
 }

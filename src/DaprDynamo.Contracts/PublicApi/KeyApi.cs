@@ -179,6 +179,12 @@ public static class KeyApi
     /// </summary>
     public const string AllReplicasParameter = "allReplicas";
 
+    /// <summary>
+    /// The query parameter that groups the keys of a list into folders, whose names end with this text. Releases before 0.4.0 ignore it, so
+    /// check <see cref="KeyPageResponse{TKey}.Prefixes"/>.
+    /// </summary>
+    public const string DelimiterParameter = "delimiter";
+
     /// <summary>The query parameter that, if <c>true</c>, makes a delete by prefix count the keys without deleting them.</summary>
     public const string DryRunParameter = "dryRun";
 

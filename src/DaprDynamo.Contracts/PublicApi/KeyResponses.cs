@@ -64,6 +64,11 @@ public record KeyPageResponse<TKey>
 
     /// <summary>Present only if the node has honored <c>allReplicas=true</c>.</summary>
     public ReplicaCoverageResponse? Coverage { get; init; }
+
+    /// <summary>
+    /// The folders, each ending with the delimiter. Their keys are not listed. Present only if the node has honored <c>delimiter</c>.
+    /// </summary>
+    public IReadOnlyList<string>? Prefixes { get; init; }
 }
 
 /// <summary>One page of keys, in the order of their UTF-8 bytes.</summary>

@@ -7,7 +7,7 @@ using Spectre.Console;
 
 namespace DaprDynamo.LocalCluster.Commands;
 
-/// <summary>The <c>list</c> command: prints keys, and optionally their values, in sorted order.</summary>
+/// <summary>The <c>list</c> command: prints keys in sorted order, optionally with their values or grouped into folders.</summary>
 internal static class ListCommand
 {
     internal static Command Create(CommandSet set)
@@ -20,39 +20,51 @@ internal static class ListCommand
             HelpName = "key",
             CustomParser = KeyArguments.ParseKey,
         };
-        var limit = new Option<int?>("--limit") { Description = "Maximum number of keys. Default: no limit." }.InRange(1);
+        var limit = new Option<int?>("--limit") { Description = "Maximum number of keys and folders. Default: no limit." }.InRange(1);
         var values = new Option<bool>("--values") { Description = "Also print the values." };
-        var command = new Command("list", "Lists keys in sorted order.") { prefix, after, limit, values };
+        var delimiter = new Option<string?>("--delimiter")
+        {
+            Description = "Group keys into folders whose names end with this text, such as / or '||'.",
+            HelpName = "text",
+            CustomParser = KeyArguments.ParseKey,
+        };
+        var command = new Command("list", "Lists keys in sorted order.") { prefix, after, limit, values, delimiter };
+        command.RejectTogether(delimiter, values, "--delimiter cannot be combined with --values, because folders have no values.");
         return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
             using var cluster = await run.ConnectAsync();
             var start = run.ValueOf(prefix);
             var from = run.ValueOf(after)!;
             var maxCount = run.ValueOf(limit) ?? int.MaxValue;
-            if (run.ValueOf(values))
+            if (run.ValueOf(delimiter) is { } separator)
+            {
+                var entries = cluster.Keys.ListFolderAsync(start, separator, from, run.Stopping);
+                await PrintNamesAsync(run, entries.Take(maxCount), static entry => entry.Name);
+            }
+            else if (run.ValueOf(values))
             {
                 await PrintValuesAsync(run, cluster.Keys.ListAsync<JsonElement>(start, from, run.Stopping).Take(maxCount));
             }
             else
             {
-                await PrintKeysAsync(run, cluster.Keys.ListAsync(start, from, run.Stopping).Take(maxCount));
+                await PrintNamesAsync(run, cluster.Keys.ListAsync(start, from, run.Stopping).Take(maxCount), static key => key);
             }
 
             return ExitCodes.Success;
         });
     }
 
-    private static async Task PrintKeysAsync(Invocation run, IAsyncEnumerable<string> keys)
+    private static async Task PrintNamesAsync<T>(Invocation run, IAsyncEnumerable<T> entries, Func<T, string> nameOf)
     {
         if (run.IsJson)
         {
-            await PrintArrayAsync(run, keys);
+            await PrintArrayAsync(run, entries);
             return;
         }
 
-        await foreach (var key in keys)
+        await foreach (var entry in entries)
         {
-            await run.Terminal.Out.WriteLineAsync(KeyText.Format(key));
+            await run.Terminal.Out.WriteLineAsync(KeyText.Format(nameOf(entry)));
         }
     }
 

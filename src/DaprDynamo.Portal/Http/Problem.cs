@@ -58,6 +58,9 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
     internal static Problem Stopping { get; } =
         new(503, ProblemTypes.NotServing, "The portal is stopping. Nothing was changed; try again shortly.") { RetryAfterSeconds = 1 };
 
+    internal static Problem DelimiterNotSupported { get; } =
+        new(503, ProblemTypes.NotSupportedYet, "'delimiter' needs nodes of release 0.4.0 or later. Upgrade all nodes.");
+
     internal static Problem ReadTimedOut { get; } =
         new(504, ProblemTypes.Unreachable, "No node responded in time. Nothing was changed; try again.");
 

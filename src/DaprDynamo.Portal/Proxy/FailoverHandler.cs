@@ -159,7 +159,8 @@ internal sealed class FailoverHandler(
         Task<HttpResponseMessage> SendToAsync(NodeAddress node, CancellationToken token)
         {
             var address = target.WithRemainingWait(wait, Stopwatch.GetElapsedTime(startedAt)).ToUriAtNode(node.Uri);
-            return base.SendAsync(forwarded.CreateMessage(address), token);
+            var sending = base.SendAsync(forwarded.CreateMessage(address), token);
+            return FolderLists.IsRequested(request, target) ? FolderLists.RejectIfIgnoredAsync(sending, token) : sending;
         }
     }
 

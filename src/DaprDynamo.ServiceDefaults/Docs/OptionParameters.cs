@@ -23,8 +23,9 @@ internal static class OptionParameters
         }
         else
         {
-            // The options of single keys come last, because generated clients pass the older parameters by position.
-            options = options.OrderBy(static option => (option.EndpointsAcceptingInQuery & KeyEndpoint.SingleKey) != 0);
+            // Keep the order in which these endpoints gained their options, because generated clients pass parameters by position.
+            options = options.OrderBy(static option => option.Name == KeyApi.DelimiterParameter)
+                .ThenBy(static option => (option.EndpointsAcceptingInQuery & KeyEndpoint.SingleKey) != 0);
         }
 
         foreach (var option in options)
@@ -89,13 +90,16 @@ internal static class OptionParameters
             + "The retry returns the outcome of the first attempt. Other writes ignore this header",
         KeyApi.PrefixParameter => "Only keys that start with this prefix (up to 1,024 bytes of UTF-8)",
         KeyApi.AfterParameter => "Only keys after this one. Use 'next' from the previous response",
-        KeyApi.LimitParameter => "Maximum number of keys per page, from 1 to 1,000. The default is 100",
+        KeyApi.LimitParameter => "Maximum number of keys and folders per page, from 1 to 1,000. The default is 100",
         KeyApi.ValuesParameter =>
             $"'true' to also return each key's values: each item of 'keys' is then a {ApiSchemas.KeyEntry}. A page holds up to 4 MiB. "
             + "It can be larger if one key's values alone exceed 4 MiB",
         KeyApi.AllReplicasParameter =>
             "'true', together with 'values=true', to read every replica instead of a quorum. Replicas that do not respond are then "
             + "reported in 'coverage' instead of failing the request. Older nodes ignore this option, and send no 'coverage'",
+        KeyApi.DelimiterParameter =>
+            "Lists only: groups the keys that contain this text after the prefix into folders, which are returned in 'prefixes'. "
+            + "Not valid with 'allReplicas'. Older nodes ignore this option, and send no 'prefixes'",
         KeyApi.FromParameter => "Watches only: the last event ID, or a list's 'changesFrom'. If omitted, the watch starts now",
         KeyApi.LastEventIdHeader => "Watches only: the last event ID, sent by a reconnecting browser. Overrides 'from'",
         KeyApi.DryRunParameter => "'true' to count the keys without deleting them",

@@ -102,6 +102,7 @@ public static class KeyApiOptions
         new(KeyApi.DryRunParameter) { EndpointsAcceptingInQuery = DeletePrefix, IsFlag = true },
         new(KeyApi.AllReplicasParameter) { EndpointsAcceptingInQuery = List, EndpointsIgnoringInJson = Create | Put, IsFlag = true },
         new(Atomic) { EndpointsAcceptingInJson = Batch, IsFlag = true },
+        new(KeyApi.DelimiterParameter) { EndpointsAcceptingInQuery = List, EndpointsIgnoringInJson = Create | Put },
         ExpiryOfResponses("expiresAt"),
         ExpiryOfResponses("expiresIn"),
     ];

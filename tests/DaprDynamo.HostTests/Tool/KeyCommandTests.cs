@@ -68,6 +68,25 @@ public sealed class KeyCommandTests(KeyCommandTests.TokenNode node) : IClassFixt
     }
 
     [Fact]
+    public async Task List_with_a_delimiter_prints_folders_among_the_keys()
+    {
+        foreach (var name in new[] { "a||1", "a||2", "b", "c||1" })
+        {
+            (await _tool.RunAsync("put", _key + name, "1")).ShouldSucceed();
+        }
+
+        var text = await _tool.RunAsync("list", _key, "--delimiter", "||");
+        var json = await _tool.RunAsync("list", _key, "--delimiter", "||", "--after", _key + "a||", "--json");
+
+        Assert.Equal(
+            [_key + "a||", _key + "b", _key + "c||"], text.Output.Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries));
+        Assert.Equal(
+            [(_key + "b", false), (_key + "c||", true)],
+            json.Json.EnumerateArray()
+                .Select(entry => (entry.GetProperty("name").GetString(), entry.GetProperty("isFolder").GetBoolean())));
+    }
+
+    [Fact]
     public async Task Keys_are_listed_and_deleted_by_prefix()
     {
         Assert.Equal("[]", (await _tool.RunAsync("list", _key, "--json")).ShouldSucceed().Output.TrimEnd());

@@ -47,6 +47,25 @@ public sealed class FailoverHandlerTests
         Assert.Equal((HttpStatusCode.OK, 2), (response.StatusCode, handler.Attempts));
     }
 
+    [Theory]
+    [InlineData("?delimiter=/", """{"keys":["a/1"],"next":null}""", HttpStatusCode.ServiceUnavailable)]
+    [InlineData("?delimiter=/", """{"keys":[],"prefixes":["a/"],"next":null}""", HttpStatusCode.OK)]
+    [InlineData("?delimiter=", """{"keys":["a/1"],"next":null}""", HttpStatusCode.OK)]
+    public async Task List_is_rejected_if_an_older_node_has_ignored_its_delimiter(string query, string page, HttpStatusCode expected)
+    {
+        var handler = new ScriptedHandler(_ => CreateResponse(HttpStatusCode.OK, "application/json", page));
+        var options = new PortalOptions { Nodes = Nodes };
+        using var http = new HttpClient(new FailoverHandler(handler, options, new LiveCluster(), NullLogger<FailoverHandler>.Instance));
+
+        using var response = await http.GetAsync(new Uri(FailoverHandler.PlaceholderBaseAddress, "/v1" + query));
+
+        Assert.Equal(expected, response.StatusCode);
+        Assert.Contains(
+            response.IsSuccessStatusCode ? page : ProblemTypes.NotSupportedYet,
+            await response.Content.ReadAsStringAsync(),
+            StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Write_with_a_lost_response_is_not_repeated()
     {

@@ -50,15 +50,13 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
         var changesFrom = request.After is null && running.Node.Watches.CanWatch
             ? await running.Node.Watches.ReadChangePositionAsync(cancellationToken)
             : null;
-        if (request.ReadsAllReplicas)
-        {
-            var (page, failure) = await pages.ReadFromAllReplicasAsync(request, deadline, cancellationToken);
-            return (page is null ? null : page with { ChangesFrom = changesFrom?.ToString() }, failure);
-        }
 
-        var (keys, next, problem) = await pages.ReadAsync(
-            request, request.Limit, request.IncludesValues ? ScanEffort.Candidates : ScanEffort.Thorough, deadline, cancellationToken);
-        return problem is null ? (new ScannedPage(keys, next, changesFrom?.ToString(), deadline), null) : (null, problem);
+        // Keys whose values are read need no other check. A folder is never read, so the scan must verify that it has a key with a value.
+        var effort = request is { IncludesValues: true, Delimiter: null } ? ScanEffort.Candidates : ScanEffort.Thorough;
+        var (page, problem) = request.ReadsAllReplicas
+            ? await pages.ReadFromAllReplicasAsync(request, deadline, cancellationToken)
+            : await pages.ReadAsync(request, request.Limit, effort, deadline, cancellationToken);
+        return (page is null ? null : page with { ChangesFrom = changesFrom?.ToString() }, problem);
     }
 
     /// <summary>Builds the response for a page, and reads its values if they are requested.</summary>
@@ -88,6 +86,11 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
         }
 
         writer.WriteEndArray();
+        if (request.Delimiter is not null)
+        {
+            WriteFolders(writer, page.Folders, next);
+        }
+
         if (next is null)
         {
             writer.WriteNull("next");
@@ -129,16 +132,17 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
         var written = 0;
         var last = request.After;
         var maxReads = page.Coverage is null ? MaxConcurrentReads : MaxReadsPerBatch;
+        var maxSizeBytes = KeyApi.MaxPageSizeBytes - EnvelopeSizeBytes - page.Folders.Sum(MaxJsonSizeOf);
         for (var i = 0; i < keys.Count;)
         {
-            var fitting = CountKeysThatFit(keys, i, maxReads, KeyApi.MaxPageSizeBytes - EnvelopeSizeBytes - SizeOf(writer));
+            var fitting = CountKeysThatFit(keys, i, maxReads, maxSizeBytes - SizeOf(writer));
             foreach (var result in await ReadAsync(page, keys.Skip(i).Take(fitting), request.Consistency, cancellationToken))
             {
                 var key = keys[i++].Key;
                 if (result.Status == OperationStatus.Found)
                 {
                     Write(key, result);
-                    if (written > 0 && SizeOf(writer) + entry.WrittenCount + EnvelopeSizeBytes > KeyApi.MaxPageSizeBytes)
+                    if (written > 0 && SizeOf(writer) + entry.WrittenCount > maxSizeBytes)
                     {
                         return (last, null);
                     }
@@ -213,6 +217,18 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
         return reads.Select(static read => read.Result);
     }
 
+    /// <summary>Writes the folders up to the end of the page, which is earlier than that of the scan if the values did not fit.</summary>
+    private static void WriteFolders(Utf8JsonWriter writer, IReadOnlyList<Key> folders, Key? next)
+    {
+        writer.WriteStartArray("prefixes");
+        foreach (var folder in folders.TakeWhile(folder => next is null || folder <= next))
+        {
+            writer.WriteStringValue(folder.Utf8.Span);
+        }
+
+        writer.WriteEndArray();
+    }
+
     /// <summary>Writes each value's expiry, unless <c>expiresAt</c> or its absence already applies to every value.</summary>
     private static void WriteExpiries(Utf8JsonWriter writer, DottedVersionVectorSet versions)
     {
@@ -243,6 +259,9 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
         { Status: OperationStatus.Overloaded } => Problem.Overloaded,
         _ => UnreadableKeyProblem,
     };
+
+    // Escaping can make a name six times as long. Quotation marks and a comma enclose it.
+    private static int MaxJsonSizeOf(Key folder) => (6 * folder.Utf8.Length) + 3;
 
     private static long SizeOf(Utf8JsonWriter writer) => writer.BytesCommitted + writer.BytesPending;
 

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Globalization;
 using DaprDynamo.Cluster;
 using DaprDynamo.Cluster.Messages;
@@ -33,38 +32,41 @@ internal sealed class KeyPageReader(NodeOptions options, RunningNode running, Ti
     /// Reads the next page. It can be short or empty even if more keys follow, because scanning past many tombstones takes time.
     /// </summary>
     /// <param name="range">The range of keys.</param>
-    /// <param name="limit">The maximum number of keys.</param>
+    /// <param name="limit">The maximum number of keys and folders.</param>
     /// <param name="effort">Whether the page may include keys that have been deleted.</param>
     /// <param name="deadline">The request's deadline.</param>
     /// <param name="cancellationToken">Cancelled when the client disconnects.</param>
-    /// <returns>The keys and the key after which the next page starts (null after the last page), or the problem.</returns>
-    internal async Task<(ImmutableArray<ListedKey> Keys, Key? Next, Problem? Problem)> ReadAsync(
+    /// <returns>Either the page or the problem.</returns>
+    internal async Task<(ScannedPage? Page, Problem? Problem)> ReadAsync(
         ListRequest range, int limit, ScanEffort effort, Deadline deadline, CancellationToken cancellationToken)
     {
         if (running.Node.NotServingReason is { } reason)
         {
-            return ([], null, Problem.NotServing(reason));
+            return (null, Problem.NotServing(reason));
         }
 
-        var keys = ImmutableArray.CreateBuilder<ListedKey>();
-        var next = range.After;
+        var page = new KeyPageBuilder<ListedKey>(range.Prefix, range.Delimiter, range.After, limit, static listed => listed.Key);
         do
         {
-            var remaining = Math.Min(limit - keys.Count, KeyService.MaxKeysPerPage);
-            var page = await running.Node.Keys.ListKeysAsync(
-                range.Prefix, next, remaining, effort, range.Consistency, deadline, cancellationToken);
-            if (!page.PartitionsBelowReadQuorum.IsEmpty)
+            var batchSize = Math.Min(page.BatchSize, KeyService.MaxKeysPerPage);
+            var batch = await running.Node.Keys.ListKeysAsync(
+                range.Prefix, page.ScanAfter, batchSize, effort, range.Consistency, deadline, cancellationToken);
+            if (batch.PartitionsBelowReadQuorum.IsEmpty)
             {
-                // Return the keys so far as a short page. If the failure persists, the request for the next page reports it.
-                var problem = page.IsClusterTimeUnknown ? Problem.ClusterTimeUnknown : IncompletePageProblem(page);
-                return keys.Count > 0 ? (keys.ToImmutable(), next, null) : ([], null, problem);
+                page.Add(batch.Keys, batch.ContinueAfter);
             }
-
-            keys.AddRange(page.Keys);
-            next = page.ContinueAfter;
+            else if (page.Count > 0)
+            {
+                // Return the entries so far as a short page. If the failure persists, the request for the next page reports it.
+                break;
+            }
+            else
+            {
+                return (null, batch.IsClusterTimeUnknown ? Problem.ClusterTimeUnknown : IncompletePageProblem(batch));
+            }
         }
-        while (next is not null && keys.Count < limit && !IsHalfOfTimeoutUsed(deadline));
-        return (keys.ToImmutable(), next, null);
+        while (!page.IsFinished && !(page.HasAdvanced && IsHalfOfTimeoutUsed(deadline)));
+        return (new ScannedPage(page.Keys, page.Next, ChangesFrom: null, deadline) { Folders = page.Folders }, null);
     }
 
     /// <summary>

@@ -68,16 +68,16 @@ internal sealed class PrefixDeleter(KeyPageReader pages, RunningNode running, Re
                 return Stopped(count, next, Problem.Overloaded);
             }
 
-            var (keys, after, problem) = await pages.ReadAsync(
-                request with { After = next }, PageSize, effort, deadline, cancellationToken);
-            if (problem is not null)
+            var (page, problem) = await pages.ReadAsync(request with { After = next }, PageSize, effort, deadline, cancellationToken);
+            if (page is null)
             {
-                return Stopped(count, next, problem);
+                return Stopped(count, next, problem!);
             }
 
+            var (keys, after, _, _) = page;
             if (request.IsDryRun)
             {
-                count += keys.Length;
+                count += keys.Count;
             }
             else
             {

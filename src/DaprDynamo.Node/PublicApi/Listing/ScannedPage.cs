@@ -12,6 +12,9 @@ namespace DaprDynamo.Node.PublicApi.Listing;
 /// <param name="Deadline">When the request must end.</param>
 internal sealed record ScannedPage(IReadOnlyList<ListedKey> Keys, Key? Next, string? ChangesFrom, Deadline Deadline)
 {
+    /// <summary>The folders, in order; empty unless the request has a delimiter.</summary>
+    internal IReadOnlyList<Key> Folders { get; init; } = [];
+
     /// <summary>What the page could not read so far; null unless the request reads all replicas.</summary>
     internal ReplicaCoverage? Coverage { get; init; }
 

@@ -18,7 +18,10 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
     private static readonly Problem UnknownWatchParameter = Problem.BadRequest(
         "A watch accepts only the parameters 'prefix' and 'from'. To list keys, omit 'Accept: text/event-stream'.");
 
-    /// <summary>The maximum number of keys in a page.</summary>
+    /// <summary>The text that ends a folder's name; null to list every key.</summary>
+    internal Key? Delimiter { get; private init; }
+
+    /// <summary>The maximum number of keys and folders in a page.</summary>
     internal int Limit { get; private init; } = KeyApi.PageLimitDefault;
 
     /// <summary>Whether the list includes the values.</summary>
@@ -71,6 +74,11 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
             return (null, BadKey(KeyApi.AfterParameter));
         }
 
+        if (!TryReadKey(parameters, KeyApi.DelimiterParameter, out var delimiter))
+        {
+            return (null, BadKey(KeyApi.DelimiterParameter));
+        }
+
         if (endpoint == KeyEndpoint.DeletePrefix && prefix is null)
         {
             return (null, MissingPrefix);
@@ -101,7 +109,12 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
             return (null, Problem.BadRequest("'allReplicas' is not valid with 'quorum' or 'consistency'. Check 'coverage' instead."));
         }
 
-        var range = new ListRequest(prefix, after) { Limit = limit, Consistency = consistency };
+        if (readsAll && delimiter is not null)
+        {
+            return (null, Problem.BadRequest("'allReplicas' is not valid with 'delimiter'."));
+        }
+
+        var range = new ListRequest(prefix, after) { Delimiter = delimiter, Limit = limit, Consistency = consistency };
         return TryReadFlag(parameters, KeyApi.DryRunParameter, out var isDryRun)
             ? (range with { IncludesValues = hasValues, ReadsAllReplicas = readsAll, IsDryRun = isDryRun }, null)
             : (null, BadFlag(KeyApi.DryRunParameter));

@@ -120,6 +120,8 @@ public sealed class MultiKeyOptionTests(ContractNodes nodes)
     [InlineData("GET /v1?quorum=0", "'quorum' must be")]
     [InlineData("GET /v1?consistency=weak", "'consistency' must be")]
     [InlineData("GET /v1?values=true&allReplicas=true&quorum=1", "'allReplicas' is not valid with")]
+    [InlineData("GET /v1?values=true&allReplicas=true&delimiter=/", "'allReplicas' is not valid with")]
+    [InlineData("GET /v1?delimiter=%FF", "'delimiter' must be")]
     [InlineData("POST /v1?quorum=1&quorum=2", "'quorum' must be")]
     [InlineData("POST /v1?overwrite=yes", "'overwrite' must be")]
     [InlineData("POST /v1?ttl=abc", "'ttl' must be")]

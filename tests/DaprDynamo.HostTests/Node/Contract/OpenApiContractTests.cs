@@ -81,6 +81,7 @@ public sealed class OpenApiContractTests(ContractNodes nodes) : IAsyncLifetime
         var first = await CheckAsync(200, $"GET /v1?prefix={_prefix}&limit=1");
         await CheckAsync(200, $"GET /v1?prefix={_prefix}&after={first["next"]}");
         await CheckAsync(200, $"GET /v1?prefix={_prefix}&values=true&allReplicas=true");
+        await CheckAsync(200, $"GET /v1?prefix={_prefix}&delimiter=a");
         var entries = (await CheckAsync(200, $"GET /v1?prefix={_prefix}&values=true")).Json["keys"]!.AsArray();
         await CheckAsync(200, $"DELETE /v1?prefix={_prefix}");
         await CheckAsync(400, "DELETE /v1");
@@ -153,7 +154,7 @@ public sealed class OpenApiContractTests(ContractNodes nodes) : IAsyncLifetime
     [InlineData("createKey", "key quorum encoding ttl If-None-Match Idempotency-Key")]
     [InlineData("putKey", "key quorum encoding overwrite ttl If-Match If-None-Match Idempotency-Key")]
     [InlineData("deleteKey", "key quorum encoding clock If-Match If-None-Match Idempotency-Key")]
-    [InlineData("listKeys", "prefix after limit values from Last-Event-ID allReplicas quorum consistency")]
+    [InlineData("listKeys", "prefix after limit values from Last-Event-ID allReplicas quorum consistency delimiter")]
     [InlineData("deleteKeys", "prefix after dryRun quorum")]
     [InlineData("sendBatch", "Idempotency-Key quorum consistency overwrite ttl")]
     public void OpenAPI_operation_keeps_its_released_parameter_names_and_order(string id, string parameters) => Assert.Equal(

@@ -91,6 +91,7 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
         "prefix" => _prefix + "b",
         "after" => _prefix + "a",
         "limit" => 1,
+        "delimiter" => "a",
         "from" => _beforeUpdate,
         _ => throw new NotSupportedException($"Add a sample value for the new option '{option.Name}'."),
     };

@@ -9,7 +9,7 @@ namespace DaprDynamo.HostTests.Node.Contract;
 [Collection(ContractNodesCollection.Name)]
 public sealed class OptionTests(ContractNodes nodes)
 {
-    private const string ListOptions = ".prefix .after .limit .values .from .allReplicas";
+    private const string ListOptions = ".prefix .after .limit .values .from .allReplicas .delimiter";
     private const string ExpiryProperties = " .expiresAt .expiresIn";
     private const string ExpiryHeadersAndProperties = "expiresAt .expiresAt expiresIn .expiresIn";
     private const string ExpiryAnywhere = "?expiresAt expiresAt .expiresAt ?expiresIn expiresIn .expiresIn";
@@ -36,7 +36,7 @@ public sealed class OptionTests(ContractNodes nodes)
     [InlineData(KeyEndpoint.Delete, "?quorum ?encoding ?clock If-Match If-None-Match Idempotency-Key", ExpiryAnywhere)]
     [InlineData(
         KeyEndpoint.List,
-        "?quorum ?consistency ?prefix ?after ?limit ?values ?allReplicas",
+        "?quorum ?consistency ?prefix ?after ?limit ?values ?allReplicas ?delimiter",
         "?encoding If-None-Match Idempotency-Key " + ExpiryAnywhere)]
     [InlineData(KeyEndpoint.Watch, "?prefix ?from Last-Event-ID", "If-None-Match Idempotency-Key " + ExpiryHeadersAndProperties)]
     [InlineData(KeyEndpoint.DeletePrefix, "?quorum ?prefix ?after ?dryRun", "Idempotency-Key " + ExpiryHeadersAndProperties)]

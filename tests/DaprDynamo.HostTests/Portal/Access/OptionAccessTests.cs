@@ -37,7 +37,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
             sendBatch: create, put, delete
         reads: everyone
             getKey: key, quorum, encoding, consistency, wait, If-None-Match, If-Match
-            listKeys: prefix, after, limit, values, allReplicas, quorum, consistency
+            listKeys: prefix, after, limit, values, allReplicas, quorum, consistency, delimiter
             deleteKeys: dryRun
         reads: program at node, allowed origin, operator, own page, sidecar, viewer, read-only portal
         rejected: page at node, page at portal, page with cookie, page at sidecar
@@ -104,6 +104,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
         "quorum" or "wait" or "limit" or "value" => 1,
         "ttl" => 90_000,
         "overwrite" or "values" or "allReplicas" or "dryRun" => true,
+        "delimiter" => "/",
         "encoding" => "base64url",
         "consistency" => "strong",
         "clock" => state.Clock,

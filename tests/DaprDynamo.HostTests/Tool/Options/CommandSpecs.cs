@@ -139,8 +139,12 @@ internal static partial class CommandSpecs
             ["--after"] = new(t => t.Key, t => !t.Prints(t.Key)),
             ["--limit"] = new(_ => "1", t => t.Result.Output.Split(t.Prefix).Length == 2),
             ["--values"] = Flag(t => t.Prints(Trial.OldValue)),
+            ["--delimiter"] = new(_ => "b", t => t.SentQuery("delimiter=b")),
         }),
-        new CommandForm(t => [t.Prefix], t => t.Prints(t.Prefix)));
+        new CommandForm(t => [t.Prefix], t => t.Prints(t.Prefix)))
+    {
+        Exclusive = [["--delimiter", "--values"]],
+    };
 
     private static CommandSpec Watch() => new(
         ForKeys(new()

@@ -100,9 +100,9 @@ public sealed class EveryOptionTests(RecordingNode node) : IClassFixture<Recordi
                 await ShouldRejectAsync(trial, [.. valid, name, ""], $"{name} cannot be empty");
             }
 
-            // Check that the tool rejects a value with a line break and a quote. Skip the options that take a key, a folder or a zone,
-            // because those may contain such characters.
-            if (name is not ("--after" or "--prefix" or "--data" or "--zone"))
+            // Check that the tool rejects a value with a line break and a quote. Skip the options that take part of a key, a folder or a
+            // zone, because those may contain such characters.
+            if (name is not ("--after" or "--prefix" or "--delimiter" or "--data" or "--zone"))
             {
                 await ShouldRejectAsync(trial, [.. valid, name, "é\n\""], name.TrimStart('-'));
             }

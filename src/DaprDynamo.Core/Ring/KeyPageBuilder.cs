@@ -1,0 +1,163 @@
+using System.Text;
+
+namespace DaprDynamo.Core.Ring;
+
+/// <summary>
+/// Builds one page of a listing from ordered batches of keys. With a delimiter, it groups keys into folders as S3 does, and seeks past each
+/// folder that it has found, so that the cost follows the number of entries and not the number of keys in the folders. Replicas only ever
+/// see ordinary range scans, which every release serves. It does no I/O.
+/// </summary>
+/// <typeparam name="T">The type of a listed key.</typeparam>
+public sealed class KeyPageBuilder<T>
+{
+    // Reading this many keys costs about as much as one more scan, so smaller folders are read through instead of skipped.
+    private const int KeysReadPerEntry = 32;
+
+    private const int MaxCharacterSizeBytes = 4;
+
+    // The greatest character of each size in UTF-8, from one to four bytes.
+    private static readonly Rune[] GreatestCharacters = [new(0x7F), new(0x7FF), new(0xFFFF), new(0x10FFFF)];
+
+    private readonly List<T> _keys = [];
+    private readonly List<Key> _folders = [];
+    private readonly Key? _prefix;
+    private readonly Key? _delimiter;
+    private readonly Key? _after;
+    private readonly int _limit;
+    private readonly Func<T, Key> _keyOf;
+
+    // The last folder that this page or the previous one has listed.
+    private Key? _lastFolder;
+
+    /// <summary>Starts a page.</summary>
+    /// <param name="prefix">The prefix of the keys; null for all keys.</param>
+    /// <param name="delimiter">The text that ends a folder's name; null to list every key.</param>
+    /// <param name="after">The previous page's <see cref="Next"/>; null for the first page. A folder's name skips that folder.</param>
+    /// <param name="limit">The maximum number of keys and folders together.</param>
+    /// <param name="keyOf">Returns a listed key's name.</param>
+    public KeyPageBuilder(Key? prefix, Key? delimiter, Key? after, int limit, Func<T, Key> keyOf)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
+        (_prefix, _delimiter, _after, _limit, _keyOf) = (prefix, delimiter, after, limit, keyOf);
+        BatchSize = limit;
+        Next = after;
+        if (after is not null)
+        {
+            _lastFolder = FolderOf(after) == after ? after : null;
+            MoveTo(after);
+        }
+    }
+
+    /// <summary>The keys that are in no folder, in order.</summary>
+    public IReadOnlyList<T> Keys => _keys;
+
+    /// <summary>The folders in order. Each is a key's start, up to and including the first delimiter after the prefix.</summary>
+    public IReadOnlyList<Key> Folders => _folders;
+
+    /// <summary>The number of keys and folders.</summary>
+    public int Count => _keys.Count + _folders.Count;
+
+    /// <summary>The position after which the next batch must start; null for the start of the range.</summary>
+    public Key? ScanAfter { get; private set; }
+
+    /// <summary>How many keys the next batch should have at most.</summary>
+    public int BatchSize { get; private set; }
+
+    /// <summary>Whether the page is full, or has reached the end of the range.</summary>
+    public bool IsFinished { get; private set; }
+
+    /// <summary>Whether the page may end before it is finished. If false, the next page would start at the same position again.</summary>
+    public bool HasAdvanced => Next != _after;
+
+    /// <summary>The position after which the next page starts, once this page has advanced or is finished; null on the last page.</summary>
+    public Key? Next { get; private set; }
+
+    /// <summary>Adds the keys that follow <see cref="ScanAfter"/>.</summary>
+    /// <param name="batch">The keys that have a value, in order.</param>
+    /// <param name="scannedUpTo">The position up to which the batch is complete; null if it reaches the end of the range.</param>
+    public void Add(IEnumerable<T> batch, Key? scannedUpTo)
+    {
+        ArgumentNullException.ThrowIfNull(batch);
+        var countBefore = Count;
+        foreach (var listed in batch.Where(listed => !IsInLastFolder(_keyOf(listed))))
+        {
+            if (Count == _limit)
+            {
+                IsFinished = true;
+                return;
+            }
+
+            AddEntry(listed);
+        }
+
+        if (scannedUpTo is null)
+        {
+            Next = null;
+            IsFinished = true;
+            return;
+        }
+
+        MoveTo(scannedUpTo);
+        IsFinished = Count == _limit;
+        BatchSize = _delimiter is null ? _limit - Count : Math.Max(1, Count - countBefore) * KeysReadPerEntry;
+    }
+
+    private void AddEntry(T listed)
+    {
+        var key = _keyOf(listed);
+        var folder = FolderOf(key);
+        Next = folder ?? key;
+        if (folder is null)
+        {
+            _keys.Add(listed);
+            return;
+        }
+
+        _folders.Add(folder);
+        _lastFolder = folder;
+    }
+
+    private void MoveTo(Key position)
+    {
+        if (IsInLastFolder(position))
+        {
+            // Prefer a short position, because it may travel in a URL. It is passed only by keys that continue with U+10FFFF.
+            var nearEnd = LastKeyIn(_lastFolder!, _lastFolder!.Utf8.Length + MaxCharacterSizeBytes);
+            ScanAfter = position < nearEnd ? nearEnd : LastKeyIn(_lastFolder, Key.MaxSizeBytes);
+            return;
+        }
+
+        // A scan can stop at a deleted key that is named like a folder. The next page would skip that folder, although it was not listed.
+        ScanAfter = position;
+        Next = FolderOf(position) == position ? Next : position;
+    }
+
+    private bool IsInLastFolder(Key key) => _lastFolder is not null && key.Utf8.Span.StartsWith(_lastFolder.Utf8.Span);
+
+    /// <returns>Null if the key is in no folder below the prefix.</returns>
+    private Key? FolderOf(Key key)
+    {
+        var prefix = _prefix is null ? default : _prefix.Utf8.Span;
+        if (_delimiter is null || !key.Utf8.Span.StartsWith(prefix))
+        {
+            return null;
+        }
+
+        var index = key.Utf8.Span[prefix.Length..].IndexOf(_delimiter.Utf8.Span);
+        return index < 0 ? null : Key.FromUtf8(key.Utf8.Span[..(prefix.Length + index + _delimiter.Utf8.Length)]);
+    }
+
+    /// <summary>Returns the greatest valid key that starts with a folder's name and does not exceed a size.</summary>
+    private static Key LastKeyIn(Key folder, int sizeBytes)
+    {
+        var utf8 = new byte[Math.Min(sizeBytes, Key.MaxSizeBytes)];
+        folder.Utf8.Span.CopyTo(utf8);
+        for (var filled = folder.Utf8.Length; filled < utf8.Length;)
+        {
+            var character = GreatestCharacters[Math.Min(utf8.Length - filled, MaxCharacterSizeBytes) - 1];
+            filled += character.EncodeToUtf8(utf8.AsSpan(filled));
+        }
+
+        return Key.FromUtf8(utf8);
+    }
+}
