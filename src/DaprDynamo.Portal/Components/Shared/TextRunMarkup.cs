@@ -13,7 +13,8 @@ public static class TextRunMarkup
     {
         foreach (var run in runs)
         {
-            if (run.Kind == TextRunKind.Ascii)
+            // The letters within a right-to-left phrase need no span, because the phrase's span sets their direction.
+            if (run is { Kind: TextRunKind.Ascii } or { Kind: TextRunKind.RightToLeft, Parts: null })
             {
                 builder.AddContent(0, run.Text);
                 continue;
@@ -21,7 +22,21 @@ public static class TextRunMarkup
 
             builder.OpenElement(1, "span");
             builder.AddAttribute(2, "data-run", run.Kind.ToString());
-            builder.AddContent(3, run.Kind == TextRunKind.Hidden ? TextRuns.LabelOf(run) : run.Text);
+            if (run.Kind == TextRunKind.Hidden)
+            {
+                // Isolate the label, whose letters and digits would otherwise reorder those of a right-to-left phrase.
+                builder.AddAttribute(3, "dir", "ltr");
+                builder.AddContent(4, TextRuns.LabelOf(run));
+            }
+            else if (run.Parts is null)
+            {
+                builder.AddContent(5, run.Text);
+            }
+            else
+            {
+                builder.AddContent(6, Of(run.Parts));
+            }
+
             builder.CloseElement();
         }
     };

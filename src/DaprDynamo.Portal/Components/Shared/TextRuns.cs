@@ -12,7 +12,7 @@ public enum TextRunKind
     /// <summary>Visible characters outside ASCII. They may resemble ASCII characters, as Cyrillic and Greek letters do.</summary>
     NonAscii,
 
-    /// <summary>Words of a right-to-left script. They are isolated, so that they do not reorder the text around them.</summary>
+    /// <summary>A phrase in a right-to-left script, with its numbers and punctuation. It is isolated from the text around it.</summary>
     RightToLeft,
 
     /// <summary>One character that is invisible, or that merges with its neighbor. It is displayed as its code point.</summary>
@@ -22,23 +22,31 @@ public enum TextRunKind
 /// <summary>Consecutive characters that are displayed in the same way.</summary>
 /// <param name="Kind">How the characters are displayed.</param>
 /// <param name="Text">The characters.</param>
-public readonly record struct TextRun(TextRunKind Kind, string Text);
+public readonly record struct TextRun(TextRunKind Kind, string Text)
+{
+    /// <summary>The runs within a right-to-left phrase, which can contain hidden characters too; null for other kinds.</summary>
+    public IReadOnlyList<TextRun>? Parts { get; init; }
+}
 
 /// <summary>Splits keys and values into runs, so that the portal can reveal the characters that a browser would hide or reorder.</summary>
 public static class TextRuns
 {
+    // A phrase ends at these characters, so that a key's path and a value's JSON keep their stored order.
+    private const string KeySeparators = "/|:";
+    private const string ValueSeparators = "\"";
+
     /// <summary>Splits a key. Spaces at either end and repeated spaces count as hidden.</summary>
     public static IReadOnlyList<TextRun> OfKey(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return Split(key, revealsSpaces: true);
+        return Split(key, isKey: true);
     }
 
     /// <summary>Splits a line of a value. Spaces count as ordinary characters, because quotation marks enclose those that matter.</summary>
     public static IReadOnlyList<TextRun> OfValue(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
-        return Split(text, revealsSpaces: false);
+        return Split(text, isKey: false);
     }
 
     /// <summary>
@@ -47,7 +55,8 @@ public static class TextRuns
     /// </summary>
     public static string? SpellOut(string key)
     {
-        var runs = OfKey(key);
+        ArgumentNullException.ThrowIfNull(key);
+        var runs = SplitByKind(key, 0, key.Length, isKey: true);
         if (runs.All(run => run.Kind == TextRunKind.Ascii))
         {
             return null;
@@ -66,14 +75,92 @@ public static class TextRuns
         return codePoint == ' ' ? "\u2423" : string.Create(CultureInfo.InvariantCulture, $"U+{codePoint:X4}");
     }
 
-    private static List<TextRun> Split(string text, bool revealsSpaces)
+    private static List<TextRun> Split(string text, bool isKey)
     {
         var runs = new List<TextRun>(1);
-        var start = 0;
-        var runKind = TextRunKind.Ascii;
-        for (var index = 0; index < text.Length; index += char.IsSurrogatePair(text, index) ? 2 : 1)
+        var splitUpTo = 0;
+        foreach (var (start, end) in Ascii.IsValid(text) ? [] : FindPhrases(text, isKey))
         {
-            var kind = text[index] == ' ' ? KindOfSpace(text, index, runKind, revealsSpaces) : KindAt(text, index);
+            runs.AddRange(SplitByKind(text, splitUpTo, start, isKey));
+            runs.Add(new(TextRunKind.RightToLeft, text[start..end]) { Parts = SplitByKind(text, start, end, isKey) });
+            splitUpTo = end;
+        }
+
+        runs.AddRange(SplitByKind(text, splitUpTo, text.Length, isKey));
+        return runs;
+    }
+
+    /// <summary>Finds the ranges to lay out from right to left. Splitting a phrase into several would reverse its words.</summary>
+    private static List<(int Start, int End)> FindPhrases(string text, bool isKey)
+    {
+        var phrases = new List<(int Start, int End)>();
+        var separators = isKey ? KeySeparators : ValueSeparators;
+        var start = 0;
+        for (var index = 0; index < text.Length; index++)
+        {
+            if (!isKey && text[index] == '\\')
+            {
+                // An escaped quotation mark does not end a JSON string.
+                index++;
+            }
+            else if (separators.Contains(text[index], StringComparison.Ordinal))
+            {
+                phrases.AddRange(FindPhrasesInSegment(text, start, index));
+                start = index + 1;
+            }
+        }
+
+        phrases.AddRange(FindPhrasesInSegment(text, start, text.Length));
+        return phrases;
+    }
+
+    /// <summary>
+    /// Applies the rule of <c>dir="auto"</c>: a segment whose first letter is right-to-left is one phrase. In any other segment, a phrase
+    /// extends to the last right-to-left letter or digit before the next left-to-right letter.
+    /// </summary>
+    private static List<(int Start, int End)> FindPhrasesInSegment(string text, int start, int end)
+    {
+        var phrases = new List<(int Start, int End)>();
+        var hasLeftToRightLetter = false;
+        var isInPhrase = false;
+        var index = start;
+        foreach (var rune in text.AsSpan(start..end).EnumerateRunes())
+        {
+            var isRightToLeft = IsRightToLeftLetter(rune) && !IsInvisible(rune);
+            var next = index + rune.Utf16SequenceLength;
+            if (isRightToLeft && !hasLeftToRightLetter)
+            {
+                return [(start, end)];
+            }
+
+            if (isInPhrase && (isRightToLeft || Rune.IsDigit(rune)))
+            {
+                phrases[^1] = (phrases[^1].Start, next);
+            }
+            else if (isRightToLeft)
+            {
+                phrases.Add((index, next));
+                isInPhrase = true;
+            }
+            else if (Rune.IsLetter(rune))
+            {
+                hasLeftToRightLetter = true;
+                isInPhrase = false;
+            }
+
+            index = next;
+        }
+
+        return phrases;
+    }
+
+    private static List<TextRun> SplitByKind(string text, int start, int end, bool isKey)
+    {
+        var runs = new List<TextRun>(1);
+        var runKind = TextRunKind.Ascii;
+        for (var index = start; index < end; index += char.IsSurrogatePair(text, index) ? 2 : 1)
+        {
+            var kind = isKey && IsStraySpace(text, index) ? TextRunKind.Hidden : KindAt(text, index);
             if (index > start && (kind != runKind || kind == TextRunKind.Hidden))
             {
                 runs.Add(new(runKind, text[start..index]));
@@ -83,26 +170,16 @@ public static class TextRuns
             runKind = kind;
         }
 
-        if (start < text.Length)
+        if (start < end)
         {
-            runs.Add(new(runKind, text[start..]));
+            runs.Add(new(runKind, text[start..end]));
         }
 
         return runs;
     }
 
-    private static TextRunKind KindOfSpace(string text, int index, TextRunKind previous, bool revealsSpaces)
-    {
-        var isLast = index == text.Length - 1;
-        if (revealsSpaces && (index == 0 || isLast || text[index - 1] == ' ' || text[index + 1] == ' '))
-        {
-            return TextRunKind.Hidden;
-        }
-
-        // A space between two right-to-left words belongs to their run, so that the phrase stays readable.
-        var joinsWords = previous == TextRunKind.RightToLeft && !isLast && KindAt(text, index + 1) == TextRunKind.RightToLeft;
-        return joinsWords ? TextRunKind.RightToLeft : TextRunKind.Ascii;
-    }
+    private static bool IsStraySpace(string text, int index) =>
+        text[index] == ' ' && (index == 0 || index == text.Length - 1 || text[index - 1] == ' ' || text[index + 1] == ' ');
 
     private static TextRunKind KindAt(string text, int index)
     {

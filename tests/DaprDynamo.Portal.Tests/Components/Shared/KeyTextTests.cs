@@ -41,6 +41,24 @@ public sealed class KeyTextTests : BunitContext
         Of("משתמש/123/הזמנה חדשה וארוכה מאוד/7").FindAll("[data-run=RightToLeft]").Select(run => run.TextContent));
 
     [Theory]
+    [InlineData("users/שלום, עולם!/7", "שלום, עולם!")]
+    [InlineData("cart||הזמנה 5 חדשה", "הזמנה 5 חדשה")]
+    [InlineData("طلب-١٢-جديد", "طلب-١٢-جديد")]
+    [InlineData("می\u200Cخواهم", "میU+200Cخواهم")]
+    [InlineData("order-הזמנה_חדשה_5-draft", "הזמנה_חדשה_5")]
+    public void Right_to_left_phrase_of_a_key_includes_its_numbers_and_punctuation(string key, string phrase) =>
+        Assert.Equal([phrase], Of(key).FindAll("[data-run=RightToLeft]").Select(run => run.TextContent));
+
+    [Theory]
+    [InlineData("\"אני אוהב Dapr מאוד.\"", "אני אוהב Dapr מאוד.")]
+    [InlineData("\"Say שלום, עולם or مرحبا.\"", "שלום, עולם|مرحبا")]
+    [InlineData("""{"שם":"צה\"ל: 10/12","עיר":1}""", "שם|צה\\\"ל: 10/12|עיר")]
+    [InlineData("\"אב\u202Eגד\"", "אבU+202Eגד")]
+    public void Right_to_left_phrase_of_a_value_stays_within_its_string(string line, string phrases) => Assert.Equal(
+        phrases,
+        string.Join('|', Render(TextRunMarkup.OfValue(line)).FindAll("[data-run=RightToLeft]").Select(run => run.TextContent)));
+
+    [Theory]
     [InlineData("orders/2026/customer-1234567890", "r-1234567890")]
     [InlineData("orders/2026/customer-😀😀😀😀😀😀1", "😀😀😀😀😀1")]
     public void End_of_a_long_key_is_kept_when_it_is_truncated(string key, string end)
