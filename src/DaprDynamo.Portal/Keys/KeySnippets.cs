@@ -16,7 +16,7 @@ public static class KeySnippets
 {
     private const string TokenShellVariable = "$DAPRDYNAMO_TOKEN";
 
-    /// <summary>Generates one snippet for each language and transport.</summary>
+    /// <summary>Generates one snippet for each language and transport. A key that Dapr manages gets code for Dapr's APIs instead.</summary>
     /// <param name="key">The key.</param>
     /// <param name="node">The URL at which the user's programs reach the store.</param>
     /// <param name="appId">The Dapr app id of a node.</param>
@@ -25,6 +25,11 @@ public static class KeySnippets
     {
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(node);
+        if (DaprSnippets.Of(key) is { } daprSnippets)
+        {
+            return daprSnippets;
+        }
+
         var url = node.GetLeftPart(UriPartial.Authority) + PathAndQueryOf(key, throughSidecar: false);
         // Build the URL for Dapr service invocation. The key may have to be encoded in it, because a sidecar decodes and normalizes paths.
         var dapr = $"http://localhost:3500/v1.0/invoke/{appId}/method{PathAndQueryOf(key, throughSidecar: true)}";
@@ -47,14 +52,16 @@ public static class KeySnippets
     internal static string PathAndQueryOf(string key, bool throughSidecar)
     {
         var parts = key.Split('/');
-        var isPlain = throughSidecar
-            ? key.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '~' or '.') && key.Trim('.').Length > 0
-            : Array.TrueForAll(parts, part => part.Trim('.').Length > 0);
+        var isPlain = throughSidecar ? SurvivesSidecarPath(key) : Array.TrueForAll(parts, part => part.Trim('.').Length > 0);
         var encodedKey = Base64Url.EncodeToString(Encoding.UTF8.GetBytes(key));
         return isPlain
             ? KeyApi.PathPrefix + string.Join('/', parts.Select(Uri.EscapeDataString))
             : $"{KeyApi.PathPrefix}{encodedKey}?{KeyApi.EncodingParameter}={KeyApi.Base64UrlEncoding}";
     }
+
+    /// <summary>Returns whether a sidecar leaves a path segment unchanged.</summary>
+    internal static bool SurvivesSidecarPath(string segment) =>
+        segment.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '~' or '.') && segment.Trim('.').Length > 0;
 
     private static string Curl(string url, string header) => $$"""
         # Read the values and their clock.

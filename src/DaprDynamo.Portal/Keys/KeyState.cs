@@ -23,11 +23,17 @@ public sealed record KeyState(Versioned<JsonElement> Current, IReadOnlyList<Comp
     /// <summary>The earliest known expiry of a value; null if there is none.</summary>
     public DateTimeOffset? EarliestExpiry => ExpiryBySibling?.Min() ?? Current.ExpiresAt;
 
+    /// <summary>The values for viewing and editing: the stored ones, or the JSON in an envelope of the Dapr state store.</summary>
+    public IReadOnlyList<JsonElement> Values { get; } = ValuesOf(Current);
+
+    /// <summary>Whether the key's only value is JSON in an envelope of the Dapr state store.</summary>
+    public bool IsInDaprEnvelope { get; } = Current.Siblings is [var only] && DaprValue.Unwrap(only) is not null;
+
     /// <summary>The indented value for viewing and editing. Siblings are separated by line breaks. Empty if the key has no value.</summary>
-    public string Text { get; } = string.Join("\n", Current.Siblings.Select(JsonIndenter.Indent));
+    public string Text { get; } = string.Join("\n", ValuesOf(Current).Select(JsonIndenter.Indent));
 
     /// <summary>The data URLs in the key's only value; empty if it has no value or several.</summary>
-    public IReadOnlyList<BinaryValue> Binaries { get; } = Current.Siblings is [var only] ? BinaryValue.FindIn(only) : [];
+    public IReadOnlyList<BinaryValue> Binaries { get; } = ValuesOf(Current) is [var only] ? BinaryValue.FindIn(only) : [];
 
     /// <summary>The total stored size of the values, in bytes.</summary>
     public int SizeBytes { get; } = Current.Siblings.Sum(sibling => CompactJson.Of(sibling).Length);
@@ -35,4 +41,7 @@ public sealed record KeyState(Versioned<JsonElement> Current, IReadOnlyList<Comp
     /// <summary>Returns a value's own expiry or, if that is unknown, the latest expiry of all values; null for none.</summary>
     /// <param name="sibling">The value's index.</param>
     public DateTimeOffset? ExpiryOf(int sibling) => ExpiryBySibling is null ? Current.ExpiresAt : ExpiryBySibling[sibling];
+
+    private static JsonElement[] ValuesOf(Versioned<JsonElement> read) =>
+        [.. read.Siblings.Select(stored => DaprValue.Unwrap(stored) ?? stored)];
 }
