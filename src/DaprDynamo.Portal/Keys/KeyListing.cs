@@ -29,6 +29,10 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
 
     // While a paused listing is reloaded, the key at which it pauses again; otherwise null.
     private string? _pauseAtKey;
+    private bool _prefersSeek;
+
+    // Where the last check for empty folders ended. The next one continues there, so that busy folders do not starve later ones.
+    private string _foldersCheckedUpTo = "";
 
     /// <summary>The keys and the progress. The instance changes only if something that a page shows has changed.</summary>
     internal ListedKeys Current => _current;
@@ -43,18 +47,22 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
     /// Restarts the listing with a new filter. Loaded keys that match the new filter remain, so that the list does not flicker while the
     /// user types.
     /// </summary>
-    internal Task StartAsync(KeyQuery query)
+    /// <param name="query">The filter.</param>
+    /// <param name="prefersSeek">Whether a search omits the full scan if it finds keys that start with its text.</param>
+    internal Task StartAsync(KeyQuery query, bool prefersSeek = false)
     {
         _pauseAtCount = KeysLoadedBeforeAutoPause;
         _pauseAtKey = null;
-        return ScanAsync(new() { Query = query, Keys = query.DivergentReplicasOnly ? [] : [.. _current.Keys.Where(query.Accepts)] });
+        _prefersSeek = prefersSeek;
+        var remaining = _current.Keys.Where(listed => !listed.IsFolder() && query.Accepts(listed) && query.FolderOf(listed.Key) is null);
+        return ScanAsync(new() { Query = query, Keys = query.DivergentReplicasOnly ? [] : [.. remaining] });
     }
 
     /// <summary>Reads the loaded keys again, because changes may have been missed. A paused listing pauses at the same key.</summary>
     internal Task ReloadAsync()
     {
         _pauseAtKey = _current.State == ListingState.Paused ? _current.ScannedUpTo : _pauseAtKey;
-        return ScanAsync(new() { Query = _current.Query, Keys = _current.Keys, IsReload = true });
+        return ScanAsync(new() { Query = _current.Query, Keys = _current.Keys, IsSeek = _current.IsSeek, IsReload = true });
     }
 
     /// <summary>Resumes the listing after the last page that was read.</summary>
@@ -90,6 +98,38 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
         }
     }
 
+    /// <summary>
+    /// Reads one page of the folders that may have become empty. The caller must not apply changes until this completes, because the page
+    /// may be older than they are.
+    /// </summary>
+    internal async Task RemoveEmptyFoldersAsync(CancellationToken cancellationToken)
+    {
+        var start = _current;
+        var folders = start.PossiblyEmptyFolders;
+        if (folders.IsEmpty || start.State == ListingState.Reading)
+        {
+            return;
+        }
+
+        var first = folders.FirstOrDefault(folder => KeyOrder.Instance.Compare(folder, _foldersCheckedUpTo) > 0) ?? folders[0];
+        var from = CountBefore(start.Keys, first);
+        var after = from == 0 ? "" : start.Keys[from - 1].Key;
+        var limit = Math.Clamp(CountUpTo(start.Keys, folders[^1]) - from, 1, KeyPageReader.PageSize);
+        try
+        {
+            var page = await pages.ReadAsync(start.Query, after, limit, cancellationToken);
+            _foldersCheckedUpTo = page.Next ?? "";
+            if (ReferenceEquals(_current, start))
+            {
+                Publish(start.WithoutEmptyFolders(page, after));
+            }
+        }
+        catch (DaprDynamoException)
+        {
+            // The folders stay marked, so the next call checks them.
+        }
+    }
+
     private async Task ScanAsync(ListedKeys start)
     {
         _loadCancellation?.Cancel();
@@ -119,16 +159,16 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
 
     private async Task ReadAsync(CancellationToken cancellationToken)
     {
-        var query = _current.Query;
         if (_current.ScannedUpTo.Length == 0)
         {
-            await ReadPrefixMatchesAsync(query, cancellationToken);
+            await ReadPrefixMatchesAsync(_current.Query, cancellationToken);
         }
 
+        var query = _current.Scope;
         var pageSize = query.DivergentReplicasOnly ? ReplicaComparisonPageSize : KeyPageReader.PageSize;
         while (_current.State == ListingState.Reading)
         {
-            var page = await pages.ReadAsync(query.Prefix, _current.ScannedUpTo, pageSize, cancellationToken);
+            var page = await pages.ReadAsync(query, _current.ScannedUpTo, pageSize, cancellationToken);
             var accepted = await FilterAsync(query, page.Keys, cancellationToken);
             Publish(WithPage(_current, page, accepted));
         }
@@ -141,13 +181,20 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
     private async Task ReadPrefixMatchesAsync(KeyQuery query, CancellationToken cancellationToken)
     {
         _prefixMatches.Clear();
-        if (query.Search.Length == 0)
+        if (query.Search.Length == 0 || _current.IsSeek)
         {
             return;
         }
 
         var page = await pages.ReadAsync(query.Prefix + query.Search, "", KeyPageReader.PageSize, cancellationToken);
         var matches = await FilterAsync(query, page.Keys, cancellationToken);
+        if (_prefersSeek && page.Keys.Count > 0)
+        {
+            var seek = _current with { IsSeek = true };
+            Publish(WithPage(seek with { Keys = [.. seek.Keys.Where(seek.Scope.Accepts)] }, page, matches));
+            return;
+        }
+
         _prefixMatches.UnionWith(matches.Select(listed => listed.Key));
         var others = _current.Keys.Where(listed => !_prefixMatches.Contains(listed.Key));
         Publish(_current with { Keys = [.. others.Concat(matches).OrderBy(listed => listed.Key, KeyOrder.Instance)] });
@@ -169,7 +216,9 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
     /// <summary>Replaces the loaded keys in a page's key range with that page's keys, and decides whether the scan continues.</summary>
     private ListedKeys WithPage(ListedKeys listed, KeysResponse page, List<ListedKeyResponse> accepted)
     {
-        var from = CountUpTo(listed.Keys, listed.ScannedUpTo);
+        // If the previous page ended within a folder, this page can start with that folder, which a change may have added since.
+        var scanned = CountUpTo(listed.Keys, listed.ScannedUpTo);
+        var from = accepted is [var first, ..] ? Math.Min(scanned, CountBefore(listed.Keys, first.Key)) : scanned;
         var to = page.Next is null ? listed.Keys.Count : Math.Max(from, CountUpTo(listed.Keys, page.Next));
         var next = listed with
         {
@@ -202,7 +251,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
 
     private void Publish(ListedKeys listed)
     {
-        var next = Truncated(WithChanges(listed, _deferredChanges));
+        var next = Truncated(listed.WithChanges(_deferredChanges));
         _deferredChanges.Clear();
         if (!ReferenceEquals(next, _current))
         {
@@ -232,46 +281,10 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
         };
     }
 
-    /// <summary>Applies changes. Returns the same instance if none of them alters what the list shows.</summary>
-    private static ListedKeys WithChanges(ListedKeys listed, Dictionary<string, ListedKeyResponse?> changes)
+    private static int CountBefore(IReadOnlyList<ListedKeyResponse> keys, string next)
     {
-        List<ListedKeyResponse>? changed = null;
-        foreach (var (key, details) in changes)
-        {
-            var keys = changed ?? listed.Keys;
-            var index = KeyOrder.IndexOf(keys, key);
-            var before = index >= 0 ? keys[index] : null;
-            var isListed = details is not null && listed.Query.Accepts(details) && (before is not null || listed.MayInsert(key));
-            var after = isListed ? details : null;
-            if ((before?.Siblings, before?.SizeBytes, before?.ExpiresAt) == (after?.Siblings, after?.SizeBytes, after?.ExpiresAt))
-            {
-                continue;
-            }
-
-            changed ??= CopyWithSpareCapacity(keys, changes.Count);
-            if (after is null)
-            {
-                changed.RemoveAt(index);
-            }
-            else if (before is null)
-            {
-                changed.Insert(~index, after);
-            }
-            else
-            {
-                changed[index] = after;
-            }
-        }
-
-        return changed is null ? listed : listed with { Keys = changed };
-    }
-
-    // A copy without spare capacity would double in size at the first insertion.
-    private static List<ListedKeyResponse> CopyWithSpareCapacity(IReadOnlyList<ListedKeyResponse> keys, int spareCount)
-    {
-        var copy = new List<ListedKeyResponse>(keys.Count + spareCount);
-        copy.AddRange(keys);
-        return copy;
+        var index = KeyOrder.IndexOf(keys, next);
+        return index >= 0 ? index : ~index;
     }
 
     private static int CountUpTo(IReadOnlyList<ListedKeyResponse> keys, string last)

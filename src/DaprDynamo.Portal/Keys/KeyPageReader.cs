@@ -1,5 +1,7 @@
+using System.Text;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Core.Ring;
 using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Keys;
@@ -11,6 +13,40 @@ public sealed class KeyPageReader(DaprDynamoAdminClient nodes, LiveCluster clust
 {
     /// <summary>The usual number of keys in a page.</summary>
     internal const int PageSize = 500;
+
+    // Each large folder takes a request. A page ends after this many, so that the folders found so far appear.
+    private const int MaxRequestsPerPage = 16;
+
+    /// <summary>
+    /// Reads a page of the entries under a query's prefix. With a delimiter, the portal itself seeks past each folder, as a node does for
+    /// the key API, so that the tree works with nodes of every release.
+    /// </summary>
+    /// <exception cref="DaprDynamoException">No node responded.</exception>
+    internal async Task<KeysResponse> ReadAsync(KeyQuery query, string after, int limit, CancellationToken cancellationToken)
+    {
+        if (KeyOrNull(query.Delimiter ?? "") is not { } delimiter)
+        {
+            return await ReadAsync(query.Prefix, after, limit, cancellationToken);
+        }
+
+        var page = new KeyPageBuilder<ListedKeyResponse>(
+            KeyOrNull(query.Prefix), delimiter, KeyOrNull(after), limit, static listed => Key.FromText(listed.Key));
+        var missingPartitions = new HashSet<int>();
+        for (var requests = 0; !page.IsFinished && (requests < MaxRequestsPerPage || !page.HasAdvanced); requests++)
+        {
+            var batch = await ReadAsync(query.Prefix, $"{page.ScanAfter}", Math.Min(page.BatchSize, PageSize), cancellationToken);
+            page.Add(batch.Keys, KeyOrNull(batch.Next ?? ""));
+            missingPartitions.UnionWith(batch.MissingPartitions);
+        }
+
+        var entries = page.Keys.Concat(page.Folders.Select(folder => ListedFolder.Of(folder.ToString())));
+        return new()
+        {
+            Keys = [.. entries.OrderBy(entry => entry.Key, KeyOrder.Instance)],
+            Next = page.Next?.ToString(),
+            MissingPartitions = [.. missingPartitions],
+        };
+    }
 
     /// <summary>Reads a page from the first node that responds. A node that is listed as reachable may just have failed.</summary>
     /// <exception cref="DaprDynamoException">No node responded.</exception>
@@ -34,4 +70,6 @@ public sealed class KeyPageReader(DaprDynamoAdminClient nodes, LiveCluster clust
 
         throw error;
     }
+
+    private static Key? KeyOrNull(string text) => Key.TryFromUtf8(Encoding.UTF8.GetBytes(text), out var key) ? key : null;
 }

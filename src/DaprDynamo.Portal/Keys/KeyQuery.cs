@@ -20,6 +20,9 @@ public sealed record KeyQuery
     /// <summary>Whether to list only keys whose replicas differ.</summary>
     public bool DivergentReplicasOnly { get; init; }
 
+    /// <summary>The text that ends a folder's name; null to list every key. Folders are not searched, so it excludes filters.</summary>
+    internal string? Delimiter { get; init; }
+
     /// <summary>Whether any condition other than the prefix is set.</summary>
     public bool HasFilterBeyondPrefix => Search.Length > 0 || ConflictsOnly || DivergentReplicasOnly;
 
@@ -38,5 +41,12 @@ public sealed record KeyQuery
     {
         ArgumentNullException.ThrowIfNull(listed);
         return MatchesPrefixAndSearch(listed.Key) && (!ConflictsOnly || listed.Siblings > 1);
+    }
+
+    /// <summary>Returns the folder that stands for a key with the prefix; null if the key is listed itself.</summary>
+    internal string? FolderOf(string key)
+    {
+        var index = Delimiter is null ? -1 : key.IndexOf(Delimiter, Prefix.Length, StringComparison.Ordinal);
+        return index < 0 ? null : key[..(index + Delimiter!.Length)];
     }
 }

@@ -4,9 +4,11 @@ namespace DaprDynamo.Portal.Keys;
 
 /// <summary>Describes the changes that a page wants to receive.</summary>
 /// <param name="Prefix">The prefix of all keys that the page shows.</param>
-/// <param name="Follows">Whether the page wants the changes of a key. It is called on other threads, for every event.</param>
+/// <param name="Follows">
+/// Whether the page wants a change, given the key and whether it now has a value. It is called on other threads, for every event.
+/// </param>
 /// <param name="NeedsDetails">Whether the page needs each changed key's size, siblings and expiry, which events do not include.</param>
-internal sealed record KeyInterest(string Prefix, Func<string, bool> Follows, bool NeedsDetails);
+internal sealed record KeyInterest(string Prefix, Func<string, bool, bool> Follows, bool NeedsDetails);
 
 /// <summary>The changes that a subscription has collected.</summary>
 /// <param name="HasGap">Whether changes may have been missed, so that the page must read its keys again.</param>
@@ -67,7 +69,7 @@ internal sealed class KeySubscription(KeyInterest interest, Action onChanged, Sh
         }
     }
 
-    internal bool Follows(string key) => !_hasOverflowed && interest.Follows(key);
+    internal bool Follows(string key, bool hasValue) => !_hasOverflowed && interest.Follows(key, hasValue);
 
     internal void Add(string key, ListedKeyResponse? details)
     {

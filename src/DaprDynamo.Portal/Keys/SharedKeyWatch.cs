@@ -125,9 +125,9 @@ internal sealed class SharedKeyWatch : IDisposable
         {
             if (subscriber.Interest.NeedsDetails)
             {
-                needsLookup = needsLookup || subscriber.Follows(key);
+                needsLookup = needsLookup || subscriber.Follows(key, hasValue);
             }
-            else if (subscriber.Follows(key))
+            else if (subscriber.Follows(key, hasValue))
             {
                 subscriber.Add(key, details: null);
             }
@@ -150,7 +150,7 @@ internal sealed class SharedKeyWatch : IDisposable
     {
         foreach (var subscriber in _subscribers)
         {
-            if (subscriber.Interest.NeedsDetails && subscriber.Follows(key))
+            if (subscriber.Interest.NeedsDetails && subscriber.Follows(key, hasValue: details is not null))
             {
                 subscriber.Add(key, details);
             }

@@ -57,6 +57,41 @@ public sealed class KeyListingTests : IDisposable
         Assert.Equal(["inventory/sku-3", "sku/1"], Names);
     }
 
+    [Theory]
+    [InlineData("sku", 1, 1)]
+    [InlineData("cart/", 1200, 3)]
+    [InlineData("ku", 2, 4)]
+    public async Task Search_that_prefers_a_seek_scans_only_if_no_key_starts_with_the_text(string text, int keyCount, int requestCount)
+    {
+        await _listing.StartAsync(new KeyQuery { Search = text }, prefersSeek: true);
+        Assert.Equal((ListingState.Complete, keyCount, requestCount), (_listing.Current.State, Names.Count(), _handler.Requests.Count));
+    }
+
+    [Fact]
+    public async Task Writes_in_a_listed_folder_are_followed_only_while_it_may_be_empty()
+    {
+        await _listing.StartAsync(new KeyQuery { Delimiter = "/" });
+        Assert.False(_listing.Current.Follows("sku/2", hasValue: true));
+
+        Apply([Write("sku/1", 0)]);
+
+        Assert.True(_listing.Current.Follows("sku/2", hasValue: true));
+    }
+
+    [Fact]
+    public async Task One_check_removes_all_emptied_folders_and_keeps_the_others()
+    {
+        await _listing.StartAsync(new KeyQuery { Delimiter = "/" });
+        string[] deleted = ["cart/1000", "inventory/sku-3", "sku/1"];
+        _keys.All.RemoveAll(key => deleted.Contains(key.Key));
+        Apply(deleted.Select(key => Write(key, 0)));
+
+        await _listing.RemoveEmptyFoldersAsync(CancellationToken.None);
+
+        Assert.Equal(["cart/"], Names);
+        Assert.Empty(_listing.Current.PossiblyEmptyFolders);
+    }
+
     [Fact]
     public async Task ConflictsOnly_filter_lists_only_keys_with_siblings()
     {

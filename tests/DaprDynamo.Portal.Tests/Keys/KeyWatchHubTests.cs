@@ -201,7 +201,7 @@ public sealed class KeyWatchHubTests : PortalTestContext
     }
 
     private KeySubscription Subscribe(string prefix, bool needsDetails = true) => Services.GetRequiredService<KeyWatchHub>()
-        .Subscribe(new(prefix, key => key.StartsWith(prefix, StringComparison.Ordinal), needsDetails), () => { });
+        .Subscribe(new(prefix, (key, _) => key.StartsWith(prefix, StringComparison.Ordinal), needsDetails), () => { });
 
     private static async Task<Dictionary<string, ListedKeyResponse?>> CollectAsync(
         KeySubscription subscription, Func<Dictionary<string, ListedKeyResponse?>, bool> isComplete)

@@ -8,11 +8,14 @@ namespace DaprDynamo.Portal.Components.Pages.Keys;
 /// <param name="Name">The display name: the path relative to the parent folder.</param>
 /// <param name="Depth">The nesting level; 0 at the top.</param>
 /// <param name="Key">The key; null for a folder.</param>
-/// <param name="Keys">The number of keys in the folder; 1 for a key.</param>
+/// <param name="Keys">The number of listed keys in the folder; 1 for a key.</param>
 /// <param name="Conflicts">The number of those keys that have siblings.</param>
 /// <param name="IsExpanded">Whether the row is an expanded folder.</param>
 public sealed record KeyRow(string Path, string Name, int Depth, ListedKeyResponse? Key, int Keys, int Conflicts, bool IsExpanded)
 {
+    /// <summary>Whether the folder has more keys than <see cref="Keys"/>, because it or a subfolder is not fully listed.</summary>
+    public bool HasUnlistedKeys { get; init; }
+
     /// <summary>Creates the rows of a flat list.</summary>
     /// <param name="keys">The keys, in UTF-8 byte order.</param>
     /// <param name="previousRows">The previous rows. Rows of unchanged keys are reused.</param>
@@ -46,7 +49,7 @@ public sealed record KeyRow(string Path, string Name, int Depth, ListedKeyRespon
     }
 
     /// <summary>Creates the visible rows of a tree: the top level and the contents of expanded folders.</summary>
-    /// <param name="keys">The keys in UTF-8 byte order, so that each folder's keys are contiguous.</param>
+    /// <param name="keys">The keys and unlisted folders in UTF-8 byte order, so that each folder's entries are contiguous.</param>
     /// <param name="delimiter">The separator that ends a folder's name.</param>
     /// <param name="open">The paths of the expanded folders.</param>
     public static IReadOnlyList<KeyRow> BuildTreeRows(IReadOnlyList<ListedKeyResponse> keys, string delimiter, IReadOnlySet<string> open)
@@ -66,19 +69,28 @@ public sealed record KeyRow(string Path, string Name, int Depth, ListedKeyRespon
             }
 
             var prefixLength = openFolders.TryPeek(out var inner) ? inner.Length : 0;
+            if (key.IsFolder() && key.Key == inner)
+            {
+                index++;
+                continue;
+            }
+
             var end = key.Key.IndexOf(delimiter, prefixLength, StringComparison.Ordinal);
-            if (end < 0)
+            if (end < 0 && !key.IsFolder())
             {
                 rows.Add(Of(key, prefixLength == key.Key.Length ? delimiter : key.Key[prefixLength..], openFolders.Count));
                 index++;
                 continue;
             }
 
-            var path = key.Key[..(end + delimiter.Length)];
+            var path = end < 0 ? key.Key : key.Key[..(end + delimiter.Length)];
             var inside = keys.Skip(index).TakeWhile(other => other.Key.StartsWith(path, StringComparison.Ordinal)).ToList();
             var isOpen = open.Contains(path);
-            rows.Add(
-                new(path, path[prefixLength..], openFolders.Count, null, inside.Count, inside.Count(other => other.Siblings > 1), isOpen));
+            var keyCount = inside.Count(other => !other.IsFolder());
+            rows.Add(new(path, path[prefixLength..], openFolders.Count, null, keyCount, inside.Count(other => other.Siblings > 1), isOpen)
+            {
+                HasUnlistedKeys = keyCount < inside.Count,
+            });
             if (isOpen)
             {
                 openFolders.Push(path);

@@ -54,7 +54,8 @@ public sealed class KeyListTests : PortalTestContext
     public async Task List_does_not_render_while_nothing_that_it_shows_changes()
     {
         // Open the watch first, so that the list does not reload when it becomes live.
-        using var otherPage = Services.GetRequiredService<KeyWatchHub>().Subscribe(new("", _ => false, NeedsDetails: false), () => { });
+        using var otherPage = Services.GetRequiredService<KeyWatchHub>()
+            .Subscribe(new("", (_, _) => false, NeedsDetails: false), () => { });
         await Poll.UntilAsync(() => otherPage.Status.State == WatchState.Live, () => $"The watch is not live. {otherPage.Status}");
         var list = RenderLiveList();
         await RewriteAndAwaitLookupAsync();

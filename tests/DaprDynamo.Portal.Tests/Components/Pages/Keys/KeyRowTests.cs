@@ -1,5 +1,6 @@
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Pages.Keys;
+using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Tests.Keys;
 using Xunit;
 
@@ -28,6 +29,18 @@ public sealed class KeyRowTests
             ["shop||", "a|b", "cart"],
             KeyRow.BuildTreeRows([FakeKeySet.Of("shop||a|b"), FakeKeySet.Of("shop||cart")], "||", new HashSet<string> { "shop||" })
                 .Select(row => row.Name));
+
+    [Fact]
+    public void Folder_that_is_not_listed_completely_is_marked_and_has_no_row_for_itself()
+    {
+        ListedKeyResponse[] entries = [ListedFolder.Of("a/"), ListedFolder.Of("b/"), FakeKeySet.Of("b/1"), FakeKeySet.Of("c/1")];
+
+        var rows = KeyRow.BuildTreeRows(entries, "/", new HashSet<string> { "b/" });
+
+        Assert.Equal(
+            [("a/", 0, true), ("b/", 1, true), ("b/1", 1, false), ("c/", 1, false)],
+            rows.Select(row => (row.Path, row.Keys, row.HasUnlistedKeys)));
+    }
 
     [Fact]
     public void Folder_shows_its_number_of_conflicts() =>

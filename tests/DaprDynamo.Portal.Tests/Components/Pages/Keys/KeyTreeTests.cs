@@ -1,0 +1,91 @@
+using Bunit;
+using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Portal.Components.Pages.Keys;
+using DaprDynamo.Portal.Keys;
+using DaprDynamo.Portal.Tests.Keys;
+using MudBlazor;
+using Xunit;
+
+namespace DaprDynamo.Portal.Tests.Components.Pages.Keys;
+
+public sealed class KeyTreeTests : PortalTestContext
+{
+    private readonly FakeKeySet _keys = new("cart||bob", "shop||Order||1||state", "shop||Order||2||state", "shop||settings");
+    private readonly FakeWatchStreams _watches = new();
+
+    public KeyTreeTests()
+    {
+        Nodes.Respond = request =>
+            Task.FromResult(FakeWatchStreams.IsWatch(request) ? _watches.Respond(request) : _keys.Respond(request));
+        Render<MudPopoverProvider>();
+    }
+
+    [Fact]
+    public void Large_application_does_not_hide_the_others()
+    {
+        _keys.All.AddRange(Enumerable.Range(0, 10_500).Select(number => FakeKeySet.Of($"cart||{number}")));
+
+        var list = RenderLiveTree();
+
+        Assert.Equal(["cart||", "shop||"], Names(list));
+        Assert.InRange(Nodes.Requests.Count, 2, 10);
+    }
+
+    [Fact]
+    public void Actor_types_and_actors_are_folders()
+    {
+        var list = RenderLiveTree();
+
+        foreach (var folder in new[] { "shop||", "shop||Order||", "shop||Order||2||" })
+        {
+            list.WaitForAssertion(() => list.Find($"button[data-row='{folder}']").Click());
+        }
+
+        AssertRows(list, "cart|| shop|| shop||Order|| shop||Order||1|| shop||Order||2|| shop||Order||2||state shop||settings");
+    }
+
+    [Fact]
+    public async Task Closed_folder_appears_with_its_first_key_and_disappears_with_its_last()
+    {
+        var list = RenderLiveTree();
+
+        _keys.All.Add(FakeKeySet.Of("mail||1"));
+        await _watches.SendAsync(WatchEventNames.Created, "mail||1");
+        AssertRows(list, "cart|| mail|| shop||");
+
+        await DeleteAsync("shop||settings");
+        await DeleteAsync("cart||bob");
+        AssertRows(list, "mail|| shop||");
+    }
+
+    [Fact]
+    public async Task Open_folder_follows_its_keys()
+    {
+        var list = RenderLiveTree(selected: "cart||bob");
+
+        _keys.All.Add(FakeKeySet.Of("cart||ann"));
+        await _watches.SendAsync(WatchEventNames.Created, "cart||ann");
+        await DeleteAsync("cart||bob");
+
+        AssertRows(list, "cart|| cart||ann shop||");
+    }
+
+    private Task DeleteAsync(string key)
+    {
+        _keys.All.RemoveAll(listed => listed.Key == key);
+        return _watches.SendAsync(WatchEventNames.Deleted, key);
+    }
+
+    private IRenderedComponent<KeyList> RenderLiveTree(string? selected = null)
+    {
+        var list = Render<KeyList>(parameters => parameters.Add(it => it.Query, KeyQuery.All).Add(it => it.Selected, selected));
+        list.WaitForElement(".live-state [data-tone=Good]");
+        return list;
+    }
+
+    private static void AssertRows(IRenderedComponent<KeyList> list, string rows) =>
+        list.WaitForAssertion(() => Assert.Equal(rows.Split(' '), Names(list)));
+
+    private static IEnumerable<string?> Names(IRenderedComponent<KeyList> list) =>
+        list.FindAll("[data-row]").Select(row => row.GetAttribute("data-row"));
+}
