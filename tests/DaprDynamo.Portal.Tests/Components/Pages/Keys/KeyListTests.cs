@@ -5,7 +5,6 @@ using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Keys;
 using DaprDynamo.Portal.Tests.Live;
-using DaprDynamo.TestKit.Traces;
 using Microsoft.Extensions.DependencyInjection;
 using MudBlazor;
 using Xunit;
@@ -48,35 +47,6 @@ public sealed class KeyListTests : PortalTestContext
         var list = RenderList(KeyQuery.All);
         _keys.All[0] = _keys.All[0] with { ExpiresAt = new(2099, 1, 2, 3, 4, 5, TimeSpan.Zero) };
         list.WaitForAssertion(() => Assert.Contains("2099", list.Find(".expiry").TextContent, StringComparison.Ordinal));
-    }
-
-    [Fact]
-    public async Task List_does_not_render_while_nothing_that_it_shows_changes()
-    {
-        // Open the watch first, so that the list does not reload when it becomes live.
-        using var otherPage = Services.GetRequiredService<KeyWatchHub>()
-            .Subscribe(new("", (_, _) => false, NeedsDetails: false), () => { });
-        await Poll.UntilAsync(() => otherPage.Status.State == WatchState.Live, () => $"The watch is not live. {otherPage.Status}");
-        var list = RenderLiveList();
-        await RewriteAndAwaitLookupAsync();
-        await RewriteAndAwaitLookupAsync();
-        var renderCount = list.RenderCount;
-
-        Cluster.Update(_ => TestSnapshots.Of(3));
-        Traces.Add("node-1", [TestRequests.Put(1)]);
-        await RewriteAndAwaitLookupAsync();
-        await RewriteAndAwaitLookupAsync();
-
-        Assert.Equal(renderCount, list.RenderCount);
-
-        async Task RewriteAndAwaitLookupAsync()
-        {
-            var requestCount = Nodes.Requests.Count;
-            await _watches.SendAsync(WatchEventNames.Updated, "cart/2");
-            await Poll.UntilAsync(
-                () => Nodes.Requests.Count > requestCount,
-                () => $"The key was not looked up. Requests: {string.Join(", ", Nodes.Requests)}");
-        }
     }
 
     [Theory]

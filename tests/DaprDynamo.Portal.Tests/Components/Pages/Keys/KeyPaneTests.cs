@@ -1,8 +1,11 @@
 using System.Net;
 using System.Text.Json;
 using Bunit;
+using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Portal.Components.Pages.Keys;
 using DaprDynamo.Portal.Keys;
+using DaprDynamo.Portal.Tests.Live;
 using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
 using MudBlazor;
@@ -12,6 +15,24 @@ namespace DaprDynamo.Portal.Tests.Components.Pages.Keys;
 
 public sealed class KeyPaneTests : KeyPaneTestContext
 {
+    [Fact]
+    public void Replicas_tab_of_a_key_without_a_quorum_shows_what_the_survivor_holds()
+    {
+        IsReadable = false;
+        Cluster.Update(cluster => cluster.WithDead("node-2", "node-3"));
+        var record = new ReplicaRecordResponse([JsonElement.Parse("42")], ["a:1"], "a:1", "digest", DateTimeOffset.UnixEpoch);
+        var hints = new Dictionary<string, ReplicaRecordResponse>();
+        var respond = Nodes.Respond;
+        Nodes.Respond = request => request.RequestUri!.AbsolutePath == "/admin/replica"
+            ? Task.FromResult(FakeNodes.Json(new ReplicaResponse { NodeId = "node-1", IsReplica = true, Record = record, Hints = hints }))
+            : respond(request);
+
+        var pane = Render<KeyPane>(parameters => parameters.Add(it => it.Key, "cart").Add(it => it.Tab, "replicas"));
+
+        Assert.Equal("42", pane.WaitForElement(".replica[aria-label=node-1] .json").TextContent.Trim());
+        Assert.Equal(3, pane.FindAll(".replica").Count);
+    }
+
     [Fact]
     public async Task Save_is_reported_as_successful_even_if_the_reload_fails()
     {

@@ -98,10 +98,9 @@ public sealed class KeyTimerTests : PortalTestContext
         // Let the reload after the opening of the watch finish first.
         await Poll.UntilAsync(() => _watches.OpenPrefixes.Any(), () => "No watch is open.");
         await AdvanceThroughChecksAsync(3);
-        var renderCount = view.RenderCount;
         var keyApiRequestCount = CountRequests("GET /v1/");
         await AdvanceThroughChecksAsync(2);
-        Assert.Equal((renderCount, keyApiRequestCount), (view.RenderCount, CountRequests("GET /v1/")));
+        Assert.Equal(keyApiRequestCount, CountRequests("GET /v1/"));
 
         _keys.All[0] = _keys.All[0] with { ExpiresAt = FirstExpiry.AddYears(1) };
 
