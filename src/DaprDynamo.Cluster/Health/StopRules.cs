@@ -177,7 +177,7 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
     {
         if (candidates.Length < needed)
         {
-            var reason = $"Too few nodes would remain: requests need {needed} nodes, and only {candidates.Length} would be available.";
+            var reason = $"Too few nodes would remain: requests need {needed}, and only {candidates.Length} would be available.";
             return [new(Safety.Unsafe, partition, reason, NeedsMoreNodes: true)];
         }
 

@@ -14,6 +14,10 @@ internal static class MemberPresence
     internal static bool IsResponsive(this MemberResponse member, NodeSnapshot? node) =>
         member.Health != MemberHealth.Suspect && node?.Feed != FeedState.Lost;
 
+    /// <summary>Returns the members that store partitions. The ring also lists nodes that only wait to join.</summary>
+    internal static HashSet<string> GetOwnerIds(this RingResponse ring) =>
+        ring.Members.Where(member => member.ReplicaPartitions > 0).Select(member => member.NodeId).ToHashSet(StringComparer.Ordinal);
+
     /// <summary>
     /// Returns whether so many members are unresponsive that none can be replaced or removed without force. Such a change needs a majority
     /// of the other members of the ring.

@@ -27,8 +27,9 @@ public sealed class ReplicaAvailability
 
         // A node also reports that it is not ready if too few members remain for any quorum. Its copies are intact then, and must not be
         // shown as missing.
-        var smallestQuorum = Math.Min(present.Count, Math.Min(cluster.Ring?.ReadQuorum ?? 0, cluster.Ring?.WriteQuorum ?? 0));
-        var areIsolated = responsive.Count < smallestQuorum;
+        var ownerIds = cluster.Ring?.GetOwnerIds() ?? [];
+        var smallestQuorum = Math.Min(ownerIds.Count, Math.Min(cluster.Ring?.ReadQuorum ?? 0, cluster.Ring?.WriteQuorum ?? 0));
+        var areIsolated = responsive.Count(member => ownerIds.Contains(member.NodeId)) < smallestQuorum;
         var available = responsive.Where(member =>
             member.GetHealthProblemLabel() is null || (areIsolated && member.Disk == MemberDisk.Healthy));
 

@@ -19,7 +19,7 @@ internal static class ImpactRules
     /// </param>
     internal static Impact? FindLostQuorums(ClusterSnapshot cluster, RingResponse ring, MembersResponse members, bool hasFailures)
     {
-        var owners = ring.Members.Select(member => member.NodeId).ToHashSet(StringComparer.Ordinal);
+        var owners = ring.GetOwnerIds();
         var readers = members.Members.Where(member => owners.Contains(member.NodeId) && member.IsPresent() && !IsDown(member))
             .Where(member => member.Disk is not (MemberDisk.Stalled or MemberDisk.Failing)).ToList();
         var writerCount = readers.Count(member => member.Disk != MemberDisk.Full);

@@ -50,9 +50,10 @@ internal static class ReasonRules
             };
         }
 
-        if (ring.Members.Count < ring.Replicas)
+        var ownerCount = ring.GetOwnerIds().Count;
+        if (ownerCount < ring.Replicas)
         {
-            var replicas = CountText.Of(ring.Members.Count, "replica");
+            var replicas = CountText.Of(ownerCount, "replica");
             yield return new($"Every key has {replicas} instead of the configured {ring.Replicas}", ClusterPagePath);
         }
 

@@ -102,6 +102,19 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
+    public void Node_that_waits_to_join_does_not_count_towards_a_quorum()
+    {
+        var ring = TestSnapshots.Of(3).Ring!;
+        var cluster = TestSnapshots.Of(4).WithDead("node-2", "node-3")
+            .With("node-1", member => member with { IsReady = false, Disk = MemberDisk.Healthy })
+            .With("node-4", member => member with { State = MemberState.New });
+
+        var health = Evaluate(cluster with { Ring = ring with { Members = [.. ring.Members, new("node-4", "", "default", [], 0, 0)] } });
+
+        Assert.Equal((HealthLevel.Unavailable, "node-2 and node-3 are not responding; node-4 is waiting to join"), health);
+    }
+
+    [Fact]
     public void Full_disks_make_writes_unavailable_but_not_reads()
     {
         var cluster = TestSnapshots.Of(3).WithDead("node-2").With("node-3", member => member with { Disk = MemberDisk.Full });

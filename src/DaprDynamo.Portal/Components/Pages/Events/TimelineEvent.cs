@@ -56,7 +56,8 @@ public sealed record TimelineEvent
     {
         var worst = incident.WorstPhase;
         var isOutage = incident.Kind == IncidentKind.Outage;
-        var duration = DisplayFormat.Duration((incident.End - incident.Start).TotalSeconds);
+        var seconds = (incident.End - incident.Start).TotalSeconds;
+        var duration = seconds < 1 ? "a moment" : DisplayFormat.Duration(seconds);
         var period = incident.State switch
         {
             IncidentState.Ongoing => $"{duration} so far",
