@@ -20,9 +20,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has not been ready for ten minutes. Its /healthz/ready gives the reason."
+      # The second operand covers nodes before release 0.4.0, which export only the histogram of key operations.
       - alert: DynamoRequestsFail
         expr: |
-          sum by (job, namespace) (
+          sum by (job, namespace) (rate(dynamo_requests_total{dynamo_failed="true"}[5m]))
+            / sum by (job, namespace) (rate(dynamo_requests_total[5m])) > 0.01
+          or sum by (job, namespace) (
             rate(dynamo_request_duration_seconds_count{dynamo_outcome=~"QuorumNotReached|Overloaded|StoreFull|Failed|NotSupportedYet"}[5m])
           ) / sum by (job, namespace) (rate(dynamo_request_duration_seconds_count[5m])) > 0.01
         for: 5m

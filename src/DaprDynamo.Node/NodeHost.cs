@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using System.Reflection;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
@@ -86,7 +87,6 @@ public static class NodeHost
 
         var app = builder.Build();
         app.UseServiceDefaults();
-        app.Use(app.Services.GetRequiredService<HttpRequestRecorder>().BeginAsync);
         app.UseProblemDetails();
         app.UseSidecarPolicy();
         app.UseKeyPaths();
@@ -105,6 +105,7 @@ public static class NodeHost
         app.Services.GetRequiredService<NodesEndpoint>().Map(app, access);
         app.Services.GetRequiredService<KeyEndpoints>().Map(app, access);
         var api = app.MapGroup(KeyApi.Path).AddEndpointFilter(access);
+        api.AddEndpointFilter(app.Services.GetRequiredService<HttpRequestRecorder>());
         app.Services.GetRequiredService<ListEndpoints>().Map(api);
         app.Services.GetRequiredService<BatchEndpoint>().Map(api);
         var admin = app.MapGroup("/admin").WithTags("Admin").AddEndpointFilter(clusterToken);
@@ -138,16 +139,13 @@ public static class NodeHost
             .AddCheck<StoreHealthCheck>("store", tags: [HealthExtensions.ReadyTag])
             .AddCheck<SidecarHealthCheck>("sidecar", tags: [HealthExtensions.ReadyTag]);
         services.ConfigureHttpJsonOptions(json => json.SerializerOptions.MaxDepth = KeyApi.MaxAnswerDepth);
-        services.AddSingleton<OperationMetrics>();
         services.AddSingleton<ReplicationMetrics>();
         services.AddSingleton<StoreMetrics>();
         services.AddHostedService(provider => provider.GetRequiredService<StoreMetrics>());
-        services.AddSingleton<RequestCounters>();
-        services.AddSingleton<IKeyRequestObserver>(provider => provider.GetRequiredService<RequestCounters>());
+        services.AddSingleton(provider => new RequestStatistics(provider.GetRequiredService<IMeterFactory>()
+            .Create(NodeMeter.Options("DaprDynamo.Requests", provider.GetRequiredService<ServiceIdentity>()))));
         services.AddSingleton<HotSpots>();
-        services.AddSingleton<IKeyRequestObserver>(provider => provider.GetRequiredService<HotSpots>());
-        services.AddSingleton<RequestTally>();
-        services.AddSingleton<IKeyRequestObserver, RequestTallyObserver>();
+        services.AddSingleton<IKeyRequestObserver, RequestReporter>();
         services.AddHostedService<ActivitySummary>();
         services.AddSingleton<AuditEvents>();
         services.AddSingleton(new EventViews(EventBufferCapacity));
@@ -155,14 +153,12 @@ public static class NodeHost
         services.AddHostedService(provider => provider.GetRequiredService<RequestRecorder>());
         services.AddSingleton<IOperationObserver>(provider => provider.GetRequiredService<RequestRecorder>());
         services.AddSingleton<HttpRequestRecorder>();
-        services.AddSingleton<IKeyRequestObserver>(provider => provider.GetRequiredService<HttpRequestRecorder>());
         services.AddHostedService<ClusterEventMonitor>();
         services.AddSingleton<TelemetryEndpoints>();
         services.AddSingleton<CausalContextCodec>();
         services.AddSingleton<TimeToLive>();
         services.AddSingleton<OperationRules>();
         services.AddSingleton<KeyRequestParser>();
-        services.AddSingleton<KeyRequestLog>();
         services.AddSingleton<KeyStateWriter>();
         services.AddSingleton<KeyOutcomeMapper>();
         services.AddSingleton<KeyResponseWriter>();
@@ -199,8 +195,6 @@ public static class NodeHost
         services.AddSingleton<LostRecordEndpoints>();
         services.AddApiDocs("DaprDynamo node", Version, KeyApiDescription.NodeOperations);
         services.AddSingleton(new RequestBodyReader(MemoryPlan.OfProcess[MemoryUse.RequestBodies]));
-        services.AddSingleton<RejectedRequestRecorder>();
-        services.AddHostedService(provider => provider.GetRequiredService<RejectedRequestRecorder>());
         services.AddSingleton<RequestLimit>();
         services.AddSingleton(provider => MemoryPlan.OfProcess.CreateResponseBudget(provider.GetRequiredService<TimeProvider>()));
         services.AddSingleton<LargeResponseSender>();

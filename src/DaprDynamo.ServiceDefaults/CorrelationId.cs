@@ -1,8 +1,6 @@
 using System.Diagnostics;
 using DaprDynamo.ServiceDefaults.Options;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Primitives;
 using Serilog.Context;
 
@@ -20,31 +18,18 @@ public static class CorrelationId
     /// Sets <see cref="HttpContext.TraceIdentifier"/> to the client's <c>X-Correlation-Id</c> if that is 1 to 128 visible ASCII characters,
     /// and otherwise to the trace ID. The response, the span and the request's log events carry the ID.
     /// </summary>
-    internal static IApplicationBuilder UseCorrelationId(this IApplicationBuilder app)
+    /// <returns>The log property, to dispose of when the request ends; null for the trace ID, which every log event already has.</returns>
+    internal static IDisposable? Assign(HttpContext context, ServiceIdentity identity)
     {
-        var identity = app.ApplicationServices.GetRequiredService<ServiceIdentity>();
-        return app.Use((context, next) =>
+        var sent = ReadIfValid(context.Request.Headers[HeaderName]);
+        context.TraceIdentifier = sent ?? (Activity.Current?.TraceId ?? ActivityTraceId.CreateRandom()).ToHexString();
+        if (Activity.Current is { IsAllDataRequested: true } span)
         {
-            var sent = ReadIfValid(context.Request.Headers[HeaderName]);
-            context.TraceIdentifier = sent ?? (Activity.Current?.TraceId ?? ActivityTraceId.CreateRandom()).ToHexString();
-            if (Activity.Current is { IsAllDataRequested: true } span)
-            {
-                // Tag the span with the node's ID, because several nodes may run in one process.
-                span.SetTag("service.instance.id", identity.InstanceId).SetTag("correlation.id", context.TraceIdentifier);
-            }
+            // Tag the span with the node's ID, because several nodes may run in one process.
+            span.SetTag("service.instance.id", identity.InstanceId).SetTag("correlation.id", context.TraceIdentifier);
+        }
 
-            // Set the headers only when the response starts, because an exception handler clears any that were set earlier.
-            context.Response.OnStarting(StandardResponseHeaders.SetAsync, context);
-
-            // Add a log property only if the client sent its own ID. Otherwise the ID is the trace ID, which every log event already has.
-            return sent is null ? next(context) : InvokeWithLogPropertyAsync(context, next, sent);
-        });
-    }
-
-    private static async Task InvokeWithLogPropertyAsync(HttpContext context, RequestDelegate next, string correlationId)
-    {
-        using var property = LogContext.PushProperty("CorrelationId", correlationId);
-        await next(context);
+        return sent is null ? null : LogContext.PushProperty("CorrelationId", sent);
     }
 
     /// <summary>Returns the header's value if it is safe to write to logs and to a response header; otherwise null.</summary>

@@ -71,7 +71,8 @@ public static class ServiceDefaultsExtensions
         var log = new RequestLog(services.GetRequiredService<Serilog.ILogger>());
         IKeyRequestObserver[] observers = [.. services.GetServices<IKeyRequestObserver>()];
         var time = services.GetService<TimeProvider>() ?? TimeProvider.System;
-        return app.UseHeadAsGet().UseCorrelationId().Use(next => new RequestCompletionMiddleware(next, log, observers, time).InvokeAsync);
+        var identity = services.GetRequiredService<ServiceIdentity>();
+        return app.Use(next => new RequestMiddleware(next, identity, log, observers, time).InvokeAsync);
     }
 
     /// <summary>Maps <c>/healthz/live</c> and <c>/healthz/ready</c>, and <c>/metrics</c> where the host collects them.</summary>

@@ -12,8 +12,8 @@ namespace DaprDynamo.Node.Admin;
 
 /// <summary>Builds the response of <c>/admin/stats</c> from the node's counters and its store.</summary>
 internal sealed class StatsReport(
-    ServiceIdentity identity, NodeOptions options, RunningNode running, OperationMetrics operations, PeerLinks peers,
-    RequestCounters requests, HotSpots hotSpots, WatchLimiter watches, TimeProvider time)
+    ServiceIdentity identity, NodeOptions options, RunningNode running, PeerLinks peers,
+    RequestStatistics requests, HotSpots hotSpots, WatchLimiter watches, TimeProvider time)
 {
     private readonly long _startedAt = time.GetTimestamp();
 
@@ -21,6 +21,7 @@ internal sealed class StatsReport(
     {
         var node = running.Node;
         var store = await running.Store.ReadStatisticsAsync(cancellationToken);
+        var totals = requests.ReadTotals();
         return new StatsResponse
         {
             NodeId = options.NodeId,
@@ -30,8 +31,9 @@ internal sealed class StatsReport(
             {
                 Conflicts = store.Conflicts,
             },
-            Operations = RequestVerbs.All.ToDictionary(verb => verb, verb => BuildOperationStats(operations[verb]), StringComparer.Ordinal),
-            Requests = requests.Read() with { OpenWatches = watches.OpenWatchCount },
+            Operations = RequestVerbs.All.ToDictionary(
+                verb => verb, verb => BuildOperationStats(totals.Where(series => series.Verb == verb)), StringComparer.Ordinal),
+            Requests = requests.ReadResponses() with { OpenWatches = watches.OpenWatchCount },
             Hot = hotSpots.Read(),
             ReadsWithSiblings = node.Admin.Statistics.ReadsWithSiblings,
             Replication = BuildReplicationStats(node),
@@ -96,10 +98,9 @@ internal sealed class StatsReport(
                     exchange.IsComplete)),
         ]);
 
-    private static OperationStatsResponse BuildOperationStats(OperationMetrics.VerbMetrics verb) => new(
-        verb.Latency.Count, verb.Failures,
-        verb.Latency.PercentileMs(0.50), verb.Latency.PercentileMs(0.95), verb.Latency.PercentileMs(0.99))
-    {
-        Latencies = [.. verb.Latency.ReadBuckets().Select(bucket => new LatencyBucketResponse(bucket.UpToMs, bucket.Count))],
-    };
+    private static OperationStatsResponse BuildOperationStats(RequestTotals verb) =>
+        new(verb.Count, verb.Failures, verb.PercentileMs(0.50) ?? 0, verb.PercentileMs(0.95) ?? 0, verb.PercentileMs(0.99) ?? 0)
+        {
+            Latencies = verb.Latencies,
+        };
 }

@@ -24,19 +24,28 @@ internal sealed class BatchEndpoint(
     RequestLimit limit,
     MemoryBudget responses,
     BatchResponseWriter writer,
-    KeyRequestLog log,
+    HotSpots hotSpots,
     TimeToLive timeToLive,
     TimeProvider time)
 {
     private readonly TimeSpan _timeout = TimeSpan.FromMilliseconds(options.RequestTimeoutMs);
 
     /// <summary>
-    /// Maps the endpoint in the <c>/v1</c> group. HTTP metrics are off, because <see cref="OperationMetrics"/> records more detail.
+    /// Maps the endpoint in the <c>/v1</c> group. HTTP metrics are off, because <see cref="RequestStatistics"/> records more detail.
     /// </summary>
     internal void Map(RouteGroupBuilder api) => api.MapPost("", HandleAsync)
         .WithMetadata(new RequestSizeLimitAttribute(KeyApi.MaxBatchSizeBytes))
         .DisableHttpMetrics()
         .ExcludeFromDescription();
+
+    private static ExecutedOperation[] AllWith(RequestOutcome outcome, List<KeyOperation> operations) =>
+        [.. operations.Select(operation => ExecutedOperation.Of(operation, outcome))];
+
+    private static void AttachExecution(HttpContext context, IEnumerable<BatchPart> parts, ExecutedOperation[] executed, TimeSpan duration)
+    {
+        int[] rejected = [.. parts.Where(static part => part.Parsed is null).Select(static part => part.Problem!.Status)];
+        new RequestExecution(executed, duration) { RejectedStatuses = rejected }.AttachTo(context);
+    }
 
     private async Task HandleAsync(HttpContext context)
     {
@@ -60,14 +69,11 @@ internal sealed class BatchEndpoint(
 
         List<ParsedOperation> parsed = [.. parts.Select(static part => part.Parsed).OfType<ParsedOperation>()];
         List<KeyOperation> operations = [.. parsed.Select(static each => each.Operation)];
-        operations.ForEach(log.RecordKeyUse);
-        RequestOperations.Current?.InvalidCount = parts.Count - operations.Count;
+        operations.ForEach(operation => hotSpots.RecordKey(operation.Key));
         if (running.Node.NotServingReason is { } reason)
         {
             // Reject the batch as a whole, because clients and proxies do not fail over after a 200, whatever its results say.
-            RequestTallyObserver.MarkAlreadyCounted(context);
-            log.RecordInvalidBatchOperations(parts.Count - operations.Count);
-            operations.ForEach(log.RecordNotServing);
+            AttachExecution(context, parts, AllWith(RequestOutcome.Of(OperationStatus.NotServing), operations), TimeSpan.Zero);
             await Problem.NotServing(reason).WriteAsync(context);
             return;
         }
@@ -76,13 +82,10 @@ internal sealed class BatchEndpoint(
         using var permit = limit.TryEnterBatch(operations.Count);
         if (permit is null)
         {
-            log.RecordOverloadRejection(context);
             await Problem.Overloaded.WriteAsync(context);
             return;
         }
 
-        RequestTallyObserver.MarkAlreadyCounted(context);
-        log.RecordInvalidBatchOperations(parts.Count - operations.Count);
         var started = time.GetTimestamp();
         using var response = responses.CreateLease();
         response.PermitToReleaseOnWait = permit;
@@ -94,7 +97,7 @@ internal sealed class BatchEndpoint(
         }
         catch (Exception failure)
         {
-            operations.ForEach(operation => log.RecordException(operation, failure, time.GetElapsedTime(started)));
+            AttachExecution(context, parts, AllWith(RequestOutcome.Of(failure), operations), time.GetElapsedTime(started));
             throw;
         }
 
@@ -105,7 +108,7 @@ internal sealed class BatchEndpoint(
         // Yield to the thread pool before writing the response. This code may be running on the loop that receives messages from another
         // node, which must not be blocked.
         await Task.Yield();
-        log.RecordCompletion(operations, results, time.GetElapsedTime(started));
+        AttachExecution(context, parts, ExecutedOperation.Of(operations, results), time.GetElapsedTime(started));
         await writer.WriteAsync(context, parts, results);
     }
 

@@ -22,17 +22,18 @@ namespace DaprDynamo.Node.PublicApi;
 /// <item><see cref="KeyService"/> executes the operation. <c>OperationRouter</c> documents the steps from there. Before it loads a large
 /// value, it reserves memory for the response, which the request holds until the response is sent.</item>
 /// <item><see cref="KeyResponseWriter"/> writes the response.</item>
+/// <item><see cref="RequestReporter"/> counts, logs and traces the request, whichever step ended it.</item>
 /// </list>
 /// </summary>
 internal sealed class KeyEndpoints(
-    NodeOptions options, RunningNode running, KeyRequestParser parser, RequestLimit limit, KeyResponseWriter writer, KeyRequestLog log,
+    NodeOptions options, RunningNode running, KeyRequestParser parser, RequestLimit limit, KeyResponseWriter writer, HotSpots hotSpots,
     LongPollHandler waits, TimeToLive timeToLive, MemoryBudget responses, TimeProvider time)
 {
     private readonly TimeSpan _timeout = TimeSpan.FromMilliseconds(options.RequestTimeoutMs);
 
     /// <summary>
-    /// Maps the route <c>/v1/{key}</c>. ASP.NET Core's HTTP metrics are disabled for it, because <see cref="OperationMetrics"/> records the
-    /// same requests in more detail.
+    /// Maps the route <c>/v1/{key}</c>. ASP.NET Core's HTTP metrics are disabled for it, because <see cref="RequestStatistics"/> records
+    /// the same requests in more detail.
     /// </summary>
     internal void Map(IEndpointRouteBuilder routes, PublicAccess access) => routes
         .MapMethods(
@@ -59,7 +60,7 @@ internal sealed class KeyEndpoints(
             return;
         }
 
-        log.RecordKeyUse(parsed.Operation);
+        hotSpots.RecordKey(parsed.Operation.Key);
         using var response = responses.CreateLease();
         var result = wait is { } maxWait && parsed.Operation is ReadKey read
             ? await ServeLongPollAsync(context, parsed, read, maxWait, response)
@@ -82,7 +83,7 @@ internal sealed class KeyEndpoints(
         var isReserved = result is null || await response.GrowToAsync(ReservedSizeBytesOf(parsed, result), NewDeadline());
         if (!isReserved)
         {
-            await RejectAsOverloadedAsync(context);
+            await Problem.Overloaded.WriteAsync(context);
             return null;
         }
 
@@ -90,12 +91,6 @@ internal sealed class KeyEndpoints(
     }
 
     private Deadline NewDeadline() => Deadline.After(_timeout, time);
-
-    private Task RejectAsOverloadedAsync(HttpContext context)
-    {
-        log.RecordOverloadRejection(context);
-        return Problem.Overloaded.WriteAsync(context);
-    }
 
     /// <summary>
     /// Executes an operation while holding a concurrency permit, which is released before the response is written to a possibly slow
@@ -108,12 +103,11 @@ internal sealed class KeyEndpoints(
         using var permit = limit.TryEnter();
         if (permit is null)
         {
-            await RejectAsOverloadedAsync(context);
+            await Problem.Overloaded.WriteAsync(context);
             return null;
         }
 
         response.PermitToReleaseOnWait = permit;
-        RequestTallyObserver.MarkAlreadyCounted(context);
         var operation = parsed.Operation;
         var started = time.GetTimestamp();
         var deadline = NewDeadline();
@@ -130,12 +124,13 @@ internal sealed class KeyEndpoints(
         }
         catch (Exception failure)
         {
-            log.RecordException(operation, failure, time.GetElapsedTime(started));
+            new RequestExecution([ExecutedOperation.Of(operation, RequestOutcome.Of(failure))], time.GetElapsedTime(started))
+                .AttachTo(context);
             throw;
         }
 
         response.Resize(ReservedSizeBytesOf(parsed, result));
-        log.RecordCompletion(operation, result, time.GetElapsedTime(started));
+        new RequestExecution([ExecutedOperation.Of(operation, result)], time.GetElapsedTime(started)).AttachTo(context);
         return result;
     }
 }

@@ -15,7 +15,7 @@ namespace DaprDynamo.Node.PublicApi;
 
 /// <summary>Handles the requests for a range of keys: <c>GET /v1</c> lists or watches them, and <c>DELETE /v1</c> deletes them.</summary>
 internal sealed class ListEndpoints(
-    NodeOptions options, KeyListBuilder list, PrefixDeleter deletion, ChangeStreamEndpoint changes, RequestLimit limit, KeyRequestLog log,
+    NodeOptions options, KeyListBuilder list, PrefixDeleter deletion, ChangeStreamEndpoint changes, RequestLimit limit,
     RequestBodyReader bodies, MemoryBudget responses, LargeResponseSender sender)
 {
     /// <summary>Maps the routes in the group <c>/v1</c>.</summary>
@@ -43,7 +43,7 @@ internal sealed class ListEndpoints(
         using var permit = limit.TryEnter();
         if (permit is null)
         {
-            await RejectAsOverloadedAsync(context);
+            await Problem.Overloaded.WriteAsync(context);
             return;
         }
 
@@ -54,7 +54,7 @@ internal sealed class ListEndpoints(
         var isReserved = page is null || await reservation.GrowToAsync(sizeBytes, page.Deadline);
         if (!isReserved)
         {
-            await RejectAsOverloadedAsync(context);
+            await Problem.Overloaded.WriteAsync(context);
             return;
         }
 
@@ -78,12 +78,6 @@ internal sealed class ListEndpoints(
         return isLarge
             ? sender.SendAsync(context, response.Body)
             : context.Response.Body.WriteAsync(response.Body, context.RequestAborted).AsTask();
-    }
-
-    private Task RejectAsOverloadedAsync(HttpContext context)
-    {
-        log.RecordOverloadRejection(context);
-        return Problem.Overloaded.WriteAsync(context);
     }
 
     private async Task DeleteAsync(HttpContext context)

@@ -9,7 +9,7 @@ namespace DaprDynamo.Node.PublicApi;
 /// Admits requests to the public routes. It checks the API token, if one is configured. It also rejects requests while the node is
 /// overloaded, before their bodies are read, so that shedding load is cheap.
 /// </summary>
-internal sealed class PublicAccess(NodeOptions options, RequestLimit limit, KeyRequestLog log) : IEndpointFilter
+internal sealed class PublicAccess(NodeOptions options, RequestLimit limit) : IEndpointFilter
 {
     public ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next) =>
         Check(context.HttpContext) is { } rejection ? ValueTask.FromResult<object?>(new ProblemResult(rejection)) : next(context);
@@ -21,7 +21,7 @@ internal sealed class PublicAccess(NodeOptions options, RequestLimit limit, KeyR
     internal RequestDelegate Guard(RequestDelegate handler) =>
         context => Check(context) is { } rejection ? rejection.WriteAsync(context) : handler(context);
 
-    /// <summary>Checks a request, and records it if it is rejected as overloaded.</summary>
+    /// <summary>Checks the token and the load.</summary>
     /// <returns>The rejection; null if the request may proceed.</returns>
     private Problem? Check(HttpContext context)
     {
@@ -30,12 +30,6 @@ internal sealed class PublicAccess(NodeOptions options, RequestLimit limit, KeyR
             return Problem.Unauthorized;
         }
 
-        if (limit.IsFull)
-        {
-            log.RecordOverloadRejection(context);
-            return Problem.Overloaded;
-        }
-
-        return null;
+        return limit.IsFull ? Problem.Overloaded : null;
     }
 }

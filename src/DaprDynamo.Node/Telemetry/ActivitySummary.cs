@@ -8,13 +8,14 @@ namespace DaprDynamo.Node.Telemetry;
 /// Users' queries depend on the property names.
 /// </summary>
 internal sealed class ActivitySummary(
-    RequestTally tally, StoreMetrics store, RunningNode running, TimeProvider time, Serilog.ILogger logger)
+    RequestStatistics statistics, StoreMetrics store, RunningNode running, TimeProvider time, Serilog.ILogger logger)
     : IHostedLifecycleService, IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
     private readonly Serilog.ILogger _logger = logger.ForContext(Constants.SourceContextPropertyName, "DaprDynamo.Summary");
     private readonly Lock _lock = new();
+    private RequestTotals _loggedTotals = new([]);
     private long _intervalStartedAt;
     private ITimer? _timer;
 
@@ -49,14 +50,17 @@ internal sealed class ActivitySummary(
         {
             var seconds = Math.Round(time.GetElapsedTime(_intervalStartedAt).TotalSeconds);
             _intervalStartedAt = time.GetTimestamp();
-            var (all, byOperation) = tally.GetAndResetCounts();
-            if (all.Requests == 0)
+            var totals = statistics.ReadTotals();
+            var all = totals.Since(_loggedTotals);
+            _loggedTotals = totals;
+            if (all.Count == 0)
             {
                 return;
             }
 
             var usage = store.LatestUsage;
-            var operations = byOperation.ToDictionary(pair => pair.Key, pair => ToLogProperties(pair.Value));
+            var operations = all.Operations.ToDictionary(
+                name => name, name => ToLogProperties(all.Where(series => series.Operation == name)));
             _logger
                 .ForContext("Operations", operations, destructureObjects: true)
                 .ForContext("Outcomes", all.Outcomes)
@@ -65,7 +69,7 @@ internal sealed class ActivitySummary(
                 .ForContext("ClusterKeys", usage is null ? null : EstimateClusterKeys(usage.Keys))
                 .Information(
                     "Served {Requests} requests in {Seconds} s: {Failures} failed, p50 {P50Ms} ms, p99 {P99Ms} ms, {Keys} local keys",
-                    all.Requests, seconds, all.Failures, PercentileMs(all, 0.5), PercentileMs(all, 0.99), usage?.Keys);
+                    all.Count, seconds, all.Failures, PercentileMs(all, 0.5), PercentileMs(all, 0.99), usage?.Keys);
         }
     }
 
@@ -82,9 +86,9 @@ internal sealed class ActivitySummary(
         return own == 0 ? null : keys * partitions / own;
     }
 
-    private static object ToLogProperties(RequestCounts counts) => new
+    private static object ToLogProperties(RequestTotals counts) => new
     {
-        counts.Requests,
+        Requests = counts.Count,
         counts.Failures,
         counts.Outcomes,
         P50Ms = PercentileMs(counts, 0.5),
@@ -92,6 +96,6 @@ internal sealed class ActivitySummary(
         P99Ms = PercentileMs(counts, 0.99),
     };
 
-    private static double? PercentileMs(RequestCounts counts, double share) =>
-        counts.Latency.Count == 0 ? null : counts.Latency.PercentileMs(share);
+    private static double? PercentileMs(RequestTotals counts, double share) =>
+        counts.Where(static series => series.HasLatency).PercentileMs(share);
 }

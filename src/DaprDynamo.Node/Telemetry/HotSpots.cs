@@ -10,7 +10,7 @@ namespace DaprDynamo.Node.Telemetry;
 /// Finds the keys, key prefixes and callers with the most requests. It counts in periods of 30 seconds and reports the current period
 /// together with the previous one. The result contains keys, so it must not reach logs or metrics. Thread-safe.
 /// </summary>
-internal sealed class HotSpots : IKeyRequestObserver, IDisposable
+internal sealed class HotSpots : IDisposable
 {
     /// <summary>The length of one counting period.</summary>
     internal static readonly TimeSpan PeriodDuration = TimeSpan.FromSeconds(30);
@@ -33,17 +33,18 @@ internal sealed class HotSpots : IKeyRequestObserver, IDisposable
         _timer = time.CreateTimer(_ => StartPeriod(), state: null, PeriodDuration, PeriodDuration);
     }
 
-    public void OnCompleted(in CompletedKeyRequest request)
+    public void Dispose() => _timer.Dispose();
+
+    /// <summary>Counts one request for its caller.</summary>
+    internal void RecordCaller(HttpContext context)
     {
         Span<char> name = stackalloc char[RequestCaller.MaxLength];
         Span<byte> utf8Name = stackalloc byte[RequestCaller.MaxLength];
-        Ascii.FromUtf16(name[..RequestCaller.Write(request.Context, name)], utf8Name, out var length);
+        Ascii.FromUtf16(name[..RequestCaller.Write(context, name)], utf8Name, out var length);
         _periods.Current.Callers.Add(utf8Name[..length]);
     }
 
-    public void Dispose() => _timer.Dispose();
-
-    /// <summary>Counts one operation for a key and for the key's prefixes.</summary>
+    /// <summary>Counts an operation for a key and its prefixes. Call it before admission, so that rejected operations count too.</summary>
     internal void RecordKey(Key key)
     {
         var period = _periods.Current;

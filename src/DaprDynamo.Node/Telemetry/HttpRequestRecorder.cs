@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.ServiceDefaults.Requests;
 
@@ -10,17 +10,27 @@ namespace DaprDynamo.Node.Telemetry;
 /// <see cref="ErrorTraceLimit"/>, slow requests, and the requests of which <see cref="RequestRecorder"/> has sampled an operation. Requests
 /// for many keys and invalid requests have a sampler of their own, so that they remain visible among far more frequent reads.
 /// </summary>
-internal sealed class HttpRequestRecorder(NodeOptions options, RequestRecorder recorder, TimeProvider time) : IKeyRequestObserver
+internal sealed class HttpRequestRecorder(NodeOptions options, RequestRecorder recorder, EventViews events, TimeProvider time)
+    : IEndpointFilter
 {
     private const int SampledRequestsPerSecond = 20;
+    private const int MaxOverloadEventsPerSecond = 50;
 
     private readonly AdaptiveTraceSampler _sampler = new(time, SampledRequestsPerSecond);
     private readonly ErrorTraceLimit _errorLimit = new(time);
+    private readonly PerSecondRateLimiter _overloadLimit = new(time, MaxOverloadEventsPerSecond);
 
     /// <summary>The number of failed or rejected responses that got no event.</summary>
     internal long UntracedErrorCount => _errorLimit.UntracedCount;
 
-    public void OnCompleted(in CompletedKeyRequest request)
+    /// <summary>Starts to collect the operations of a request for many keys.</summary>
+    public ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
+    {
+        RequestOperations.Attach(TrySample());
+        return next(context);
+    }
+
+    internal void Record(in CompletedKeyRequest request, int invalidOperationCount)
     {
         var operations = RequestOperations.Current;
         var isSlow = !request.IsWatch && request.Duration >= RequestRecorder.SlowThreshold;
@@ -32,7 +42,10 @@ internal sealed class HttpRequestRecorder(NodeOptions options, RequestRecorder r
             return;
         }
 
-        var http = HttpRequestEvents.Of(request, options.NodeId, time.GetUtcNow(), operations?.FirstKey);
+        var http = HttpRequestEvents.Of(request, options.NodeId, time.GetUtcNow(), operations?.FirstKey) with
+        {
+            InvalidOperations = invalidOperationCount,
+        };
         var recorded = operations?.Complete(http) ?? new RecordedRequest(http, [], OmittedCount: 0);
         var hasError = request.IsError || recorded.Operations.Any(static operation => operation.Event.IsFailure);
         var isQueued = recorder.TryPublish(recorded, isNotable: hasError || isSlow);
@@ -42,15 +55,39 @@ internal sealed class HttpRequestRecorder(NodeOptions options, RequestRecorder r
         }
     }
 
-    /// <summary>The middleware that starts to collect the operations of a request for many keys.</summary>
-    internal Task BeginAsync(HttpContext context, RequestDelegate next)
+    /// <summary>Records a request that was rejected as overloaded as a key operation, because the engine has not seen it.</summary>
+    /// <returns>False if too many were recorded in this second.</returns>
+    internal bool TryRecordOverloadRejection(in CompletedKeyRequest request)
     {
-        if (context.Request.Path == KeyApi.Path)
+        if (!_overloadLimit.TryAcquire())
         {
-            RequestOperations.Attach(TrySample());
+            recorder.CountUnrecordedOperation();
+            return false;
         }
 
-        return next(context);
+        var http = HttpRequestEvents.Of(request, options.NodeId, time.GetUtcNow());
+        var operation = http with
+        {
+            Verb = RequestVerbs.OfMethod(request.Context.Request.Method),
+            Key = request.IsForManyKeys ? "" : http.Key,
+            Status = RequestStatus.Overloaded,
+            DurationMs = 0,
+            HasCallsNoted = false,
+
+            // The default view has none of the properties of an HTTP request.
+            Operation = null,
+            Caller = null,
+            HttpStatus = null,
+            Error = null,
+            IsLongLived = false,
+        };
+        events.Operations.Add(operation);
+        if (operation.Key.Length > 0)
+        {
+            RequestOperations.GetOrAttach()?.Add(new RecordedOperation(operation, Calls: null));
+        }
+
+        return true;
     }
 
     // Samples only the statuses that no key operation produces. The others were sampled in the engine.

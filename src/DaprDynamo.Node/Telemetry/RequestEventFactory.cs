@@ -20,7 +20,7 @@ internal static class RequestEventFactory
         {
             At = trace.StartedAt,
             TraceId = traceId,
-            Verb = OperationMetrics.VerbOf(trace.Operation),
+            Verb = ExecutedOperation.VerbOf(trace.Operation),
             IsDecided = trace.Operation.IsLinearizable,
             IsTransaction = trace.IsTransaction,
             Key = trace.Operation.Key.ToString(),

@@ -42,9 +42,6 @@ internal sealed class RequestOperations(bool isSampled)
         }
     }
 
-    /// <summary>The number of operations of a batch that were invalid, and therefore not executed.</summary>
-    internal int InvalidCount { get; set; }
-
     /// <summary>Returns the collection of the current request, and attaches one if necessary.</summary>
     /// <returns>Null if there is no current activity.</returns>
     internal static RequestOperations? GetOrAttach() => Current ?? Attach(isSampled: false);
@@ -92,7 +89,7 @@ internal sealed class RequestOperations(bool isSampled)
         lock (_lock)
         {
             return new(
-                http with { InvalidOperations = InvalidCount },
+                http,
                 _recorded.Count <= 1 ? _recorded.ToArray() : [.. _recorded.OrderBy(static kept => kept.Event.At)],
                 Volatile.Read(ref _executedCount) - _recorded.Count);
         }

@@ -1,22 +1,26 @@
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.ServiceDefaults.Requests;
 
 namespace DaprDynamo.Node.Telemetry;
 
-/// <summary>The outcome of a client's request, as metrics and telemetry events report it.</summary>
-/// <param name="Status">The request's status, as the public API names it.</param>
-/// <param name="IsFailure">Whether the cluster failed to serve the request. Client errors and cancellations are not failures.</param>
-internal readonly record struct RequestOutcome(RequestStatus Status, bool IsFailure)
+/// <summary>The outcome of a key operation, as metrics, logs and telemetry events report it.</summary>
+/// <param name="Status">The operation's status, as the public API names it.</param>
+internal readonly record struct RequestOutcome(RequestStatus Status)
 {
-    internal static RequestOutcome Of(OperationStatus status) => new(
-        ContractEnumMap<OperationStatus, RequestStatus>.Of(status, RequestStatus.Unknown),
-        status is OperationStatus.QuorumNotReached or OperationStatus.Overloaded or OperationStatus.StoreFull
-            or OperationStatus.Failed or OperationStatus.NotSupportedYet);
+    /// <summary>Whether the client gets a 5xx, which is the only definition of failure: <see cref="ResponseStatuses.IsFailed"/>.</summary>
+    internal bool IsFailure => IsTurnedAway || Status is RequestStatus.QuorumNotReached or RequestStatus.StoreFull or RequestStatus.Failed;
+
+    /// <summary>Whether the node could not accept the operation.</summary>
+    internal bool IsTurnedAway => Status is RequestStatus.Overloaded or RequestStatus.NotServing or RequestStatus.NotSupportedYet;
+
+    internal static RequestOutcome Of(OperationStatus status) =>
+        new(ContractEnumMap<OperationStatus, RequestStatus>.Of(status, RequestStatus.Unknown));
 
     /// <summary>The outcome of an operation that ended in an exception.</summary>
     internal static RequestOutcome Of(Exception failure) =>
-        failure is OperationCanceledException ? new(RequestStatus.GivenUp, IsFailure: false) : Of(OperationStatus.Failed);
+        new(failure is OperationCanceledException ? RequestStatus.GivenUp : RequestStatus.Failed);
 
     internal static RequestOutcome Of(OperationTrace trace) => trace.Result is { } result ? Of(result.Status) : Of(trace.Failure!);
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using DaprDynamo.ServiceDefaults.Problems;
 using Microsoft.AspNetCore.Http;
 
 namespace DaprDynamo.ServiceDefaults.Requests;
@@ -15,6 +16,13 @@ public readonly record struct CompletedKeyRequest(HttpContext Context, string Op
 {
     /// <summary>Whether the request failed (5xx) or was rejected (401, 403 or 429).</summary>
     public bool IsError => ResponseStatuses.IsError(Status);
+
+    /// <summary>The problem that this host sent for an error; null if there was no error, or another host created the response.</summary>
+    public HttpProblem? Error => IsError && HttpProblem.Current is { } problem && problem.Status == Status ? problem : null;
+
+    /// <summary>Whether the request is a list, a watch, a delete by prefix or a batch.</summary>
+    public bool IsForManyKeys =>
+        Operation is KeyOperationNames.List or KeyOperationNames.Watch or KeyOperationNames.DeletePrefix or KeyOperationNames.Batch;
 
     /// <summary>Whether the request is a stream or a long poll, whose duration is not a latency.</summary>
     public bool IsWatch => Operation is KeyOperationNames.Watch or KeyOperationNames.LongPoll;

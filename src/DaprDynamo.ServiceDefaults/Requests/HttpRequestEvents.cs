@@ -1,7 +1,6 @@
 using System.Text;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Contracts.Telemetry;
-using DaprDynamo.ServiceDefaults.Problems;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -29,7 +28,7 @@ public static class HttpRequestEvents
             Key = key,
             Caller = request.DescribeCaller(),
             HttpStatus = request.Status,
-            Error = request.IsError ? ExplanationOf(request.Status) : null,
+            Error = request.Error is { } problem ? Truncate(problem.Detail) : null,
             Status = RequestStatus.Unknown,
             IsFailure = ResponseStatuses.IsFailed(request.Status),
             IsLongLived = request.IsWatch,
@@ -44,16 +43,8 @@ public static class HttpRequestEvents
         };
     }
 
-    private static string? ExplanationOf(int status)
-    {
-        if (HttpProblem.Current is not { } problem || problem.Status != status)
-        {
-            return null;
-        }
-
-        var text = problem.Detail;
-        return text.Length <= MaxErrorLength ? text : text[..(MaxErrorLength - (char.IsLowSurrogate(text[MaxErrorLength]) ? 1 : 0))] + "…";
-    }
+    private static string Truncate(string text) =>
+        text.Length <= MaxErrorLength ? text : text[..(MaxErrorLength - (char.IsLowSurrogate(text[MaxErrorLength]) ? 1 : 0))] + "…";
 
     /// <summary>Returns the event's verb, and the request's key or prefix. The key is empty if it is missing or invalid.</summary>
     private static (string Verb, string Key) TargetOf(HttpContext context, string operation, string? knownKey)

@@ -68,7 +68,7 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
         }
     }
 
-    internal static bool TryReadKey(HttpContext context, [NotNullWhen(true)] out Key? key, [NotNullWhen(false)] out Problem? problem)
+    private static bool TryReadKey(HttpContext context, [NotNullWhen(true)] out Key? key, [NotNullWhen(false)] out Problem? problem)
     {
         key = null;
         problem = null;

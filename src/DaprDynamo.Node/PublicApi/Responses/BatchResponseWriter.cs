@@ -6,14 +6,12 @@ using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.Node.PublicApi.Requests;
-using DaprDynamo.Node.Telemetry;
 using OperationStatus = DaprDynamo.Cluster.Messages.OperationStatus;
 
 namespace DaprDynamo.Node.PublicApi.Responses;
 
 /// <summary>Writes the response to a batch. Each result has the status and body that its operation would get as a single request.</summary>
-internal sealed class BatchResponseWriter(
-    NodeOptions options, KeyOutcomeMapper outcomes, LargeResponseSender sender, RequestCounters counters)
+internal sealed class BatchResponseWriter(NodeOptions options, KeyOutcomeMapper outcomes, LargeResponseSender sender)
 {
     private static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
@@ -134,9 +132,8 @@ internal sealed class BatchResponseWriter(
         writer.WriteEndObject();
     }
 
-    private void Write(Utf8JsonWriter writer, KeyOutcome outcome, bool withValues)
+    private static void Write(Utf8JsonWriter writer, KeyOutcome outcome, bool withValues)
     {
-        counters.RecordBatchOperation(outcome.Status);
         writer.WriteStartObject();
         writer.WriteNumber("status", outcome.Status);
         if (outcome.Problem is { } problem)

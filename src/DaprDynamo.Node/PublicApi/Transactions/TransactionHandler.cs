@@ -21,7 +21,7 @@ internal sealed class TransactionHandler(
     MemoryBudget responses,
     TransactionOutcomeMapper outcomes,
     BatchResponseWriter writer,
-    KeyRequestLog log,
+    HotSpots hotSpots,
     TimeProvider time)
 {
     internal async Task HandleAsync(HttpContext context, BatchRequest request)
@@ -36,20 +36,18 @@ internal sealed class TransactionHandler(
         }
 
         List<KeyOperation> operations = [.. parsed.Operations.Select(static each => each.Operation)];
-        operations.ForEach(log.RecordKeyUse);
+        operations.ForEach(operation => hotSpots.RecordKey(operation.Key));
         using var permit = limit.TryEnterTransaction(operations.Count);
         if (permit is null)
         {
-            log.RecordOverloadRejection(context);
             await Problem.Overloaded.WriteAsync(context);
             return;
         }
 
-        RequestTallyObserver.MarkAlreadyCounted(context);
         using var response = responses.CreateLease();
         response.PermitToReleaseOnWait = permit;
         var started = time.GetTimestamp();
-        var result = await ExecuteAsync(parsed.Transaction, operations, response);
+        var result = await ExecuteAsync(context, parsed.Transaction, operations, response);
         permit.Dispose();
 
         // This code may be running on the loop that receives messages from another node, which must not be blocked.
@@ -57,13 +55,14 @@ internal sealed class TransactionHandler(
         if (!result.IsSuccess)
         {
             // Record one failure, however many operations it affects.
-            log.RecordCompletion(operations[Math.Max(0, result.RejectedNumber - 1)], result.Outcome, time.GetElapsedTime(started));
+            var rejected = ExecutedOperation.Of(operations[Math.Max(0, result.RejectedNumber - 1)], result.Outcome);
+            new RequestExecution([rejected], time.GetElapsedTime(started)).AttachTo(context);
             await outcomes.ProblemOf(parsed, result).WriteAsync(context);
             return;
         }
 
         var results = TransactionOutcomeMapper.ResultsOf(parsed.Transaction, result);
-        log.RecordCompletion(operations, results, time.GetElapsedTime(started));
+        new RequestExecution(ExecutedOperation.Of(operations, results), time.GetElapsedTime(started)).AttachTo(context);
 
         // The engine counts a key once, however many gets return it.
         var sizeBytes = BatchResponseWriter.ValuesSizeBytesOf(results);
@@ -77,7 +76,8 @@ internal sealed class TransactionHandler(
         await writer.WriteAsync(context, results.Select((each, index) => outcomes.OutcomeOf(parsed, index, each)), sizeBytes);
     }
 
-    private async Task<TransactionResult> ExecuteAsync(Transaction transaction, List<KeyOperation> operations, MemoryLease response)
+    private async Task<TransactionResult> ExecuteAsync(
+        HttpContext context, Transaction transaction, List<KeyOperation> operations, MemoryLease response)
     {
         var started = time.GetTimestamp();
         var timeout = TimeSpan.FromMilliseconds(options.RequestTimeoutMs + (KeyApi.TransactionTimeoutMsPerOperation * operations.Count));
@@ -87,7 +87,8 @@ internal sealed class TransactionHandler(
         }
         catch (Exception failure)
         {
-            log.RecordException(operations[0], failure, time.GetElapsedTime(started));
+            var failed = ExecutedOperation.Of(operations[0], RequestOutcome.Of(failure));
+            new RequestExecution([failed], time.GetElapsedTime(started)).AttachTo(context);
             throw;
         }
     }

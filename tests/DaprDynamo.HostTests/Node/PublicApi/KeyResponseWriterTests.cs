@@ -28,8 +28,7 @@ public class KeyResponseWriterTests
 
             var status = context.Response.StatusCode;
             Assert.Equal((outcome, outcome == OperationStatus.Failed), (outcome, status == StatusCodes.Status500InternalServerError));
-            Assert.Equal(
-                (outcome, status >= 500 && outcome != OperationStatus.NotServing), (outcome, RequestOutcome.Of(outcome).IsFailure));
+            Assert.Equal((outcome, status >= 500), (outcome, RequestOutcome.Of(outcome).IsFailure));
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using System.Text.Json;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Node.Hosting;
@@ -87,23 +88,39 @@ public sealed class ActivityLogTests
     }
 
     [Fact]
+    public async Task Long_poll_that_is_interrupted_after_its_read_counts_as_one_failure()
+    {
+        await using var node = await TestNode.StartAsync();
+        await node.WaitUntilReadyAsync();
+        var events = node.Host.Services.GetRequiredService<EventViews>().Operations;
+        var poll = SendAsync(node, "GET /v1/absent?wait=50");
+        await Poll.UntilAsync(() => events.Read(0, 500).Events.OfType<RequestEvent>().Any(), () => "The key was not read.");
+
+        node.Host.Lifetime.StopApplication();
+        await poll;
+
+        Assert.Equal("1 failures, 0 timed: get Unavailable 1", await StopAndDescribeAsync(node));
+    }
+
+    [Fact]
     public async Task Summary_is_logged_for_each_active_minute_only()
     {
         await using var node = await TestNode.StartAsync();
         var services = node.Host.Services;
-        var tally = new RequestTally();
+        using var meter = new Meter("test");
+        var statistics = new RequestStatistics(meter);
         var time = new FakeTimeProvider();
         var log = new CapturedLog();
         await using var logger = new LoggerConfiguration().WriteTo.Sink(log).CreateLogger();
         using var summary = new ActivitySummary(
-            tally, services.GetRequiredService<StoreMetrics>(), services.GetRequiredService<RunningNode>(), time, logger);
+            statistics, services.GetRequiredService<StoreMetrics>(), services.GetRequiredService<RunningNode>(), time, logger);
         await summary.StartAsync(CancellationToken.None);
 
         foreach (var requests in new[] { 0, 2, 0, 0, 1, 0 })
         {
             for (var i = 0; i < requests; i++)
             {
-                tally.Add("put", "Failed", isFailure: true, TimeSpan.FromMilliseconds(1));
+                statistics.Add(RequestSeries.Of("put", status: 500), TimeSpan.FromMilliseconds(1));
             }
 
             time.Advance(TimeSpan.FromMinutes(1));
@@ -187,17 +204,16 @@ public sealed class ActivityLogTests
         return seq;
     }
 
-    /// <summary>
-    /// Returns the request counts as text. Requests are counted after their responses, so the web server is stopped first. The host keeps
-    /// running, because its final summary would reset the counts.
-    /// </summary>
+    /// <summary>Returns the request counts as text. Requests are counted after their responses, so the web server stops first.</summary>
     private static async Task<string> StopAndDescribeAsync(TestNode node)
     {
         using var limit = new CancellationTokenSource(TestTimeout.Max);
         await node.Host.Services.GetRequiredService<IServer>().StopAsync(limit.Token);
-        var (all, byOperation) = node.Host.Services.GetRequiredService<RequestTally>().GetAndResetCounts();
-        var counts = byOperation.SelectMany(each => each.Value.Outcomes.Select(outcome => $"{each.Key} {outcome.Key} {outcome.Value}"));
-        return $"{all.Failures} failures, {all.Latency.Count} timed: {string.Join(", ", counts.Order(StringComparer.Ordinal))}";
+        var all = node.Host.Services.GetRequiredService<RequestStatistics>().ReadTotals();
+        var counts = all.Operations.SelectMany(operation => all.Where(series => series.Operation == operation).Outcomes
+            .Select(outcome => $"{operation} {outcome.Key} {outcome.Value}"));
+        var timed = all.Where(series => series.HasLatency);
+        return $"{all.Failures} failures, {timed.Count} timed: {string.Join(", ", counts.Order(StringComparer.Ordinal))}";
     }
 
     private static async Task SendAsync(TestNode node, params string[] requests)

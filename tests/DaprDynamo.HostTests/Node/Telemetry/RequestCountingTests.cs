@@ -64,8 +64,10 @@ public class RequestCountingTests
 
         Assert.Equal(HttpStatusCode.InternalServerError, (await node.Http.GetAsync(new Uri("/v1/key", UriKind.Relative))).StatusCode);
 
-        var counted = node.Host.Services.GetRequiredService<OperationMetrics>()["get"];
-        Assert.Equal((1, 1), (counted.Latency.Count, counted.Failures));
+        var statistics = node.Host.Services.GetRequiredService<RequestStatistics>();
+        await Poll.UntilAsync(() => statistics.ReadTotals().Count > 0, () => "The request was not counted.");
+        var counted = statistics.ReadTotals().Where(series => series.Verb == "get");
+        Assert.Equal((1, 1), (counted.Count, counted.Failures));
     }
 
     private static Task<TestNode> StartAsync(Action<IServiceCollection>? configure = null) =>

@@ -36,7 +36,7 @@ public sealed class ContractEnumMapTests
     public void Every_engine_verb_maps_to_the_public_enum_value_of_the_same_name()
     {
         Assert.Equal(RequestVerbs.All, Enum.GetNames<Verb>(), StringComparer.OrdinalIgnoreCase);
-        Assert.Equal(RequestVerbs.All, Operations.Select(OperationMetrics.VerbOf));
+        Assert.Equal(RequestVerbs.All, Operations.Select(ExecutedOperation.VerbOf));
     }
 
     [Fact]

@@ -1,4 +1,6 @@
+using System.Diagnostics.Metrics;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Node.Telemetry;
 using DaprDynamo.ServiceDefaults.Requests;
@@ -69,9 +71,11 @@ public sealed class HotSpotsTests : IDisposable
     [Fact]
     public void Counting_a_request_allocates_nothing()
     {
-        var counters = new RequestCounters();
+        using var meter = new Meter("test");
+        var statistics = new RequestStatistics(meter);
         var key = Key.FromText("shop||cart:42");
         var request = new CompletedKeyRequest(new DefaultHttpContext(), KeyOperationNames.Get, 200, TimeSpan.FromMilliseconds(1));
+        var execution = new RequestExecution([new("get", key, IsLinearizable: false, new(RequestStatus.Found))], request.Duration);
         Count();
 
         var before = GC.GetAllocatedBytesForCurrentThread();
@@ -82,8 +86,8 @@ public sealed class HotSpotsTests : IDisposable
         void Count()
         {
             _hotSpots.RecordKey(key);
-            _hotSpots.OnCompleted(request);
-            counters.OnCompleted(request);
+            _hotSpots.RecordCaller(request.Context);
+            statistics.Add(request, execution);
         }
     }
 }

@@ -124,8 +124,8 @@ public sealed class RequestRecorderTests : IDisposable
         using var activity = new Activity("request").Start();
         RequestOperations.Attach(isSampled: false);
         Run(OperationStatus.QuorumNotReached);
-        new HttpRequestRecorder(new NodeOptions { NodeId = "node-1" }, _recorder, _time)
-            .OnCompleted(new CompletedKeyRequest(new DefaultHttpContext(), KeyOperationNames.Batch, 200, TimeSpan.Zero));
+        new HttpRequestRecorder(new NodeOptions { NodeId = "node-1" }, _recorder, _events, _time)
+            .Record(new(new DefaultHttpContext(), KeyOperationNames.Batch, 200, TimeSpan.Zero), invalidOperationCount: 0);
         _time.Advance(TimeSpan.FromSeconds(1));
         _recorder.PublishCompletedOperations();
 

@@ -17,7 +17,7 @@ public class TelemetryEndpointsTests
         var events = new EventViews(10);
         using var recorder = new RequestRecorder(
             options, events, new LoggedTraces(), TimeProvider.System, NullLogger<RequestRecorder>.Instance);
-        var httpRecorder = new HttpRequestRecorder(options, recorder, TimeProvider.System);
+        var httpRecorder = new HttpRequestRecorder(options, recorder, events, TimeProvider.System);
         var endpoints = new TelemetryEndpoints(options, events, recorder, httpRecorder, TimeProvider.System, lifetime);
         var waiting = endpoints.ReadAsync(CancellationToken.None, after: 0, wait: 30);
         Assert.False(waiting.IsCompleted);

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.HostTests.ServiceDefaults;
 using DaprDynamo.Node.Telemetry;
 using DaprDynamo.TestKit.Documentation;
@@ -31,6 +31,10 @@ public sealed partial class ObservabilityFilesTests : IAsyncLifetime
         using var created = await _cluster[ObservedNode].Http.PostAsync(
             "/v1/key", new StringContent("""{"value":1}""", null, "application/json"));
         created.EnsureSuccessStatusCode();
+
+        // A request is counted after its response, and its caller last. Polling /metrics instead would leave a cached response behind.
+        var hotSpots = _cluster[ObservedNode].Host.Services.GetRequiredService<HotSpots>();
+        await Poll.UntilAsync(() => hotSpots.Read().Callers.Total > 0, () => "The request was not counted.");
     }
 
     public async Task DisposeAsync() => await _cluster!.DisposeAsync();
@@ -99,10 +103,20 @@ public sealed partial class ObservabilityFilesTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Failed_lists_fire_the_alert_for_failing_requests()
+    {
+        Needs.Promtool();
+        _cluster![ObservedNode].Host.Services.GetRequiredService<RequestStatistics>().Add(RequestSeries.Of("list", 503), TimeSpan.Zero);
+
+        await AssertAllAsync(
+            SteadySeries(await ReadSamplesAsync()), [("""count(ALERTS{alertname="DynamoRequestsFail",alertstate="firing"})""", "{}")]);
+    }
+
+    [Fact]
     public async Task Prometheus_queries_report_low_latency_and_no_alert_for_fast_requests()
     {
         Needs.Promtool();
-        Record(10_000, RequestStatus.Found, TimeSpan.FromMilliseconds(1));
+        Record(10_000, OperationStatus.Found, TimeSpan.FromMilliseconds(1));
         var latencies = (await ReadQueriesAsync()).Where(query => query.Contains("histogram_quantile", StringComparison.Ordinal)).ToList();
 
         Assert.NotEmpty(latencies);
@@ -128,8 +142,8 @@ public sealed partial class ObservabilityFilesTests : IAsyncLifetime
     public async Task Every_alert_fires_when_its_condition_holds()
     {
         Needs.Promtool();
-        Record(10_000, RequestStatus.Found, TimeSpan.FromSeconds(1));
-        Record(1_000, RequestStatus.QuorumNotReached, TimeSpan.FromSeconds(1));
+        Record(10_000, OperationStatus.Found, TimeSpan.FromSeconds(1));
+        Record(1_000, OperationStatus.QuorumNotReached, TimeSpan.FromSeconds(1));
         var series = (await ReadSamplesAsync()).Select(sample => Series(sample, sample.Name switch
         {
             "dynamo_members_suspect" or "dynamo_disk_faulty" or "dynamo_records_lost_unacknowledged" => "1+0x160",
@@ -161,12 +175,12 @@ public sealed partial class ObservabilityFilesTests : IAsyncLifetime
         _ => Counter().IsMatch(sample.Name) ? $"0+{sample.Value}x160" : $"{sample.Value}+0x160",
     };
 
-    private void Record(int count, RequestStatus status, TimeSpan duration)
+    private void Record(int count, OperationStatus status, TimeSpan duration)
     {
-        var metrics = _cluster![ObservedNode].Host.Services.GetRequiredService<OperationMetrics>();
+        var statistics = _cluster![ObservedNode].Host.Services.GetRequiredService<RequestStatistics>();
         for (var request = 0; request < count; request++)
         {
-            metrics.Record("get", new RequestOutcome(status, IsFailure: false), duration);
+            statistics.Add(RequestSeries.Of("get", RequestOutcome.Of(status)), duration);
         }
     }
 

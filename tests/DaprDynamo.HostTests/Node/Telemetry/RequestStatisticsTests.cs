@@ -1,5 +1,8 @@
+using System.Diagnostics.Metrics;
 using System.Net.Http.Json;
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Core.Ring;
 using DaprDynamo.Node.Telemetry;
 using DaprDynamo.ServiceDefaults.Requests;
 using DaprDynamo.TestKit.InProcess;
@@ -8,9 +11,14 @@ using Xunit;
 
 namespace DaprDynamo.HostTests.Node.Telemetry;
 
-public sealed class RequestCountersTests
+public sealed class RequestStatisticsTests : IDisposable
 {
-    private readonly RequestCounters _counters = new();
+    private readonly Meter _meter = new("test");
+    private readonly RequestStatistics _statistics;
+
+    public RequestStatisticsTests() => _statistics = new(_meter);
+
+    public void Dispose() => _meter.Dispose();
 
     [Fact]
     public async Task Node_counts_a_batch_a_listing_and_a_watch_as_what_they_are()
@@ -48,7 +56,7 @@ public sealed class RequestCountersTests
         Complete(504, "portal-1");
         Complete(499, "portal-1");
 
-        var stats = _counters.Read();
+        var stats = _statistics.ReadResponses();
 
         Assert.Equal(["get: 1"], Describe(stats));
         Assert.Equal(
@@ -66,18 +74,46 @@ public sealed class RequestCountersTests
             Complete(503, $"portal-{number}");
         }
 
-        var errors = _counters.Read().Errors;
-        Assert.Equal(ErrorCounters.MaxPortals, errors.Count);
+        var errors = _statistics.ReadResponses().Errors;
+        Assert.Equal(RequestStatistics.MaxPortals, errors.Count);
         Assert.Contains(new ErrorCountResponse("get", 503, 100, "steady"), errors);
     }
 
     [Fact]
     public void Failed_operation_of_a_batch_is_not_a_failed_request()
     {
-        _counters.RecordBatchOperation(404);
-        _counters.RecordBatchOperation(507);
-        var stats = _counters.Read();
-        Assert.Equal((2, 1, 0), (stats.BatchOperations, stats.FailedBatchOperations, stats.Errors.Count));
+        var read = new ReadKey(Key.FromText("a"), Quorum: null);
+        ExecutedOperation[] operations =
+        [
+            ExecutedOperation.Of(read, RequestOutcome.Of(OperationStatus.NotFound)),
+            ExecutedOperation.Of(read, RequestOutcome.Of(OperationStatus.StoreFull)),
+        ];
+
+        _statistics.Add(
+            new CompletedKeyRequest(new DefaultHttpContext(), KeyOperationNames.Batch, 200, TimeSpan.Zero),
+            new RequestExecution(operations, TimeSpan.Zero) { RejectedStatuses = [400, 503] });
+
+        var stats = _statistics.ReadResponses();
+        Assert.Equal((4, 2, 0), (stats.BatchOperations, stats.FailedBatchOperations, stats.Errors.Count));
+        Assert.Equal((4, 2), (_statistics.ReadTotals().Count, _statistics.ReadTotals().Failures));
+    }
+
+    [Fact]
+    public void Percentiles_of_an_interval_span_its_series_and_omit_earlier_requests()
+    {
+        _statistics.Add(RequestSeries.Of("list", status: 200), TimeSpan.FromSeconds(9));
+        var earlier = _statistics.ReadTotals();
+        for (var ms = 1; ms <= 100; ms++)
+        {
+            _statistics.Add(RequestSeries.Of("list", status: ms % 2 == 0 ? 200 : 504), TimeSpan.FromMilliseconds(ms));
+        }
+
+        var interval = _statistics.ReadTotals().Since(earlier);
+
+        Assert.Equal((100, 50), (interval.Count, interval.Failures));
+        Assert.InRange(interval.PercentileMs(0.5)!.Value, 50, 50 * 1.07);
+        Assert.InRange(interval.PercentileMs(1)!.Value, 100, 100 * 1.07);
+        Assert.Null(earlier.Since(earlier).PercentileMs(0.5));
     }
 
     private static List<string> Describe(RequestStatsResponse stats) =>
@@ -100,6 +136,6 @@ public sealed class RequestCountersTests
     {
         var context = new DefaultHttpContext();
         context.Request.Headers[ForwardingPortal.HeaderName] = portalId;
-        _counters.OnCompleted(new CompletedKeyRequest(context, KeyOperationNames.Get, status, TimeSpan.FromMilliseconds(1)));
+        _statistics.Add(new CompletedKeyRequest(context, KeyOperationNames.Get, status, TimeSpan.FromMilliseconds(1)), execution: null);
     }
 }

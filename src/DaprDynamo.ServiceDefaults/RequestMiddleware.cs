@@ -1,18 +1,32 @@
 using DaprDynamo.ServiceDefaults.Logging;
+using DaprDynamo.ServiceDefaults.Options;
+using DaprDynamo.ServiceDefaults.Requests;
 using DaprDynamo.ServiceDefaults.Watches;
 using Microsoft.AspNetCore.Http;
 
-namespace DaprDynamo.ServiceDefaults.Requests;
+namespace DaprDynamo.ServiceDefaults;
 
 /// <summary>
-/// Times each request, and reports it when it ends: to the log and, if it is for the key API, to the registered
-/// <see cref="IKeyRequestObserver"/> services. It runs outside the guards and the exception handler, so that it sees the status that the
-/// client gets.
+/// Gives each request its correlation ID, times it, and reports it when it ends: to the log and, if it is for the key API, to the
+/// registered <see cref="IKeyRequestObserver"/> services. It runs outside the guards and the exception handler, so that it sees the status
+/// that the client gets.
 /// </summary>
-internal sealed class RequestCompletionMiddleware(RequestDelegate next, RequestLog log, IKeyRequestObserver[] observers, TimeProvider time)
+internal sealed class RequestMiddleware(
+    RequestDelegate next, ServiceIdentity identity, RequestLog log, IKeyRequestObserver[] observers, TimeProvider time)
 {
     internal async Task InvokeAsync(HttpContext context)
     {
+        // Support HEAD on every GET endpoint (RFC 9110, section 9.3.2). Kestrel remembers the original method and omits the body.
+        if (HttpMethods.IsHead(context.Request.Method))
+        {
+            context.Request.Method = HttpMethods.Get;
+        }
+
+        using var logProperty = CorrelationId.Assign(context, identity);
+
+        // Set the headers only when the response starts, because an exception handler clears any that were set earlier.
+        context.Response.OnStarting(StandardResponseHeaders.SetAsync, context);
+
         // Name the operation first, because later middleware rewrites the path.
         var operation = observers.Length == 0 ? null : KeyOperationNames.Of(context.Request);
         var startedAt = time.GetTimestamp();
