@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.ServiceDefaults.Requests;
 
 namespace DaprDynamo.Node.Telemetry;
 
@@ -10,11 +11,9 @@ namespace DaprDynamo.Node.Telemetry;
 internal sealed class EventBuffer(int capacity)
 {
     private readonly Lock _lock = new();
-    private readonly EventQueue _ordinaryRequestEvents = new();
-    private readonly EventQueue _highPriorityEvents = new();
+    private readonly Tier _ordinary = new();
+    private readonly Tier _highPriority = new();
     private long _lastSequence;
-    private int _ordinaryWeight;
-    private int _highPriorityWeight;
 
     // Completes when the next event arrives. It is allocated only while a reader waits, because most events arrive when no reader does.
     private TaskCompletionSource? _nextEventArrived;
@@ -25,10 +24,12 @@ internal sealed class EventBuffer(int capacity)
         lock (_lock)
         {
             _lastSequence++;
-            Enqueue(telemetryEvent with { Sequence = _lastSequence });
-            while (_ordinaryWeight + _highPriorityWeight > capacity)
+            var tier = IsFastSuccessfulRequest(telemetryEvent) ? _ordinary : _highPriority;
+            tier.Add(telemetryEvent with { Sequence = _lastSequence });
+            while (_ordinary.Weight + _highPriority.Weight > capacity)
             {
-                EvictOne();
+                var evicting = _highPriority.Weight > capacity / 2 ? _highPriority : _ordinary;
+                evicting.RemoveOldest();
             }
 
             arrived = _nextEventArrived;
@@ -48,7 +49,8 @@ internal sealed class EventBuffer(int capacity)
         {
             // A cursor beyond the last event dates from before the node restarted, so start from the beginning.
             var cursor = after > _lastSequence ? 0 : after;
-            var found = MergeBySequence(_ordinaryRequestEvents.After(cursor), _highPriorityEvents.After(cursor), limit);
+            var unread = _ordinary.After(cursor).Concat(_highPriority.After(cursor));
+            var found = unread.OrderBy(static each => each.Sequence).Take(limit).ToList();
             var next = found is [.., var last] ? last.Sequence : cursor;
             return (found, next, next - cursor - found.Count);
         }
@@ -79,51 +81,40 @@ internal sealed class EventBuffer(int capacity)
         }
     }
 
-    private static List<TelemetryEvent> MergeBySequence(ReadOnlySpan<TelemetryEvent> first, ReadOnlySpan<TelemetryEvent> second, int limit)
-    {
-        var count = Math.Min(limit, first.Length + second.Length);
-        var merged = new List<TelemetryEvent>(count);
-        while (merged.Count < count)
-        {
-            var isFirstOlder = second.IsEmpty || (!first.IsEmpty && first[0].Sequence < second[0].Sequence);
-            ref var source = ref isFirstOlder ? ref first : ref second;
-            merged.Add(source[0]);
-            source = source[1..];
-        }
-
-        return merged;
-    }
-
     private static bool IsFastSuccessfulRequest(TelemetryEvent telemetryEvent) =>
-        telemetryEvent is RequestEvent { IsFailure: false, HttpStatus: not >= StatusCodes.Status500InternalServerError } request
+        telemetryEvent is RequestEvent { IsFailure: false } request
+        && !ResponseStatuses.IsFailed(request.HttpStatus ?? 0)
         && (request.IsLongLived || request.DurationMs < RequestRecorder.SlowThreshold.TotalMilliseconds)
         && request.Rows?.Any(static row => row.IsFailure) != true;
 
-    private static int WeightOf(TelemetryEvent telemetryEvent) => 1 + ((telemetryEvent as RequestEvent)?.Rows?.Count ?? 0);
-
-    private void Enqueue(TelemetryEvent telemetryEvent)
+    /// <summary>The events of one priority, oldest first.</summary>
+    private sealed class Tier
     {
-        if (IsFastSuccessfulRequest(telemetryEvent))
-        {
-            _ordinaryRequestEvents.Enqueue(telemetryEvent);
-            _ordinaryWeight += WeightOf(telemetryEvent);
-        }
-        else
-        {
-            _highPriorityEvents.Enqueue(telemetryEvent);
-            _highPriorityWeight += WeightOf(telemetryEvent);
-        }
-    }
+        private readonly LinkedList<TelemetryEvent> _events = [];
 
-    private void EvictOne()
-    {
-        if (_highPriorityWeight > capacity / 2)
+        internal int Weight { get; private set; }
+
+        internal void Add(TelemetryEvent telemetryEvent)
         {
-            _highPriorityWeight -= WeightOf(_highPriorityEvents.Dequeue());
+            _events.AddLast(telemetryEvent);
+            Weight += WeightOf(telemetryEvent);
         }
-        else
+
+        internal void RemoveOldest()
         {
-            _ordinaryWeight -= WeightOf(_ordinaryRequestEvents.Dequeue());
+            Weight -= WeightOf(_events.First!.Value);
+            _events.RemoveFirst();
         }
+
+        // Starts with the newest event, so that a portal's ten polls per second do not visit the thousands that it has read.
+        internal IEnumerable<TelemetryEvent> After(long sequence)
+        {
+            for (var node = _events.Last; node?.Value.Sequence > sequence; node = node.Previous)
+            {
+                yield return node.Value;
+            }
+        }
+
+        private static int WeightOf(TelemetryEvent telemetryEvent) => 1 + ((telemetryEvent as RequestEvent)?.Rows?.Count ?? 0);
     }
 }

@@ -1,5 +1,5 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Threading.Channels;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Node.Configuration;
@@ -41,16 +41,14 @@ internal sealed class RequestRecorder(
     private readonly AdaptiveTraceSampler _sampler = new(time, SampledEventsPerSecond);
     private readonly CallTracingPolicy _callTracing = new(time);
     private readonly PerSecondRateLimiter _extraRowLimit = new(time, ExtraRowsPerSecond);
-    private readonly ConcurrentQueue<CompletedOperation> _completedOperations = [];
-    private readonly SemaphoreSlim _publishLoopSignal = new(0);
-    private readonly List<CompletedOperation> _operationsAwaitingReplicaCalls = [];
+    private readonly Channel<CompletedOperation> _completedOperations = Channel.CreateUnbounded<CompletedOperation>();
+    private readonly Queue<CompletedOperation> _operationsAwaitingReplicaCalls = [];
     private readonly Action<TelemetryEvent> _addToBothViews = events.Add;
     private readonly Action<TelemetryEvent> _addToOperationsView = events.Operations.Add;
     private readonly Action<TelemetryEvent> _addToRequestsView = events.Requests.Add;
     private long _unrecordedCount;
     private volatile int _unpublishedOperationCount;
     private volatile int _unpublishedRequestCount;
-    private int _isPublishLoopAwake;
 
     /// <summary>
     /// The number of client operations that got no telemetry event, because they were not sampled or the event queue was full.
@@ -99,70 +97,32 @@ internal sealed class RequestRecorder(
         return true;
     }
 
-    /// <inheritdoc/>
-    public override void Dispose()
-    {
-        _publishLoopSignal.Dispose();
-        base.Dispose();
-    }
-
     internal void CountUnrecordedOperation() => Interlocked.Increment(ref _unrecordedCount);
 
     /// <summary>The current trace ID, or a random one that serves only for sampling if the request has none.</summary>
     private static ActivityTraceId CurrentTraceId => Activity.Current?.TraceId ?? ActivityTraceId.CreateRandom();
 
-    private bool HasUnpublishedEvents => _unpublishedOperationCount + _unpublishedRequestCount > 0;
-
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        while (true)
+        // Poll only while something is queued, so that an idle node sleeps.
+        while (_operationsAwaitingReplicaCalls.Count > 0 || await _completedOperations.Reader.WaitToReadAsync(stoppingToken))
         {
-            await _publishLoopSignal.WaitAsync(stoppingToken);
-            while (HasUnpublishedEvents)
-            {
-                await Task.Delay(PollInterval, time, stoppingToken);
-                PublishCompletedOperations();
-            }
-
-            // Mark the loop as asleep before checking for pending operations once more. Interlocked.Exchange is a full memory barrier, so
-            // no wake-up is lost: the check below sees any operation that was queued earlier, and one that is queued later wakes the loop.
-            Interlocked.Exchange(ref _isPublishLoopAwake, 0);
-            if (HasUnpublishedEvents)
-            {
-                WakePublishLoop();
-            }
-        }
-    }
-
-    /// <summary>
-    /// Starts the polling loop if it is asleep. The loop sleeps while nothing is queued, so that an idle node does not poll.
-    /// </summary>
-    private void WakePublishLoop()
-    {
-        if (Volatile.Read(ref _isPublishLoopAwake) == 1)
-        {
-            return;
-        }
-
-        var wasAsleep = Interlocked.Exchange(ref _isPublishLoopAwake, 1) == 0;
-        if (wasAsleep)
-        {
-            _publishLoopSignal.Release();
+            await Task.Delay(PollInterval, time, stoppingToken);
+            PublishCompletedOperations();
         }
     }
 
     /// <summary>Publishes the events of queued operations whose replica calls have finished, or whose wait has timed out.</summary>
     internal void PublishCompletedOperations()
     {
-        while (_completedOperations.TryDequeue(out var completed))
+        while (_completedOperations.Reader.TryRead(out var completed))
         {
-            _operationsAwaitingReplicaCalls.Add(completed);
+            _operationsAwaitingReplicaCalls.Enqueue(completed);
         }
 
-        var remaining = 0;
-        for (var i = 0; i < _operationsAwaitingReplicaCalls.Count; i++)
+        for (var remaining = _operationsAwaitingReplicaCalls.Count; remaining > 0; remaining--)
         {
-            var operation = _operationsAwaitingReplicaCalls[i];
+            var operation = _operationsAwaitingReplicaCalls.Dequeue();
             if (IsReadyToPublish(operation))
             {
                 AddToUnpublishedCount(operation.Event, -1);
@@ -170,12 +130,9 @@ internal sealed class RequestRecorder(
             }
             else
             {
-                _operationsAwaitingReplicaCalls[remaining] = operation;
-                remaining++;
+                _operationsAwaitingReplicaCalls.Enqueue(operation);
             }
         }
-
-        _operationsAwaitingReplicaCalls.RemoveRange(remaining, _operationsAwaitingReplicaCalls.Count - remaining);
     }
 
     private void Publish(CompletedOperation completed)
@@ -238,8 +195,7 @@ internal sealed class RequestRecorder(
     private void Enqueue(IPendingEvent pending, Action<TelemetryEvent> addToViews)
     {
         AddToUnpublishedCount(pending, 1);
-        _completedOperations.Enqueue(new CompletedOperation(pending, addToViews, time.GetTimestamp()));
-        WakePublishLoop();
+        _completedOperations.Writer.TryWrite(new CompletedOperation(pending, addToViews, time.GetTimestamp()));
     }
 
     private readonly record struct CompletedOperation(IPendingEvent Event, Action<TelemetryEvent> AddToViews, long CompletedAt);
