@@ -24,6 +24,9 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
 
     internal StreamRouting StreamRouting => cluster.StreamRouting;
 
+    /// <summary>Adds headers to the message of each attempt, after requests have been coalesced; null to add none.</summary>
+    internal Action<HttpRequestMessage, KeyRequest>? AddHeaders { get; set; }
+
     /// <summary>Starts to combine concurrent requests into batches. See <see cref="RequestCoalescer"/>.</summary>
     internal void EnableCoalescing() => _coalescer = new(cluster, new(SendToNodeAsync, time), time);
 
@@ -271,6 +274,7 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
     private async Task<HttpResponseMessage> SendToNodeAsync(KeyRequest request, NodeAddress node, CancellationToken cancellationToken)
     {
         using var message = request.ToHttpRequestMessage(node.Uri, options.BearerToken);
+        AddHeaders?.Invoke(message, request);
         var sentAt = time.GetTimestamp();
         try
         {

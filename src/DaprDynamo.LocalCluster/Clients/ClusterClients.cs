@@ -1,5 +1,6 @@
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.LocalCluster.Output;
 
 namespace DaprDynamo.LocalCluster.Clients;
@@ -18,6 +19,7 @@ internal sealed class ClusterClients : IDisposable
     {
         Node = new NodeAddress(address.GetLeftPart(UriPartial.Authority), address);
         _http = new HttpClient { Timeout = Timeout.InfiniteTimeSpan };
+        _http.DefaultRequestHeaders.UserAgent.Add(new("daprdynamo", ClientVersion.Current));
         var options = new DaprDynamoClientOptions
         {
             Nodes = [address.ToString()],

@@ -1,4 +1,5 @@
 using System.Net;
+using DaprDynamo.Contracts.PublicApi;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 
@@ -43,7 +44,7 @@ public static class RequestCaller
             return CopyPrintable(name, destination);
         }
 
-        var length = CopyPrintable(FirstValue(headers.UserAgent) ?? "unknown client", destination[..MaxUserAgentLength]);
+        var length = WriteProgram(headers, destination[..MaxUserAgentLength]);
         if (context.Connection.RemoteIpAddress is not { } address)
         {
             return length;
@@ -51,6 +52,23 @@ public static class RequestCaller
 
         length += CopyPrintable(AddressSeparator, destination[length..]);
         return length + CopyPrintable(TextOf(address), destination[length..]);
+    }
+
+    private static int WriteProgram(IHeaderDictionary headers, Span<char> destination)
+    {
+        if (FirstValue(headers.UserAgent) is { } userAgent)
+        {
+            return CopyPrintable(userAgent, destination);
+        }
+
+        // The typed client leaves User-Agent to the application's HttpClient, but always sends its version.
+        if (FirstValue(headers[ClientVersion.HeaderName]) is not { } version)
+        {
+            return CopyPrintable("unknown client", destination);
+        }
+
+        var length = CopyPrintable("DaprDynamo.Client/", destination);
+        return length + CopyPrintable(version, destination[length..]);
     }
 
     private static string? FirstValue(StringValues header) =>

@@ -13,7 +13,11 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
     private const string ProbeKey = "daprdynamo||probe";
 
     // Each client applies its own timeout.
-    private readonly HttpClient _http = new(handler, disposeHandler: false) { Timeout = Timeout.InfiniteTimeSpan };
+    private readonly HttpClient _http = new(handler, disposeHandler: false)
+    {
+        Timeout = Timeout.InfiniteTimeSpan,
+        DefaultRequestHeaders = { { "User-Agent", CallerName.UserAgent } },
+    };
 
     /// <summary>
     /// How long <see cref="ProbeAsync"/> tries. By default, a sidecar allows five seconds for Init, and then exits with a message that
@@ -60,6 +64,7 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
 
         var client = new DaprDynamoClient(_http, options, router, TimeProvider.System);
         client.EnableCoalescing();
+        client.KeyConnection.AddHeaders = CallerName.AddTo;
         return new(client, router, members);
     }
 

@@ -41,6 +41,8 @@ public sealed class KeyRequestNamingTests
 
     [Theory]
     [InlineData(null, "unknown client at 10.0.0.7")]
+    [InlineData("X-Dynamo-Client-Version: 0.3.0", "DaprDynamo.Client/0.3.0 at 10.0.0.7")]
+    [InlineData("X-Dynamo-Client-Version: 0.3.0|User-Agent: shop/2", "shop/2 at 10.0.0.7")]
     [InlineData("User-Agent: curl/8.5.0", "curl/8.5.0 at 10.0.0.7")]
     [InlineData("User-Agent: a\u202eb\tc", "a?b?c at 10.0.0.7")]
     [InlineData("User-Agent: curl|dapr-caller-app-id: shop", "shop")]
