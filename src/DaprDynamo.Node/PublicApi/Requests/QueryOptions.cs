@@ -39,7 +39,7 @@ internal static class QueryOptions
             {
                 Quorum = quorum,
                 IsStrong = isStrong,
-                OverwritesAllSiblings = overwrites,
+                OverwritesAllSiblings = request.QueryValues(KeyApi.OverwriteParameter).Count > 0 ? overwrites : null,
                 TimeToLive = ttl.Count > 0 ? WholeNumber.Normalize(ttl.ToString()) : null,
             };
         }

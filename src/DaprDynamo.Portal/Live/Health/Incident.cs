@@ -59,7 +59,7 @@ public sealed record Incident(IncidentKind Kind, DateTimeOffset Start)
     /// <summary>The phase that describes the incident best: the longest of those with the worst verdict.</summary>
     public IncidentPhase WorstPhase => RankPhases().First();
 
-    /// <summary>Returns the incident as it was known at an earlier time, without the errors, whose number at that time is unknown.</summary>
+    /// <summary>Returns the incident as it was known at an earlier time. The number of errors at that time is not stored.</summary>
     internal Incident AsOf(DateTimeOffset at) => End <= at ? this : this with
     {
         End = at,
