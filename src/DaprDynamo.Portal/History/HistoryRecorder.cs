@@ -14,6 +14,14 @@ internal sealed class HistoryRecorder(
 
     private bool _isFailing;
 
+    // The host starts this service before the publisher, so an incident that was in progress at the last shutdown can continue.
+    public override async Task StartAsync(CancellationToken cancellationToken)
+    {
+        var (clusterId, incidents) = await history.LoadIncidentsAsync(cancellationToken);
+        publisher.RestoreIncidents(clusterId, incidents);
+        await base.StartAsync(cancellationToken);
+    }
+
     public override async Task StopAsync(CancellationToken cancellationToken)
     {
         // Limit the wait for the final save, so that a hanging disk does not use up the host's time for shutting down.

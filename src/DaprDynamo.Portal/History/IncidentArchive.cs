@@ -7,6 +7,13 @@ internal sealed class IncidentArchive(HistoryDatabase database)
 {
     private IReadOnlyList<Incident> _saved = [];
 
+    /// <summary>Reads the stored incidents, which then count as saved, so that passing them back does not extend their life.</summary>
+    internal async Task<IReadOnlyList<Incident>> LoadAsync(DateTimeOffset from, CancellationToken cancellationToken)
+    {
+        _saved = await ReadAsync(from, recent: [], cancellationToken);
+        return _saved;
+    }
+
     /// <summary>Stores the new and changed incidents.</summary>
     internal async Task SaveAsync(IReadOnlyList<Incident> recent, DateTimeOffset now)
     {

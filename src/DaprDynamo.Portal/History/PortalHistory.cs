@@ -126,6 +126,14 @@ public sealed class PortalHistory : IDisposable
         Database.Dispose();
     }
 
+    /// <summary>Returns the incidents of the previous run, and the ID of their cluster. Call it before the first save.</summary>
+    internal async Task<(string? ClusterId, IReadOnlyList<Incident> Incidents)> LoadIncidentsAsync(CancellationToken cancellationToken)
+    {
+        var clusterId = await Database.ReadAsync(table => table.ClusterId, cancellationToken);
+        var incidents = await _incidents.LoadAsync(_time.GetUtcNow() - Retention.Duration, cancellationToken);
+        return (string.IsNullOrEmpty(clusterId) ? null : clusterId, incidents);
+    }
+
     /// <summary>Stores everything that is new since the previous call. Calls must not overlap.</summary>
     /// <param name="current">The snapshot that pages show now.</param>
     /// <param name="isFinal">Whether to include unfinished intervals, because the portal is stopping.</param>

@@ -24,6 +24,9 @@ internal static class DaprValue
         {
             // A value that itself looks like an envelope must keep its own, or saving it would change what the application reads.
             var json = JsonElement.Parse(contents.Span, new JsonDocumentOptions { MaxDepth = KeyApi.MaxValueDepth });
+
+            // Throws for JSON that the store does not accept as such, like half of a surrogate pair.
+            _ = CompactJson.Of(json);
             return ContentsOf(json) is null ? json : null;
         }
         catch (JsonException)

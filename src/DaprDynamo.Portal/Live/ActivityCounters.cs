@@ -187,12 +187,14 @@ public sealed record ActivityGauges(long HintsPending, long LiveKeys, long Tombs
 
 /// <summary>A node's resource usage. A value is null if the node's system does not report it.</summary>
 /// <param name="CpuPercent">The average CPU usage of the last minute, as a percentage of the node's limit.</param>
+/// <param name="HostCpuPercent">The same for all processes and processors of the node's machine.</param>
 /// <param name="MemoryBytes">The working set.</param>
 /// <param name="FreeDiskBytes">The free space on the volume of the data directory.</param>
-public sealed record ResourceGauges(double? CpuPercent, double? MemoryBytes, double? FreeDiskBytes)
+public sealed record ResourceGauges(double? CpuPercent, double? HostCpuPercent, double? MemoryBytes, double? FreeDiskBytes)
 {
     internal static ResourceGauges Of(DiagnosticsResponse node) => new(
         100 * node.Process.CpuCores.Used / node.Process.CpuCores.Limit,
+        100 * node.Process.HostCpuShare,
         node.Process.MemoryBytes.Used,
         node.Disk?.SpaceBytes.Limit - node.Disk?.SpaceBytes.Used);
 }

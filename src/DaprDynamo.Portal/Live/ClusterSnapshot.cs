@@ -24,6 +24,9 @@ public sealed record ClusterSnapshot
     public ImmutableSortedDictionary<string, NodeSafety> Safety { get; init; } =
         ImmutableSortedDictionary.Create<string, NodeSafety>(StringComparer.Ordinal);
 
+    /// <summary>The node that a rolling restart expects to be out of service; null if there is none.</summary>
+    public string? RestartingNodeId { get; init; }
+
     /// <summary>The error that prevents the portal from refreshing this snapshot; null if it is up to date.</summary>
     public string? Error { get; init; }
 

@@ -16,16 +16,12 @@ public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILog
     // The minimum interval between updates of statistics. Each node is polled this often, but at another moment than the others.
     private static readonly TimeSpan MinStatisticsInterval = TimeSpan.FromSeconds(2);
 
-    // Nodes that start together with the portal are no incident, unless they take longer than this.
-    private static readonly TimeSpan StartupGracePeriod = TimeSpan.FromSeconds(30);
-
-    private readonly long _startedAt = time.GetTimestamp();
+    private readonly IncidentLog _incidents = new(time);
     private readonly ChangeNotifier _subscribers = new();
     private readonly ChangeNotifier _subscribersExceptTraces = new();
     private readonly Lock _lock = new();
     private volatile PortalSnapshot _current = PortalSnapshot.Empty;
     private bool _isFailing;
-    private bool _hasSeenNoFault;
 
     /// <summary>The latest snapshot.</summary>
     public PortalSnapshot Current => _current;
@@ -41,6 +37,15 @@ public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILog
 
     /// <summary>Builds a snapshot now, and notifies the subscribers if it differs from the previous one.</summary>
     internal void Publish() => Publish(previous => Build(previous, includeStatistics: true));
+
+    /// <inheritdoc cref="IncidentLog.Restore"/>
+    internal void RestoreIncidents(string? clusterId, IEnumerable<Incident> oldestFirst)
+    {
+        lock (_lock)
+        {
+            _incidents.Restore(clusterId, oldestFirst);
+        }
+    }
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -82,16 +87,9 @@ public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILog
     private PortalSnapshot WithHealth(PortalSnapshot snapshot)
     {
         var health = ClusterHealth.Evaluate(snapshot.Cluster, RecentErrors.Of(snapshot.Activity.LastMinute, snapshot.Traces));
-        if (health is null)
-        {
-            return snapshot with { Health = null };
-        }
-
-        _hasSeenNoFault |= health.Reasons.All(reason => reason.Kind != ReasonKind.Fault);
-        var isStarting = !_hasSeenNoFault && time.GetElapsedTime(_startedAt) < StartupGracePeriod;
-        var incidents = isStarting
+        var incidents = health is null
             ? snapshot.Incidents
-            : IncidentRules.Advance(snapshot.Incidents, health, snapshot.Activity.Steps, time.GetUtcNow());
+            : _incidents.Advance(snapshot.Cluster.Members?.Formation, health, snapshot.Activity.Steps);
         return snapshot with { Health = health, Incidents = incidents };
     }
 

@@ -1,4 +1,5 @@
 using DaprDynamo.Client;
+using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Nodes;
 using DaprDynamo.Portal.Polling;
 
@@ -8,7 +9,8 @@ namespace DaprDynamo.Portal.Restarts;
 /// Advances the rolling restart, even if no page is open. In a local cluster, it also stops and starts the nodes. It does not poll while no
 /// rolling restart is in progress.
 /// </summary>
-internal sealed class RestartDriver(RestartGuide guide, RestartProbe probe, TimeProvider time, INodeSwitch? local = null) : IPollSource
+internal sealed class RestartDriver(
+    RestartGuide guide, RestartProbe probe, LiveCluster cluster, TimeProvider time, INodeSwitch? local = null) : IPollSource
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
@@ -25,10 +27,12 @@ internal sealed class RestartDriver(RestartGuide guide, RestartProbe probe, Time
     {
         if (guide.Current is not { CurrentNode: { } before } restart)
         {
+            PublishRestartingNode(node: null);
             return null;
         }
 
         var node = await ObserveAndAdvanceAsync(restart, before, cancellationToken);
+        PublishRestartingNode(node);
         if (local is null || node is null)
         {
             return node;
@@ -54,7 +58,13 @@ internal sealed class RestartDriver(RestartGuide guide, RestartProbe probe, Time
 
         var node = await StepAsync(cancellationToken);
         var pause = node?.SwitchError is null ? PollInterval : RetryInterval;
-        return guide.Current?.CurrentNode is null ? Timeout.InfiniteTimeSpan : pause;
+        return guide.Current?.CurrentNode is null && cluster.Current.RestartingNodeId is null ? Timeout.InfiniteTimeSpan : pause;
+    }
+
+    private void PublishRestartingNode(NodeRestart? node)
+    {
+        var isExpected = node is { Stage: RestartStage.MayStop or RestartStage.Down or RestartStage.CatchingUp, IsOverdue: false };
+        cluster.Update(snapshot => snapshot with { RestartingNodeId = isExpected ? node!.NodeId : null });
     }
 
     private async Task<NodeRestart?> ObserveAndAdvanceAsync(RollingRestart restart, NodeRestart node, CancellationToken cancellationToken)

@@ -139,7 +139,25 @@ public sealed class SnapshotPublisherTests : IDisposable
         _stores.Activity.Advance(_time.GetUtcNow(), _ => true);
         _publisher.Publish();
 
-        Assert.Equal(HealthLevel.Unreachable, Assert.Single(_publisher.Current.Incidents).WorstPhase.Level);
+        Assert.Equal(TestRequests.Start, Assert.Single(_publisher.Current.Incidents).Start);
+    }
+
+    [Theory]
+    [InlineData("ours", true, IncidentState.Ongoing)]
+    [InlineData("ours", false, IncidentState.Interrupted)]
+    [InlineData("another", false, null)]
+    public void Incident_of_the_previous_run_continues_if_its_fault_does(string clusterId, bool isStillDead, IncidentState? state)
+    {
+        var start = TestRequests.Start.AddMinutes(-1);
+        IncidentPhase[] phases = [new(start, HealthLevel.Degraded, "node-3 is not responding.", "")];
+        _publisher.RestoreIncidents(
+            "ours", [new(IncidentKind.Outage, start) { State = IncidentState.Interrupted, NodeIds = ["node-3"], Phases = phases }]);
+        _stores.Cluster.Update(cluster => cluster with { Members = cluster.Members! with { Formation = clusterId } });
+        _stores.Cluster.Update(cluster => isStillDead ? cluster.WithDead("node-3") : cluster);
+
+        _publisher.Publish();
+
+        Assert.Equal(state, _publisher.Current.Incidents.SingleOrDefault()?.State);
     }
 
     private Task AdvanceUntilAsync(Func<PortalSnapshot, bool> condition) => Poll.UntilAsync(

@@ -21,6 +21,9 @@ public sealed class PortalSearch(SnapshotPublisher snapshots, PortalHistory hist
     /// <summary>The <see cref="SearchResult.Kind"/> of a key.</summary>
     public const string KeyKind = "key";
 
+    /// <summary>The only result that Blazor's router does not serve.</summary>
+    internal const string ApiReferenceHref = "docs";
+
     private const int MaxKeys = 8;
     private const int MaxTraces = 3;
     private const int MaxRingChangeResults = 3;
@@ -33,7 +36,7 @@ public sealed class PortalSearch(SnapshotPublisher snapshots, PortalHistory hist
         new("Failed requests", "filter", Icons.Material.Outlined.ErrorOutline, "traces?failures=1"),
         new("Incidents and outages", "filter", Icons.Material.Outlined.ReportProblem, "events?kind=outage"),
         new("Audit log", "page", Icons.Material.Outlined.History, "cluster?tab=audit"),
-        new("API reference (docs)", "page", Icons.Material.Outlined.MenuBook, "docs"),
+        new("API reference (docs)", "page", Icons.Material.Outlined.MenuBook, ApiReferenceHref),
         new("Rolling restart", "page", Icons.Material.Outlined.RestartAlt, "cluster/actions/restart"),
         new("Import, export, back up and restore", "page", Icons.Material.Outlined.ImportExport, "keys/import-export"),
     ];

@@ -27,6 +27,9 @@ public enum ReasonKind
     /// <summary>Planned or pending work, or a problem that is too small for an incident.</summary>
     Notice,
 
+    /// <summary>A node is down for its turn in a rolling restart.</summary>
+    PlannedRestart,
+
     /// <summary>A node or its disk does not work now.</summary>
     Fault,
 

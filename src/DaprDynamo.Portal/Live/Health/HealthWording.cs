@@ -34,10 +34,14 @@ internal static class HealthWording
     internal static string PathOf(string nodeId) => $"cluster/{Uri.EscapeDataString(nodeId)}";
 
     /// <summary>Returns the remedy for the loss of a majority.</summary>
-    internal static string AdviseRecovery(ClusterSnapshot cluster) =>
-        "If the unresponsive nodes are permanently lost, make sure that they cannot start again. Then run "
-        + $"'daprdynamo recover --address URL' with the URL of {StopVerdicts.ListResponsiveIds(cluster).FirstOrDefault("a survivor")}, "
-        + "and add new nodes.";
+    internal static string AdviseRecovery(ClusterSnapshot cluster)
+    {
+        // A node that the portal calls through Dapr has only its app ID as an address, which the tool cannot use.
+        var survivor = cluster.ReachableNodes.FirstOrDefault(node => !node.Uri.IsDefaultPort || node.Uri.Host != node.Name);
+        return "If the unresponsive nodes are permanently lost, make sure that they cannot start again. Then run "
+            + $"'daprdynamo recover --address {survivor?.Uri.ToString().TrimEnd('/') ?? "URL-OF-A-SURVIVOR"}', with --cluster-token if the "
+            + "cluster has a token, and add new nodes.";
+    }
 
     /// <summary>Returns why a member's ring change is blocked, as sentences; null if no obstacle is known.</summary>
     internal static string? ExplainWait(MemberResponse member, ClusterSnapshot cluster) => cluster.NeedsRecovery()

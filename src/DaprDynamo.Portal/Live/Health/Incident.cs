@@ -28,7 +28,11 @@ public enum IncidentState
 /// <param name="Level">The cluster's health.</param>
 /// <param name="Cause">The reasons, as sentences in the present tense.</param>
 /// <param name="Impact">What failed, as sentences in the present tense; empty if the portal knew of nothing.</param>
-public sealed record IncidentPhase(DateTimeOffset At, HealthLevel Level, string Cause, string Impact);
+public sealed record IncidentPhase(DateTimeOffset At, HealthLevel Level, string Cause, string Impact)
+{
+    /// <summary>Whether the only cause was a rolling restart, and nothing failed because of it.</summary>
+    public bool IsPlanned { get; init; }
+}
 
 /// <summary>
 /// One period in which the cluster's health showed a fault or repeated errors. The portal observes it itself, because nodes that are all
@@ -59,6 +63,10 @@ public sealed record Incident(IncidentKind Kind, DateTimeOffset Start)
     /// <summary>The phase that describes the incident best: the longest of those with the worst verdict.</summary>
     public IncidentPhase WorstPhase => RankPhases().First();
 
+    /// <summary>How long the verdict of <see cref="WorstPhase"/> held.</summary>
+    public TimeSpan WorstDuration =>
+        TimeSpan.FromTicks(MeasurePhases().Where(entry => entry.Phase.Level == WorstPhase.Level).Sum(entry => entry.Length.Ticks));
+
     /// <summary>Returns the incident as it was known at an earlier time. The number of errors at that time is not stored.</summary>
     internal Incident AsOf(DateTimeOffset at) => End <= at ? this : this with
     {
@@ -69,8 +77,10 @@ public sealed record Incident(IncidentKind Kind, DateTimeOffset Start)
     };
 
     /// <summary>Returns the phases, the most significant first.</summary>
-    internal IEnumerable<IncidentPhase> RankPhases() => Phases
-        .Select((phase, index) => (Phase: phase, Length: (index + 1 < Phases.Count ? Phases[index + 1].At : End) - phase.At))
-        .OrderByDescending(entry => (entry.Phase.Level, entry.Length))
+    internal IEnumerable<IncidentPhase> RankPhases() => MeasurePhases()
+        .OrderByDescending(entry => (entry.Phase.Level, !entry.Phase.IsPlanned, entry.Length))
         .Select(entry => entry.Phase);
+
+    private IEnumerable<(IncidentPhase Phase, TimeSpan Length)> MeasurePhases() =>
+        Phases.Select((phase, index) => (phase, (index + 1 < Phases.Count ? Phases[index + 1].At : End) - phase.At));
 }

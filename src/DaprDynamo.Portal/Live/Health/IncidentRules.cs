@@ -27,7 +27,7 @@ internal static class IncidentRules
         {
             var latest = incidents.FindLast(incident => incident.Kind == kind);
             var observed = Observe(kind, health, steps, now, after: latest?.End);
-            var isNew = observed is not null && (latest is null || observed.From - latest.End > MaxPauseOf(kind));
+            var isNew = observed is not null && (latest is null || observed.From - latest.End > MaxPauseBetween(latest, observed));
             if (latest is not null)
             {
                 var next = WithErrorCount(Extend(latest, isNew ? null : observed), steps);
@@ -46,8 +46,16 @@ internal static class IncidentRules
             : incidents.Remove(incidents.First(incident => incident.State != IncidentState.Ongoing));
     }
 
-    // A problem that returns within this time belongs to the same incident. A caller with a wrong token may pause between its attempts.
-    private static TimeSpan MaxPauseOf(IncidentKind kind) => TimeSpan.FromSeconds(kind == IncidentKind.Outage ? 20 : 300);
+    /// <summary>
+    /// Returns the longest pause after which an observation still continues an incident. It is longer for the same problem if the portal
+    /// did not see it end, or if a caller with a wrong token may merely have paused.
+    /// </summary>
+    private static TimeSpan MaxPauseBetween(Incident incident, Observation observed)
+    {
+        var mayHaveLasted = incident is { Kind: IncidentKind.Rejections } or { State: not IncidentState.Ended };
+        var isSameProblem = incident.Phases[^1].Cause == observed.Phase.Cause || observed.NodeIds.Exists(incident.NodeIds.Contains);
+        return mayHaveLasted && isSameProblem ? TimeSpan.FromMinutes(5) : TimeSpan.FromSeconds(20);
+    }
 
     private static long CountErrors(IncidentKind kind, ActivityStep step) =>
         step.Sum(counters => kind == IncidentKind.Outage ? counters.Failures : counters.Rejected) ?? 0;
@@ -56,11 +64,14 @@ internal static class IncidentRules
     private static Observation? Observe(
         IncidentKind kind, ClusterHealth health, IReadOnlyList<ActivityStep> steps, DateTimeOffset now, DateTimeOffset? after)
     {
-        var faults = health.Reasons.Where(reason => kind == IncidentKind.Outage && reason.Kind == ReasonKind.Fault).ToList();
-        if (faults.Count > 0)
+        var faults = health.Reasons.Where(reason => reason.Kind is ReasonKind.Fault or ReasonKind.PlannedRestart).ToList();
+        if (kind == IncidentKind.Outage && faults.Count > 0)
         {
             var impact = Join(health.Impacts.Select(impact => impact.Headline));
-            var phase = new IncidentPhase(now, health.Level, Join(faults.Select(fault => fault.Text)), impact);
+            var phase = new IncidentPhase(now, health.Level, Join(faults.Select(fault => fault.Text)), impact)
+            {
+                IsPlanned = health.Level == HealthLevel.Degraded && faults.TrueForAll(fault => fault.Kind == ReasonKind.PlannedRestart),
+            };
             return new(now, now, IsOngoing: true, phase, [.. faults.SelectMany(fault => fault.NodeIds)]);
         }
 
@@ -76,7 +87,10 @@ internal static class IncidentRules
         }
 
         var from = times.FirstOrDefault(at => after is null || at > after, times[^1]);
-        var cause = Join(kind == IncidentKind.Outage ? [UnknownCause] : reasons.Select(reason => reason.Text));
+
+        // Failures without a fault may still come from nodes that are not ready or lack data.
+        var causes = kind == IncidentKind.Outage ? health.Reasons.Where(reason => reason.NodeIds.Count > 0) : reasons;
+        var cause = Join(causes.Select(reason => reason.Text).DefaultIfEmpty(UnknownCause));
 
         // Errors in the step in which a fault ended are the fault's own, and do not keep its incident open.
         var isOngoing = now - times[^1] <= ErrorDelay && (after is null || times[^1] >= after);
@@ -85,7 +99,8 @@ internal static class IncidentRules
 
     private static Incident Extend(Incident incident, Observation? observed)
     {
-        var state = observed is { IsOngoing: true } ? IncidentState.Ongoing : IncidentState.Ended;
+        var pastState = observed is null && incident.State == IncidentState.Interrupted ? incident.State : IncidentState.Ended;
+        var state = observed is { IsOngoing: true } ? IncidentState.Ongoing : pastState;
         var isNews = observed is not null && (observed.To > incident.End || incident.Phases.Count == 0);
         if (!isNews)
         {

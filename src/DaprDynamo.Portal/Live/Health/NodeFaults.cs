@@ -12,6 +12,7 @@ internal static class NodeFaults
         TimingOut,
         DiskFull,
         DiskFaulty,
+        Restarting,
         Removed,
         Incomplete,
         NotReady,
@@ -22,10 +23,17 @@ internal static class NodeFaults
     {
         var availability = ReplicaAvailability.Of(cluster);
         var faults = (cluster.Members?.Members ?? [])
-            .GroupBy(member => Classify(member, cluster.Nodes.GetValueOrDefault(member.NodeId), availability), member => member.NodeId)
+            .GroupBy(member => Classify(member, cluster, availability), member => member.NodeId)
             .Where(group => group.Key != Fault.None)
             .OrderBy(group => group.Key);
         return [.. faults.Select(group => Describe(group.Key, [.. group], cluster))];
+    }
+
+    private static Fault Classify(MemberResponse member, ClusterSnapshot cluster, ReplicaAvailability availability)
+    {
+        var node = cluster.Nodes.GetValueOrDefault(member.NodeId);
+        var isPlanned = member.NodeId == cluster.RestartingNodeId && !member.IsResponsive(node);
+        return isPlanned ? Fault.Restarting : Classify(member, node, availability);
     }
 
     private static Fault Classify(MemberResponse member, NodeSnapshot? node, ReplicaAvailability availability) => member switch
@@ -53,6 +61,7 @@ internal static class NodeFaults
                 $"Requests time out. Resume a suspended process or machine, and check the network. If that does not help: {restart}"),
             Fault.DiskFull => ($"{have} no disk space left", "Free or add space."),
             Fault.DiskFaulty => ($"{have} a stalled or failing disk", "Check or replace the disk."),
+            Fault.Restarting => ($"{are} restarting as planned", "The rolling restart continues when the node is ready again."),
             Fault.Removed => ($"{are} being removed", "Wait until other nodes have copied the data."),
             Fault.Incomplete => ($"{are} still copying missing data", "Keep the other replicas running."),
             _ => ($"{are} not ready", $"Wait for {them} to catch up."),
@@ -60,7 +69,12 @@ internal static class NodeFaults
         return new(text, nodeIds is [var nodeId] ? HealthWording.PathOf(nodeId) : ReasonRules.ClusterPagePath)
         {
             Remedy = remedy,
-            Kind = fault <= Fault.DiskFaulty ? ReasonKind.Fault : ReasonKind.Notice,
+            Kind = fault switch
+            {
+                < Fault.Restarting => ReasonKind.Fault,
+                Fault.Restarting => ReasonKind.PlannedRestart,
+                _ => ReasonKind.Notice,
+            },
             NodeIds = nodeIds,
         };
     }

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Portal.Components.Pages.Events;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
-using DaprDynamo.TestKit.Traces;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Live.Health;
@@ -72,6 +72,40 @@ public sealed class IncidentRulesTests
         Assert.Equal((count, count * failures), (_incidents.Count, _incidents.Sum(incident => incident.ErrorCount)));
     }
 
+    [Theory]
+    [InlineData("shop", 1)]
+    [InlineData("checkout", 2)]
+    public void Rejections_after_a_pause_continue_only_the_incident_of_the_same_caller(string caller, int count)
+    {
+        Run(Healthy, seconds: 6, errorStatus: 401);
+        Run(Healthy, seconds: 75);
+        Run(Healthy, seconds: 25, errorStatus: 401, caller);
+
+        Assert.Equal(count, _incidents.Count);
+        Assert.Contains(caller, _incidents[^1].WorstPhase.Cause, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("node-1", EventKind.Change)]
+    [InlineData("node-2", EventKind.Outage)]
+    public void Only_the_node_whose_turn_it_is_restarts_as_planned(string deadId, EventKind kind)
+    {
+        Run(Healthy.WithDead(deadId) with { RestartingNodeId = "node-1" }, seconds: 10);
+        Run(Healthy, seconds: 5);
+
+        Assert.Equal(kind, TimelineEvent.Of(Assert.Single(_incidents)).Kind);
+    }
+
+    [Fact]
+    public void Short_loss_of_the_majority_in_a_long_incident_has_its_own_duration()
+    {
+        Run(Healthy.WithDead("node-1"), seconds: 100);
+        Run(Healthy.WithDead("node-1", "node-2"), seconds: 5);
+        Run(Healthy.WithDead("node-1"), seconds: 100);
+
+        Assert.Equal(TimeSpan.FromSeconds(5), Assert.Single(_incidents).WorstDuration);
+    }
+
     [Fact]
     public void Ring_change_is_no_incident()
     {
@@ -103,7 +137,7 @@ public sealed class IncidentRulesTests
     }
 
     /// <summary>Observes a cluster once per second, while the portal returns one error per second if there is a status.</summary>
-    private void Run(ClusterSnapshot cluster, int seconds, int? errorStatus = null)
+    private void Run(ClusterSnapshot cluster, int seconds, int? errorStatus = null, string caller = "shop")
     {
         for (var second = 0; second < seconds; second++)
         {
@@ -111,7 +145,7 @@ public sealed class IncidentRulesTests
             if (errorStatus is { } status)
             {
                 _activity.PortalErrors.Add(nodeId: null, "get", status);
-                _traces.Add(RequestTrace.PortalId, [WholeRequests.Of("get", status) with { At = TestRequests.Start }]);
+                _traces.Add(RequestTrace.PortalId, [WholeRequests.Of("get", status) with { Caller = caller }]);
             }
 
             _activity.Advance(_now, _ => true);

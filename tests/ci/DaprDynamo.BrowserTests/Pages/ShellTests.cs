@@ -90,6 +90,17 @@ public sealed class ShellTests(PortalFixture portal)
     }
 
     [Fact]
+    public async Task Search_opens_the_API_reference_from_the_keyboard()
+    {
+        await using var tab = await portal.OpenAsync("/events");
+        await tab.Page.Keyboard.PressAsync("Control+k");
+        await tab.Page.Keyboard.TypeAsync("API reference");
+        await Assertions.Expect(tab.Page.Locator(".search-result").First).ToContainTextAsync("API reference");
+        await tab.Page.Keyboard.PressAsync("Enter");
+        await Assertions.Expect(tab.Page.Locator("a.back")).ToBeVisibleAsync();
+    }
+
+    [Fact]
     public async Task Live_pages_are_excluded_from_translation()
     {
         await using var tab = await portal.OpenAsync("/");

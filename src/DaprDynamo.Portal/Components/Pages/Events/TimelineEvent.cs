@@ -6,7 +6,7 @@ namespace DaprDynamo.Portal.Components.Pages.Events;
 /// <summary>The category of a timeline event.</summary>
 public enum EventKind
 {
-    /// <summary>A node joins, leaves, rebalances or is removed.</summary>
+    /// <summary>A node joins, leaves, rebalances, is removed, or restarts as planned.</summary>
     Change,
 
     /// <summary>An incident that the portal observed, or an outage that only the nodes reported.</summary>
@@ -19,6 +19,9 @@ public enum EventKind
 /// <summary>One entry of the timeline, which combines all reports of one ring change, incident or hint backlog.</summary>
 public sealed record TimelineEvent
 {
+    // If the verdict was milder for longer than this, the message says for how much of the incident the worst one held.
+    private static readonly TimeSpan MaxUnmentionedRest = TimeSpan.FromSeconds(15);
+
     /// <summary>An ID that stays the same as more reports are merged into the event.</summary>
     public required long Id { get; init; }
 
@@ -52,21 +55,12 @@ public sealed record TimelineEvent
     /// <summary>The individual reports in chronological order; empty if the event has no steps.</summary>
     public IReadOnlyList<(DateTimeOffset At, string Sentence)> Steps { get; init; } = [];
 
+    /// <summary>The time by which lists date the event: the start of an outage, otherwise the latest report.</summary>
+    public DateTimeOffset ListedAt => Kind == EventKind.Outage ? StartedAt : UpdatedAt;
+
     internal static TimelineEvent Of(Incident incident)
     {
-        var worst = incident.WorstPhase;
-        var isOutage = incident.Kind == IncidentKind.Outage;
-        var seconds = (incident.End - incident.Start).TotalSeconds;
-        var duration = seconds < 1 ? "a moment" : DisplayFormat.Duration(seconds);
-        var period = incident.State switch
-        {
-            IncidentState.Ongoing => $"{duration} so far",
-            IncidentState.Ended => $"{duration}, now over",
-            _ => $"at least {duration}",
-        };
-        var requests = DisplayFormat.Count(incident.ErrorCount, "request");
-        var errors = incident.ErrorCount == 0 ? "The portal counted no errors." : $"{(isOutage ? "Failed" : "Rejected")}: {requests}.";
-        return new()
+        var entry = new TimelineEvent
         {
             Id = incident.Start.UtcTicks + (int)incident.Kind,
             Kind = EventKind.Outage,
@@ -74,11 +68,43 @@ public sealed record TimelineEvent
             StartedAt = incident.Start,
             UpdatedAt = incident.End,
             State = incident.State,
-            Tone = isOutage ? Tone.Bad : Tone.Warn,
-            Message = $"{HealthStates.Of(worst.Level).Label} ({period}): {worst.Cause}",
-            Impact = $"{worst.Impact} {errors}".TrimStart(),
+            Tone = incident.Kind == IncidentKind.Outage ? Tone.Bad : Tone.Warn,
+            Message = $"{HealthStates.Of(incident.WorstPhase.Level).Label} ({DescribePeriod(incident)}): {incident.WorstPhase.Cause}",
+            Impact = $"{incident.WorstPhase.Impact} {DescribeErrors(incident)}".TrimStart(),
             HasErrors = incident.ErrorCount > 0,
             Steps = [.. incident.Phases.Select(phase => (phase.At, $"{phase.Cause} {phase.Impact}".TrimEnd()))],
+        };
+        return incident.Phases.Any(phase => !phase.IsPlanned) ? entry : entry with
+        {
+            Kind = EventKind.Change,
+            Tone = incident.State == IncidentState.Ongoing ? Tone.Busy : Tone.Good,
+            Message = $"Planned restart of {HealthWording.List(entry.NodeIds)} ({DescribePeriod(incident)}).",
+        };
+    }
+
+    private static string DescribePeriod(Incident incident)
+    {
+        var total = incident.End - incident.Start;
+        var worst = incident.WorstDuration;
+        var duration = total - worst > MaxUnmentionedRest ? $"{Format(worst)} of {Format(total)}" : Format(total);
+        return incident.State switch
+        {
+            IncidentState.Ongoing => $"{duration} so far",
+            IncidentState.Ended => $"{duration}, now over",
+            _ => $"at least {duration}",
+        };
+
+        static string Format(TimeSpan time) => time.TotalSeconds < 1 ? "a moment" : DisplayFormat.Duration(time.TotalSeconds);
+    }
+
+    private static string DescribeErrors(Incident incident)
+    {
+        var requests = DisplayFormat.Count(incident.ErrorCount, "request");
+        return incident switch
+        {
+            { Kind: IncidentKind.Rejections } => $"Rejected: {requests}.",
+            { NodeIds.Count: 0 } => $"Failed: {requests}.",
+            _ => $"Failed: {requests}, not counting those sent directly to a node that was down.",
         };
     }
 }

@@ -41,6 +41,7 @@ public sealed class MetricsCharts
         StoreSize = [CreateGaugeLine("size", gauges => gauges.SizeBytes)];
         OpenWatches = [CreateGaugeLine("open", gauges => gauges.OpenWatches)];
         Cpu = CreateResourceLines(steps, resources => resources.CpuPercent);
+        HostCpu = CreateResourceLines(steps, resources => resources.HostCpuPercent);
         Memory = CreateResourceLines(steps, resources => resources.MemoryBytes);
         FreeDisk = CreateResourceLines(steps, resources => resources.FreeDiskBytes);
         HasNoReplicationActivity = new[] { Siblings, ReroutedRequests, Repairs, Hints }.All(lines => lines.All(line => line.IsEmptyOrZero));
@@ -87,6 +88,9 @@ public sealed class MetricsCharts
 
     /// <summary>Each node's CPU usage, as a percentage of its limit.</summary>
     public IReadOnlyList<ChartLine> Cpu { get; }
+
+    /// <summary>The CPU usage of each node's machine, as a percentage.</summary>
+    public IReadOnlyList<ChartLine> HostCpu { get; }
 
     /// <summary>Each node's working set, in bytes.</summary>
     public IReadOnlyList<ChartLine> Memory { get; }

@@ -261,7 +261,7 @@ public sealed class RestartPageTests : PortalTestContext
     private async Task StepAsync(FakeSwitch? local = null)
     {
         var probe = new RestartProbe(Services.GetRequiredService<DaprDynamoAdminClient>(), Cluster, local);
-        var driver = new RestartDriver(Guide, probe, TimeProvider.System, local);
+        var driver = new RestartDriver(Guide, probe, Cluster, TimeProvider.System, local);
         await driver.StepAsync(CancellationToken.None);
     }
 

@@ -51,11 +51,11 @@ public static class DiagnosisRules
             node.Disk?.Fault is { } fault ? new Finding(Cause.DiskFault, fault) : null,
             FindStall(node.Process) ?? FindSlowDisk(node, running.Where(peer => peer.NodeId != report.NodeId)),
             links.FindSlowLinks(report.NodeId),
-            FindBusyHost(node.Process),
             FindExhaustion(Cause.MemoryLimit, node.Process.MemoryBytes, DisplayFormat.Size)
                 ?? FindExhaustion(Cause.MemoryLimit, node.Process.HeapBytes, DisplayFormat.Size, "In use on the managed heap"),
             FindExhaustion(Cause.FileDescriptorLimit, node.Process.FileDescriptors, DisplayFormat.Rounded),
             FindExhaustion(Cause.DiskSpaceLimit, node.Disk?.SpaceBytes, DisplayFormat.Size),
+            FindBusyHost(node.Process),
         ];
     }
 
