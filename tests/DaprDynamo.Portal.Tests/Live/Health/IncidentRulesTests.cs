@@ -129,6 +129,7 @@ public sealed class IncidentRulesTests
 
         for (var outage = 0; outage < IncidentRules.MaxRecentIncidents; outage++)
         {
+            Run(Healthy, seconds: 1);
             _now += TimeSpan.FromMinutes(1);
             Run(Healthy.WithDead("node-1"), seconds: 1);
         }
