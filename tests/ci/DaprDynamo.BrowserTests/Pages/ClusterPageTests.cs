@@ -44,7 +44,7 @@ public sealed class ClusterPageTests(PortalFixture shared)
             },
             name => name == "node-3",
             "The next node is not node-3.");
-        await tab.Page.GetByLabel("Zone").FillAsync("b");
+        await tab.Page.GetByLabel("Zone", new() { Exact = true }).FillAsync("b");
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Preview" }).ClickAsync();
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Start node-3" }).ClickAsync();
         await AssertNotHealthyWhileJoiningAsync(tab, new Uri($"http://127.0.0.1:{port + 1}/admin/members"), "node-3");
