@@ -70,7 +70,7 @@ internal sealed class RequestReporter : IKeyRequestObserver, IDisposable
             return;
         }
 
-        // A transaction that was not committed has only the operation that stands for its result.
+        // A transaction that a condition has rejected has only the operation that stands for its result.
         var isResultList = request is { Operation: KeyOperationNames.Batch, Status: StatusCodes.Status200OK };
         if (isResultList || execution.Operations is not [var only])
         {

@@ -1,6 +1,8 @@
+using System.Net;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Configuration;
+using DaprDynamo.Portal.Live.Health;
 using DaprDynamo.Portal.Nodes;
 using DaprDynamo.Portal.Polling;
 
@@ -70,7 +72,7 @@ internal sealed class ClusterPoller(
             }
             catch (DaprDynamoException failure)
             {
-                firstError ??= failure.Message;
+                firstError ??= failure.Status == HttpStatusCode.Unauthorized ? ReasonRules.TokenError : failure.Message;
             }
         }
 

@@ -4,6 +4,8 @@ using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Live.Health;
+using DaprDynamo.Portal.Tests.Components;
 using DaprDynamo.Portal.Tests.Polling;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
@@ -70,6 +72,21 @@ public sealed class ClusterPollerTests
         await Poll.UntilAsync(() => traces.Current.Count > 1, () => "The new event was not read.");
 
         Assert.Equal(["retained", "wrong clock"], traces.Current.Select(trace => trace.Request.Key));
+    }
+
+    [Fact]
+    public async Task Rejected_token_is_named_and_is_not_called_an_outage_of_the_nodes()
+    {
+        using var nodes = new FakeNodes { Respond = _ => Task.FromResult(FakeNodes.Json(new { }, HttpStatusCode.Unauthorized)) };
+        using var api = new DaprDynamoAdminClient(nodes);
+        var cluster = new LiveCluster();
+
+        await using var running = await StartAsync(api, cluster, new TraceLog(), "http://n1:80");
+
+        await Poll.UntilAsync(() => cluster.Current.Error is not null, () => "No error was reported.");
+        var health = ClusterHealth.Evaluate(cluster.Current, RecentErrors.None)!;
+        Assert.Contains("Portal:ClusterToken", Assert.Single(health.Reasons).Text, StringComparison.Ordinal);
+        Assert.Empty(health.Impacts);
     }
 
     private static Task<RunningPolls> StartAsync(DaprDynamoAdminClient api, LiveCluster cluster, TraceLog traces, params string[] nodes)

@@ -54,9 +54,8 @@ internal sealed class TransactionHandler(
         await Task.Yield();
         if (!result.IsSuccess)
         {
-            // Record one failure, however many operations it affects.
             var rejected = ExecutedOperation.Of(operations[Math.Max(0, result.RejectedNumber - 1)], result.Outcome);
-            new RequestExecution([rejected], time.GetElapsedTime(started)).AttachTo(context);
+            new RequestExecution(ListAffected(operations, rejected), time.GetElapsedTime(started)).AttachTo(context);
             await outcomes.ProblemOf(parsed, result).WriteAsync(context);
             return;
         }
@@ -76,6 +75,14 @@ internal sealed class TransactionHandler(
         await writer.WriteAsync(context, results.Select((each, index) => outcomes.OutcomeOf(parsed, index, each)), sizeBytes);
     }
 
+    /// <summary>
+    /// Returns what to count for a transaction that did not commit. A failure counts for every operation, as a commit does, or it would
+    /// vanish in the failure rate. Only the first entry has the details that are logged.
+    /// </summary>
+    private static ExecutedOperation[] ListAffected(List<KeyOperation> operations, ExecutedOperation first) => first.Outcome.IsFailure
+        ? [first, .. operations.Skip(1).Select(operation => ExecutedOperation.Of(operation, first.Outcome))]
+        : [first];
+
     private async Task<TransactionResult> ExecuteAsync(
         HttpContext context, Transaction transaction, List<KeyOperation> operations, MemoryLease response)
     {
@@ -88,7 +95,7 @@ internal sealed class TransactionHandler(
         catch (Exception failure)
         {
             var failed = ExecutedOperation.Of(operations[0], RequestOutcome.Of(failure));
-            new RequestExecution([failed], time.GetElapsedTime(started)).AttachTo(context);
+            new RequestExecution(ListAffected(operations, failed), time.GetElapsedTime(started)).AttachTo(context);
             throw;
         }
     }

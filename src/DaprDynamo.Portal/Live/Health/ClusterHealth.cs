@@ -100,7 +100,9 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
             ? null
             : new(HealthLevel.Unreachable, [ReasonRules.DescribeUnreachable(cluster, hasNoResponse)])
             {
-                Impacts = [new("The cluster cannot be reached", "Unless only the portal is cut off, all requests fail.")],
+                Impacts = cluster.Error == ReasonRules.TokenError
+                    ? []
+                    : [new("The cluster cannot be reached", "Unless only the portal is cut off, all requests fail.")],
             };
     }
 

@@ -8,18 +8,24 @@ internal static class ReasonRules
 {
     internal const string ClusterPagePath = "cluster";
 
+    /// <summary>The <see cref="ClusterSnapshot.Error"/> after a 401, whose own message names only settings of the nodes.</summary>
+    internal const string TokenError = "The nodes reject the portal's Portal:ClusterToken.";
+
     // Fewer errors per minute are no incident, and fewer rejections are no reason at all: one mistyped token is not a fault.
     private const int MinRepeatedErrors = 5;
 
     private const int MaxNamedCallers = 3;
 
-    internal static HealthReason DescribeUnreachable(ClusterSnapshot cluster, bool hasNoResponse) =>
-        new(hasNoResponse ? "No node is responding to the portal" : cluster.Error!.TrimEnd('.'), ClusterPagePath)
+    internal static HealthReason DescribeUnreachable(ClusterSnapshot cluster, bool hasNoResponse)
+    {
+        const string StartNodes = "Start the nodes if they are not running. Otherwise check the network and Portal:Nodes.";
+        var (text, remedy) = cluster.Error switch
         {
-            Kind = ReasonKind.Fault,
-            NodeIds = [.. cluster.Nodes.Keys],
-            Remedy = "Start the nodes if they are not running. Otherwise check the network, Portal:Nodes and Portal:ClusterToken.",
+            TokenError => (TokenError, "Set it to the nodes' Dynamo:ClusterToken, and restart the portal. Applications are not affected."),
+            _ => (hasNoResponse ? "No node is responding to the portal" : cluster.Error!, StartNodes),
         };
+        return new(text.TrimEnd('.'), ClusterPagePath) { Kind = ReasonKind.Fault, NodeIds = [.. cluster.Nodes.Keys], Remedy = remedy };
+    }
 
     internal static HealthReason DescribeNotServing(ClusterSnapshot cluster) => new(cluster.Error!.TrimEnd('.'), ClusterPagePath)
     {

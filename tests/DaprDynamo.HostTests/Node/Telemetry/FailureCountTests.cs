@@ -49,6 +49,18 @@ public sealed class FailureCountTests
     }
 
     [Fact]
+    public async Task Failed_transaction_counts_for_each_of_its_operations()
+    {
+        var nodeId = NewNodeId();
+        await using var node = await StartWithoutClusterAsync(nodeId);
+        var operations = Enumerable.Range(0, 3).Select(number => new { put = $"key-{number}", value = number });
+
+        using var response = await node.Http.PostAsJsonAsync("/v1", new { atomic = true, operations });
+
+        await WaitForCountsAsync(node, nodeId, "put NotServing failed=true: 3");
+    }
+
+    [Fact]
     public async Task Not_serving_is_a_failure_in_the_statistics_and_the_trace()
     {
         await using var node = await StartWithoutClusterAsync(NewNodeId());

@@ -1,9 +1,11 @@
 using System.Diagnostics;
 using System.Net.Http.Json;
 using System.Text.Json;
-using System.Text.RegularExpressions;
+using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.Node.Hosting;
 using DaprDynamo.TestKit.InProcess;
+using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Node.Telemetry;
@@ -108,10 +110,10 @@ public sealed class RequestViewTests(RequestViewTests.ThreeNodes nodes) : IClass
         Assert.Equal(["begin", "intent", "decide"], committed.Calls.Select(call => call.Phase).Distinct().Except(["apply"]));
         Assert.Equal((RequestStatus.ConditionFailed, 409), (rejected.Status, rejected.HttpStatus));
         Assert.Equal("intent", rejected.Calls.First(call => call.Outcome == RequestCallOutcome.Refused).Phase);
-        await Poll.ForValueAsync(
-            () => Node.Http.GetStringAsync("/metrics"),
-            metrics => Regex.IsMatch(metrics, """dynamo_transactions_aborts_total\{[^}]*reason="condition"[^}]*\} 1\b"""),
-            "The abort was not counted.");
+
+        // The metric's value may come from another test's node with the same ID, because all hosts in the process share their meters.
+        Assert.Equal(1, Node.Host.Services.GetRequiredService<RunningNode>().Node.Admin.Transactions.AbortsOf(AbortReason.Condition));
+        Assert.Matches("""dynamo_transactions_aborts_total\{[^}]*reason="condition"[,}]""", await Node.Http.GetStringAsync("/metrics"));
     }
 
     [Fact]

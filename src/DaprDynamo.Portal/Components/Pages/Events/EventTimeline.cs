@@ -27,6 +27,7 @@ public sealed class EventTimeline
     private readonly List<TimelineEvent> _events = [];
     private readonly Dictionary<string, (int Index, string? Verb)> _ringChangesByNode = new(StringComparer.Ordinal);
     private readonly Dictionary<string, DateTimeOffset> _lastChangeFinishedAt = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _removedIds = new(StringComparer.Ordinal);
     private readonly Dictionary<string, OpenOutage> _outages = new(StringComparer.Ordinal);
     private readonly Dictionary<string, HintBacklog> _hintBacklogs = new(StringComparer.Ordinal);
 
@@ -94,9 +95,21 @@ public sealed class EventTimeline
         // A node that starts reports every member as ready, although nothing has changed for them.
         var isRepeatedReady = member is { IsRemoved: false, State: MemberState.Ready, Phase: ChangePhase.None }
             && _lastChangeFinishedAt.ContainsKey(member.NodeId) && !_ringChangesByNode.ContainsKey(member.NodeId);
-        if (isLateReport || isRepeatedReady)
+
+        // A removed member still passes through the states of a leave while other nodes copy its data.
+        var isRepeatedRemoval = member.IsRemoved && _removedIds.Contains(member.NodeId);
+        if (isLateReport || isRepeatedReady || isRepeatedRemoval)
         {
             return;
+        }
+
+        if (member.IsRemoved)
+        {
+            _removedIds.Add(member.NodeId);
+        }
+        else
+        {
+            _removedIds.Remove(member.NodeId);
         }
 
         if (EventMessage.Format(clusterEvent) is not { } message)

@@ -118,6 +118,14 @@ public sealed class EventTimelineTests
     }
 
     [Fact]
+    public void Removal_is_one_event_although_it_has_several_states()
+    {
+        AddEvent("node-1", Member("node-3", MemberState.Leaving, ChangePhase.Copying, 0) with { IsRemoved = true });
+        AddEvent("node-1", Member("node-3", MemberState.Left, ChangePhase.None, 60) with { IsRemoved = true });
+        Assert.Single(Timeline);
+    }
+
+    [Fact]
     public void Restarted_node_that_reports_a_ready_member_again_adds_no_event()
     {
         AddEvent("node-1", Member("node-2", MemberState.Ready, ChangePhase.None, 0));
