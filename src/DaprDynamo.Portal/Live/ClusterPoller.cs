@@ -1,4 +1,3 @@
-using System.Net;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Configuration;
@@ -72,7 +71,7 @@ internal sealed class ClusterPoller(
             }
             catch (DaprDynamoException failure)
             {
-                firstError ??= failure.Status == HttpStatusCode.Unauthorized ? ReasonRules.TokenError : failure.Message;
+                firstError ??= IsClusterTokenRejected(failure) ? ReasonRules.TokenError : failure.Message;
             }
         }
 
@@ -119,6 +118,10 @@ internal sealed class ClusterPoller(
         snapshot.Members is { } known
             && known.Members.SequenceEqual(response.Members) && known with { Members = response.Members } == response
             && snapshot.Error == response.Trouble;
+
+    // Dapr's two tokens also cause a 401, and their errors name the variable to correct.
+    private static bool IsClusterTokenRejected(DaprDynamoException failure) =>
+        failure is DaprDynamoUnauthorizedException && !failure.Message.Contains("APP_API_TOKEN", StringComparison.Ordinal);
 
     private void ReportUnreachable(string error)
     {

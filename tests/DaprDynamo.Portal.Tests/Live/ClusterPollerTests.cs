@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
@@ -87,6 +88,20 @@ public sealed class ClusterPollerTests
         var health = ClusterHealth.Evaluate(cluster.Current, RecentErrors.None)!;
         Assert.Contains("Portal:ClusterToken", Assert.Single(health.Reasons).Text, StringComparison.Ordinal);
         Assert.Empty(health.Impacts);
+    }
+
+    [Fact]
+    public async Task Rejected_Dapr_app_token_is_not_blamed_on_the_cluster_token()
+    {
+        var problem = new { type = ProblemTypes.Unauthorized, detail = "The request does not carry this application's APP_API_TOKEN." };
+        using var nodes = new FakeNodes { Respond = _ => Task.FromResult(FakeNodes.Json(problem, HttpStatusCode.Unauthorized)) };
+        using var api = new DaprDynamoAdminClient(nodes);
+        var cluster = new LiveCluster();
+
+        await using var running = await StartAsync(api, cluster, new TraceLog(), "http://n1:80");
+
+        await Poll.UntilAsync(() => cluster.Current.Error is not null, () => "No error was reported.");
+        Assert.Contains("APP_API_TOKEN", cluster.Current.Error, StringComparison.Ordinal);
     }
 
     private static Task<RunningPolls> StartAsync(DaprDynamoAdminClient api, LiveCluster cluster, TraceLog traces, params string[] nodes)
