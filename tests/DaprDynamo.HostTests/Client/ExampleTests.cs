@@ -54,6 +54,22 @@ public sealed class ExampleTests(RunningStore store) : IClassFixture<RunningStor
     }
 
     [Fact]
+    public async Task Folder_example_prints_keys_and_subfolders()
+    {
+        var client = store.Client();
+        await client.CreateAsync("orders/1", new Cart(1));
+        await client.CreateAsync("orders/old/1", new Cart(1));
+        await client.CreateAsync("orders/old/2", new Cart(1));
+
+        await foreach (var entry in client.ListFolderAsync("orders/", "/"))
+        {
+            Console.WriteLine(entry.IsFolder ? $"folder {entry.Name}" : entry.Name);
+        }
+
+        Assert.Equal(["orders/1", "folder orders/old/"], Console.Lines);
+    }
+
+    [Fact]
     public async Task Watch_example_prints_existing_keys_and_then_changes()
     {
         var client = store.Client();

@@ -15,6 +15,7 @@ public sealed class ArgumentTests
         ["key"] = "a",
         ["name"] = "a",
         ["prefix"] = "a",
+        ["delimiter"] = "/",
         ["clock"] = "c",
         ["etag"] = "*",
         ["value"] = 1,
@@ -48,7 +49,7 @@ public sealed class ArgumentTests
         await AssertRejectedAsync("key", null, "null");
         await AssertRejectedAsync("key", "", "not 0");
         await AssertRejectedAsync("key", new string('\u00E9', 513), "not 1026");
-        foreach (var parameter in (string[])["key", "name", "prefix", "after"])
+        foreach (var parameter in (string[])["key", "name", "prefix", "delimiter", "after"])
         {
             await AssertRejectedAsync(parameter, "a\uD800", "unpaired surrogate");
         }
