@@ -51,6 +51,9 @@ public sealed record ActivityCounters
     /// <summary>The number of client requests that failed (5xx).</summary>
     public long Failures => Operations.Values.Sum(operation => operation.Failures);
 
+    /// <summary>The failures that clients noticed. Like the nodes' metrics, it counts each failed operation of a batch.</summary>
+    public long AllFailures => Failures + FailedBatchOperations;
+
     /// <summary>The number of client requests that were rejected (401, 403 or 429).</summary>
     public long Rejected => Operations.Values.Sum(operation => operation.Rejected);
 

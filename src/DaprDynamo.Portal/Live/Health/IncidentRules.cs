@@ -58,7 +58,7 @@ internal static class IncidentRules
     }
 
     private static long CountErrors(IncidentKind kind, ActivityStep step) =>
-        step.Sum(counters => kind == IncidentKind.Outage ? counters.Failures : counters.Rejected) ?? 0;
+        step.Sum(counters => kind == IncidentKind.Outage ? counters.AllFailures : counters.Rejected) ?? 0;
 
     /// <summary>Returns what the health shows of one kind of incident; null if it shows nothing.</summary>
     private static Observation? Observe(

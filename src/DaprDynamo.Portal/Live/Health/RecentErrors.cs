@@ -3,7 +3,7 @@ using DaprDynamo.ServiceDefaults.Requests;
 namespace DaprDynamo.Portal.Live.Health;
 
 /// <summary>The failed and rejected requests of the last minute.</summary>
-/// <param name="Failures">The number of requests that failed (5xx).</param>
+/// <param name="Failures">The number of requests, and of operations in batches, that failed (5xx).</param>
 /// <param name="Rejections">The rejected requests, by status.</param>
 public sealed record RecentErrors(long Failures, IReadOnlyList<Rejections> Rejections)
 {
@@ -15,7 +15,8 @@ public sealed record RecentErrors(long Failures, IReadOnlyList<Rejections> Rejec
     {
         var counters = ActivityCounters.Sum([.. lastMinute.Nodes.Select(source => source.Counters)]);
         var rejected = counters.ErrorsByStatus.Where(errors => ResponseStatuses.IsRejected(errors.Key));
-        return new(counters.Failures, [.. rejected.Select(errors => new Rejections(errors.Key, errors.Value, ListCallers(errors)))]);
+        return new(
+            counters.AllFailures, [.. rejected.Select(errors => new Rejections(errors.Key, errors.Value, ListCallers(errors)))]);
 
         // The traces are selected by their number and not by their time, which comes from a node's clock.
         List<string> ListCallers(KeyValuePair<int, long> errors) =>

@@ -115,6 +115,14 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
+    public void Failures_inside_batches_count_although_the_batches_got_200()
+    {
+        var step = new NodeStep("node-1", 5, new ActivityCounters { FailedBatchOperations = 7 }, ActivityGauges.None);
+
+        Assert.Equal(7, RecentErrors.Of(new ActivityStep(DateTimeOffset.UnixEpoch, [step]), traces: []).Failures);
+    }
+
+    [Fact]
     public void Full_disks_make_writes_unavailable_but_not_reads()
     {
         var cluster = TestSnapshots.Of(3).WithDead("node-2").With("node-3", member => member with { Disk = MemberDisk.Full });
