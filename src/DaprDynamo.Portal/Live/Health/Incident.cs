@@ -64,8 +64,14 @@ public sealed record Incident(IncidentKind Kind, DateTimeOffset Start)
     public IncidentPhase WorstPhase => RankPhases().First();
 
     /// <summary>How long the verdict of <see cref="WorstPhase"/> held.</summary>
-    public TimeSpan WorstDuration =>
-        TimeSpan.FromTicks(MeasurePhases().Where(entry => entry.Phase.Level == WorstPhase.Level).Sum(entry => entry.Length.Ticks));
+    public TimeSpan WorstDuration
+    {
+        get
+        {
+            var worstLevel = Phases.Max(phase => phase.Level);
+            return TimeSpan.FromTicks(MeasurePhases().Where(entry => entry.Phase.Level == worstLevel).Sum(entry => entry.Length.Ticks));
+        }
+    }
 
     /// <summary>Returns the incident as it was known at an earlier time. The number of errors at that time is not stored.</summary>
     internal Incident AsOf(DateTimeOffset at) => End <= at ? this : this with

@@ -60,6 +60,7 @@ public sealed record TimelineEvent
 
     internal static TimelineEvent Of(Incident incident)
     {
+        var worst = incident.WorstPhase;
         var entry = new TimelineEvent
         {
             Id = incident.Start.UtcTicks + (int)incident.Kind,
@@ -69,8 +70,8 @@ public sealed record TimelineEvent
             UpdatedAt = incident.End,
             State = incident.State,
             Tone = incident.Kind == IncidentKind.Outage ? Tone.Bad : Tone.Warn,
-            Message = $"{HealthStates.Of(incident.WorstPhase.Level).Label} ({DescribePeriod(incident)}): {incident.WorstPhase.Cause}",
-            Impact = $"{incident.WorstPhase.Impact} {DescribeErrors(incident)}".TrimStart(),
+            Message = $"{HealthStates.Of(worst.Level).Label} ({DescribePeriod(incident)}): {worst.Cause}",
+            Impact = $"{worst.Impact} {DescribeErrors(incident)}".TrimStart(),
             HasErrors = incident.ErrorCount > 0,
             Steps = [.. incident.Phases.Select(phase => (phase.At, $"{phase.Cause} {phase.Impact}".TrimEnd()))],
         };
