@@ -1,4 +1,3 @@
-using System.Reflection;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Options;
 
@@ -12,10 +11,7 @@ internal static class SectionBinding
     public static void Bind<T>(IConfigurationSection section, T options)
         where T : class
     {
-        var properties = typeof(T).GetProperties(BindingFlags.Public | BindingFlags.Instance)
-            .Where(property => property.SetMethod is { IsPublic: true })
-            .ToDictionary(property => property.Name, property => property.PropertyType, StringComparer.OrdinalIgnoreCase);
-        List<string> failures = [.. section.GetChildren().Select(key => FindSettingError(key, properties)).OfType<string>()];
+        List<string> failures = [.. FindErrorsInSection(section, typeof(T))];
         if (failures.Count == 0)
         {
             try
@@ -32,20 +28,38 @@ internal static class SectionBinding
         throw new OptionsValidationException(Microsoft.Extensions.Options.Options.DefaultName, typeof(T), failures);
     }
 
-    private static string? FindSettingError(IConfigurationSection key, Dictionary<string, Type> properties)
+    private static IEnumerable<string> FindErrorsInSection(IConfigurationSection section, Type options)
     {
-        if (!properties.TryGetValue(key.Key, out var type))
+        var settings = SettingShape.SettingsOf(options)
+            .ToDictionary(static property => property.Name, static property => property.PropertyType, StringComparer.OrdinalIgnoreCase);
+        return section.GetChildren().SelectMany(key => settings.TryGetValue(key.Key, out var type)
+            ? FindErrorsInSetting(key, type)
+            : [$"unknown setting '{key.Path}' (did you mean '{settings.Keys.MinBy(name => EditDistance.Between(key.Key, name))}'?)"]);
+    }
+
+    private static IEnumerable<string> FindErrorsInSetting(IConfigurationSection key, Type type)
+    {
+        var hasValue = !string.IsNullOrEmpty(key.Value);
+        if (SettingShape.IsList(type))
         {
-            var nearest = properties.Keys.MinBy(name => EditDistance.Between(key.Key, name))!;
-            return $"unknown setting '{key.Path}' (did you mean '{nearest}'?)";
+            return hasValue
+                ? [$"'{key.Path}' is a list: set '{key.Path}:0' for its first value"]
+                : key.GetChildren().Where(static item => item.Value is null).SelectMany(item => FindErrorsInSetting(item, typeof(string)));
         }
 
-        var isList = type != typeof(string) && type.IsAssignableTo(typeof(System.Collections.IEnumerable));
-        if (isList)
+        var namedSectionType = SettingShape.NamedSectionTypeOf(type);
+        if (namedSectionType is null && !SettingShape.IsSection(type))
         {
-            return string.IsNullOrEmpty(key.Value) ? null : $"'{key.Path}' is a list: set '{key.Path}:0' for its first value";
+            return key.GetChildren().Any() ? [$"'{key.Path}' is a single value, not a section"] : [];
         }
 
-        return key.GetChildren().Any() ? $"'{key.Path}' is a single value, not a section" : null;
+        if (hasValue)
+        {
+            return [$"'{key.Path}' is a section, not a single value"];
+        }
+
+        return namedSectionType is null
+            ? FindErrorsInSection(key, type)
+            : key.GetChildren().SelectMany(named => FindErrorsInSetting(named, namedSectionType));
     }
 }

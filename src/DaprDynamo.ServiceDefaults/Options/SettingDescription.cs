@@ -15,17 +15,7 @@ public sealed record SettingDescription(string Key, string Type, string Default,
 {
     /// <summary>Describes the bindable properties of an options type, in declaration order.</summary>
     public static IReadOnlyList<SettingDescription> OfOptions<TOptions>(string section)
-        where TOptions : new()
-    {
-        var defaults = new TOptions();
-        var documentation = ReadXmlSummaries(typeof(TOptions).Assembly);
-        return
-        [
-            .. typeof(TOptions).GetProperties(BindingFlags.Public | BindingFlags.Instance)
-                .Where(property => property.SetMethod is { IsPublic: true })
-                .Select(property => Of(section, property, property.GetValue(defaults), documentation)),
-        ];
-    }
+        where TOptions : new() => [.. OfSection(section, typeof(TOptions), ReadXmlSummaries(typeof(TOptions).Assembly))];
 
     /// <summary>Describes settings that have no options type. Each public constant of the given class holds one setting's key.</summary>
     public static IReadOnlyList<SettingDescription> FromKeyConstants(Type constantsClass)
@@ -45,10 +35,22 @@ public sealed record SettingDescription(string Key, string Type, string Default,
         ];
     }
 
+    private static IEnumerable<SettingDescription> OfSection(string section, Type options, Dictionary<string, string> documentation)
+    {
+        var defaults = Activator.CreateInstance(options);
+        return SettingShape.SettingsOf(options).SelectMany(property => property.PropertyType switch
+        {
+            var type when SettingShape.NamedSectionTypeOf(type) is { } named =>
+                OfSection($"{section}:{property.Name}:NAME", named, documentation),
+            var type when SettingShape.IsSection(type) => OfSection($"{section}:{property.Name}", type, documentation),
+            _ => [Of(section, property, property.GetValue(defaults), documentation)],
+        });
+    }
+
     private static SettingDescription Of(string section, PropertyInfo property, object? value, Dictionary<string, string> documentation)
     {
         var type = Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType;
-        var isList = type != typeof(string) && type.IsAssignableTo(typeof(System.Collections.IEnumerable));
+        var isList = SettingShape.IsList(type);
         var choices = type.IsEnum
             ? Enum.GetNames(type)
                 .Select(name => $" `{name}`: {LowercaseFirst(documentation.GetValueOrDefault($"F:{type.FullName}.{name}", ""))}")

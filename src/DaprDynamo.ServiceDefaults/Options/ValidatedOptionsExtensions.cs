@@ -12,7 +12,7 @@ public static class ValidatedOptionsExtensions
     /// <see cref="System.ComponentModel.DataAnnotations.IValidatableObject"/>. A configuration key without a matching property is an error,
     /// so that a misspelt setting is not silently ignored.
     /// </summary>
-    /// <typeparam name="T">An options type whose properties are simple values or lists of simple values.</typeparam>
+    /// <typeparam name="T">An options type whose properties are simple values, lists of simple values, or such options types.</typeparam>
     public static OptionsBuilder<T> AddValidatedOptions<T>(this IServiceCollection services, string section)
         where T : class
     {
