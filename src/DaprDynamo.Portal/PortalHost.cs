@@ -31,7 +31,6 @@ using DaprDynamo.ServiceDefaults.Health;
 using DaprDynamo.ServiceDefaults.Options;
 using DaprDynamo.ServiceDefaults.Startup;
 using Microsoft.AspNetCore.Components.Server.Circuits;
-using Microsoft.Extensions.Options;
 using MudBlazor.Services;
 
 namespace DaprDynamo.Portal;
@@ -94,12 +93,14 @@ public static class PortalHost
         });
         builder.Services.AddSingleton(SidecarPort.AddTo(builder));
         AddPortal(builder.Services);
+        builder.Services.AddAccessControl(builder.Configuration);
         configureServices?.Invoke(builder.Services);
 
         var app = builder.Build();
         app.UseReverseProxies();
         app.UseServiceDefaults();
         app.UseMiddleware<SecurityHeaders>();
+        app.UseMiddleware<ForeignBearerFilter>();
         app.UseProblems();
         app.UseRawTargetRouting();
         app.UseAllowedOrigins();
@@ -113,11 +114,18 @@ public static class PortalHost
         app.MapHub<ClusterHub>(ClusterHubEndpoint.Path).DisableHttpMetrics();
         app.Services.GetRequiredService<ConnectionCheck>().Map(app);
         app.MapSignOut();
+        if (OidcOptions.IsEnabledIn(app.Configuration))
+        {
+            app.MapOidc();
+        }
+
         app.MapAudit();
         app.Services.GetRequiredService<DownloadEndpoint>().Map(app);
         // Disable Blazor's frame-ancestors header, because SecurityHeaders already sets that directive.
-        app.MapRazorComponents<App>().AddInteractiveServerRenderMode(server => server.ContentSecurityFrameAncestorsPolicy = null)
-            .Add(OmitCircuitsFromHttpMetrics);
+        var pages = app.MapRazorComponents<App>()
+            .AddInteractiveServerRenderMode(server => server.ContentSecurityFrameAncestorsPolicy = null);
+        pages.Add(OmitCircuitsFromHttpMetrics);
+        pages.Add(AccessSetup.AllowMonitorCircuits);
         map?.Invoke(app);
         return app;
     }
@@ -136,8 +144,7 @@ public static class PortalHost
 
     private static void AddPortal(IServiceCollection services)
     {
-        services.AddValidatedOptions<PortalOptions>(PortalOptions.Section);
-        services.AddSingleton(provider => provider.GetRequiredService<IOptions<PortalOptions>>().Value);
+        services.AddPortalOptions();
         services.AddSingleton(TimeProvider.System);
         services.AddSidecar();
         services.AddSingleton(provider =>
@@ -191,6 +198,5 @@ public static class PortalHost
         services.AddApiDocs("DaprDynamo portal", Version, KeyApiDescription.PortalOperations);
         services.AddRazorComponents().AddInteractiveServerComponents()
             .AddHubOptions(hub => hub.MaximumReceiveMessageSize = MaxPageMessageSizeBytes);
-        services.AddAccessControl();
     }
 }

@@ -13,36 +13,45 @@ using Microsoft.AspNetCore.SignalR;
 namespace DaprDynamo.Portal.Access;
 
 /// <summary>
-/// Configures authentication and authorization. If <c>Portal:Token</c> is set, users sign in and get a cookie, and API clients send a
-/// bearer token with every request. Without it, every caller is an operator. The portal then listens only on loopback addresses, and
-/// requests from its Dapr sidecar, which other machines can reach, are limited to the key API.
+/// Configures authentication and authorization. With <c>Portal:Token</c> or single sign-on, users sign in and get a cookie, and API
+/// clients send a bearer token with every request. Without both, every caller is an operator. The portal then listens only on loopback
+/// addresses, and requests from its Dapr sidecar, which other machines can reach, are limited to the key API.
 /// </summary>
 internal static class AccessSetup
 {
     internal const string OperatorRole = "operator";
     internal const string ViewerRole = "viewer";
+    internal const string MonitorRole = "monitor";
 
     private const string DefaultScheme = "portal";
 
-    internal static void AddAccessControl(this IServiceCollection services)
+    internal static void AddAccessControl(this IServiceCollection services, IConfiguration configuration)
     {
         services.AddSingleton<SignInThrottle>();
         services.AddSingleton<TokenValidator>();
+        services.AddSingleton<OidcUserMapper>();
         services.AddSingleton<ConnectionCheck>();
         services.Configure<HubOptions>(static hubs => hubs.AddFilter<SignInHubFilter>());
         services.AddNetworkExposureCheck(static (provider, address) =>
-            RequireTokenForPublicAddress(provider.GetRequiredService<PortalOptions>(), address));
+            RequireSignInForPublicAddress(provider.GetRequiredService<PortalOptions>(), address));
         services.AddCrossOriginGuard();
-        services.AddAuthentication(DefaultScheme)
+        var authentication = services.AddAuthentication(DefaultScheme)
             .AddPolicyScheme(DefaultScheme, null, static scheme => scheme.ForwardDefaultSelector = ChooseScheme)
             .AddScheme<AuthenticationSchemeOptions, OpenAccessHandler>(OpenAccessHandler.SchemeName, null)
             .AddScheme<AuthenticationSchemeOptions, BearerHandler>(BearerHandler.SchemeName, null)
             .AddAppToken()
             .AddSignInCookie();
+        if (OidcOptions.IsEnabledIn(configuration))
+        {
+            authentication.AddOidc();
+        }
+
         services.AddAuthorization();
         services.AddOptions<AuthorizationOptions>().Configure<PortalOptions, SignInRegistry>(static (authorization, options, signIns) =>
         {
             bool CanView(ClaimsPrincipal user) => (user.IsInRole(OperatorRole) || user.IsInRole(ViewerRole)) && signIns.IsActive(user);
+            bool CanMonitor(ClaimsPrincipal user) => CanView(user) || (user.IsInRole(MonitorRole) && signIns.IsActive(user));
+            authorization.AddPolicy(Policies.HealthPolicy, policy => policy.RequireAssertion(access => CanMonitor(access.User)));
             authorization.AddPolicy(Policies.ViewPolicy, policy => policy.RequireAssertion(access => CanView(access.User)));
             authorization.AddPolicy(Policies.ModifyPolicy, policy => policy.RequireAssertion(access =>
                 access.User.IsInRole(OperatorRole) && signIns.IsActive(access.User) && !options.ReadOnly));
@@ -70,6 +79,18 @@ internal static class AccessSetup
     }
 
     /// <summary>
+    /// Opens Blazor's own endpoints to monitors, whose pages need a circuit. Within a circuit, only the <c>Authorize</c> attribute of each
+    /// page applies, and the fallback policy does not.
+    /// </summary>
+    internal static void AllowMonitorCircuits(EndpointBuilder endpoint)
+    {
+        if (endpoint is RouteEndpointBuilder { RoutePattern.RawText: { } route } && route.StartsWith("/_blazor", StringComparison.Ordinal))
+        {
+            endpoint.Metadata.Add(new AuthorizeAttribute(Policies.HealthPolicy));
+        }
+    }
+
+    /// <summary>
     /// Whether the caller of a health endpoint may see the details of the checks, and not only the status. Health endpoints bypass the
     /// authorization middleware, so this method authenticates the caller itself.
     /// </summary>
@@ -87,24 +108,25 @@ internal static class AccessSetup
             return false;
         }
 
-        var authorization = await services.GetRequiredService<IAuthorizationService>().AuthorizeAsync(user, Policies.ViewPolicy);
+        var authorization = await services.GetRequiredService<IAuthorizationService>().AuthorizeAsync(user, Policies.HealthPolicy);
         return authorization.Succeeded;
     }
 
-    private static void RequireTokenForPublicAddress(PortalOptions options, string address)
+    private static void RequireSignInForPublicAddress(PortalOptions options, string address)
     {
-        if (options.Token.Length == 0)
+        if (!options.RequiresSignIn)
         {
             throw new StartupFailureException(
                 $"The portal cannot listen on {address} without a token: anyone who can reach that address could change the cluster. "
-                + $"Set {PortalOptions.Section}:{nameof(PortalOptions.Token)}, or use a loopback address such as http://127.0.0.1:5080.",
+                + $"Set {PortalOptions.Section}:{nameof(PortalOptions.Token)} or {OidcOptions.Section}:{nameof(OidcOptions.Authority)}, "
+                + "or use a loopback address such as http://127.0.0.1:5080.",
                 StartupFailure.ExitCodeBadOptions);
         }
     }
 
     private static string ChooseScheme(HttpContext context)
     {
-        if (context.RequestServices.GetRequiredService<PortalOptions>().Token.Length == 0)
+        if (!context.RequestServices.GetRequiredService<PortalOptions>().RequiresSignIn)
         {
             return OpenAccessHandler.SchemeName;
         }

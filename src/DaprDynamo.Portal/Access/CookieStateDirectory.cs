@@ -12,7 +12,7 @@ internal sealed class CookieStateDirectory
     /// <summary>Creates the directory and checks that it is writable.</summary>
     public CookieStateDirectory(PortalOptions options, TimeProvider time, ILogger<CookieStateDirectory> logger)
     {
-        if (options.Token.Length == 0)
+        if (!options.RequiresSignIn)
         {
             // Create no directory: sign-in is disabled, so there are no cookie keys or sign-ins to persist.
             return;

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Options;
 namespace DaprDynamo.Portal.Access;
 
 /// <summary>
-/// Authenticates every caller as an operator when no token is configured. This is safe because the portal then listens only on loopback
+/// Authenticates every caller as an operator if no sign-in is required. This is safe because the portal then listens only on loopback
 /// addresses, and <see cref="RequestGuard"/> has already limited sidecar requests to the key API.
 /// </summary>
 internal sealed class OpenAccessHandler(

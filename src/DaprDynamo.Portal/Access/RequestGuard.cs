@@ -27,11 +27,9 @@ namespace DaprDynamo.Portal.Access;
 internal sealed class RequestGuard(
     RequestDelegate next, PortalOptions options, CrossOriginGuard pages, SidecarPort sidecar, ConnectionCheck connections)
 {
-    private bool HasToken => options.Token.Length > 0;
-
     public async Task InvokeAsync(HttpContext context)
     {
-        var hasBearerToken = HasToken && BearerHandler.GetToken(context) is not null;
+        var hasBearerToken = options.RequiresSignIn && BearerHandler.GetToken(context) is not null;
         var rejection = await CheckAsync(context, hasBearerToken);
         if (rejection == Problem.ForbiddenThroughSidecar && sidecar.GetRelocatedPageUrl(context.Request) is { } address
             && UnhandledProblems.IsBrowserPageRequest(context))
@@ -75,7 +73,7 @@ internal sealed class RequestGuard(
 
     private Problem? CheckSidecarCaller(HttpContext context)
     {
-        if (HasToken)
+        if (options.RequiresSignIn)
         {
             return Problem.Unauthorized;
         }
@@ -105,7 +103,7 @@ internal sealed class RequestGuard(
 
     private string? GetOriginRejectionReason(HttpContext context)
     {
-        if (!HasToken)
+        if (!options.RequiresSignIn)
         {
             return pages.CheckHostAndOrigin(context.Request);
         }

@@ -44,7 +44,7 @@ internal sealed class SidecarPort
             return new SidecarPort(sidecarPorts);
         }
 
-        if (sidecarPorts.Length == 0 || configuration[$"{PortalOptions.Section}:{nameof(PortalOptions.Token)}"]?.Trim() is { Length: > 0 })
+        if (sidecarPorts.Length == 0 || PortalOptions.IsSignInConfigured(configuration))
         {
             return new SidecarPort([]);
         }

@@ -102,8 +102,12 @@ internal static class SignInCookie
 
     private static bool IsValid(ClaimsPrincipal? user, HttpContext context) =>
         user is not null
-        && context.RequestServices.GetRequiredService<TokenValidator>().HasCurrentToken(user)
+        && HasCurrentCredentials(user, context.RequestServices)
         && context.RequestServices.GetRequiredService<SignInRegistry>().Contains(user);
+
+    private static bool HasCurrentCredentials(ClaimsPrincipal user, IServiceProvider services) =>
+        services.GetRequiredService<TokenValidator>().HasCurrentToken(user)
+        || services.GetRequiredService<OidcUserMapper>().HasCurrentRules(user);
 
     /// <summary>Makes a redirect relative by removing its scheme and host, which a proxy may have changed.</summary>
     private static Func<RedirectContext<CookieAuthenticationOptions>, Task> WithRelativeRedirect(

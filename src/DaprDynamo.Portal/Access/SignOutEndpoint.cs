@@ -9,7 +9,8 @@ namespace DaprDynamo.Portal.Access;
 internal static class SignOutEndpoint
 {
     internal static void MapSignOut(this IEndpointRouteBuilder routes) =>
-        routes.MapPost(SignInPaths.SignOut, SignOutAsync).DisableAntiforgery().ExcludeFromDescription();
+        routes.MapPost(SignInPaths.SignOut, SignOutAsync).RequireAuthorization(Policies.HealthPolicy)
+            .DisableAntiforgery().ExcludeFromDescription();
 
     private static async Task<IResult> SignOutAsync(HttpContext context, IAntiforgery antiforgery, AuditLog audit, SignInRegistry signIns)
     {

@@ -24,6 +24,7 @@ public sealed record PortalOptions : IValidatableObject
     /// <summary>The longest history that the portal can keep, in hours.</summary>
     internal const int MaxHistoryHours = 24;
 
+    private const string SignInSettings = $"{nameof(Token)} or {nameof(Oidc)}:{nameof(OidcOptions.Authority)}";
     private const string FirstLocalNode = "http://127.0.0.1:5081";
     private const string FirstDaprNode = "node-1";
 
@@ -49,16 +50,18 @@ public sealed record PortalOptions : IValidatableObject
     public string ApiToken { get; init => field = Secrets.Trim(value); } = "";
 
     /// <summary>
-    /// Token that grants the operator role. Users sign in with it, and programs send it as <c>Authorization: Bearer</c>. If empty, every
-    /// user is an operator. The portal must then listen only on loopback addresses, and requests that arrive through a Dapr sidecar can use
-    /// only the key API (<c>/v1</c>).
+    /// Token that grants the operator role. Users sign in with it, and programs send it as <c>Authorization: Bearer</c>. Without it and
+    /// without <c>Oidc:Authority</c>, every user is an operator. The portal must then listen only on loopback addresses, and requests that
+    /// arrive through a Dapr sidecar can use only the key API (<c>/v1</c>).
     /// </summary>
     public string Token { get; init => field = Secrets.Trim(value); } = "";
 
     /// <summary>Token that grants the read-only viewer role. If empty, that role is disabled.</summary>
     public string ViewerToken { get; init => field = Secrets.Trim(value); } = "";
 
-    /// <summary>Token that grants access to the portal's <c>/metrics</c> and nothing else. It requires <c>Token</c>.</summary>
+    /// <summary>
+    /// Token that grants access to the portal's <c>/metrics</c> and nothing else. It requires <c>Token</c> or <c>Oidc:Authority</c>.
+    /// </summary>
     public string MetricsToken { get; init => field = Secrets.Trim(value); } = "";
 
     /// <summary>
@@ -136,6 +139,12 @@ public sealed record PortalOptions : IValidatableObject
     [Range(1, 100_000)]
     public int MaxProxyRequests { get; init; } = 1000;
 
+    /// <summary>The settings of single sign-on.</summary>
+    public OidcOptions Oidc { get; internal set; } = new();
+
+    /// <summary>Whether callers must authenticate. If not, every caller is an operator.</summary>
+    internal bool RequiresSignIn => Token.Length > 0 || Oidc.IsEnabled;
+
     /// <summary>The configured seed nodes, or the default seed if none are configured.</summary>
     internal IReadOnlyList<string> EffectiveNodes =>
         Nodes.Count > 0 ? Nodes : [Transport == TransportKind.Dapr ? FirstDaprNode : FirstLocalNode];
@@ -159,10 +168,10 @@ public sealed record PortalOptions : IValidatableObject
             yield return Invalid(nameof(Proxies), $"'{proxy}' must be an address such as 10.0.0.1 or a network such as 10.0.0.0/8");
         }
 
-        if (Proxies.Count > 0 && Token.Length == 0)
+        if (Proxies.Count > 0 && !RequiresSignIn)
         {
             yield return Invalid(
-                nameof(Proxies), $"set {nameof(Token)} too; otherwise anyone could change the cluster through one of these proxies");
+                nameof(Proxies), $"set {SignInSettings} too; otherwise anyone could change the cluster through one of these proxies");
         }
 
         if (SeqUrl.Length > 0 && !(Uri.TryCreate(SeqUrl, UriKind.Absolute, out var seq) && seq.Scheme is "http" or "https"))
@@ -177,14 +186,15 @@ public sealed record PortalOptions : IValidatableObject
             yield return Invalid(blank, Secrets.BlankProblem);
         }
 
-        if (Secrets.MetricsTokenProblem(MetricsToken, (nameof(Token), Token), ViewerToken, ClusterToken, ApiToken) is { } metricsProblem)
+        var metricsGuard = (SignInSettings, Oidc.IsEnabled ? Oidc.Authority : Token);
+        if (Secrets.MetricsTokenProblem(MetricsToken, metricsGuard, Token, ViewerToken, ClusterToken, ApiToken) is { } metricsProblem)
         {
             yield return Invalid(nameof(MetricsToken), metricsProblem);
         }
 
-        if (ViewerToken.Length > 0 && Token.Length == 0)
+        if (ViewerToken.Length > 0 && !RequiresSignIn)
         {
-            yield return Invalid(nameof(ViewerToken), $"this setting has no effect without {nameof(Token)}");
+            yield return Invalid(nameof(ViewerToken), $"this setting has no effect without {SignInSettings}");
         }
 
         if (ViewerToken.Length > 0 && ViewerToken == Token)
@@ -192,6 +202,10 @@ public sealed record PortalOptions : IValidatableObject
             yield return Invalid(nameof(ViewerToken), $"this token must differ from {nameof(Token)}");
         }
     }
+
+    /// <summary>The value of <see cref="RequiresSignIn"/>, for code that runs before the options are bound.</summary>
+    internal static bool IsSignInConfigured(IConfiguration configuration) =>
+        !string.IsNullOrWhiteSpace(configuration[$"{Section}:{nameof(Token)}"]) || OidcOptions.IsEnabledIn(configuration);
 
     /// <summary>Parses an IP address or a CIDR network; returns null if the text is neither.</summary>
     internal static IPNetwork? ParseNetwork(string? proxy)

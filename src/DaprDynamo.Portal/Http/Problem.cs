@@ -28,6 +28,9 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
     internal static Problem ReadOnlyToken { get; } = new(
         403, ProblemTypes.Forbidden, "This token is read-only. Use the operator token to make changes.");
 
+    internal static Problem MonitorRole { get; } = new(
+        403, ProblemTypes.Forbidden, "The monitor role has no access to keys or values. This request needs the viewer or operator role.");
+
     internal static Problem WrongAppToken { get; } = new(401, ProblemTypes.Unauthorized, WrongAppTokenDetail);
 
     internal static Problem ForbiddenThroughSidecar { get; } = new(

@@ -18,7 +18,8 @@ internal sealed class ProxyAccess(PortalOptions options, IAuthorizationService a
     {
         if (!await SatisfiesPolicyAsync(context, Policies.ViewPolicy))
         {
-            return BearerHandler.GetRejection(context);
+            var isMonitor = await SatisfiesPolicyAsync(context, Policies.HealthPolicy);
+            return isMonitor ? Problem.MonitorRole : BearerHandler.GetRejection(context);
         }
 
         return RequestEffects.IsBatch(context.Request) ? null : await EnforceReadOnlyAccessAsync(context);

@@ -7,11 +7,33 @@ using DaprDynamo.ServiceDefaults.Guard;
 namespace DaprDynamo.Portal.Proxy;
 
 /// <summary>
-/// Writes audit entries for callers that write keys or extend their expiry through the proxy, or try to. Failed authentications are
-/// recorded elsewhere, where the token is checked.
+/// Writes audit entries for callers that write keys, extend their expiry or list values through the proxy, or try to. Failed
+/// authentications are recorded elsewhere, where the token is checked.
 /// </summary>
 internal sealed class ProxyAudit(AuditSummarizer writes, RenewalAudit renewals)
 {
+    /// <summary>
+    /// Audits a list with values, which can copy the whole store. As for an export, the entry is written before the first byte is sent, so
+    /// that not even a crash of the portal hides it.
+    /// </summary>
+    internal void WriteBulkReadBeforeResponse(HttpContext context)
+    {
+        if (!IsBulkRead(context) || context.User.Identity?.Name is not { } who)
+        {
+            return;
+        }
+
+        // Count further pages as a separate kind of action, so that one long list does not crowd out the caller's other lists.
+        var query = context.Request.Query;
+        var isFirstPage = query[KeyApi.AfterParameter].ToString().Length == 0;
+        var kind = isFirstPage ? "list values through the API" : "list further pages of values through the API";
+        var prefix = query[KeyApi.PrefixParameter].ToString();
+        var keys = prefix.Length == 0 ? "all keys" : $"keys with prefix {AuditLog.TruncateKey(prefix)}";
+        var what = isFirstPage ? $"list values of {keys}" : $"list further values of {keys}";
+        var from = ClientOrigin.GetIpAddress(context.User);
+        context.Response.OnStarting(() => writes.WriteAsync(who, from, kind, what, OutcomeOf(context, "done")));
+    }
+
     internal async Task WriteAsync(HttpContext context)
     {
         var effect = RequestEffects.Of(context.Request);
@@ -44,6 +66,12 @@ internal sealed class ProxyAudit(AuditSummarizer writes, RenewalAudit renewals)
             renewals.Record(who, from, kind, $"renew key {KeyOf(target)} with ttl={AuditLog.TruncateKey(ttl)}", OutcomeOf(context, "done"));
         }
     }
+
+    // Every value but "false" counts, so that no spelling that a node accepts escapes the audit.
+    private static bool IsBulkRead(HttpContext context) =>
+        HttpMethods.IsGet(context.Request.Method)
+        && RawTargetRouting.RawTargetOf(context) is { } target && KeyPath.IsOfManyKeys(target)
+        && context.Request.Query[KeyApi.ValuesParameter].Any(value => value != "false");
 
     private static string KeyOf(string target) =>
         AuditLog.TruncateKey(KeyTarget.Parse(target, throughSidecar: false).Key?.ToString() ?? "");

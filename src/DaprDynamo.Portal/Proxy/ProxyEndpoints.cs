@@ -78,6 +78,7 @@ internal sealed class ProxyEndpoints(
 
     private async Task HandleAsync(HttpContext context)
     {
+        audit.WriteBulkReadBeforeResponse(context);
         try
         {
             await AdmitAndForwardAsync(context);

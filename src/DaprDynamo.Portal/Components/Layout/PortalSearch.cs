@@ -62,8 +62,7 @@ public sealed class PortalSearch(SnapshotPublisher snapshots, PortalHistory hist
     {
         ArgumentNullException.ThrowIfNull(text);
         var term = text.Trim();
-        var pages = NavigationRail.Pages.Select(page => new SearchResult(page.Name, "page", page.Icon, page.Href)).Concat(Shortcuts)
-            .Where(page => Matches(page.Title, term));
+        var pages = FindPages(term);
         var changes = mayChange ? FindRingChanges(term) : [];
         if (term.Length == 0)
         {
@@ -73,6 +72,19 @@ public sealed class PortalSearch(SnapshotPublisher snapshots, PortalHistory hist
         return [.. pages, .. FindNodes(term), .. FindPartitions(term), .. changes,
             .. await FindTracesAsync(term, cancellationToken), .. await FindKeysAsync(text, cancellationToken)];
     }
+
+    /// <summary>Returns the results for a user who may see no keys: only health pages, nodes and partitions.</summary>
+    public IReadOnlyList<SearchResult> FindForMonitor(string text)
+    {
+        ArgumentNullException.ThrowIfNull(text);
+        var term = text.Trim();
+        var pages = FindPages(term).Where(page => NavigationRail.IsHealthPage(page.Href));
+        return term.Length == 0 ? [.. pages] : [.. pages, .. FindNodes(term), .. FindPartitions(term)];
+    }
+
+    private static IEnumerable<SearchResult> FindPages(string term) =>
+        NavigationRail.Pages.Select(page => new SearchResult(page.Name, "page", page.Icon, page.Href)).Concat(Shortcuts)
+            .Where(page => Matches(page.Title, term));
 
     private IEnumerable<SearchResult> FindRingChanges(string term)
     {
