@@ -15,6 +15,9 @@ internal sealed class FakeUser : AuthenticationStateProvider
     /// <summary>Whether the user has write access. If false, the user is a viewer.</summary>
     public bool MayChange { get; set; } = true;
 
+    /// <summary>Whether the user may see keys and values. If false, the user may see only the cluster's health.</summary>
+    public bool MayViewKeys { get; set; } = true;
+
     /// <summary>Creates the user and registers it as the authentication state, together with the portal's authorization policies.</summary>
     internal static FakeUser Register(IServiceCollection services)
     {
@@ -24,7 +27,8 @@ internal sealed class FakeUser : AuthenticationStateProvider
         services.RemoveAll<AuthenticationStateProvider>();
         services.AddAuthorizationCore(options =>
         {
-            options.AddPolicy(Policies.ViewPolicy, policy => policy.RequireAuthenticatedUser());
+            options.AddPolicy(Policies.HealthPolicy, policy => policy.RequireAuthenticatedUser());
+            options.AddPolicy(Policies.ViewPolicy, policy => policy.RequireAssertion(_ => user.MayViewKeys));
             options.AddPolicy(Policies.ModifyPolicy, policy => policy.RequireAssertion(_ => user.MayChange));
         });
         services.AddSingleton<AuthenticationStateProvider>(user);

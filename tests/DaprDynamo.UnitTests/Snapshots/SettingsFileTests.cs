@@ -20,20 +20,23 @@ public class SettingsFileTests
     public void Portal_settings_documentation_is_up_to_date_with_PortalOptions() =>
         Snapshot.AssertUpToDate(
             "src/docs/portal-settings.md",
-            TextOf<PortalOptions>("the portal", PortalOptions.Section, "ReadOnly", "true"));
+            TextOf<PortalOptions>("the portal", PortalOptions.Section, "ReadOnly", "true", OidcSettings));
 
     [Fact]
     public void Every_setting_is_documented() => Assert.All(
         [
             .. SettingDescription.OfOptions<NodeOptions>(NodeOptions.Section),
-            .. SettingDescription.OfOptions<PortalOptions>(PortalOptions.Section), .. Shared,
+            .. SettingDescription.OfOptions<PortalOptions>(PortalOptions.Section), .. OidcSettings, .. Shared,
         ],
         setting => Assert.NotEmpty(setting.Summary));
+
+    private static IEnumerable<SettingDescription> OidcSettings => SettingDescription.OfOptions<OidcOptions>(OidcOptions.Section);
 
     private static IEnumerable<SettingDescription> Shared =>
         [.. SettingDescription.FromKeyConstants(typeof(HostSettings)), .. SettingDescription.FromKeyConstants(typeof(SidecarVariables))];
 
-    private static string TextOf<TOptions>(string host, string section, string example, string value)
+    private static string TextOf<TOptions>(
+        string host, string section, string example, string value, params IEnumerable<SettingDescription> subsections)
         where TOptions : new()
     {
         var text = new StringBuilder().Append($"""
@@ -48,7 +51,7 @@ public class SettingsFileTests
             |---|---|---|---|---|
 
             """);
-        foreach (var setting in SettingDescription.OfOptions<TOptions>(section))
+        foreach (var setting in SettingDescription.OfOptions<TOptions>(section).Concat(subsections))
         {
             var moreKeys = setting.Type == "list" ? ", `:1`, ..." : "";
             var defaultValue = setting.Default.Length > 0 ? $"`{setting.Default}`" : "";

@@ -10,7 +10,7 @@ namespace DaprDynamo.HostTests.Portal.Access;
 /// endpoint, list it under the callers that may use it. Each endpoint checks finer permissions itself; <see cref="OptionAccessTests"/>
 /// covers those of the key API's options.
 /// </summary>
-public sealed class EndpointAccessTests
+public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassFixture<TestIdentityProvider>
 {
     private static readonly (string, string) CrossOriginHeader = ("Origin", "http://127.0.0.1:1");
 
@@ -61,6 +61,52 @@ public sealed class EndpointAccessTests
                 new Caller("operator", address, user),
                 new Caller("other page", address, user, CrossOriginHeader),
                 new Caller("sidecar", new UriBuilder(address) { Port = port }.Uri, user)));
+    }
+
+    [Fact]
+    public async Task Each_endpoint_of_a_portal_with_single_sign_on_admits_only_the_expected_roles()
+    {
+        var port = LoopbackPorts.FindFreeRange(1);
+        await using var portal = await PortalUnderTest.StartAsync(
+            EndpointProbe.SkipEndpointExecution,
+            [.. provider.PortalArguments, "--DAPR_HTTP_PORT=1", string.Create(CultureInfo.InvariantCulture, $"--APP_PORT={port}")]);
+        var address = portal.Http.BaseAddress!;
+        Caller[] callers =
+        [
+            new("stranger", address),
+            new("monitor", address, await GetSingleSignOnCookieAsync(portal, TestIdentityProvider.Monitor)),
+            new("viewer", address, await GetSingleSignOnCookieAsync(portal, TestIdentityProvider.Viewer)),
+            new("operator", address, await GetSingleSignOnCookieAsync(portal, TestIdentityProvider.Operator)),
+            new("sidecar", new UriBuilder(address) { Port = port }.Uri),
+        ];
+        using var probe = new EndpointProbe();
+
+        AssertTable(
+            """
+            monitor, viewer, operator
+                GET /, GET /_blazor/disconnect, GET /_blazor/initializers, GET /_blazor/negotiate
+                GET /charts, GET /cluster, GET /cluster/{NodeId}, GET /events
+                GET /hubs/cluster/negotiate, POST /, POST /_blazor/disconnect, POST /_blazor/initializers
+                POST /_blazor/negotiate, POST /charts, POST /cluster, POST /cluster/{NodeId}
+                POST /events, POST /hubs/cluster/negotiate, POST /sign-out, socket /_blazor
+                socket /hubs/cluster
+            operator
+                POST /v1, POST /v1/{key}
+            stranger, monitor, viewer, operator
+                GET /docs/favicon.svg, GET /docs/scalar.aspnetcore.js, GET /docs/scalar.js, GET /not-found
+                GET /sign-in, GET /sign-in/oidc, GET /{**path:file}, HEAD /{**path:file}
+                POST /connection-check, POST /not-found, POST /sign-in, files
+            stranger, monitor, viewer, operator, sidecar
+                GET /healthz/live, GET /healthz/ready, POST /healthz/live, POST /healthz/ready
+            viewer, operator
+                GET /_framework/opaque-redirect, GET /api, GET /audit.csv, GET /cluster/actions/restart
+                GET /docs/{documentName?}, GET /downloads/{id}, GET /keys, GET /keys/import-export
+                GET /metrics, GET /openapi/{documentName}.json, GET /traces, GET /traces/{TraceId}
+                GET /v1, GET /v1/{key}, POST /api, POST /cluster/actions/restart
+                POST /keys, POST /keys/import-export, POST /metrics, POST /traces
+                POST /traces/{TraceId}
+            """,
+            await probe.ReadTableAsync(portal.Host, callers));
     }
 
     [Fact]
@@ -170,11 +216,15 @@ public sealed class EndpointAccessTests
         var cookie = signedIn.Headers.GetValues("Set-Cookie")
             .Single(cookie => !cookie.Contains("forms", StringComparison.Ordinal))
             .Split(';')[0];
-        foreach (System.Net.Cookie old in portal.Cookies.GetAllCookies())
-        {
-            old.Expired = true;
-        }
-
+        portal.DeleteCookies();
         return cookie;
+    }
+
+    private static async Task<(string, string)> GetSingleSignOnCookieAsync(PortalUnderTest portal, string user)
+    {
+        await TestIdentityProvider.SignInAsync(portal, user);
+        var header = ("Cookie", $"{portal.SignInCookie.Name}={portal.SignInCookie.Value}");
+        portal.DeleteCookies();
+        return header;
     }
 }

@@ -75,6 +75,15 @@ internal sealed partial class PortalUnderTest : IAsyncDisposable
         Http = CreateClient();
     }
 
+    /// <summary>Makes the HTTP client act as a new browser, without ending its sign-in.</summary>
+    internal void DeleteCookies()
+    {
+        foreach (Cookie cookie in Cookies.GetAllCookies())
+        {
+            cookie.Expired = true;
+        }
+    }
+
     /// <summary>Authenticates the sign-in cookie and returns its user.</summary>
     internal async Task<ClaimsPrincipal> GetSignedInUserAsync()
     {

@@ -114,7 +114,7 @@ public sealed partial class ReverseProxyTests
 
     [Theory]
     [InlineData($"--Portal:Token={Token}", "--Portal:Proxies:0=proxy.example", "must be an address")]
-    [InlineData("--Portal:Token=", TrustsProxy, "set Token too")]
+    [InlineData("--Portal:Token=", TrustsProxy, "set Token or Oidc:Authority too")]
     [InlineData("--Portal:Token=", "--Portal:PathBase=dynamo", "must be a path such as /dynamo")]
     public async Task Invalid_proxy_settings_are_rejected(string token, string setting, string reason)
     {

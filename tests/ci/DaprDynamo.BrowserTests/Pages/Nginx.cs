@@ -24,11 +24,14 @@ internal sealed class Nginx(NginxProcess process) : IAsyncDisposable
     /// </summary>
     internal Uri Address => new($"http://{BrowserFixture.HostName}:{process.Port}");
 
-    internal static async Task<Nginx> StartAsync(string configuration, params PortalProcess[] portals) =>
+    internal static Task<Nginx> StartAsync(string configuration, params PortalProcess[] portals) =>
+        StartAsync(configuration, [.. portals.Select(portal => portal.Address)]);
+
+    internal static async Task<Nginx> StartAsync(string configuration, params Uri[] portals) =>
         new(await NginxProcess.StartAsync(port => configuration
             .Replace("listen 8080", $"listen 127.0.0.1:{port}", StringComparison.Ordinal)
-            .Replace("127.0.0.1:5080", portals[0].Address.Authority, StringComparison.Ordinal)
-            .Replace("127.0.0.1:5090", portals[^1].Address.Authority, StringComparison.Ordinal)));
+            .Replace("127.0.0.1:5080", portals[0].Authority, StringComparison.Ordinal)
+            .Replace("127.0.0.1:5090", portals[^1].Authority, StringComparison.Ordinal)));
 
     public ValueTask DisposeAsync() => process.DisposeAsync();
 }

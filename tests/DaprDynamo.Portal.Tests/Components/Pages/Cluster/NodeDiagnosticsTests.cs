@@ -49,6 +49,20 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
     }
 
     [Fact]
+    public async Task Node_page_hides_warnings_and_settings_from_a_monitor()
+    {
+        User.MayViewKeys = false;
+        var settings = new Dictionary<string, string> { ["Dynamo:Prefix"] = "confidential" };
+        await PollAsync(Healthy(3).With(
+            "node-2", node => node with { Settings = settings, Warnings = [new(DateTimeOffset.UnixEpoch, false, "confidential", 1)] }));
+
+        var page = RenderNode("node-2");
+
+        Assert.True(page.HasComponent<NodeResources>());
+        Assert.DoesNotContain("confidential", page.Markup, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Old_node_is_marked_as_such_and_polled_again_only_after_a_restart()
     {
         var reports = Healthy(3).WithFailure("node-3", ReportFailure.Unsupported);
