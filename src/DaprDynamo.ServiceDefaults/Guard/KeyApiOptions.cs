@@ -102,7 +102,15 @@ public static class KeyApiOptions
         new(KeyApi.DryRunParameter) { EndpointsAcceptingInQuery = DeletePrefix, IsFlag = true },
         new(KeyApi.AllReplicasParameter) { EndpointsAcceptingInQuery = List, EndpointsIgnoringInJson = Create | Put, IsFlag = true },
         new(Atomic) { EndpointsAcceptingInJson = Batch, IsFlag = true },
-        new(KeyApi.DelimiterParameter) { EndpointsAcceptingInQuery = List, EndpointsIgnoringInJson = Create | Put },
+
+        // Release 0.3.0 did not know this name, so every endpoint that ignored unknown names then must still ignore it.
+        new(KeyApi.DelimiterParameter)
+        {
+            EndpointsAcceptingInQuery = List,
+            EndpointsIgnoringInQuery = SingleKey | Batch,
+            EndpointsIgnoringInJson = SingleKey | List | Watch | DeletePrefix,
+            SharesNameWithUnrelatedHeader = true,
+        },
         ExpiryOfResponses("expiresAt"),
         ExpiryOfResponses("expiresIn"),
     ];

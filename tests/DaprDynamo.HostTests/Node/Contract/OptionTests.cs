@@ -9,7 +9,7 @@ namespace DaprDynamo.HostTests.Node.Contract;
 [Collection(ContractNodesCollection.Name)]
 public sealed class OptionTests(ContractNodes nodes)
 {
-    private const string ListOptions = ".prefix .after .limit .values .from .allReplicas .delimiter";
+    private const string ListOptions = ".prefix .after .limit .values .from .allReplicas ?delimiter .delimiter";
     private const string ExpiryProperties = " .expiresAt .expiresIn";
     private const string ExpiryHeadersAndProperties = "expiresAt .expiresAt expiresIn .expiresIn";
     private const string ExpiryAnywhere = "?expiresAt expiresAt .expiresAt ?expiresIn expiresIn .expiresIn";
@@ -24,7 +24,7 @@ public sealed class OptionTests(ContractNodes nodes)
     [InlineData(
         KeyEndpoint.Get,
         "?quorum ?encoding ?consistency ?ttl ?wait If-Match If-None-Match",
-        "?clock Idempotency-Key ?limit ?values " + ExpiryAnywhere)]
+        "?clock Idempotency-Key ?limit ?values ?delimiter .delimiter " + ExpiryAnywhere)]
     [InlineData(
         KeyEndpoint.Create,
         ".value ?quorum ?encoding ?ttl If-None-Match Idempotency-Key",
@@ -33,14 +33,16 @@ public sealed class OptionTests(ContractNodes nodes)
         KeyEndpoint.Put,
         ".value ?quorum ?encoding ?overwrite ?ttl .clock If-Match If-None-Match Idempotency-Key",
         ListOptions + ExpiryProperties)]
-    [InlineData(KeyEndpoint.Delete, "?quorum ?encoding ?clock If-Match If-None-Match Idempotency-Key", ExpiryAnywhere)]
+    [InlineData(
+        KeyEndpoint.Delete, "?quorum ?encoding ?clock If-Match If-None-Match Idempotency-Key", "?delimiter .delimiter " + ExpiryAnywhere)]
     [InlineData(
         KeyEndpoint.List,
         "?quorum ?consistency ?prefix ?after ?limit ?values ?allReplicas ?delimiter",
-        "?encoding If-None-Match Idempotency-Key " + ExpiryAnywhere)]
-    [InlineData(KeyEndpoint.Watch, "?prefix ?from Last-Event-ID", "If-None-Match Idempotency-Key " + ExpiryHeadersAndProperties)]
-    [InlineData(KeyEndpoint.DeletePrefix, "?quorum ?prefix ?after ?dryRun", "Idempotency-Key " + ExpiryHeadersAndProperties)]
-    [InlineData(KeyEndpoint.Batch, "?quorum ?consistency ?overwrite ?ttl Idempotency-Key .atomic", "?encoding")]
+        "?encoding If-None-Match Idempotency-Key .delimiter " + ExpiryAnywhere)]
+    [InlineData(
+        KeyEndpoint.Watch, "?prefix ?from Last-Event-ID", "If-None-Match Idempotency-Key .delimiter " + ExpiryHeadersAndProperties)]
+    [InlineData(KeyEndpoint.DeletePrefix, "?quorum ?prefix ?after ?dryRun", "Idempotency-Key .delimiter " + ExpiryHeadersAndProperties)]
+    [InlineData(KeyEndpoint.Batch, "?quorum ?consistency ?overwrite ?ttl Idempotency-Key .atomic", "?encoding ?delimiter")]
     [InlineData(KeyEndpoint.BatchGet, ".quorum .consistency .ttl .ifMatch .ifNoneMatch", ".clock")]
     [InlineData(KeyEndpoint.BatchCreate, ".value .quorum .ttl .ifNoneMatch .idempotencyKey", ".clock")]
     [InlineData(KeyEndpoint.BatchPut, ".value .quorum .overwrite .ttl .clock .ifMatch .ifNoneMatch .idempotencyKey", "")]
