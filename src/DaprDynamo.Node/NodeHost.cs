@@ -7,6 +7,7 @@ using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Dapr;
+using DaprDynamo.Node.Access;
 using DaprDynamo.Node.Admin;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Diagnostics;
@@ -21,6 +22,7 @@ using DaprDynamo.Node.PublicApi.Transactions;
 using DaprDynamo.Node.PublicApi.Watches;
 using DaprDynamo.Node.Telemetry;
 using DaprDynamo.ServiceDefaults;
+using DaprDynamo.ServiceDefaults.Credentials;
 using DaprDynamo.ServiceDefaults.Docs;
 using DaprDynamo.ServiceDefaults.Guard;
 using DaprDynamo.ServiceDefaults.Health;
@@ -45,7 +47,7 @@ public static class NodeHost
 
     /// <summary>Builds the host.</summary>
     /// <param name="args">Settings as command line arguments, <c>--Dynamo:NodeId=node-1</c>.</param>
-    /// <param name="settings">Settings given in code. They override files, environment and command line, but not the secret store.</param>
+    /// <param name="settings">Settings given in code. They override files, environment and command line, but not secrets.</param>
     /// <param name="configureDefaults">Configures the logging and telemetry defaults, such as the minimum log level.</param>
     /// <param name="configureServices">Adds or replaces services, after all others are registered.</param>
     public static WebApplication Build(
@@ -65,8 +67,10 @@ public static class NodeHost
             builder.Configuration.AddInMemoryCollection(settings);
         }
 
+        builder.Configuration.AddSecretFiles(NodeOptions.Section);
         builder.Configuration.AddSecretStore(NodeOptions.Section);
         DaprIdentity.ApplySidecarEnvironment(builder.Configuration);
+        builder.AddReloadingCredentials<NodeOptions, NodeTokens>(NodeOptions.Section);
         builder.Services.AddSingleton(PeerEndpoint.AddTo(builder));
         builder.AddServiceDefaults(IdentityOf(builder.Configuration.GetSection(NodeOptions.Section)), configureDefaults);
         // Run socket continuations inline, which saves a thread switch. This is safe because a node's code never blocks.
@@ -94,9 +98,10 @@ public static class NodeHost
         app.UseMiddleware<ClusterIdCheck>();
         app.UseMiddleware<CrossOriginGuardMiddleware>();
         app.UseRouting();
-        var clusterToken = app.Services.GetRequiredService<ClusterTokenFilter>();
-        app.MapServiceDefaults(context => Task.FromResult(clusterToken.IsAuthorized(context.Request)))
-            ?.AddEndpointFilter(app.Services.GetRequiredService<MetricsTokenFilter>());
+        var tokens = app.Services.GetRequiredService<NodeTokens>();
+        var clusterToken = new ClusterTokenFilter(tokens);
+        app.MapServiceDefaults(context => Task.FromResult(clusterToken.Authenticate(context)))
+            ?.AddEndpointFilter(new ClusterTokenFilter(tokens, alsoAccepted: tokens.Metrics));
         app.MapApiDocs();
         // No service depends on ReplicationMetrics, so resolve it here to register its instruments.
         app.Services.GetRequiredService<ReplicationMetrics>();
@@ -119,6 +124,13 @@ public static class NodeHost
         // durations.
         SuppressRejectionLogMetadata.AddTo(app.MapPeers().DisableHttpMetrics());
         return app;
+    }
+
+    /// <summary>Returns the current cluster token of a host that <see cref="Build"/> returned; empty if it has none.</summary>
+    public static string ClusterTokenOf(WebApplication host)
+    {
+        ArgumentNullException.ThrowIfNull(host);
+        return host.Services.GetRequiredService<NodeTokens>().Links?.Own ?? "";
     }
 
     private static void AddNode(IServiceCollection services)
@@ -187,8 +199,6 @@ public static class NodeHost
         services.AddHostedService(provider => provider.GetRequiredService<Rebalancing>());
         services.AddSingleton<ReplicaReport>();
         services.AddSingleton<KeysReport>();
-        services.AddSingleton<ClusterTokenFilter>();
-        services.AddSingleton<MetricsTokenFilter>();
         services.AddSingleton<AdminAuditFilter>();
         services.AddSingleton<AdminEndpoints>();
         services.AddSingleton<RingChangeEndpoints>();

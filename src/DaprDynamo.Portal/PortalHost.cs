@@ -25,12 +25,14 @@ using DaprDynamo.Portal.Proxy;
 using DaprDynamo.Portal.Restarts;
 using DaprDynamo.Portal.Transfers;
 using DaprDynamo.ServiceDefaults;
+using DaprDynamo.ServiceDefaults.Credentials;
 using DaprDynamo.ServiceDefaults.Docs;
 using DaprDynamo.ServiceDefaults.Guard;
 using DaprDynamo.ServiceDefaults.Health;
 using DaprDynamo.ServiceDefaults.Options;
 using DaprDynamo.ServiceDefaults.Startup;
 using Microsoft.AspNetCore.Components.Server.Circuits;
+using Microsoft.Extensions.Options;
 using MudBlazor.Services;
 
 namespace DaprDynamo.Portal;
@@ -52,7 +54,7 @@ public static class PortalHost
 
     /// <summary>Builds the host.</summary>
     /// <param name="args">Command line settings, such as <c>--Portal:Nodes:0=http://10.0.0.1:5081</c> or <c>--read-only</c>.</param>
-    /// <param name="settings">Settings given in code. They override files, environment and command line, but not the secret store.</param>
+    /// <param name="settings">Settings given in code. They override files, environment and command line, but not secrets.</param>
     /// <param name="configureDefaults">Changes the defaults that the portal shares with the nodes, such as the console's log level.</param>
     /// <param name="configureServices">Adds or replaces services after all other registrations.</param>
     /// <param name="map">Maps additional endpoints.</param>
@@ -83,7 +85,9 @@ public static class PortalHost
             builder.Configuration.AddInMemoryCollection(settings);
         }
 
+        builder.Configuration.AddSecretFiles(PortalOptions.Section);
         builder.Configuration.AddSecretStore(PortalOptions.Section);
+        builder.AddReloadingCredentials<PortalOptions, PortalTokens>(PortalOptions.Section);
         builder.AddServiceDefaults(new ServiceIdentity("daprdynamo-portal", "portal", Version), configureDefaults);
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
@@ -120,6 +124,7 @@ public static class PortalHost
         }
 
         app.MapAudit();
+        app.MapTokenUsage();
         app.Services.GetRequiredService<DownloadEndpoint>().Map(app);
         // Disable Blazor's frame-ancestors header, because SecurityHeaders already sets that directive.
         var pages = app.MapRazorComponents<App>()
@@ -144,11 +149,14 @@ public static class PortalHost
 
     private static void AddPortal(IServiceCollection services)
     {
-        services.AddPortalOptions();
+        services.AddValidatedOptions<PortalOptions>(PortalOptions.Section);
+        services.AddSingleton(provider => provider.GetRequiredService<IOptions<PortalOptions>>().Value);
         services.AddSingleton(TimeProvider.System);
         services.AddSidecar();
-        services.AddSingleton(provider =>
-            NodeHttp.CreateClient(provider.GetRequiredService<PortalOptions>(), provider.GetRequiredService<DaprSettings>()));
+        services.AddSingleton(provider => NodeHttp.CreateClient(
+            provider.GetRequiredService<PortalOptions>(),
+            provider.GetRequiredService<PortalTokens>(),
+            provider.GetRequiredService<DaprSettings>()));
         services.AddSingleton<KeyService>();
         services.AddSingleton<ReplicaReader>();
         services.AddSingleton<KeyPageReader>();

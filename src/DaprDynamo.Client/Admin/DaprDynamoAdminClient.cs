@@ -85,6 +85,10 @@ public sealed class DaprDynamoAdminClient : IDisposable
     public Task<DiagnosticsResponse> ReadDiagnosticsAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
         GetAsync<DiagnosticsResponse>(node, "/admin/diagnostics", cancellationToken);
 
+    /// <summary>Lists the tokens that a node accepts, without their values, and when each was last used. Needs release 0.4.0.</summary>
+    public Task<TokensResponse> ReadTokensAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
+        GetAsync<TokensResponse>(node, "/admin/tokens", cancellationToken);
+
     /// <summary>Reads a node's lost records: those that were corrupt, and that no replica could restore. Needs release 0.4.0.</summary>
     public Task<LostRecordsResponse> ReadLostRecordsAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
         GetAsync<LostRecordsResponse>(node, "/admin/lost-records", cancellationToken);

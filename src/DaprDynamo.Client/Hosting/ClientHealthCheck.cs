@@ -1,4 +1,5 @@
 using System.Text.Json;
+using DaprDynamo.Contracts.PublicApi;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace DaprDynamo.Client.Hosting;
@@ -15,6 +16,10 @@ internal sealed class ClientHealthCheck(DaprDynamoClient client) : IHealthCheck
         {
             await client.GetAsync<JsonElement>(Key, cancellationToken: cancellationToken).ConfigureAwait(false);
             return HealthCheckResult.Healthy();
+        }
+        catch (DaprDynamoException denied) when (denied.ProblemType == ProblemTypes.MissingRight)
+        {
+            return HealthCheckResult.Healthy($"A node accepts the token. To check the quorum too, let this client read the key '{Key}'.");
         }
         catch (DaprDynamoException failure)
         {

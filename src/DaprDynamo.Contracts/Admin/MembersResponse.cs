@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace DaprDynamo.Contracts.Admin;
 
 /// <summary>The cluster's members, as seen by one node: the response of <c>GET /admin/members</c>.</summary>
@@ -34,6 +36,10 @@ public sealed record MembersResponse
     /// rebalance. A change can wait either before it starts or partway through.
     /// </summary>
     public string? ChangeWaitsFor { get; init; }
+
+    /// <summary>Whether the node accepts the token of a named client (<c>Dynamo:Clients</c>). JSON omits it if false.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasClients { get; init; }
 }
 
 /// <summary>A member of the cluster.</summary>

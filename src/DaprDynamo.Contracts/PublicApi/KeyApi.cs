@@ -148,6 +148,15 @@ public static class KeyApi
     /// </summary>
     public const string LastEventIdHeader = "Last-Event-ID";
 
+    /// <summary>
+    /// The response header of <see cref="NodesPath"/> with the name in <c>Dynamo:Clients</c> that the request's token belongs to, or
+    /// <see cref="ApiTokenClient"/>. It is absent if the node requires no token, or runs a release before 0.4.0.
+    /// </summary>
+    public const string ClientHeader = "X-Dynamo-Client";
+
+    /// <summary>The value of <see cref="ClientHeader"/> for <c>Dynamo:ApiToken</c> and its further accepted values.</summary>
+    public const string ApiTokenClient = "*";
+
     /// <summary>The response header with the ID of the node that coordinated the request.</summary>
     public const string CoordinatorHeader = "X-Dynamo-Coordinator";
 

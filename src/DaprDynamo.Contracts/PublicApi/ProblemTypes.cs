@@ -35,6 +35,9 @@ public static class ProblemTypes
     /// <summary>403: the caller is not permitted to make this request. The problem's <c>detail</c> gives the reason.</summary>
     public const string Forbidden = Prefix + "forbidden";
 
+    /// <summary>403: the token is valid, but its client lacks the right to read or write the key or the prefix.</summary>
+    public const string MissingRight = Prefix + "missing-right";
+
     /// <summary>404: the key has no value.</summary>
     public const string NotFound = Prefix + "not-found";
 

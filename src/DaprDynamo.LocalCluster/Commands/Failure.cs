@@ -24,6 +24,7 @@ internal sealed record Failure(string? Message, int ExitCode)
             "The token is missing or wrong. Pass --api-token to read or write keys, or --cluster-token to manage nodes. "
             + "A token saved with 'config set' is not used if --address differs from the saved address.",
             ExitCodes.Unauthorized),
+        DaprDynamoException { ProblemType: ProblemTypes.MissingRight } denied => new(denied.Message, ExitCodes.Unauthorized),
         DaprDynamoUnavailableException
         {
             InnerException: HttpRequestException

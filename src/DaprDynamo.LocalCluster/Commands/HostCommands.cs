@@ -21,12 +21,7 @@ internal static class HostCommands
 
     // The node's settings, which --help and tab completion list. They are cached, because reading them parses XML documentation.
     private static readonly SettingDescription[] NodeSettings = [.. SettingDescription.OfOptions<NodeOptions>(NodeOptions.Section)];
-    private static readonly SettingDescription[] PortalSettings =
-    [
-        .. SettingDescription.OfOptions<PortalOptions>(PortalOptions.Section),
-        .. SettingDescription.OfOptions<OidcOptions>(OidcOptions.Section),
-    ];
-
+    private static readonly SettingDescription[] PortalSettings = [.. SettingDescription.OfOptions<PortalOptions>(PortalOptions.Section)];
     private static readonly SettingDescription[] StateStoreSettings =
         [.. SettingDescription.OfOptions<StateStoreOptions>(StateStoreOptions.Section)];
 

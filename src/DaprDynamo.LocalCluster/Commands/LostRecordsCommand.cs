@@ -1,8 +1,6 @@
 using System.CommandLine;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
-using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.LocalCluster.Changes;
 using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.LocalCluster.Keys;
 using DaprDynamo.LocalCluster.Output;
@@ -14,7 +12,7 @@ internal static class LostRecordsCommand
 {
     internal static Command Create(CommandSet set)
     {
-        var node = new Argument<string?>("node") { Description = "ID of the node. Default: all members.", Arity = ArgumentArity.ZeroOrOne };
+        var node = MemberReports.CreateNodeArgument();
         var acknowledge = new Option<bool>("--acknowledge") { Description = "Stop reporting the shown records in alerts and listings." };
         var yes = Confirmation.CreateYesOption();
         var command = new Command("lost-records", "Shows the corrupt records that no replica could restore.") { node, acknowledge, yes };
@@ -26,14 +24,19 @@ internal static class LostRecordsCommand
             }
 
             using var cluster = await run.ConnectAsync();
-            var reports = await ReadAllAsync(cluster, run.ValueOf(node), run.Stopping);
-            var losses = reports.ConvertAll(report => report.Lost);
+            var reports = await MemberReports.ReadAsync(
+                cluster,
+                run.ValueOf(node),
+                address => cluster.Admin.ReadLostRecordsAsync(address, run.Stopping),
+                static lost => lost.NodeId,
+                run.Stopping);
+            var losses = reports.ConvertAll(report => report.Response);
             foreach (var line in run.IsJson ? [JsonOutput.ToSingleLineJson(losses)] : losses.SelectMany(Describe))
             {
                 await run.Terminal.Out.WriteLineAsync(PlainText.EscapeControlCharacters(line));
             }
 
-            var pending = reports.FindAll(report => run.ValueOf(acknowledge) && report.Lost.Unacknowledged > 0);
+            var pending = reports.FindAll(report => run.ValueOf(acknowledge) && report.Response.Unacknowledged > 0);
             if (pending.Count > 0 && !run.ValueOf(yes))
             {
                 await run.Terminal.ConfirmAsync("Acknowledge these losses? The keys will then look as if they had been deleted.");
@@ -48,47 +51,11 @@ internal static class LostRecordsCommand
         });
     }
 
-    private static async Task<List<Report>> ReadAllAsync(ClusterClients cluster, string? nodeId, CancellationToken cancellationToken)
-    {
-        var members = await cluster.Admin.ReadMembersAsync(cluster.Node, cancellationToken);
-        if (members.Members.Count == 0)
-        {
-            throw new ToolException(members.Trouble ?? "The node has not found its cluster yet.", ExitCodes.Unavailable);
-        }
-
-        var asked = nodeId is null
-            ? members.Members.Where(member => member.State != MemberState.Left)
-            : [StopSafetyChecker.GetMemberOrThrow(members, nodeId)];
-        var reads = asked.Select(member => ReadAsync(cluster, member.NodeId, cluster.AddressOf(member, members), cancellationToken));
-        return [.. await Task.WhenAll(reads)];
-    }
-
-    private static async Task<Report> ReadAsync(
-        ClusterClients cluster, string nodeId, NodeAddress node, CancellationToken cancellationToken)
-    {
-        const string Advice = "To check another member, pass its ID.";
-        try
-        {
-            var lost = await cluster.Admin.ReadLostRecordsAsync(node, cancellationToken);
-            return lost.NodeId == nodeId ? new(node, lost) : throw new ToolException(
-                $"Expected {nodeId}, but {lost.NodeId} responded. Set --address to a node, not to a load balancer.",
-                ExitCodes.BadArguments);
-        }
-        catch (DaprDynamoRequestException missing) when (missing.ProblemType == ProblemTypes.NoSuchPath)
-        {
-            throw new ToolException($"{nodeId} runs a release before 0.4.0, which only logs lost records. {Advice}", ExitCodes.Failed);
-        }
-        catch (DaprDynamoUnavailableException failure)
-        {
-            throw new ToolException($"{failure.Message} {Advice}", ExitCodes.Unavailable);
-        }
-    }
-
-    private static async Task AcknowledgeAsync(Invocation run, ClusterClients cluster, Report report)
+    private static async Task AcknowledgeAsync(Invocation run, ClusterClients cluster, MemberReport<LostRecordsResponse> report)
     {
         try
         {
-            var response = await cluster.Admin.AcknowledgeLostRecordsAsync(report.Node, report.Lost.Total, run.Stopping);
+            var response = await cluster.Admin.AcknowledgeLostRecordsAsync(report.Address, report.Response.Total, run.Stopping);
             if (!run.IsJson)
             {
                 await run.Terminal.Out.WriteLineAsync(PlainText.EscapeControlCharacters(response.Message));
@@ -113,6 +80,4 @@ internal static class LostRecordsCommand
             yield return "  For the earlier keys, search the node's log for 'is lost'.";
         }
     }
-
-    private sealed record Report(NodeAddress Node, LostRecordsResponse Lost);
 }

@@ -90,6 +90,7 @@ internal static class ToolCommands
             ExportCommand.Create(set),
             ImportCommand.Create(set),
             MembersCommand.Create(set),
+            TokensCommand.Create(set),
             OkToStopCommand.Create(set),
             LostRecordsCommand.Create(set),
             JoinCommand.Create(set),

@@ -4,6 +4,7 @@ using DaprDynamo.LocalCluster.Configuration;
 using DaprDynamo.Node;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
+using DaprDynamo.ServiceDefaults.Credentials;
 using DaprDynamo.ServiceDefaults.Startup;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -28,7 +29,7 @@ internal sealed class LocalNode : IAsyncDisposable
         _host = host;
         _nodeAddress = new NodeAddress(Id, new Uri(address));
         _admin = new DaprDynamoAdminClient(
-            new SocketsHttpHandler { UseProxy = false }, host.Configuration[$"{NodeOptions.Section}:{nameof(NodeOptions.ClusterToken)}"]);
+            new CurrentTokenHandler(new SocketsHttpHandler { UseProxy = false }, () => NodeHost.ClusterTokenOf(host)));
     }
 
     internal NodeEntry Entry { get; }

@@ -46,7 +46,7 @@ internal static class ExitCodes
         (ConditionNotMet, "A precondition failed or a write conflicted; nothing was written"),
         (Unavailable, "The cluster is unavailable or overloaded; nothing was changed"),
         (OutcomeUnknown, "The outcome is unknown: a write may have taken effect"),
-        (Unauthorized, "The token is missing or wrong"),
+        (Unauthorized, "The token is missing or wrong, or lacks the right to the key"),
         (Unsafe, "ok-to-stop: the action is not safe"),
         (SafetyUnknown, "ok-to-stop: the node cannot determine whether the action is safe"),
         (Interrupted, "Interrupted with Ctrl-C"),

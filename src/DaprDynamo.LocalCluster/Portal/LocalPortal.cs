@@ -5,6 +5,7 @@ using DaprDynamo.Node.Configuration;
 using DaprDynamo.Portal;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Nodes;
+using DaprDynamo.ServiceDefaults.Credentials;
 using DaprDynamo.ServiceDefaults.Startup;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -89,8 +90,11 @@ internal sealed class LocalPortal : IAsyncDisposable
 
     private static Dictionary<string, string?> SettingsOf(LocalClusterOptions options, string folder)
     {
-        // Read the nodes' tokens from the environment, as the nodes do, so that the portal sends the tokens that they expect.
-        var environment = new ConfigurationBuilder().AddEnvironmentVariables().Build().GetSection(NodeOptions.Section);
+        // Read the nodes' tokens as the nodes do, so that the portal sends the tokens that they expect.
+        using var configuration = new ConfigurationManager();
+        configuration.AddEnvironmentVariables();
+        configuration.AddSecretFiles(NodeOptions.Section);
+        var environment = configuration.GetSection(NodeOptions.Section);
         var settings = new Dictionary<string, string?>
         {
             [WebHostDefaults.ServerUrlsKey] = options.PortalAddress,

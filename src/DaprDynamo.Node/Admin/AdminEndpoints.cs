@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Node.Access;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi;
 using DaprDynamo.Node.PublicApi.Problems;
@@ -9,7 +10,8 @@ namespace DaprDynamo.Node.Admin;
 
 /// <summary>The read-only <c>/admin</c> endpoints, through which operators and the portal inspect a node and its cluster.</summary>
 internal sealed class AdminEndpoints(
-    RunningNode running, StatsReport stats, DiagnosticsReport diagnostics, ReplicaReport replica, KeysReport keys, Rebalancing rebalancing)
+    RunningNode running, StatsReport stats, DiagnosticsReport diagnostics, ReplicaReport replica, KeysReport keys, Rebalancing rebalancing,
+    NodeTokens tokens)
 {
     internal void Map(IEndpointRouteBuilder admin)
     {
@@ -28,6 +30,8 @@ internal sealed class AdminEndpoints(
             .WithSummary("Get the statistics that this node has collected since it started");
         admin.MapGet("/diagnostics", diagnostics.Read).WithName("getDiagnostics").WithSummary(
             "Get this node's recent resource usage, pauses, disk and network latencies, warnings and settings");
+        admin.MapGet("/tokens", tokens.ReadUsage).WithName("getTokens").WithSummary(
+            "List the tokens that this node accepts, by setting and fingerprint, and when each was last used");
     }
 
     private IResult GetRing(string? key = null)
@@ -78,5 +82,5 @@ internal sealed class AdminEndpoints(
         _ => new ProblemResult(Problem.BadRequest("'check' must be 'stop'. Omit it to also check whether the disk can be erased.")),
     };
 
-    private MembersResponse GetMembers() => MembersReport.Of(running, rebalancing);
+    private MembersResponse GetMembers() => MembersReport.Of(running, rebalancing) with { HasClients = tokens.HasClients };
 }

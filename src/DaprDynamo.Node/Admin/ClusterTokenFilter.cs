@@ -1,17 +1,25 @@
+using DaprDynamo.Node.Access;
 using DaprDynamo.Node.PublicApi;
 using DaprDynamo.Node.PublicApi.Problems;
-using DaprDynamo.ServiceDefaults.Guard;
-using DaprDynamo.Transport.Links;
+using DaprDynamo.ServiceDefaults.Credentials;
+using DaprDynamo.ServiceDefaults.Requests;
 
 namespace DaprDynamo.Node.Admin;
 
 /// <summary>Rejects requests that lack the cluster token, if one is configured.</summary>
-internal sealed class ClusterTokenFilter(LinkIdentity self) : IEndpointFilter
+/// <param name="tokens">The node's tokens.</param>
+/// <param name="alsoAccepted">Further tokens that the filtered routes accept; null for none.</param>
+internal sealed class ClusterTokenFilter(NodeTokens tokens, TokenSet<object>? alsoAccepted = null) : IEndpointFilter
 {
     public async ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next) =>
-        IsAuthorized(context.HttpContext.Request) ? await next(context) : new ProblemResult(Problem.Unauthorized);
+        Authenticate(context.HttpContext) ? await next(context) : new ProblemResult(Problem.Unauthorized);
 
-    /// <summary>Returns whether a request presents the cluster token, or no token is configured.</summary>
-    internal bool IsAuthorized(HttpRequest request) =>
-        self.Token is not { } token || BearerToken.Matches(request.Headers.Authorization, token);
+    /// <returns>Whether the request presents an accepted token, or no token is configured.</returns>
+    internal bool Authenticate(HttpContext context)
+    {
+        string? authorization = context.Request.Headers.Authorization;
+        var token = tokens.Cluster.FindBearer(authorization) ?? alsoAccepted?.FindBearer(authorization);
+        token?.RecordUse(context, RequestCaller.Describe);
+        return token is not null || !tokens.RequiresClusterToken;
+    }
 }

@@ -1,5 +1,6 @@
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Dapr;
+using DaprDynamo.Node.Access;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Diagnostics;
 using DaprDynamo.Node.Hosting;
@@ -16,9 +17,10 @@ internal sealed class DiagnosticsReport(
     ProcessMonitor process,
     RecentWarnings warnings,
     IConfiguration configuration,
+    NodeTokens tokens,
     IServiceProvider services)
 {
-    private readonly SecretRedactor _redactor = new(configuration);
+    private readonly SecretRedactor _redactor = new(configuration, () => tokens.Secrets);
 
     private readonly Dictionary<string, string> _settings = new(EffectiveSettings.Of(options), StringComparer.Ordinal)
     {

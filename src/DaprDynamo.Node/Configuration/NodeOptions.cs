@@ -2,6 +2,7 @@ using System.ComponentModel.DataAnnotations;
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Core.Quorum;
+using DaprDynamo.ServiceDefaults.Credentials;
 using DaprDynamo.ServiceDefaults.Options;
 
 namespace DaprDynamo.Node.Configuration;
@@ -234,23 +235,54 @@ public sealed record NodeOptions : IValidatableObject
     public string SecretStore { get; init; } = "";
 
     /// <summary>
-    /// Secret that nodes use to authenticate each other. It also protects <c>/admin</c>, <c>/telemetry</c> and <c>/metrics</c>. If empty,
-    /// no authentication is required. If you change the token, the vector clocks from earlier reads become invalid, so clients must read a
-    /// key again before they write it.
+    /// A JSON file with settings, or a folder in which each file is a <c>.json</c> file or one setting, such as <c>Dynamo__ApiToken</c>.
+    /// They override the environment and the command line. Changed tokens and clients take effect within seconds, and other settings at
+    /// the next start.
+    /// </summary>
+    public string SecretsPath { get; init; } = "";
+
+    /// <summary>
+    /// Secret that nodes use to authenticate each other and to sign vector clocks. It also protects <c>/admin</c>, <c>/telemetry</c> and
+    /// <c>/metrics</c>. If empty, no authentication is required.
     /// </summary>
     public string ClusterToken { get; init => field = Secrets.Trim(value); } = "";
 
-    /// <summary>Secret that clients send as <c>Authorization: Bearer</c>. If empty, no authentication is required.</summary>
+    /// <summary>Further values that are accepted in place of <c>ClusterToken</c>, also as the signature of a vector clock.</summary>
+    public IReadOnlyList<string> AcceptedClusterTokens { get; init; } = [];
+
+    /// <summary>
+    /// Secret that grants all keys. Applications send it as <c>Authorization: Bearer</c>. If it is empty and there are no <c>Clients</c>,
+    /// no authentication is required.
+    /// </summary>
     public string ApiToken { get; init => field = Secrets.Trim(value); } = "";
+
+    /// <summary>Further values that are accepted in place of <c>ApiToken</c>.</summary>
+    public IReadOnlyList<string> AcceptedApiTokens { get; init; } = [];
+
+    /// <summary>The applications that have their own tokens and rights, by name.</summary>
+    public IReadOnlyDictionary<string, ClientOptions> Clients { get; init; } = new Dictionary<string, ClientOptions>();
 
     /// <summary>Secret that grants access to <c>/metrics</c> and nothing else. It requires <c>ClusterToken</c>.</summary>
     public string MetricsToken { get; init => field = Secrets.Trim(value); } = "";
+
+    /// <summary>Further values that are accepted in place of <c>MetricsToken</c>.</summary>
+    public IReadOnlyList<string> AcceptedMetricsTokens { get; init; } = [];
 
     /// <summary>
     /// Whether the node may listen on a non-loopback address without <c>ClusterToken</c> or <c>ApiToken</c>. The routes that the missing
     /// token would protect are then open to anyone.
     /// </summary>
     public bool AllowAnonymous { get; init; }
+
+    internal TokenSetting ClusterTokenSetting =>
+        new(nameof(ClusterToken), ClusterToken, nameof(AcceptedClusterTokens), AcceptedClusterTokens);
+
+    internal TokenSetting ApiTokenSetting => new(nameof(ApiToken), ApiToken, nameof(AcceptedApiTokens), AcceptedApiTokens);
+
+    internal TokenSetting MetricsTokenSetting =>
+        new(nameof(MetricsToken), MetricsToken, nameof(AcceptedMetricsTokens), AcceptedMetricsTokens);
+
+    internal bool RequiresApiToken => ApiToken.Length > 0 || Clients.Count > 0;
 
     /// <summary>The settings that the engine uses.</summary>
     internal StorageNodeOptions EngineOptions => new()

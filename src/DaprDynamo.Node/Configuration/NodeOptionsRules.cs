@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Numerics;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
-using DaprDynamo.ServiceDefaults.Options;
+using DaprDynamo.ServiceDefaults.Credentials;
 using DaprDynamo.Transport.Carriers;
 
 namespace DaprDynamo.Node.Configuration;
@@ -82,17 +82,9 @@ internal static class NodeOptionsRules
                 $"'{HostAddress.Redact(options.ConsulAddress)}' is not of the form http://host:port");
         }
 
-        foreach (var blank in Secrets.FindBlank(
-            (nameof(options.ClusterToken), options.ClusterToken), (nameof(options.ApiToken), options.ApiToken),
-            (nameof(options.MetricsToken), options.MetricsToken), (nameof(options.ConsulToken), options.ConsulToken)))
+        foreach (var problem in ValidateTokens(options))
         {
-            yield return CreateValidationError(blank, Secrets.BlankProblem);
-        }
-
-        var clusterToken = (nameof(options.ClusterToken), options.ClusterToken);
-        if (Secrets.MetricsTokenProblem(options.MetricsToken, clusterToken, options.ApiToken) is { } metricsProblem)
-        {
-            yield return CreateValidationError(nameof(options.MetricsToken), metricsProblem);
+            yield return problem;
         }
 
         if (options.Transport == TransportKind.Dapr && options.AdvertisedAddress.Length > 0)
@@ -107,6 +99,20 @@ internal static class NodeOptionsRules
             yield return CreateValidationError(nameof(options.NodeId),
                 $"'{options.NodeId}' looks like an IP address: a Dapr app ID must contain a letter or a hyphen");
         }
+    }
+
+    private static IEnumerable<ValidationResult> ValidateTokens(NodeOptions options)
+    {
+        var (cluster, api, metrics) = (options.ClusterTokenSetting, options.ApiTokenSetting, options.MetricsTokenSetting);
+        TokenSetting[] clients = [.. options.Clients.Select(static client => client.Value.TokenSettingOf(client.Key))];
+        TokenSetting[] all = [cluster, api, metrics, new(nameof(options.ConsulToken), options.ConsulToken), .. clients];
+        return
+        [
+            .. all.SelectMany(static token => token.Validate()),
+            .. metrics.ValidateGuarded(cluster.Value.Length > 0, cluster.Name),
+            .. TokenSetting.ValidateDistinct([cluster, api], [metrics, .. clients]),
+            .. options.Clients.SelectMany(static client => client.Value.Validate(client.Key)),
+        ];
     }
 
     private static ValidationResult CreateValidationError(string name, string problem) => new(problem, [name]);

@@ -14,7 +14,7 @@ internal static partial class EffectiveSettings
     private static readonly string[] PlainTextSettings =
     [
         nameof(NodeOptions.NodeId), nameof(NodeOptions.ClusterName), nameof(NodeOptions.Zone), nameof(NodeOptions.Replaces),
-        nameof(NodeOptions.DataDirectory),
+        nameof(NodeOptions.DataDirectory), nameof(NodeOptions.SecretsPath),
     ];
 
     private static readonly string[] AddressSettings =
@@ -29,7 +29,7 @@ internal static partial class EffectiveSettings
 
     private static string Format(string name, object? value) => value switch
     {
-        null or "" => "",
+        null or "" or IReadOnlyList<string> { Count: 0 } or IReadOnlyDictionary<string, ClientOptions> { Count: 0 } => "",
         bool isOn => isOn ? "true" : "false",
         int or long or Enum => Convert.ToString(value, CultureInfo.InvariantCulture)!,
         string text when PlainTextSettings.Contains(name) => text,

@@ -6,7 +6,8 @@ namespace DaprDynamo.Node.Diagnostics;
 /// Removes secrets from messages before they leave the node. The portal shows these messages to viewers, who may not read the node's log.
 /// </summary>
 /// <param name="configuration">The node's configuration. The values whose keys name a secret are removed from messages.</param>
-internal sealed partial class SecretRedactor(IConfiguration configuration)
+/// <param name="readCurrentTokens">Returns the tokens that the node accepts now, which may have been loaded after it started.</param>
+internal sealed partial class SecretRedactor(IConfiguration configuration, Func<IEnumerable<string>> readCurrentTokens)
 {
     /// <summary>The text that replaces a secret.</summary>
     internal const string Placeholder = "(hidden)";
@@ -17,26 +18,26 @@ internal sealed partial class SecretRedactor(IConfiguration configuration)
     // replacing it would garble every message.
     private const int MinUnrelatedSecretLength = 8;
 
-    // The secrets, longest first, so that one that contains another is removed whole.
     private readonly string[] _secrets =
     [
         .. configuration.AsEnumerable()
             .Where(setting => SecretKey().IsMatch(setting.Key) && !string.IsNullOrWhiteSpace(setting.Value))
             .Where(setting => OwnSettingKey().IsMatch(setting.Key) || setting.Value!.Trim().Length >= MinUnrelatedSecretLength)
-            .Select(setting => setting.Value!.Trim())
-            .OrderByDescending(secret => secret.Length),
+            .Select(setting => setting.Value!.Trim()),
     ];
 
     /// <summary>Removes the configured secrets, bearer tokens and the credentials and queries of URLs, and truncates the message.</summary>
     internal string Redact(string message)
     {
-        var withoutSecrets = _secrets.Aggregate(message, (text, secret) => text.Replace(secret, Placeholder, StringComparison.Ordinal));
+        // Start with the longest secret, so that one that contains another is removed whole.
+        var withoutSecrets = _secrets.Concat(readCurrentTokens()).OrderByDescending(static secret => secret.Length)
+            .Aggregate(message, (text, secret) => text.Replace(secret, Placeholder, StringComparison.Ordinal));
         var withoutTokens = BearerToken().Replace(withoutSecrets, Placeholder);
         var redacted = UrlQuery().Replace(UrlCredentials().Replace(withoutTokens, $"://{Placeholder}@"), $"$1?{Placeholder}");
         return redacted.Length <= MaxMessageLength ? redacted : redacted[..(MaxMessageLength - 1)] + "…";
     }
 
-    [GeneratedRegex("(token|key|password|secret|http_auth)$", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    [GeneratedRegex(@"(token|tokens:\d+|key|password|secret|http_auth)$", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex SecretKey();
 
     // Matches the settings that a node reads. Their secrets are removed however short they are.

@@ -10,14 +10,14 @@ internal sealed class AnonymousAccess(NodeOptions options, ILogger<AnonymousAcce
     /// <exception cref="StartupFailureException">A token is missing, and anonymous access is not allowed.</exception>
     internal void CheckNonLoopbackAddress(string address)
     {
-        var (missing, exposure) = (options.ClusterToken.Length, options.ApiToken.Length) switch
+        var (missing, exposure) = (options.ClusterToken.Length > 0, options.RequiresApiToken) switch
         {
-            (0, 0) => (
+            (false, false) => (
                 $"{SettingKey(nameof(NodeOptions.ClusterToken))} and {SettingKey(nameof(NodeOptions.ApiToken))}",
                 "administer the node, and read and write every key"),
-            (0, _) =>
+            (false, _) =>
                 (SettingKey(nameof(NodeOptions.ClusterToken)), "administer the node, and read and write every key by posing as a member"),
-            (_, 0) => (SettingKey(nameof(NodeOptions.ApiToken)), "read and write every key"),
+            (_, false) => (SettingKey(nameof(NodeOptions.ApiToken)), "read and write every key"),
             _ => (null, null),
         };
         if (missing is null)

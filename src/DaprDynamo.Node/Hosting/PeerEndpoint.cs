@@ -3,6 +3,7 @@ using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Node.Configuration;
+using DaprDynamo.ServiceDefaults.Credentials;
 using DaprDynamo.ServiceDefaults.Guard;
 using DaprDynamo.ServiceDefaults.Startup;
 using DaprDynamo.Transport.Carriers;
@@ -28,12 +29,13 @@ internal sealed class PeerEndpoint
     private const string DefaultAddress = "http://localhost:5000";
 
     private ListenOptions? _listenOptions;
+    private Func<X509Certificate2?>? _readCertificate;
 
     /// <summary>The bound port; 0 before the server is configured.</summary>
     internal int Port => _listenOptions?.IPEndPoint?.Port ?? 0;
 
-    /// <summary>The port's certificate, once the server listens; null for a port without TLS.</summary>
-    internal X509Certificate2? Certificate { get; private set; }
+    /// <summary>The port's current certificate, once the server listens; null for a port without TLS.</summary>
+    internal X509Certificate2? Certificate => _readCertificate?.Invoke();
 
     /// <summary>Adds the endpoint to a host.</summary>
     /// <exception cref="StartupFailureException">The peer port equals the client port.</exception>
@@ -136,8 +138,14 @@ internal sealed class PeerEndpoint
             // Validate the TLS client certificates of nodes that connect to this node with the same chain policy that this node applies to
             // server certificates when it connects to other nodes.
             var peerTls = _listenOptions.ApplicationServices.GetRequiredService<PeerTls>();
-            endpoint.HttpsOptions.OnAuthenticate = (_, tls) => tls.CertificateChainPolicy = peerTls.NewChainPolicy();
-            Certificate = endpoint.HttpsOptions.ServerCertificate;
+            var renewed = _listenOptions.ApplicationServices.GetRequiredService<RenewedCertificates>();
+            var (section, initial) = (endpoint.ConfigSection.Path, endpoint.HttpsOptions.ServerCertificate);
+            _readCertificate = () => renewed.Find(initial, section)?.TargetCertificate ?? initial;
+            endpoint.HttpsOptions.OnAuthenticate = (_, tls) =>
+            {
+                tls.CertificateChainPolicy = peerTls.NewChainPolicy();
+                renewed.ApplyTo(tls, section);
+            };
             _listenOptions.UseHttps(endpoint.HttpsOptions);
         }
 

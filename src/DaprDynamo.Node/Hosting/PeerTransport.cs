@@ -2,6 +2,7 @@ using Dapr.Client;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Dapr;
+using DaprDynamo.Node.Access;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.ServiceDefaults.Startup;
 using DaprDynamo.Transport.Carriers;
@@ -80,8 +81,8 @@ internal static class PeerTransport
     private static LinkIdentity CreateIdentity(IServiceProvider provider)
     {
         var options = provider.GetRequiredService<NodeOptions>();
-        var token = options.ClusterToken.Length > 0 ? options.ClusterToken : null;
-        return new(options.NodeId, provider.GetRequiredService<ClusterSettings>().HandshakeIdentity, token);
+        var tokens = provider.GetRequiredService<NodeTokens>();
+        return new(options.NodeId, provider.GetRequiredService<ClusterSettings>().HandshakeIdentity, () => tokens.Links);
     }
 
     private static MembershipOptions CreateMembershipOptions(IServiceProvider provider)

@@ -9,6 +9,7 @@ using DaprDynamo.Node.PublicApi.Requests;
 using DaprDynamo.Node.PublicApi.Responses;
 using DaprDynamo.Node.PublicApi.Watches;
 using DaprDynamo.ServiceDefaults.Guard;
+using DaprDynamo.ServiceDefaults.Requests;
 using DaprDynamo.ServiceDefaults.Watches;
 
 namespace DaprDynamo.Node.PublicApi;
@@ -89,7 +90,7 @@ internal sealed class ListEndpoints(
             return;
         }
 
-        var deleted = await deletion.RunAsync(request, context.RequestAborted);
+        var deleted = await deletion.RunAsync(request, RequestCaller.Describe(context), context.RequestAborted);
         context.Response.Headers[KeyApi.CoordinatorHeader] = options.NodeId;
         if (deleted.Problem is { } failure)
         {

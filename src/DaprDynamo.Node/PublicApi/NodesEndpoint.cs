@@ -2,8 +2,10 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Node.Access;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Problems;
+using DaprDynamo.ServiceDefaults.Credentials;
 
 namespace DaprDynamo.Node.PublicApi;
 
@@ -22,6 +24,11 @@ internal sealed class NodesEndpoint(RunningNode running)
 
     private IResult Handle(HttpContext context)
     {
+        if (context.Features.Get<AcceptedToken<KeyRights>>() is { } token)
+        {
+            context.Response.Headers[KeyApi.ClientHeader] = token.Grant.Client?.Name ?? KeyApi.ApiTokenClient;
+        }
+
         var reason = running.Node.NotServingReason;
         if (reason is not null || running.Node.ClusterId is not { } formation)
         {

@@ -1,15 +1,16 @@
-using DaprDynamo.Node.Configuration;
+using DaprDynamo.Node.Access;
 using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Problems;
-using DaprDynamo.ServiceDefaults.Guard;
+using DaprDynamo.ServiceDefaults.Requests;
 
 namespace DaprDynamo.Node.PublicApi;
 
 /// <summary>
-/// Admits requests to the public routes. It checks the API token, if one is configured. It also rejects requests while the node is
-/// overloaded, before their bodies are read, so that shedding load is cheap.
+/// Admits requests to the public routes. It authenticates the caller, if a token is required, and attaches its rights for
+/// <see cref="CallerRights"/>. It also rejects requests while the node is overloaded, before their bodies are read, so that shedding load
+/// is cheap.
 /// </summary>
-internal sealed class PublicAccess(NodeOptions options, RequestLimit limit) : IEndpointFilter
+internal sealed class PublicAccess(NodeTokens tokens, RequestLimit limit) : IEndpointFilter
 {
     public ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next) =>
         Check(context.HttpContext) is { } rejection ? ValueTask.FromResult<object?>(new ProblemResult(rejection)) : next(context);
@@ -25,11 +26,28 @@ internal sealed class PublicAccess(NodeOptions options, RequestLimit limit) : IE
     /// <returns>The rejection; null if the request may proceed.</returns>
     private Problem? Check(HttpContext context)
     {
-        if (options.ApiToken.Length > 0 && !BearerToken.Matches(context.Request.Headers.Authorization, options.ApiToken))
+        var rights = tokens.RequiresApiToken ? Authenticate(context) : KeyRights.Unrestricted;
+        if (rights is null)
         {
             return Problem.Unauthorized;
         }
 
+        context.Features.Set(rights);
         return limit.IsFull ? Problem.Overloaded : null;
+    }
+
+    /// <returns>Null if the request has no accepted token.</returns>
+    private KeyRights? Authenticate(HttpContext context)
+    {
+        if (tokens.Api.FindBearer(context.Request.Headers.Authorization) is not { } token)
+        {
+            return null;
+        }
+
+        var rights = token.Grant;
+        context.Features.Set(token);
+        context.Features.Set(rights.Client);
+        token.RecordUse(context, RequestCaller.Describe);
+        return rights;
     }
 }

@@ -9,8 +9,9 @@ internal sealed class AuditEvents(ILoggerFactory loggers)
 
     private static string? TraceId => Activity.Current?.TraceId.ToHexString();
 
-    internal void PrefixDeleted(string prefix, long count, string outcome) => _logger.LogInformation(
-        "{Action} '{Prefix}': {Outcome}, {Count} keys deleted (trace {TraceId})", "deletePrefix", prefix, outcome, count, TraceId);
+    internal void PrefixDeleted(string prefix, long count, string outcome, string caller) => _logger.LogInformation(
+        "{Action} '{Prefix}': {Outcome}, {Count} keys deleted (trace {TraceId}), requested by {Client}",
+        "deletePrefix", prefix, outcome, count, TraceId, caller);
 
     internal void AdminAction(string action, string member, bool isForced, string? client, int status) => _logger.LogInformation(
         "{Action} of {Member} (force: {IsForced}) requested by {Client}: status {StatusCode} (trace {TraceId})",

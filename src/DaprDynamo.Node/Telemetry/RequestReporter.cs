@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.ServiceDefaults.Credentials;
 using DaprDynamo.ServiceDefaults.Requests;
 
 namespace DaprDynamo.Node.Telemetry;
@@ -48,6 +49,11 @@ internal sealed class RequestReporter : IKeyRequestObserver, IDisposable
 
         _statistics.Add(request, execution);
         _hotSpots.RecordCaller(request.Context);
+        if (request.Context.Features.Get<NamedClient>() is { } client && Activity.Current is { IsAllDataRequested: true } span)
+        {
+            span.SetTag("dynamo.client", client.Name);
+        }
+
         if (execution is not null)
         {
             LogOperations(execution);

@@ -19,8 +19,8 @@ namespace DaprDynamo.Portal.Access;
 /// </summary>
 internal static class AccessSetup
 {
-    internal const string OperatorRole = "operator";
-    internal const string ViewerRole = "viewer";
+    internal const string OperatorRole = PortalTokens.OperatorRole;
+    internal const string ViewerRole = PortalTokens.ViewerRole;
     internal const string MonitorRole = "monitor";
 
     private const string DefaultScheme = "portal";
@@ -78,6 +78,13 @@ internal static class AccessSetup
         app.UseAntiforgery();
     }
 
+    /// <summary>Maps <c>/admin/tokens</c>. Viewers may not read it, because a fingerprint helps to guess a weak token.</summary>
+    internal static void MapTokenUsage(this WebApplication app) => app
+        .MapGet("/admin/tokens", app.Services.GetRequiredService<PortalTokens>().ReadUsage)
+        .RequireAuthorization(Policies.ViewPolicy)
+        .RequireAuthorization(static policy => policy.RequireRole(OperatorRole))
+        .ExcludeFromDescription();
+
     /// <summary>
     /// Opens Blazor's own endpoints to monitors, whose pages need a circuit. Within a circuit, only the <c>Authorize</c> attribute of each
     /// page applies, and the fallback policy does not.
@@ -128,7 +135,9 @@ internal static class AccessSetup
     {
         if (!context.RequestServices.GetRequiredService<PortalOptions>().RequiresSignIn)
         {
-            return OpenAccessHandler.SchemeName;
+            var mayBeClient = BearerHandler.GetToken(context) is not null
+                && context.RequestServices.GetRequiredService<INamedClients>().MayHaveSent(context);
+            return mayBeClient ? BearerHandler.SchemeName : OpenAccessHandler.SchemeName;
         }
 
         return BearerHandler.GetToken(context) is not null || IsApiRequest(context)

@@ -1,7 +1,11 @@
 using System.Runtime.CompilerServices;
+using System.Security.Claims;
 using System.Text.Encodings.Web;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Audit;
+using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Http;
+using DaprDynamo.ServiceDefaults.Credentials;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
@@ -16,7 +20,7 @@ namespace DaprDynamo.Portal.Access;
 /// </summary>
 internal sealed class BearerHandler(
     IOptionsMonitor<AuthenticationSchemeOptions> options, ILoggerFactory loggers, UrlEncoder encoder, TokenValidator tokens,
-    SignInThrottle attempts, AuditSummarizer actions)
+    SignInThrottle attempts, AuditSummarizer actions, INamedClients clients, PortalOptions portal)
     : AuthenticationHandler<AuthenticationSchemeOptions>(options, loggers, encoder)
 {
     internal const string SchemeName = "bearer";
@@ -42,11 +46,8 @@ internal sealed class BearerHandler(
         return isHub && context.Request.Query[QueryParameter] is [{ Length: > 0 } token] ? token : null;
     }
 
-    /// <summary>Returns the error response for a failed authentication: too many attempts, or unauthorized.</summary>
-    internal static Problem GetRejection(HttpContext context) =>
-        context.Features.Get<TokenRejection>() is { WasCheckedAndInvalid: false }
-            ? Problem.TooManyInvalidTokens(SignInThrottle.MaxDelay)
-            : Problem.Unauthorized;
+    /// <summary>Returns the error response for a failed authentication.</summary>
+    internal static Problem GetRejection(HttpContext context) => context.Features.Get<TokenRejection>()?.Problem ?? Problem.Unauthorized;
 
     protected override async Task<AuthenticateResult> HandleAuthenticateAsync()
     {
@@ -71,10 +72,13 @@ internal sealed class BearerHandler(
         var mayAttempt = isAuthenticatedConnection || await attempts.WaitAsync(address, Context.RequestAborted);
         if (!mayAttempt)
         {
-            return Reject(wasChecked: false);
+            return Reject(Problem.TooManyInvalidTokens(SignInThrottle.MaxDelay));
         }
 
-        if ((tokens.Authenticate(token, SchemeName) ?? MetricsAccess.AuthenticateScraper(Context, SchemeName)) is { } user)
+        var user = tokens.Authenticate(token, SchemeName, Context) ?? MetricsAccess.AuthenticateScraper(Context, SchemeName);
+        var lookup = user is null && clients.MayHaveSent(Context) ? await clients.IdentifyAsync(token, Context.RequestAborted) : null;
+        user ??= AuthenticateClient(lookup?.Name, token);
+        if (user is not null)
         {
             AuthenticatedAddresses.AddOrUpdate(connection, address);
             return AuthenticateResult.Success(new AuthenticationTicket(user, SchemeName));
@@ -82,22 +86,42 @@ internal sealed class BearerHandler(
 
         AuthenticatedAddresses.Remove(connection);
         attempts.RecordFailure(address);
+        if (lookup is { IsAnswered: false })
+        {
+            return Reject(Problem.NoNodeReachable);
+        }
+
         await actions.WriteAsync(
             AuditLog.UnauthenticatedUser, address, "authenticate with invalid tokens", "authenticate", "invalid token");
-        return Reject(wasChecked: true);
+        return Reject(Problem.Unauthorized);
     }
 
     protected override Task HandleChallengeAsync(AuthenticationProperties properties) => GetRejection(Context).WriteAsync(Context);
 
     protected override Task HandleForbiddenAsync(AuthenticationProperties properties) => Problem.ReadOnlyToken.WriteAsync(Context);
 
-    private AuthenticateResult Reject(bool wasChecked)
+    /// <summary>
+    /// Returns a principal without a role, which only the proxy serves. A portal that requires a sign-in does not accept the nodes' API
+    /// token, because its network may be less trusted than theirs.
+    /// </summary>
+    private ClaimsPrincipal? AuthenticateClient(string? name, string token)
     {
-        Context.Features.Set(new TokenRejection(wasChecked));
-        return AuthenticateResult.Fail(wasChecked ? "Invalid token." : "Too many sign-in attempts from this address.");
+        if (name is null || (name == KeyApi.ApiTokenClient && portal.RequiresSignIn))
+        {
+            return null;
+        }
+
+        Context.Features.Set(new ForwardedToken(token));
+        Context.Features.Set(name == KeyApi.ApiTokenClient ? null : new NamedClient(name));
+        return new(new ClaimsIdentity([new(ClaimTypes.Name, $"{name} (client)")], SchemeName));
     }
 
-    /// <summary>A request feature that records that the request's token was rejected.</summary>
-    /// <param name="WasCheckedAndInvalid">True if the token was checked and is invalid; false if throttling rejected it unchecked.</param>
-    private sealed record TokenRejection(bool WasCheckedAndInvalid);
+    private AuthenticateResult Reject(Problem problem)
+    {
+        Context.Features.Set(new TokenRejection(problem));
+        return AuthenticateResult.Fail(problem.Detail);
+    }
+
+    /// <summary>A request feature that records that the request's token was rejected, and how to respond.</summary>
+    private sealed record TokenRejection(Problem Problem);
 }

@@ -1,6 +1,6 @@
 using System.Security.Claims;
 using DaprDynamo.Portal.Configuration;
-using DaprDynamo.ServiceDefaults.Guard;
+using DaprDynamo.ServiceDefaults.Requests;
 using Microsoft.AspNetCore.Authorization;
 
 namespace DaprDynamo.Portal.Access;
@@ -11,7 +11,7 @@ namespace DaprDynamo.Portal.Access;
 /// </summary>
 internal static class MetricsAccess
 {
-    private const string ScraperRole = "scraper";
+    private const string ScraperRole = PortalTokens.ScraperRole;
 
     internal static IEndpointConventionBuilder AllowScrapers(this IEndpointConventionBuilder endpoint) =>
         endpoint.WithMetadata(new OpenToScrapers()).RequireAuthorization(static policy => policy.RequireAssertion(MayScrapeAsync));
@@ -20,11 +20,15 @@ internal static class MetricsAccess
     /// <returns>Null for any other token or endpoint.</returns>
     internal static ClaimsPrincipal? AuthenticateScraper(HttpContext context, string scheme)
     {
-        var token = context.RequestServices.GetRequiredService<PortalOptions>().MetricsToken;
-        var isScraper = token.Length > 0
-            && context.GetEndpoint()?.Metadata.GetMetadata<OpenToScrapers>() is not null
-            && BearerToken.Matches(context.Request.Headers.Authorization, token);
-        return isScraper ? new(new ClaimsIdentity([new(ClaimTypes.Name, ScraperRole), new(ClaimTypes.Role, ScraperRole)], scheme)) : null;
+        var isOpen = context.GetEndpoint()?.Metadata.GetMetadata<OpenToScrapers>() is not null;
+        var scrapers = context.RequestServices.GetRequiredService<PortalTokens>().Scrapers;
+        if (!isOpen || scrapers.FindBearer(context.Request.Headers.Authorization) is not { } token)
+        {
+            return null;
+        }
+
+        token.RecordUse(context, RequestCaller.Describe);
+        return new(new ClaimsIdentity([new(ClaimTypes.Name, ScraperRole), new(ClaimTypes.Role, ScraperRole)], scheme));
     }
 
     private static async Task<bool> MayScrapeAsync(AuthorizationHandlerContext access)

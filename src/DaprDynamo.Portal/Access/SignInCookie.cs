@@ -1,6 +1,7 @@
 using System.Security.Claims;
 using System.Xml.Linq;
 using DaprDynamo.Portal.Polling;
+using DaprDynamo.ServiceDefaults.Requests;
 using Microsoft.AspNetCore.Antiforgery;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.Cookies;
@@ -102,12 +103,15 @@ internal static class SignInCookie
 
     private static bool IsValid(ClaimsPrincipal? user, HttpContext context) =>
         user is not null
-        && HasCurrentCredentials(user, context.RequestServices)
+        && HasCurrentCredentials(user, context)
         && context.RequestServices.GetRequiredService<SignInRegistry>().Contains(user);
 
-    private static bool HasCurrentCredentials(ClaimsPrincipal user, IServiceProvider services) =>
-        services.GetRequiredService<TokenValidator>().HasCurrentToken(user)
-        || services.GetRequiredService<OidcUserMapper>().HasCurrentRules(user);
+    private static bool HasCurrentCredentials(ClaimsPrincipal user, HttpContext context)
+    {
+        var token = context.RequestServices.GetRequiredService<TokenValidator>().FindTokenOf(user);
+        token?.RecordUse(context, RequestCaller.Describe);
+        return token is not null || context.RequestServices.GetRequiredService<OidcUserMapper>().HasCurrentRules(user);
+    }
 
     /// <summary>Makes a redirect relative by removing its scheme and host, which a proxy may have changed.</summary>
     private static Func<RedirectContext<CookieAuthenticationOptions>, Task> WithRelativeRedirect(

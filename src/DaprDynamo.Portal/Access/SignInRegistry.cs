@@ -16,13 +16,15 @@ internal sealed class SignInRegistry
     private readonly Dictionary<string, DateTimeOffset> _expiries;
     private readonly Dictionary<string, CancellationTokenSource> _cancellationBySignInId = new(StringComparer.Ordinal);
     private readonly SignInFiles _files;
+    private readonly TokenValidator _tokens;
     private readonly TimeProvider _time;
 
     /// <summary>Loads the sign-ins that were persisted before a restart.</summary>
-    public SignInRegistry(CookieStateDirectory folder, TimeProvider time, ILogger<SignInRegistry> logger)
+    public SignInRegistry(CookieStateDirectory folder, TokenValidator tokens, TimeProvider time, ILogger<SignInRegistry> logger)
     {
         _files = new SignInFiles(folder.Path, time, logger);
         _expiries = _files.Load();
+        _tokens = tokens;
         _time = time;
     }
 
@@ -63,15 +65,13 @@ internal sealed class SignInRegistry
         return Task.WhenAll(cancellation, _files.SaveAsync());
     }
 
-    /// <summary>
-    /// Returns a cancellation token that is cancelled when the user's sign-in ends. For a caller that uses a bearer token, it is never
-    /// cancelled.
-    /// </summary>
+    /// <summary>Returns a cancellation token that is cancelled when the user's sign-in ends, or the user's token is revoked.</summary>
     internal CancellationToken GetSignInCancellationToken(ClaimsPrincipal user)
     {
+        var revocation = _tokens.RevocationOf(user);
         if (IdOf(user) is not { } id)
         {
-            return CancellationToken.None;
+            return revocation;
         }
 
         lock (_lock)
@@ -83,7 +83,7 @@ internal sealed class SignInRegistry
 
             if (!_cancellationBySignInId.TryGetValue(id, out var signal))
             {
-                signal = new CancellationTokenSource();
+                signal = CancellationTokenSource.CreateLinkedTokenSource(revocation);
                 _cancellationBySignInId[id] = signal;
             }
 
@@ -116,9 +116,14 @@ internal sealed class SignInRegistry
         return _files.SaveAsync();
     }
 
-    /// <summary>Returns whether the user's sign-in is active and unexpired. Always true for a caller that sends a bearer token.</summary>
+    /// <summary>Returns whether the user's token, if any, is still accepted, and the user's sign-in, if any, has not ended.</summary>
     internal bool IsActive(ClaimsPrincipal user)
     {
+        if (_tokens.RevocationOf(user).IsCancellationRequested)
+        {
+            return false;
+        }
+
         lock (_lock)
         {
             return IdOf(user) is not { } id || (_expiries.TryGetValue(id, out var expiry) && _time.GetUtcNow() < expiry);
@@ -138,8 +143,13 @@ internal sealed class SignInRegistry
         _expiries.Remove(id);
         _files.Record(id, expiry: null);
         _cancellationBySignInId.Remove(id, out var signal);
+        return signal is null ? Task.CompletedTask : CancelAndDisposeAsync(signal);
+    }
 
-        // Cancel the sign-in's streams with CancelAsync, which runs the callbacks on another thread and therefore outside the lock.
-        return signal?.CancelAsync() ?? Task.CompletedTask;
+    // CancelAsync runs the callbacks on another thread, and therefore outside the lock.
+    private static async Task CancelAndDisposeAsync(CancellationTokenSource signal)
+    {
+        await signal.CancelAsync();
+        signal.Dispose();
     }
 }

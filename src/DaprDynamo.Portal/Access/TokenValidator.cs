@@ -2,13 +2,13 @@ using System.Security.Claims;
 using System.Security.Cryptography;
 using System.Text;
 using DaprDynamo.Portal.Configuration;
+using DaprDynamo.ServiceDefaults.Credentials;
+using DaprDynamo.ServiceDefaults.Requests;
 
 namespace DaprDynamo.Portal.Access;
 
-/// <summary>
-/// Maps the configured tokens to roles, and revalidates signed-in users. Comparisons take constant time, to prevent timing attacks.
-/// </summary>
-internal sealed class TokenValidator(PortalOptions options)
+/// <summary>Maps the portal's tokens to principals and back, so that revoking a token ends its sign-ins.</summary>
+internal sealed class TokenValidator(PortalTokens tokens)
 {
     private const string TokenHashClaim = "token-hash";
     private const int MinSafeTokenLength = 16;
@@ -16,60 +16,42 @@ internal sealed class TokenValidator(PortalOptions options)
     /// <summary>
     /// Returns the principal that an access token grants, with the operator or viewer role; null if the token is invalid.
     /// </summary>
-    internal ClaimsPrincipal? Authenticate(string token, string scheme)
+    internal ClaimsPrincipal? Authenticate(string secret, string scheme, HttpContext context)
     {
-        var presentedHash = Hash(token);
-        var isOperator = options.Token.Length > 0 & CryptographicOperations.FixedTimeEquals(presentedHash, Hash(options.Token));
-        var isViewer = options.ViewerToken.Length > 0 & CryptographicOperations.FixedTimeEquals(presentedHash, Hash(options.ViewerToken));
-        if (isOperator)
+        if (tokens.Users.Find(secret) is not { } token)
         {
-            return CreatePrincipal(AccessSetup.OperatorRole, token, scheme);
+            return null;
         }
 
-        return isViewer ? CreatePrincipal(AccessSetup.ViewerRole, token, scheme) : null;
+        token.RecordUse(context, RequestCaller.Describe);
+        var hash = Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(secret)));
+        var role = token.Grant;
+        return new(new ClaimsIdentity([new(ClaimTypes.Name, role), new(ClaimTypes.Role, role), new(TokenHashClaim, hash)], scheme));
     }
 
-    /// <summary>Returns whether the token that the user signed in with is still configured. Changing a token ends its sign-ins.</summary>
-    internal bool HasCurrentToken(ClaimsPrincipal user)
-    {
-        var token = ConfiguredTokenOf(user);
-        return token.Length > 0 && user.FindFirst(TokenHashClaim)?.Value == Convert.ToBase64String(Hash(token));
-    }
+    /// <summary>Returns the token that the user presented; null if there is none, or it no longer grants the user's role.</summary>
+    internal AcceptedToken<string>? FindTokenOf(ClaimsPrincipal user) =>
+        user.FindFirst(TokenHashClaim) is { } hash
+        && tokens.Users.FindByHash(Convert.FromBase64String(hash.Value)) is { } token
+        && user.IsInRole(token.Grant)
+            ? token
+            : null;
+
+    /// <summary>Returns the signal that the user's token is revoked. It is never cancelled for a user who presented no token.</summary>
+    internal CancellationToken RevocationOf(ClaimsPrincipal user) =>
+        FindTokenOf(user)?.Revoked ?? new CancellationToken(canceled: user.FindFirst(TokenHashClaim) is not null);
 
     /// <summary>Logs a warning for each token that is short enough to guess.</summary>
     internal void WarnAboutShortTokens(ILogger logger)
     {
-        foreach (var (name, token) in new[] { (nameof(options.Token), options.Token), (nameof(options.ViewerToken), options.ViewerToken) })
+        foreach (var token in tokens.Users.All.Where(static token => token.Secret.Length < MinSafeTokenLength))
         {
-            if (token.Length is > 0 and < MinSafeTokenLength)
-            {
-                logger.LogWarning(
-                    "{Setting} has only {Length} characters and could be guessed. "
-                    + "Use at least {SafeLength} random characters, for example from 'openssl rand -hex 16'",
-                    $"{PortalOptions.Section}:{name}",
-                    token.Length,
-                    MinSafeTokenLength);
-            }
+            logger.LogWarning(
+                "{Setting} has only {Length} characters and could be guessed. "
+                + "Use at least {SafeLength} random characters, for example from 'openssl rand -hex 16'",
+                token.Setting,
+                token.Secret.Length,
+                MinSafeTokenLength);
         }
     }
-
-    private static ClaimsPrincipal CreatePrincipal(string role, string token, string scheme) => new(new ClaimsIdentity(
-        [
-            new Claim(ClaimTypes.Name, role),
-            new Claim(ClaimTypes.Role, role),
-            new Claim(TokenHashClaim, Convert.ToBase64String(Hash(token))),
-        ],
-        scheme));
-
-    private string ConfiguredTokenOf(ClaimsPrincipal user)
-    {
-        if (user.IsInRole(AccessSetup.OperatorRole))
-        {
-            return options.Token;
-        }
-
-        return user.IsInRole(AccessSetup.ViewerRole) ? options.ViewerToken : "";
-    }
-
-    private static byte[] Hash(string text) => SHA256.HashData(Encoding.UTF8.GetBytes(text));
 }

@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using DaprDynamo.ServiceDefaults.Credentials;
 using DaprDynamo.ServiceDefaults.Options;
 
 namespace DaprDynamo.Portal.Configuration;
@@ -84,9 +85,9 @@ public sealed class OidcOptions : IValidatableObject
             yield return Invalid(nameof(ClientId), $"this setting is required with {nameof(Authority)}");
         }
 
-        foreach (var blank in Secrets.FindBlank((nameof(ClientSecret), ClientSecret)))
+        foreach (var blank in new TokenSetting(nameof(ClientSecret), ClientSecret).Validate())
         {
-            yield return Invalid(blank, Secrets.BlankProblem);
+            yield return blank;
         }
     }
 

@@ -1,6 +1,7 @@
 using System.ComponentModel.DataAnnotations;
 using System.Net;
 using DaprDynamo.Core.Membership;
+using DaprDynamo.ServiceDefaults.Credentials;
 using DaprDynamo.ServiceDefaults.Options;
 
 namespace DaprDynamo.Portal.Configuration;
@@ -43,10 +44,16 @@ public sealed record PortalOptions : IValidatableObject
     /// </summary>
     public string SecretStore { get; init; } = "";
 
+    /// <summary>
+    /// A JSON file with settings, or a folder in which each file is a <c>.json</c> file or one setting, such as <c>Portal__Token</c>. They
+    /// override the environment and the command line. Changed tokens take effect within seconds, and other settings at the next start.
+    /// </summary>
+    public string SecretsPath { get; init; } = "";
+
     /// <summary>The nodes' <c>Dynamo:ClusterToken</c>. Leave it empty if the nodes have none.</summary>
     public string ClusterToken { get; init => field = Secrets.Trim(value); } = "";
 
-    /// <summary>The nodes' <c>Dynamo:ApiToken</c>. Leave it empty if the nodes have none.</summary>
+    /// <summary>The nodes' <c>Dynamo:ApiToken</c>, or a named client's token. Leave it empty if the nodes require none.</summary>
     public string ApiToken { get; init => field = Secrets.Trim(value); } = "";
 
     /// <summary>
@@ -56,13 +63,22 @@ public sealed record PortalOptions : IValidatableObject
     /// </summary>
     public string Token { get; init => field = Secrets.Trim(value); } = "";
 
+    /// <summary>Further values that are accepted in place of <c>Token</c>.</summary>
+    public IReadOnlyList<string> AcceptedTokens { get; init; } = [];
+
     /// <summary>Token that grants the read-only viewer role. If empty, that role is disabled.</summary>
     public string ViewerToken { get; init => field = Secrets.Trim(value); } = "";
+
+    /// <summary>Further values that are accepted in place of <c>ViewerToken</c>.</summary>
+    public IReadOnlyList<string> AcceptedViewerTokens { get; init; } = [];
 
     /// <summary>
     /// Token that grants access to the portal's <c>/metrics</c> and nothing else. It requires <c>Token</c> or <c>Oidc:Authority</c>.
     /// </summary>
     public string MetricsToken { get; init => field = Secrets.Trim(value); } = "";
+
+    /// <summary>Further values that are accepted in place of <c>MetricsToken</c>.</summary>
+    public IReadOnlyList<string> AcceptedMetricsTokens { get; init; } = [];
 
     /// <summary>
     /// Path prefix under which a reverse proxy serves the portal, such as <c>/dynamo</c>. The proxy may strip the prefix or keep it. An
@@ -140,7 +156,14 @@ public sealed record PortalOptions : IValidatableObject
     public int MaxProxyRequests { get; init; } = 1000;
 
     /// <summary>The settings of single sign-on.</summary>
-    public OidcOptions Oidc { get; internal set; } = new();
+    public OidcOptions Oidc { get; init; } = new();
+
+    internal TokenSetting TokenSetting => new(nameof(Token), Token, nameof(AcceptedTokens), AcceptedTokens);
+
+    internal TokenSetting ViewerTokenSetting => new(nameof(ViewerToken), ViewerToken, nameof(AcceptedViewerTokens), AcceptedViewerTokens);
+
+    internal TokenSetting MetricsTokenSetting =>
+        new(nameof(MetricsToken), MetricsToken, nameof(AcceptedMetricsTokens), AcceptedMetricsTokens);
 
     /// <summary>Whether callers must authenticate. If not, every caller is an operator.</summary>
     internal bool RequiresSignIn => Token.Length > 0 || Oidc.IsEnabled;
@@ -179,27 +202,9 @@ public sealed record PortalOptions : IValidatableObject
             yield return Invalid(nameof(SeqUrl), $"'{SeqUrl}' must be an address such as http://localhost:5341");
         }
 
-        foreach (var blank in Secrets.FindBlank(
-            (nameof(Token), Token), (nameof(ViewerToken), ViewerToken), (nameof(ClusterToken), ClusterToken), (nameof(ApiToken), ApiToken),
-            (nameof(MetricsToken), MetricsToken)))
+        foreach (var problem in ValidateTokens())
         {
-            yield return Invalid(blank, Secrets.BlankProblem);
-        }
-
-        var metricsGuard = (SignInSettings, Oidc.IsEnabled ? Oidc.Authority : Token);
-        if (Secrets.MetricsTokenProblem(MetricsToken, metricsGuard, Token, ViewerToken, ClusterToken, ApiToken) is { } metricsProblem)
-        {
-            yield return Invalid(nameof(MetricsToken), metricsProblem);
-        }
-
-        if (ViewerToken.Length > 0 && !RequiresSignIn)
-        {
-            yield return Invalid(nameof(ViewerToken), $"this setting has no effect without {SignInSettings}");
-        }
-
-        if (ViewerToken.Length > 0 && ViewerToken == Token)
-        {
-            yield return Invalid(nameof(ViewerToken), $"this token must differ from {nameof(Token)}");
+            yield return problem;
         }
     }
 
@@ -216,6 +221,20 @@ public sealed record PortalOptions : IValidatableObject
         }
 
         return IPNetwork.TryParse(proxy, out var network) ? network : null;
+    }
+
+    private IEnumerable<ValidationResult> ValidateTokens()
+    {
+        TokenSetting[] others =
+            [TokenSetting, ViewerTokenSetting, new(nameof(ClusterToken), ClusterToken), new(nameof(ApiToken), ApiToken)];
+        return
+        [
+            .. others.Append(MetricsTokenSetting).SelectMany(static token => token.Validate()),
+            .. MetricsTokenSetting.ValidateGuarded(RequiresSignIn, SignInSettings),
+            .. TokenSetting.ValidateDistinct(others, [MetricsTokenSetting]),
+            .. ViewerTokenSetting.ValidateGuarded(RequiresSignIn, SignInSettings),
+            .. TokenSetting.ValidateDistinct([TokenSetting], [ViewerTokenSetting]),
+        ];
     }
 
     private static ValidationResult Invalid(string name, string problem) => new(problem, [name]);

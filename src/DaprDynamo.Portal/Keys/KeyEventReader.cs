@@ -3,7 +3,6 @@ using System.Text.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Client.Http;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Proxy;
 
@@ -15,8 +14,7 @@ namespace DaprDynamo.Portal.Keys;
 /// </summary>
 /// <param name="nodes">Sends requests to the nodes, and ends a stream that has no keep-alives. This class does not dispose it.</param>
 /// <param name="cluster">Reports which nodes respond.</param>
-/// <param name="options">The portal's settings.</param>
-internal sealed class KeyEventReader(FailoverHandler nodes, LiveCluster cluster, PortalOptions options)
+internal sealed class KeyEventReader(FailoverHandler nodes, LiveCluster cluster)
 {
     /// <summary>Reads a stream that starts now, until it ends.</summary>
     /// <param name="prefix">The prefix of the keys.</param>
@@ -29,7 +27,7 @@ internal sealed class KeyEventReader(FailoverHandler nodes, LiveCluster cluster,
         var query = prefix.Length == 0 ? "" : $"?{KeyApi.PrefixParameter}={Uri.EscapeDataString(prefix)}";
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(FailoverHandler.PlaceholderBaseAddress, KeyApi.Path + query));
         request.Headers.TryAddWithoutValidation("Accept", NodeRequests.StreamAcceptHeaderValue);
-        request.AddClientHeaders(options.ApiToken.Length > 0 ? options.ApiToken : null);
+        request.AddClientHeaders(bearerToken: null);
         using var invoker = new HttpMessageInvoker(nodes, disposeHandler: false);
         using var response = await invoker.SendAsync(request, cancellationToken);
         if (!response.IsSuccessStatusCode || response.Content.Headers.ContentType?.MediaType != NodeRequests.StreamMediaType)

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using DaprDynamo.Client;
-using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Proxy;
 
 namespace DaprDynamo.Portal.Keys;
@@ -10,15 +9,13 @@ namespace DaprDynamo.Portal.Keys;
 /// key, is thrown as a <see cref="DaprDynamoException"/>.
 /// </summary>
 /// <param name="nodes">Sends requests to the nodes. It is shared, so this class does not dispose it.</param>
-/// <param name="options">The portal's settings.</param>
-internal sealed class KeyService(FailoverHandler nodes, PortalOptions options)
+internal sealed class KeyService(FailoverHandler nodes)
 {
     private readonly DaprDynamoClient _client = new(
         new HttpClient(nodes, disposeHandler: false) { Timeout = Timeout.InfiniteTimeSpan },
         new DaprDynamoClientOptions
         {
             BaseAddress = FailoverHandler.PlaceholderBaseAddress,
-            BearerToken = options.ApiToken.Length > 0 ? options.ApiToken : null,
             TimeoutMs = (int)nodes.Timeout.TotalMilliseconds,
         });
 

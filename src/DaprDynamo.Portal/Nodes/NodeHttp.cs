@@ -2,6 +2,7 @@ using System.Text;
 using DaprDynamo.Client;
 using DaprDynamo.Dapr;
 using DaprDynamo.Portal.Configuration;
+using DaprDynamo.ServiceDefaults.Credentials;
 using DaprDynamo.ServiceDefaults.Watches;
 
 namespace DaprDynamo.Portal.Nodes;
@@ -10,13 +11,20 @@ namespace DaprDynamo.Portal.Nodes;
 internal static class NodeHttp
 {
     /// <summary>Creates the client for the nodes' admin API.</summary>
-    internal static DaprDynamoAdminClient CreateClient(PortalOptions options, DaprSettings dapr) => new(
-        options.Transport == TransportKind.Dapr ? new SidecarErrorHandler(CreateHandler(options, dapr)) : CreateHandler(options, dapr),
-        options.ClusterToken,
-        TimeSpan.FromMilliseconds(options.NodeTimeoutMs));
+    internal static DaprDynamoAdminClient CreateClient(PortalOptions options, PortalTokens tokens, DaprSettings dapr)
+    {
+        var handler = new CurrentTokenHandler(CreateHandler(options, dapr), () => tokens.ClusterToken);
+        return new(
+            options.Transport == TransportKind.Dapr ? new SidecarErrorHandler(handler) : handler,
+            clusterToken: null,
+            TimeSpan.FromMilliseconds(options.NodeTimeoutMs));
+    }
 
-    /// <summary>Creates the message handler for the configured transport.</summary>
-    internal static HttpMessageHandler CreateHandler(PortalOptions options, DaprSettings dapr) =>
+    /// <summary>Creates the message handler for the nodes' key API. A request that has a token of its own keeps it.</summary>
+    internal static HttpMessageHandler CreateKeyHandler(PortalOptions options, PortalTokens tokens, DaprSettings dapr) =>
+        new CurrentTokenHandler(CreateHandler(options, dapr), () => tokens.ApiToken);
+
+    private static HttpMessageHandler CreateHandler(PortalOptions options, DaprSettings dapr) =>
         options.Transport == TransportKind.Dapr
             ? Invocation.CreateHandler(dapr, new UnmeasuredWaitsHandler(CreateDirect))
             : new UnmeasuredWaitsHandler(CreateDirect);

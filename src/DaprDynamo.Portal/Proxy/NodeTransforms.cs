@@ -20,18 +20,13 @@ internal static class NodeTransforms
 
     private static readonly ReverseProxyPropagator Propagator = new(DistributedContextPropagator.Current);
 
-    internal static void AddNodeTransforms(this TransformBuilderContext transforms, string apiToken, SignInRegistry signIns)
+    internal static void AddNodeTransforms(this TransformBuilderContext transforms, SignInRegistry signIns)
     {
         transforms.AddRequestHeaderRemove(HeaderNames.Cookie);
-        transforms.AddRequestHeaderRemove(HeaderNames.Authorization);
         // Remove the Origin header, which the portal has already checked. A node would reject requests from the portal's own pages as
         // cross-origin.
         transforms.AddRequestHeaderRemove(HeaderNames.Origin);
         transforms.AddRequestHeaderRemove(CrossOriginGuard.FetchSiteHeaderName);
-        if (apiToken.Length > 0)
-        {
-            transforms.AddRequestHeader(HeaderNames.Authorization, $"Bearer {apiToken}", append: false);
-        }
 
         // Remove the Expect header. The portal has already read the body, so the node need not send 100 Continue.
         transforms.AddRequestHeaderRemove(HeaderNames.Expect);
@@ -86,10 +81,18 @@ internal static class NodeTransforms
             headers.Remove(name);
         }
 
+        // A named client's request keeps its token. Any other request gets the portal's token when it is sent.
+        // The token is not copied from the headers, because a caller could remove it there by naming it in Connection.
+        headers.Remove(HeaderNames.Authorization);
+        if (context.Features.Get<ForwardedToken>() is { } token)
+        {
+            headers.TryAddWithoutValidation(HeaderNames.Authorization, $"Bearer {token.Secret}");
+        }
+
         headers.Remove(CorrelationId.HeaderName);
         headers.Add(CorrelationId.HeaderName, context.TraceIdentifier);
         headers.Remove(RequestCaller.HeaderName);
-        headers.TryAddWithoutValidation(RequestCaller.HeaderName, RequestCaller.Describe(context));
+        headers.TryAddWithoutValidation(RequestCaller.HeaderName, RequestCaller.DescribeForNode(context));
         Propagator.Inject(Activity.Current, request, static (carrier, name, value) =>
             ((HttpRequestMessage)carrier!).Headers.TryAddWithoutValidation(name, value));
     }

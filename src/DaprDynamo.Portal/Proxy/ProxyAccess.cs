@@ -16,7 +16,7 @@ internal sealed class ProxyAccess(PortalOptions options, IAuthorizationService a
     /// <returns>The rejection; null if the request may continue.</returns>
     internal async Task<Problem?> AdmitAsync(HttpContext context)
     {
-        if (!await SatisfiesPolicyAsync(context, Policies.ViewPolicy))
+        if (!IsAuthorizedByNodes(context) && !await SatisfiesPolicyAsync(context, Policies.ViewPolicy))
         {
             var isMonitor = await SatisfiesPolicyAsync(context, Policies.HealthPolicy);
             return isMonitor ? Problem.MonitorRole : BearerHandler.GetRejection(context);
@@ -36,7 +36,7 @@ internal sealed class ProxyAccess(PortalOptions options, IAuthorizationService a
     private async Task<Problem?> EnforceReadOnlyAccessAsync(HttpContext context)
     {
         var effect = RequestEffects.Of(context.Request);
-        if (effect == RequestEffect.Read || await SatisfiesPolicyAsync(context, Policies.ModifyPolicy))
+        if (effect == RequestEffect.Read || await MayModifyAsync(context))
         {
             return null;
         }
@@ -49,6 +49,11 @@ internal sealed class ProxyAccess(PortalOptions options, IAuthorizationService a
 
         return options.ReadOnly ? Problem.ReadOnly : Problem.ReadOnlyToken;
     }
+
+    private static bool IsAuthorizedByNodes(HttpContext context) => context.Features.Get<ForwardedToken>() is not null;
+
+    private async Task<bool> MayModifyAsync(HttpContext context) =>
+        IsAuthorizedByNodes(context) ? !options.ReadOnly : await SatisfiesPolicyAsync(context, Policies.ModifyPolicy);
 
     private async Task<bool> SatisfiesPolicyAsync(HttpContext context, string policy) =>
         (await authorization.AuthorizeAsync(context.User, policy)).Succeeded;

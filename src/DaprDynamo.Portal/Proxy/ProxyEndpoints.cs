@@ -24,6 +24,7 @@ internal sealed class ProxyEndpoints(
     ProxyAccess access,
     ProxyAudit audit,
     SignInRegistry signIns,
+    TokenValidator tokens,
     IHostApplicationLifetime lifetime) : IDisposable
 {
     /// <summary>The limit of concurrent long polls and streams, as a multiple of the limit of other requests.</summary>
@@ -42,7 +43,7 @@ internal sealed class ProxyEndpoints(
     private readonly ConcurrencyLimiter _watchLimiter = new(
         new ConcurrencyLimiterOptions { PermitLimit = options.MaxProxyRequests * WatchToRequestLimitRatio, QueueLimit = 0 });
     private readonly HttpMessageInvoker _http = new(nodes, disposeHandler: false);
-    private readonly HttpTransformer _transformer = transforms.Create(transform => transform.AddNodeTransforms(options.ApiToken, signIns));
+    private readonly HttpTransformer _transformer = transforms.Create(transform => transform.AddNodeTransforms(signIns));
 
     private readonly ForwarderRequestConfig _forwarderConfig = new()
     {
@@ -160,6 +161,7 @@ internal sealed class ProxyEndpoints(
     private async ValueTask<ForwarderError> ForwardWatchAsync(HttpContext context)
     {
         context.OmitFromRequestDuration();
+        using var tokenUse = tokens.FindTokenOf(context.User)?.CountAsOpen();
 
         // Abort the request shortly after a shutdown or a sign-out. FailoverHandler ends the response body in both cases, but that does not
         // unblock a write to a client that has stopped reading.

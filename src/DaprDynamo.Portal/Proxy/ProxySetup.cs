@@ -1,4 +1,5 @@
 using DaprDynamo.Dapr;
+using DaprDynamo.Portal.Access;
 using DaprDynamo.Portal.Audit;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Live;
@@ -17,7 +18,10 @@ internal static class ProxySetup
         services.AddHttpForwarder();
         services.AddSingleton(provider => new FailoverHandler(
             new ClusterIdHandler(
-                NodeHttp.CreateHandler(provider.GetRequiredService<PortalOptions>(), provider.GetRequiredService<DaprSettings>()),
+                NodeHttp.CreateKeyHandler(
+                    provider.GetRequiredService<PortalOptions>(),
+                    provider.GetRequiredService<PortalTokens>(),
+                    provider.GetRequiredService<DaprSettings>()),
                 provider.GetRequiredService<LiveCluster>()),
             provider.GetRequiredService<PortalOptions>(),
             provider.GetRequiredService<LiveCluster>(),
@@ -30,6 +34,7 @@ internal static class ProxySetup
         services.AddPollSource<RelayedErrorTracker>();
         services.AddSingleton(provider => new ClientRateLimiter(provider.GetRequiredService<PortalOptions>()));
         services.AddSingleton(new RequestBodyReader());
+        services.AddSingleton<INamedClients, NamedClients>();
         services.AddSingleton<ProxyAccess>();
         services.AddSingleton<RenewalAudit>();
         services.AddHostedService(provider => provider.GetRequiredService<RenewalAudit>());

@@ -1,3 +1,4 @@
+using DaprDynamo.ServiceDefaults.Credentials;
 using DaprDynamo.ServiceDefaults.Health;
 using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http;
@@ -11,6 +12,7 @@ internal sealed class RequestLog(Serilog.ILogger hostLogger)
 {
     // Earlier releases logged these events through Serilog's middleware. Operators' queries and level overrides refer to its name.
     private const string SourceContext = "Serilog.AspNetCore.RequestLoggingMiddleware";
+    private const string Template = "{RequestMethod} {Route} responded {StatusCode} in {Elapsed:0.0} ms";
 
     private readonly Serilog.ILogger _logger = hostLogger.ForContext(Serilog.Core.Constants.SourceContextPropertyName, SourceContext);
 
@@ -26,14 +28,16 @@ internal sealed class RequestLog(Serilog.ILogger hostLogger)
             return;
         }
 
-        _logger.Write(
-            level,
-            failure,
-            "{RequestMethod} {Route} responded {StatusCode} in {Elapsed:0.0} ms",
-            context.Request.Method,
-            RouteOf(context),
-            failure is null ? context.Response.StatusCode : StatusCodes.Status500InternalServerError,
-            duration.TotalMilliseconds);
+        var status = failure is null ? context.Response.StatusCode : StatusCodes.Status500InternalServerError;
+        object[] values = [context.Request.Method, RouteOf(context), status, duration.TotalMilliseconds];
+        if (context.Features.Get<NamedClient>() is { } client)
+        {
+            _logger.Write(level, failure, Template + " to {Client}", [.. values, client.Name]);
+        }
+        else
+        {
+            _logger.Write(level, failure, Template, values);
+        }
     }
 
     private static LogEventLevel LevelOf(HttpContext context, Exception? failure) => context.Response.StatusCode switch

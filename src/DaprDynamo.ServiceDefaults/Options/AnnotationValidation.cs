@@ -9,13 +9,17 @@ internal sealed class AnnotationValidation<T>(string section) : IValidateOptions
 {
     public ValidateOptionsResult Validate(string? name, T options)
     {
-        var results = new List<ValidationResult>();
-        if (Validator.TryValidateObject(options, new ValidationContext(options), results, validateAllProperties: true))
-        {
-            return ValidateOptionsResult.Success;
-        }
+        var failures = FindFailures(section, options).ToList();
+        return failures.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(failures);
+    }
 
-        return ValidateOptionsResult.Fail(results.Select(result =>
+    private static IEnumerable<string> FindFailures(string section, object options)
+    {
+        var results = new List<ValidationResult>();
+        Validator.TryValidateObject(options, new ValidationContext(options), results, validateAllProperties: true);
+        var inSubsections = SettingShape.SettingsOf(options.GetType()).Where(static setting => SettingShape.IsSection(setting.PropertyType))
+            .SelectMany(setting => FindFailures($"{section}:{setting.Name}", setting.GetValue(options)!));
+        return inSubsections.Concat(results.Select(result =>
         {
             var keys = string.Join(", ", result.MemberNames.Select(member => $"'{section}:{member}'"));
             return $"{keys}: {result.ErrorMessage?.TrimEnd('.')}";

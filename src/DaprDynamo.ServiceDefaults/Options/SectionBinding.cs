@@ -60,6 +60,12 @@ internal static class SectionBinding
 
         return namedSectionType is null
             ? FindErrorsInSection(key, type)
-            : key.GetChildren().SelectMany(named => FindErrorsInSetting(named, namedSectionType));
+            : key.GetChildren().SelectMany(named => FindErrorsInNamedSection(named, namedSectionType));
     }
+
+    // The binder would skip a name without settings.
+    private static IEnumerable<string> FindErrorsInNamedSection(IConfigurationSection named, Type options) =>
+        string.IsNullOrEmpty(named.Value) && !named.GetChildren().Any()
+            ? [$"'{named.Path}' is empty"]
+            : FindErrorsInSetting(named, options);
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.ServiceDefaults.Credentials;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 
@@ -7,8 +8,9 @@ namespace DaprDynamo.ServiceDefaults.Requests;
 
 /// <summary>
 /// Names the caller of a request: the name that a portal passed on, else the Dapr app ID, else the user agent and address, such as
-/// <c>curl/8.5.0 at 10.0.0.7</c>. A client can choose its name, so the name is a label for operators and never proof of identity. It has at
-/// most <see cref="MaxLength"/> printable ASCII characters.
+/// <c>curl/8.5.0 at 10.0.0.7</c>. A caller can choose these, so they are a label for operators and never proof of identity. The name of an
+/// authenticated client precedes them, as in <c>cart: curl/8.5.0 at 10.0.0.7</c>. A name has at most <see cref="MaxLength"/> printable
+/// ASCII characters.
 /// </summary>
 public static class RequestCaller
 {
@@ -31,6 +33,14 @@ public static class RequestCaller
         return new string(buffer[..Write(context, buffer)]);
     }
 
+    /// <summary>Returns the caller's name without the name of its authenticated client, which a node adds itself.</summary>
+    public static string DescribeForNode(HttpContext context)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        Span<char> buffer = stackalloc char[MaxLength];
+        return new string(buffer[..WriteLabel(context, buffer)]);
+    }
+
     /// <summary>Writes the caller's name without allocating a string.</summary>
     /// <param name="context">The request.</param>
     /// <param name="destination">A buffer of <see cref="MaxLength"/> characters.</param>
@@ -38,13 +48,25 @@ public static class RequestCaller
     public static int Write(HttpContext context, Span<char> destination)
     {
         ArgumentNullException.ThrowIfNull(context);
+        if (context.Features.Get<NamedClient>() is not { } client)
+        {
+            return WriteLabel(context, destination);
+        }
+
+        var length = CopyPrintable(client.Name, destination);
+        length += CopyPrintable(": ", destination[length..]);
+        return length + WriteLabel(context, destination[length..]);
+    }
+
+    private static int WriteLabel(HttpContext context, Span<char> destination)
+    {
         var headers = context.Request.Headers;
         if ((FirstValue(headers[HeaderName]) ?? FirstValue(headers[DaprAppIdHeaderName])) is { } name)
         {
             return CopyPrintable(name, destination);
         }
 
-        var length = WriteProgram(headers, destination[..MaxUserAgentLength]);
+        var length = WriteProgram(headers, destination[..Math.Min(MaxUserAgentLength, destination.Length)]);
         if (context.Connection.RemoteIpAddress is not { } address)
         {
             return length;

@@ -19,6 +19,9 @@ internal sealed class LinkConnection(
 
     internal LinkFeatures Features => features;
 
+    /// <summary>Is cancelled when this node no longer uses the cluster token with which it opened the connection.</summary>
+    internal CancellationToken TokenReplaced { get; init; }
+
     /// <summary>Whether any frame has arrived since the handshake.</summary>
     internal bool HasReceivedFrame { get; private set; }
 

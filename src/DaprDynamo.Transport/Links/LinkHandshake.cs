@@ -25,9 +25,9 @@ internal static class LinkHandshake
     private const int MaxMessageSizeBytes = 4 * 1024;
 
     /// <summary>Runs the handshake on the connecting side.</summary>
-    /// <returns>The features that both nodes support.</returns>
+    /// <returns>The features that both nodes support, and <see cref="LinkTokens.OwnReplaced"/> of the token that was used.</returns>
     /// <exception cref="LinkRejectedException">The peer rejected the link, or did not prove that it knows the cluster token.</exception>
-    internal static async Task<LinkFeatures> OpenAsync(
+    internal static async Task<(LinkFeatures Features, CancellationToken TokenReplaced)> OpenAsync(
         IDuplexPipe pipe, LinkIdentity self, string peerId, CancellationToken cancellationToken)
     {
         var hello = new Hello
@@ -44,24 +44,25 @@ internal static class LinkHandshake
         var challenge = await ReadAsync(pipe.Input, FrameKind.Challenge, peerId, cancellationToken).ConfigureAwait(false);
 
         var helloBytes = hello.ToByteArray();
-        var ownProof = ProofOf(LinkProof.ForConnectingSide(self.Token, helloBytes, challenge));
+        var tokens = self.ReadTokens?.Invoke();
+        var ownProof = ProofOf(LinkProof.ForConnectingSide(tokens?.Own, helloBytes, challenge));
         await SendAsync(pipe.Output, FrameKind.Proof, ownProof, cancellationToken).ConfigureAwait(false);
         var welcome = await ReadAsync(pipe.Input, FrameKind.Welcome, peerId, cancellationToken).ConfigureAwait(false);
         var peerProof = Proof.Parser.ParseFrom(welcome);
-        if (!LinkProof.Verify(self.Token, peerProof.Proof_.Span, LinkProof.ForAcceptingSide(self.Token, helloBytes, challenge)))
+        if (tokens is not null && !LinkProof.Verify(peerProof.Proof_.Span, LinkProof.ForAcceptingSide(tokens.Own, helloBytes, challenge)))
         {
             throw new LinkRejectedException(new PeerFailure(
                 PeerFailureKind.Refused,
                 $"{peerId} did not prove that it knows the cluster token. All nodes need the same Dynamo:ClusterToken."));
         }
 
-        return (LinkFeatures)Challenge.Parser.ParseFrom(challenge).Features;
+        return ((LinkFeatures)Challenge.Parser.ParseFrom(challenge).Features, tokens?.OwnReplaced ?? CancellationToken.None);
     }
 
     /// <summary>Runs the handshake on the accepting side. If it rejects the peer, it sends the rejection before it returns.</summary>
-    /// <returns>The peer's hello, and the rejection; the rejection is null if the peer was accepted.</returns>
+    /// <returns>The peer's hello, the token that it used, if any, and the rejection, which is null if the peer was accepted.</returns>
     /// <exception cref="InvalidDataException">The peer sent something other than a handshake.</exception>
-    internal static async Task<(Hello Hello, Refusal? Refusal)> AcceptAsync(
+    internal static async Task<(Hello Hello, LinkToken? Token, Refusal? Refusal)> AcceptAsync(
         IDuplexPipe pipe, LinkIdentity self, bool isStopping, CancellationToken cancellationToken)
     {
         var helloBytes = await ReadAsync(pipe.Input, FrameKind.Hello, "", cancellationToken).ConfigureAwait(false);
@@ -76,19 +77,22 @@ internal static class LinkHandshake
             await SendAsync(pipe.Output, FrameKind.Challenge, challenge, cancellationToken).ConfigureAwait(false);
             var proofBytes = await ReadAsync(pipe.Input, FrameKind.Proof, hello.Sender, cancellationToken).ConfigureAwait(false);
             var challengeBytes = challenge.ToByteArray();
-            var expectedProof = LinkProof.ForConnectingSide(self.Token, helloBytes, challengeBytes);
-            var knowsToken = LinkProof.Verify(self.Token, Proof.Parser.ParseFrom(proofBytes).Proof_.Span, expectedProof);
-            rejection = RejectIfIdentityInvalid(hello, self, knowsToken);
+            var proof = Proof.Parser.ParseFrom(proofBytes).Proof_;
+            var tokens = self.ReadTokens?.Invoke();
+            var token = tokens?.Accepted.FirstOrDefault(
+                accepted => LinkProof.Verify(proof.Span, LinkProof.ForConnectingSide(accepted.Secret, helloBytes, challengeBytes)));
+            rejection = RejectIfIdentityInvalid(hello, self, knowsToken: tokens is null || token is not null);
             if (rejection is null)
             {
-                var ownProof = ProofOf(LinkProof.ForAcceptingSide(self.Token, helloBytes, challengeBytes));
+                // Respond with the peer's token, which may be the only one that it knows.
+                var ownProof = ProofOf(LinkProof.ForAcceptingSide(token?.Secret, helloBytes, challengeBytes));
                 await SendAsync(pipe.Output, FrameKind.Welcome, ownProof, cancellationToken).ConfigureAwait(false);
-                return (hello, null);
+                return (hello, token, null);
             }
         }
 
         await SendAsync(pipe.Output, FrameKind.Refusal, rejection, cancellationToken).ConfigureAwait(false);
-        return (hello, rejection);
+        return (hello, null, rejection);
     }
 
     /// <summary>Checks that both nodes support the negotiated protocol version.</summary>

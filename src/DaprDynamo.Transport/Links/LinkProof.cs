@@ -17,9 +17,9 @@ internal static class LinkProof
     /// <summary>Computes the HMAC with which the accepting node proves that it knows the cluster token.</summary>
     internal static byte[] ForAcceptingSide(string? token, byte[] hello, byte[] challenge) => Sign(token, 2, hello, challenge);
 
-    /// <summary>Verifies a proof in constant time. A node without a token accepts any proof.</summary>
-    internal static bool Verify(string? token, ReadOnlySpan<byte> presented, byte[] expected) =>
-        token is null || CryptographicOperations.FixedTimeEquals(presented, expected);
+    /// <summary>Verifies a proof in constant time.</summary>
+    internal static bool Verify(ReadOnlySpan<byte> presented, byte[] expected) =>
+        CryptographicOperations.FixedTimeEquals(presented, expected);
 
     private static byte[] Sign(string? token, byte side, byte[] hello, byte[] challenge)
     {

@@ -44,11 +44,13 @@ public sealed class LinkServer(
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(closed, _stopped.Token);
         try
         {
-            if (await AcceptAsync(pipe, from, ended.Token).ConfigureAwait(false) is not { } hello)
+            if (await AcceptAsync(pipe, from, ended.Token).ConfigureAwait(false) is not var (hello, token))
             {
                 return true;
             }
 
+            using var use = token?.BeginUse(hello.Sender);
+            using var endedOrRevoked = CancellationTokenSource.CreateLinkedTokenSource(ended.Token, token?.Revoked ?? default);
             var link = new InboundLink(handler, hello.Sender, pipe, options, _inFlightSizeBytes, time, logger);
             _links[link] = true;
             try
@@ -58,7 +60,7 @@ public sealed class LinkServer(
                     link.SendGoAway();
                 }
 
-                await link.RunAsync(ended.Token).ConfigureAwait(false);
+                await link.RunAsync(endedOrRevoked.Token).ConfigureAwait(false);
                 return true;
             }
             finally
@@ -92,16 +94,16 @@ public sealed class LinkServer(
     /// <inheritdoc/>
     public void Dispose() => _stopped.Dispose();
 
-    private async Task<Hello?> AcceptAsync(IDuplexPipe pipe, string from, CancellationToken closed)
+    private async Task<(Hello Hello, LinkToken? Token)?> AcceptAsync(IDuplexPipe pipe, string from, CancellationToken closed)
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromMilliseconds(options.HandshakeTimeoutMs), time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, closed);
-        var (hello, rejection) = await LinkHandshake.AcceptAsync(pipe, self, _isStopping, linked.Token).ConfigureAwait(false);
+        var (hello, token, rejection) = await LinkHandshake.AcceptAsync(pipe, self, _isStopping, linked.Token).ConfigureAwait(false);
         switch (rejection?.Reason)
         {
             case null:
                 _alerts.Resolve(hello.Sender);
-                return hello;
+                return (hello, token);
             case Refusal.Types.Reason.Token:
                 _alerts.Warn(
                     "token",

@@ -122,6 +122,7 @@ internal sealed class OutboundLink(
         await using (connection.ConfigureAwait(false))
         {
             OnConnected(connection);
+            using var onTokenReplaced = connection.TokenReplaced.Register(() => DrainConnection(connection));
             var reason = await ReadAsync(connection).ConfigureAwait(false);
             OnConnectionLost(connection, reason);
         }

@@ -124,9 +124,9 @@ public sealed class PeerLinks : IReplicaTransport, IDisposable
         try
         {
             connection = await _carrier.ConnectAsync(nodeId, address, linked.Token).ConfigureAwait(false);
-            var features = await LinkHandshake.OpenAsync(connection, _self, nodeId, linked.Token).ConfigureAwait(false);
+            var (features, tokenReplaced) = await LinkHandshake.OpenAsync(connection, _self, nodeId, linked.Token).ConfigureAwait(false);
             _rejectionLog.OnConnected(nodeId);
-            return new LinkConnection(connection, features, _options, Traffic, _time);
+            return new LinkConnection(connection, features, _options, Traffic, _time) { TokenReplaced = tokenReplaced };
         }
         catch (Exception failure)
         {

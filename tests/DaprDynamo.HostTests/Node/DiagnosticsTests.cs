@@ -147,12 +147,13 @@ public sealed class DiagnosticsTests
     [InlineData("OTHER_KEY", "s3cr3t-key", "node-1 sent (hidden)")]
     [InlineData("Dynamo:ClusterToken", "abc", "node-1 sent (hidden)")]
     [InlineData("DAPR_API_TOKEN", "abc", "node-1 sent (hidden)")]
+    [InlineData("Dynamo:Clients:cart:Tokens:0", "abc", "node-1 sent (hidden)")]
     [InlineData("CONSUL_HTTP_AUTH", "ann:abc", "node-1 sent (hidden)")]
     public void Short_value_is_a_secret_only_in_a_setting_that_the_node_reads(string name, string value, string expected)
     {
         var configuration = new ConfigurationBuilder().AddInMemoryCollection([new(name, value)]).Build();
 
-        Assert.Equal(expected, new SecretRedactor(configuration).Redact($"node-1 sent {value}"));
+        Assert.Equal(expected, new SecretRedactor(configuration, () => []).Redact($"node-1 sent {value}"));
     }
 
     [Fact]

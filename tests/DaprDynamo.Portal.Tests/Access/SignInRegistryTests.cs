@@ -21,7 +21,7 @@ public sealed class SignInRegistryTests
         var expiry = time.GetUtcNow().AddHours(1);
         var options = new PortalOptions { DataDirectory = folder.Path, Token = "secret" };
         var directory = new CookieStateDirectory(options, time, NullLogger<CookieStateDirectory>.Instance);
-        var signIns = new SignInRegistry(directory, time, disk);
+        var signIns = new SignInRegistry(directory, new(new(new())), time, disk);
         await signIns.RegisterSignInAsync(UserWith("ended"), expiry);
 
         // A directory in the file's place makes the write fail, and logging that failure hangs.
@@ -36,7 +36,7 @@ public sealed class SignInRegistryTests
 
         disk.Release();
         await Poll.UntilAsync(
-            () => ActiveIn(new SignInRegistry(directory, time, NullLogger<SignInRegistry>.Instance)) == (false, true),
+            () => ActiveIn(new SignInRegistry(directory, new(new(new())), time, NullLogger<SignInRegistry>.Instance)) == (false, true),
             () => "The changes were not saved.");
     }
 

@@ -69,7 +69,7 @@ public sealed class KeyServiceTests
     {
         options ??= new PortalOptions { Nodes = ["http://n1:80", "http://n2:80"] };
         using var nodes = new FailoverHandler(handler, options, new LiveCluster(), NullLogger<FailoverHandler>.Instance);
-        await new KeyService(nodes, options).PutAsync("cart", Value, "clock", quorum: null);
+        await new KeyService(nodes).PutAsync("cart", Value, "clock", quorum: null);
     }
 
     private static HttpResponseMessage Written() =>

@@ -36,11 +36,14 @@ public partial class LayerTests
         ],
         ["DaprDynamo.Backup"] = ["Text", "Entries", "Transfer", "Files", "Formats"],
         ["DaprDynamo.ServiceDefaults"] =
-            ["Options", "Startup", "Health", "Telemetry", "Logging", "Guard", "Problems", "Refusals", "Watches", "Requests", "Docs"],
+        [
+            "Options", "Credentials", "Startup", "Health", "Telemetry", "Logging", "Guard", "Problems", "Refusals", "Watches", "Requests",
+            "Docs",
+        ],
         ["DaprDynamo.Node"] =
         [
-            "Configuration", "Hosting", "Diagnostics", "Telemetry", "PublicApi.Problems", "PublicApi.Admission", "PublicApi.Requests",
-            "PublicApi.Responses", "PublicApi.Listing", "PublicApi.Watches", "PublicApi", "Admin",
+            "Configuration", "Access", "Hosting", "Diagnostics", "Telemetry", "PublicApi.Problems", "PublicApi.Admission",
+            "PublicApi.Requests", "PublicApi.Responses", "PublicApi.Listing", "PublicApi.Watches", "PublicApi", "Admin",
         ],
         ["DaprDynamo.Portal"] =
         [

@@ -20,23 +20,20 @@ public class SettingsFileTests
     public void Portal_settings_documentation_is_up_to_date_with_PortalOptions() =>
         Snapshot.AssertUpToDate(
             "src/docs/portal-settings.md",
-            TextOf<PortalOptions>("the portal", PortalOptions.Section, "ReadOnly", "true", OidcSettings));
+            TextOf<PortalOptions>("the portal", PortalOptions.Section, "ReadOnly", "true"));
 
     [Fact]
     public void Every_setting_is_documented() => Assert.All(
         [
             .. SettingDescription.OfOptions<NodeOptions>(NodeOptions.Section),
-            .. SettingDescription.OfOptions<PortalOptions>(PortalOptions.Section), .. OidcSettings, .. Shared,
+            .. SettingDescription.OfOptions<PortalOptions>(PortalOptions.Section), .. Shared,
         ],
         setting => Assert.NotEmpty(setting.Summary));
-
-    private static IEnumerable<SettingDescription> OidcSettings => SettingDescription.OfOptions<OidcOptions>(OidcOptions.Section);
 
     private static IEnumerable<SettingDescription> Shared =>
         [.. SettingDescription.FromKeyConstants(typeof(HostSettings)), .. SettingDescription.FromKeyConstants(typeof(SidecarVariables))];
 
-    private static string TextOf<TOptions>(
-        string host, string section, string example, string value, params IEnumerable<SettingDescription> subsections)
+    private static string TextOf<TOptions>(string host, string section, string example, string value)
         where TOptions : new()
     {
         var text = new StringBuilder().Append($"""
@@ -51,7 +48,7 @@ public class SettingsFileTests
             |---|---|---|---|---|
 
             """);
-        foreach (var setting in SettingDescription.OfOptions<TOptions>(section).Concat(subsections))
+        foreach (var setting in SettingDescription.OfOptions<TOptions>(section))
         {
             var moreKeys = setting.Type == "list" ? ", `:1`, ..." : "";
             var defaultValue = setting.Default.Length > 0 ? $"`{setting.Default}`" : "";

@@ -25,12 +25,15 @@ internal sealed class PeerServer : IPeerRequestHandler, IDisposable
     private int _handled;
 
     internal PeerServer(
-        Func<PeerRequest, CancellationToken, Task<PeerResponse>> handle, TransportOptions? options = null, string? token = null)
+        Func<PeerRequest, CancellationToken, Task<PeerResponse>> handle,
+        TransportOptions? options = null,
+        string? token = null,
+        Func<LinkTokens?>? readTokens = null)
     {
         _handle = handle;
         Links = new LinkServer(
             this,
-            new LinkIdentity(ServerId, Cluster, token),
+            new LinkIdentity(ServerId, Cluster, readTokens ?? (() => TokensOf(token))),
             options ?? new TransportOptions(),
             TimeProvider.System,
             NullLogger<LinkServer>.Instance);
@@ -65,15 +68,19 @@ internal sealed class PeerServer : IPeerRequestHandler, IDisposable
         string? token = null,
         ILogger<PeerLinks>? logger = null,
         ILinkCarrier? carrier = null,
-        TimeProvider? time = null) =>
+        TimeProvider? time = null,
+        Func<LinkTokens?>? readTokens = null) =>
         new(
             carrier ?? Carrier,
-            new LinkIdentity(ClientId, cluster, token),
+            new LinkIdentity(ClientId, cluster, readTokens ?? (() => TokensOf(token))),
             options ?? new TransportOptions(),
             time ?? TimeProvider.System,
             logger ?? NullLogger<PeerLinks>.Instance);
 
     internal static Deadline InSeconds(double seconds) => Deadline.After(TimeSpan.FromSeconds(seconds), TimeProvider.System);
+
+    private static LinkTokens? TokensOf(string? token) =>
+        token is null ? null : new(token, [new(token, static _ => null, CancellationToken.None)], CancellationToken.None);
 }
 
 /// <summary>Lets tests send a request to the <see cref="PeerServer"/> without naming the member and deadline each time.</summary>

@@ -1,5 +1,5 @@
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.Node.Configuration;
+using DaprDynamo.Node.Access;
 using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.ServiceDefaults.Guard;
 
@@ -9,7 +9,7 @@ namespace DaprDynamo.Node.PublicApi.Admission;
 /// Protects routes that need no token against cross-origin requests (CSRF and DNS rebinding). Routes with a token are safe already, because
 /// another site does not know the token, and browsers do not send it automatically.
 /// </summary>
-internal sealed class CrossOriginGuardMiddleware(RequestDelegate next, NodeOptions options, CrossOriginGuard pages)
+internal sealed class CrossOriginGuardMiddleware(RequestDelegate next, NodeTokens tokens, CrossOriginGuard pages)
 {
     public Task InvokeAsync(HttpContext context)
     {
@@ -28,5 +28,5 @@ internal sealed class CrossOriginGuardMiddleware(RequestDelegate next, NodeOptio
     }
 
     private bool IsRouteProtectedByToken(HttpRequest request) =>
-        (request.Path.StartsWithSegments("/v1", StringComparison.OrdinalIgnoreCase) ? options.ApiToken : options.ClusterToken).Length > 0;
+        request.Path.StartsWithSegments("/v1", StringComparison.OrdinalIgnoreCase) ? tokens.RequiresApiToken : tokens.RequiresClusterToken;
 }

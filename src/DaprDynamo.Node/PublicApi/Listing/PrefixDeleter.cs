@@ -28,7 +28,7 @@ internal sealed class PrefixDeleter(KeyPageReader pages, RunningNode running, Re
     /// <summary>The number of concurrent deletes. It is low, so that a delete by prefix barely slows down other clients.</summary>
     private const int MaxConcurrentDeletes = 16;
 
-    internal async Task<PrefixDeleteResult> RunAsync(ListRequest request, CancellationToken cancellationToken)
+    internal async Task<PrefixDeleteResult> RunAsync(ListRequest request, string caller, CancellationToken cancellationToken)
     {
         // Keep the count outside the try block, so that the audit log reports the deleted keys even if the client disconnects.
         var deleted = 0L;
@@ -48,7 +48,7 @@ internal sealed class PrefixDeleter(KeyPageReader pages, RunningNode running, Re
         {
             if (!request.IsDryRun)
             {
-                audit.PrefixDeleted(request.Prefix?.ToString() ?? "", deleted, outcome);
+                audit.PrefixDeleted(request.Prefix?.ToString() ?? "", deleted, outcome, caller);
             }
         }
     }

@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Node.Access;
 using Microsoft.Extensions.Primitives;
 
 namespace DaprDynamo.Node.PublicApi.Requests;
@@ -8,7 +9,9 @@ namespace DaprDynamo.Node.PublicApi.Requests;
 /// <param name="IsAtomic">Whether they form a transaction.</param>
 /// <param name="Defaults">The options in the query.</param>
 /// <param name="IdempotencyKey">The header; empty if it was not sent.</param>
-internal sealed record BatchRequest(IReadOnlyList<BatchItem> Items, bool IsAtomic, OperationOptions Defaults, StringValues IdempotencyKey)
+/// <param name="Rights">The caller's rights, against which each operation is checked.</param>
+internal sealed record BatchRequest(
+    IReadOnlyList<BatchItem> Items, bool IsAtomic, OperationOptions Defaults, StringValues IdempotencyKey, KeyRights Rights)
 {
     /// <summary>Fills in the options that an operation takes, but does not set, from the query.</summary>
     internal OperationOptions OptionsOf(BatchItem item)

@@ -1,9 +1,9 @@
 using System.Text.Json;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.ServiceDefaults.Guard;
-using Microsoft.Extensions.Primitives;
 
 namespace DaprDynamo.Node.PublicApi.Requests;
 
@@ -51,7 +51,7 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
             }
 
             var (items, isAtomic) = BatchBody.Parse(body);
-            return (new(items, isAtomic, defaults, idempotencyKey), null);
+            return (new(items, isAtomic, defaults, idempotencyKey, context.GetRights()), null);
         }
         catch (BadHttpRequestException tooLarge) when (tooLarge.StatusCode == StatusCodes.Status413PayloadTooLarge)
         {
@@ -79,7 +79,7 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
     private BatchPart[] ValidateOperations(BatchRequest request)
     {
         var items = request.Items;
-        BatchPart[] parts = [.. items.Select(item => ValidateOperation(item, request.OptionsOf(item), request.IdempotencyKey))];
+        BatchPart[] parts = [.. items.Select(item => ValidateOperation(item, request))];
 
         // Find the writes that use the batch's idempotency key instead of their own. Identical writes among them are given distinct request
         // IDs below, because they would otherwise be mistaken for retries of each other.
@@ -108,15 +108,16 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
     /// <summary>
     /// Validates one operation of a batch, and converts it for the engine. A write without its own idempotency key uses that of the batch.
     /// </summary>
-    private BatchPart ValidateOperation(BatchItem item, OperationOptions options, StringValues idempotencyKey)
+    private BatchPart ValidateOperation(BatchItem item, BatchRequest request)
     {
         if (item.IsCheck)
         {
             return new(null, Problem.BadRequest("'check' is valid only in a transaction, which has \"atomic\": true."));
         }
 
+        var options = request.OptionsOf(item);
         var hasOwnKey = options.IdempotencyKey.Count > 0;
-        options = hasOwnKey ? options : options with { IdempotencyKey = idempotencyKey, IsIdempotencyKeyBatchWide = true };
+        options = hasOwnKey ? options : options with { IdempotencyKey = request.IdempotencyKey, IsIdempotencyKeyBatchWide = true };
         if (item.Problem is { } problem
             || !OperationRules.TryCreateOperation(item.Method, item.Key!, options, out var operation, out problem))
         {
@@ -131,6 +132,6 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
         var (parsed, rejection) = operation is WriteKey write
             ? rules.ApplyBodyAndOptionsToWrite(item.Method, write, options, item.Body)
             : rules.ApplyTimeToLive(operation, options);
-        return new(parsed, rejection);
+        return parsed?.Authorize(request.Rights) is { } denial ? new(null, denial) : new(parsed, rejection);
     }
 }

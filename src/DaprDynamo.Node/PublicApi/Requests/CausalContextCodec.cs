@@ -1,8 +1,10 @@
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.Node.Access;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Problems;
+using DaprDynamo.ServiceDefaults.Credentials;
 
 namespace DaprDynamo.Node.PublicApi.Requests;
 
@@ -11,52 +13,62 @@ namespace DaprDynamo.Node.PublicApi.Requests;
 /// key that every member derives from the cluster's name, ID and shared secret. Any node can therefore verify any clock locally, and a
 /// client cannot forge a clock that claims writes that never happened.
 /// </summary>
-internal sealed class CausalContextCodec(NodeOptions options, RunningNode running)
+internal sealed class CausalContextCodec(NodeOptions options, NodeTokens tokens, RunningNode running)
 {
-    private CachedTokens? _cachedTokenCodec;
+    private Signers? _signers;
 
     /// <summary>
     /// Encodes the versions of a key that a client has seen (its causal context) as the opaque <c>clock</c> string of the public API.
     /// </summary>
     internal string Encode(Key key, VersionVector seen) =>
-        (GetTokenCodec() ?? throw new InvalidOperationException(
-            "The node has not joined a cluster yet, so it cannot return a key's clock.")).Encode(key, seen);
+        (GetSigners() ?? throw new InvalidOperationException(
+            "The node has not joined a cluster yet, so it cannot return a key's clock."))[0].Codec.Encode(key, seen);
 
     /// <summary>Verifies and decodes a client's clock token.</summary>
     /// <returns>The problem; null if the clock is valid.</returns>
     internal Problem? Decode(Key key, string? clock, out VersionVector seen)
     {
         seen = VersionVector.Empty;
-        if (GetTokenCodec() is not { } tokens)
+        if (GetSigners() is not { } signers)
         {
             return Problem.NotServing(running.Node.NotServingReason);
         }
 
-        if (!tokens.TryDecode(key, clock, out var read))
+        foreach (var (token, codec) in signers)
         {
-            return Problem.BadClock;
+            if (codec.TryDecode(key, clock, out var read))
+            {
+                token?.RecordUse("a client's vector clock", static caller => caller);
+                seen = read;
+                return null;
+            }
         }
 
-        seen = read;
-        return null;
+        return Problem.BadClock;
     }
 
-    private ContextTokens? GetTokenCodec()
+    /// <summary>Returns a codec for each accepted cluster token, starting with the node's own; null until the node has joined.</summary>
+    private Signer[]? GetSigners()
     {
         if (running.Node.ClusterId is not { } clusterId)
         {
             return null;
         }
 
-        var cached = _cachedTokenCodec;
-        if (cached?.ClusterId != clusterId)
+        var accepted = tokens.Cluster.All;
+        var cached = _signers;
+        if (cached?.ClusterId != clusterId || !ReferenceEquals(cached.Tokens, accepted))
         {
-            cached = new CachedTokens(clusterId, new ContextTokens(options.ClusterName, clusterId, options.ClusterToken));
-            _cachedTokenCodec = cached;
+            var signers = accepted.DefaultIfEmpty()
+                .Select(token => new Signer(token, new(options.ClusterName, clusterId, token?.Secret ?? "")));
+            cached = new(clusterId, accepted, [.. signers]);
+            _signers = cached;
         }
 
-        return cached.Tokens;
+        return cached.All;
     }
 
-    private sealed record CachedTokens(string ClusterId, ContextTokens Tokens);
+    private readonly record struct Signer(AcceptedToken<object>? Token, ContextTokens Codec);
+
+    private sealed record Signers(string ClusterId, IReadOnlyList<AcceptedToken<object>> Tokens, Signer[] All);
 }

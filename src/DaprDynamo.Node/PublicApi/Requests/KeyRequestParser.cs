@@ -3,17 +3,24 @@ using System.Text.Json;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.ServiceDefaults.Guard;
 
 namespace DaprDynamo.Node.PublicApi.Requests;
 
-/// <summary>Parses and validates a request to <c>/v1/{key}</c>, and converts it to an operation for the engine.</summary>
+/// <summary>Parses, validates and authorizes a request to <c>/v1/{key}</c>, and converts it to an operation for the engine.</summary>
 internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader bodies)
 {
     /// <summary>Reads a single-key request, including its body, and converts it to an operation.</summary>
     /// <returns>Either the operation or the problem.</returns>
     internal async ValueTask<(ParsedOperation? Asked, Problem? Problem)> ReadAsync(HttpContext context)
+    {
+        var (parsed, problem) = await ParseAsync(context);
+        return parsed?.Authorize(context.GetRights()) is { } denial ? (null, denial) : (parsed, problem);
+    }
+
+    private async ValueTask<(ParsedOperation? Asked, Problem? Problem)> ParseAsync(HttpContext context)
     {
         var request = context.Request;
         if (!TryReadKey(context, out var key, out var problem))

@@ -2,6 +2,8 @@ using System.Globalization;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Node.Access;
+using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.ServiceDefaults.Guard;
 
@@ -36,7 +38,7 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
     /// <summary>Whether a delete only counts the keys.</summary>
     internal bool IsDryRun { get; private init; }
 
-    /// <summary>Parses a request to <see cref="KeyEndpoint.List"/>, <c>Watch</c> or <c>DeletePrefix</c>.</summary>
+    /// <summary>Parses and authorizes a request to <see cref="KeyEndpoint.List"/>, <c>Watch</c> or <c>DeletePrefix</c>.</summary>
     /// <returns>Either the request or the problem.</returns>
     internal static async Task<(ListRequest? Request, Problem? Problem)> ReadAsync(
         HttpRequest request, KeyEndpoint endpoint, RequestBodyReader bodies)
@@ -56,9 +58,19 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
             return (null, unknown);
         }
 
-        return QueryOptions.TryRead(request, endpoint, out var options, out var problem)
-            ? Parse(parameters, endpoint, new(options.Quorum, options.IsStrong))
-            : (null, problem);
+        if (!QueryOptions.TryRead(request, endpoint, out var options, out var problem))
+        {
+            return (null, problem);
+        }
+
+        (var parsed, problem) = Parse(parameters, endpoint, new(options.Quorum, options.IsStrong));
+        if (parsed is null)
+        {
+            return (null, problem);
+        }
+
+        var right = endpoint == KeyEndpoint.DeletePrefix && !parsed.IsDryRun ? KeyRight.Write : KeyRight.Read;
+        return request.HttpContext.GetRights().CheckPrefix(right, parsed.Prefix) is { } denial ? (null, denial) : (parsed, null);
     }
 
     private static (ListRequest? Request, Problem? Problem) Parse(

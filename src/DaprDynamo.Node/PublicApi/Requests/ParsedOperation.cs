@@ -1,4 +1,7 @@
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Node.Access;
+using DaprDynamo.Node.PublicApi.Admission;
+using DaprDynamo.Node.PublicApi.Problems;
 using Microsoft.Extensions.Primitives;
 
 namespace DaprDynamo.Node.PublicApi.Requests;
@@ -15,6 +18,11 @@ internal sealed record ParsedOperation(KeyOperation Operation, Preconditions Con
     /// a JSON Pointer.
     /// </summary>
     internal JsonPointer? TtlJsonPointer { get; init; }
+
+    /// <summary>Authorizes the operation. A read that may renew an expiry needs the same right as a write.</summary>
+    /// <returns>The denial; null if the caller has the right.</returns>
+    internal Problem? Authorize(KeyRights rights) =>
+        rights.CheckKey(Operation.IsRead && TtlJsonPointer is null ? KeyRight.Read : KeyRight.Write, Operation.Key);
 }
 
 /// <summary>

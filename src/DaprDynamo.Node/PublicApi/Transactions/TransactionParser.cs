@@ -14,7 +14,7 @@ namespace DaprDynamo.Node.PublicApi.Transactions;
 /// <param name="Operations">Each operation as a single request, for the response and the metrics.</param>
 internal sealed record ParsedTransaction(Transaction Transaction, IReadOnlyList<ParsedOperation> Operations);
 
-/// <summary>Validates the operations of an atomic batch. One invalid operation rejects them all.</summary>
+/// <summary>Validates and authorizes the operations of an atomic batch. One invalid or denied operation rejects them all.</summary>
 internal sealed class TransactionParser(OperationRules rules)
 {
     /// <returns>Either the transaction or the problem.</returns>
@@ -30,6 +30,11 @@ internal sealed class TransactionParser(OperationRules rules)
             if (single is null)
             {
                 return (null, TransactionProblems.AtOperation(invalid!, index, item.Key));
+            }
+
+            if (single.Authorize(request.Rights) is { } denial)
+            {
+                return (null, TransactionProblems.AtOperation(denial, index, item.Key));
             }
 
             parsed.Add(single);

@@ -57,7 +57,7 @@ internal sealed class ChangeStreamEndpoint(NodeOptions options, RunningNode runn
             return;
         }
 
-        using var permit = limiter.TryAcquire();
+        using var permit = limiter.TryAcquire(context);
         if (permit is null)
         {
             await RejectAsync(context, Problem.Overloaded);
@@ -66,28 +66,27 @@ internal sealed class ChangeStreamEndpoint(NodeOptions options, RunningNode runn
 
         context.OmitFromRequestDuration();
         context.Response.Headers[KeyApi.CoordinatorHeader] = options.NodeId;
-        using var cancellation = limiter.CreateCancellation(context);
         try
         {
-            var batches = running.Node.Watches.ReadChangesAsync(request!.Prefix, from, cancellation.Token);
-            var endedWithGap = await WriteBatchesAsync(context, batches, from, cancellation.Token);
+            var batches = running.Node.Watches.ReadChangesAsync(request!.Prefix, from, permit.Ended);
+            var endedWithGap = await WriteBatchesAsync(context, batches, from, permit.Ended);
             if (endedWithGap)
             {
                 return;
             }
         }
-        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        catch (OperationCanceledException) when (permit.Ended.IsCancellationRequested)
         {
-            // End the stream without an error, because the client has disconnected or the node is stopping.
+            // The client has disconnected, its token was revoked, or the node is stopping.
         }
 
         if (context.Response.HasStarted)
         {
-            EventStream.WriteUnavailable(context, limiter.InterruptionProblem);
+            EventStream.WriteUnavailable(context, limiter.InterruptionProblemOf(context));
         }
         else if (!context.RequestAborted.IsCancellationRequested)
         {
-            await RejectAsync(context, limiter.InterruptionProblem);
+            await RejectAsync(context, limiter.InterruptionProblemOf(context));
         }
     }
 

@@ -71,7 +71,7 @@ internal sealed class LongPollHandler(RunningNode running, WatchLimiter limiter,
             return null;
         }
 
-        using var permit = limiter.TryAcquire();
+        using var permit = limiter.TryAcquire(context);
         if (permit is null)
         {
             await Problem.Overloaded.WriteAsync(context);
@@ -80,11 +80,10 @@ internal sealed class LongPollHandler(RunningNode running, WatchLimiter limiter,
 
         var until = Deadline.After(wait, time);
         using var watch = running.Node.Watches.Watch(read);
-        using var cancellation = limiter.CreateCancellation(context);
         try
         {
             // The watch begins before the read, so that no change after the read is missed.
-            await watch.WaitUntilActiveAsync(cancellation.Token);
+            await watch.WaitUntilActiveAsync(permit.Ended);
             if (!watch.IsDisconnectedFromCluster)
             {
                 var first = await ReadInitialStateAsync(known, readAsync);
@@ -93,7 +92,7 @@ internal sealed class LongPollHandler(RunningNode running, WatchLimiter limiter,
                     return first;
                 }
 
-                if (await WaitForChangeAsync(watch, first, known, until, cancellation.Token) is { } last)
+                if (await WaitForChangeAsync(watch, first, known, until, permit.Ended) is { } last)
                 {
                     return last;
                 }
@@ -101,10 +100,10 @@ internal sealed class LongPollHandler(RunningNode running, WatchLimiter limiter,
         }
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
         {
-            // The node is stopping. Fall through to the error response below, so that the client retries at another node.
+            // The node is stopping, or the token was revoked. The error response below makes the client retry at another node.
         }
 
-        await limiter.InterruptionProblem.WriteAsync(context);
+        await limiter.InterruptionProblemOf(context).WriteAsync(context);
         return null;
     }
 

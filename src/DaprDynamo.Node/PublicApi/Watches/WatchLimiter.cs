@@ -1,11 +1,13 @@
 using System.Threading.RateLimiting;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Node.Access;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Problems;
+using DaprDynamo.ServiceDefaults.Credentials;
 
 namespace DaprDynamo.Node.PublicApi.Watches;
 
-/// <summary>Admits streams and long polls: limits their number, and ends them when the node stops so that they do not delay it.</summary>
+/// <summary>Admits streams and long polls: limits their number, and ends them when the node stops or their token is revoked.</summary>
 internal sealed class WatchLimiter : IDisposable
 {
     /// <summary>
@@ -18,6 +20,10 @@ internal sealed class WatchLimiter : IDisposable
     private static readonly Problem CannotTrackChangesProblem =
         Problem.NotServing("The node cannot track changes now, because it cannot reach enough members.");
 
+    // Not 401: the caller may still have the right to this watch, or may have another token by now. Its retry gets the verdict.
+    private static readonly Problem TokenRevokedProblem =
+        Problem.NotServing("The watch has ended, because its token was revoked or has lost rights.");
+
     private static readonly Problem NotSupportedYet = new(
         503,
         ProblemTypes.NotSupportedYet,
@@ -27,12 +33,14 @@ internal sealed class WatchLimiter : IDisposable
     };
 
     private readonly RunningNode _running;
+    private readonly NodeTokens _tokens;
     private readonly CancellationToken _stopping;
     private readonly ConcurrencyLimiter _watchers = new(new() { PermitLimit = MaxWatchers, QueueLimit = 0 });
 
-    public WatchLimiter(IHostApplicationLifetime lifetime, RunningNode running)
+    public WatchLimiter(IHostApplicationLifetime lifetime, RunningNode running, NodeTokens tokens)
     {
         _running = running;
+        _tokens = tokens;
         _stopping = lifetime.ApplicationStopping;
         _stopping.Register(() =>
         {
@@ -62,26 +70,43 @@ internal sealed class WatchLimiter : IDisposable
         }
     }
 
-    /// <summary>
-    /// The error to send to a client whose watch ends because this node is shutting down or can no longer track changes. The client then
-    /// resumes at another node.
-    /// </summary>
-    internal Problem InterruptionProblem => RejectionProblem ?? CannotTrackChangesProblem;
-
     /// <summary>The number of streams and long polls that are open.</summary>
     internal long OpenWatchCount => MaxWatchers - _watchers.GetStatistics()!.CurrentAvailablePermits;
 
+    /// <summary>Returns the error for a client whose watch this node has ended. The client then resumes at another node.</summary>
+    internal Problem InterruptionProblemOf(HttpContext context) =>
+        RevocationOf(context).IsCancellationRequested ? TokenRevokedProblem : RejectionProblem ?? CannotTrackChangesProblem;
+
     /// <summary>Admits a watcher until the permit is disposed.</summary>
     /// <returns>The permit; null if there are too many watchers.</returns>
-    internal IDisposable? TryAcquire()
+    internal WatchPermit? TryAcquire(HttpContext context)
     {
-        var permit = _watchers.AttemptAcquire();
-        return permit.IsAcquired ? permit : null;
+        var lease = _watchers.AttemptAcquire();
+        if (!lease.IsAcquired)
+        {
+            return null;
+        }
+
+        var cancellation = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, _stopping, RevocationOf(context));
+        return new(lease, context.Features.Get<AcceptedToken<KeyRights>>()?.CountAsOpen(), cancellation);
     }
 
-    /// <summary>Creates a token source that is cancelled when the client disconnects or the node stops.</summary>
-    internal CancellationTokenSource CreateCancellation(HttpContext context) =>
-        CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, _stopping);
-
     public void Dispose() => _watchers.Dispose();
+
+    private CancellationToken RevocationOf(HttpContext context) =>
+        context.Features.Get<AcceptedToken<KeyRights>>()?.Revoked ?? _tokens.AnonymousAccessEnded;
+}
+
+/// <summary>What one stream or long poll holds while it is open.</summary>
+internal sealed class WatchPermit(IDisposable lease, IDisposable? tokenUse, CancellationTokenSource cancellation) : IDisposable
+{
+    /// <summary>Is cancelled when the client disconnects, its token is revoked, or the node stops.</summary>
+    internal CancellationToken Ended => cancellation.Token;
+
+    public void Dispose()
+    {
+        cancellation.Dispose();
+        tokenUse?.Dispose();
+        lease.Dispose();
+    }
 }

@@ -19,14 +19,20 @@ internal sealed record Observation(int Status, string Body, string Before, strin
 /// </summary>
 internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint, KeyApiOption option)
 {
-    private readonly string _prefix = ContractNodes.NewPrefix();
     private readonly Dictionary<string, string> _query = [];
     private readonly Dictionary<string, string> _headers = [];
     private readonly JsonObject _properties = [];
+    private string _prefix = "";
     private string _staleClock = "";
     private Reply _current = null!;
     private string _beforeCreate = "";
     private string _beforeUpdate = "";
+
+    /// <summary>Sends the request under test; null to use the client that prepares and reads the keys.</summary>
+    internal HttpClient? Caller { get; init; }
+
+    /// <summary>The start of the keys.</summary>
+    internal string Folder { get; init; } = "";
 
     private bool IsOperation => KeyEndpoint.BatchOperation.HasFlag(endpoint);
 
@@ -50,6 +56,7 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
     /// <param name="location">Where to send the option; null to omit it.</param>
     internal async Task<Observation> RunAsync(OptionLocation? location)
     {
+        _prefix = Folder + ContractNodes.NewPrefix();
         await CreateKeysAsync();
         var before = await ReadKeysAsync();
         var (line, body) = BuildRequest(location);
@@ -184,7 +191,8 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
     /// <returns>The status and body of the response, of the batch's only operation, or of the watch's first change.</returns>
     private async Task<(int Status, string Text)> SendAsync(string line, byte[]? body)
     {
-        using var response = await http.OpenAsync(line, body, [.. _headers.Select(header => $"{header.Key}: {header.Value}")]);
+        var caller = Caller ?? http;
+        using var response = await caller.OpenAsync(line, body, [.. _headers.Select(header => $"{header.Key}: {header.Value}")]);
         if (endpoint == KeyEndpoint.Watch && response.IsSuccessStatusCode)
         {
             var events = SseParser.Create(await response.Content.ReadAsStreamAsync()).EnumerateAsync();

@@ -1,0 +1,47 @@
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Microsoft.Extensions.Configuration;
+
+namespace DaprDynamo.ServiceDefaults.Credentials;
+
+/// <summary>A TLS certificate that Kestrel's settings name by path, in PEM or PKCS #12 format.</summary>
+internal sealed class CertificateFile(IConfigurationSection settings, string contentRoot)
+{
+    private readonly string _path = Path.Combine(contentRoot, settings["Path"]!);
+    private readonly string? _keyPath = settings["KeyPath"] is { Length: > 0 } keyPath ? Path.Combine(contentRoot, keyPath) : null;
+    private readonly string? _password = settings["Password"];
+
+    internal string SettingPath => settings.Path;
+
+    internal IEnumerable<string> Files => _keyPath is null ? [_path] : [_path, _keyPath];
+
+    /// <summary>Reads the certificate, its private key and the intermediate certificates that follow it.</summary>
+    /// <returns>Either the certificate, or why it cannot be used.</returns>
+    internal (SslStreamCertificateContext? Certificate, string? Error) Read()
+    {
+        try
+        {
+            var chain = _keyPath is null ? X509CertificateLoader.LoadPkcs12CollectionFromFile(_path, _password) : ReadPem();
+            return chain.FirstOrDefault(static certificate => certificate.HasPrivateKey) is { } own
+                ? (SslStreamCertificateContext.Create(own, chain, offline: true), null)
+                : (null, $"'{_path}' has no private key");
+        }
+        catch (Exception failure) when (failure is CryptographicException or ArgumentException or IOException or UnauthorizedAccessException)
+        {
+            return (null, $"'{_path}' cannot be used: {failure.Message}");
+        }
+    }
+
+    private X509Certificate2Collection ReadPem()
+    {
+        using var own = _password is null
+            ? X509Certificate2.CreateFromPemFile(_path, _keyPath)
+            : X509Certificate2.CreateFromEncryptedPemFile(_path, _password, _keyPath);
+
+        // TLS on Windows cannot use a key that exists only in memory, so import it through PKCS #12.
+        var chain = X509CertificateLoader.LoadPkcs12Collection(own.Export(X509ContentType.Pkcs12), password: null);
+        chain.ImportFromPemFile(_path);
+        return chain;
+    }
+}

@@ -1,0 +1,53 @@
+using DaprDynamo.ServiceDefaults.Options;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace DaprDynamo.ServiceDefaults.Credentials;
+
+/// <summary>Sets up the tokens and certificates that a host reloads from files.</summary>
+public static class CredentialsExtensions
+{
+    /// <summary>Adds the files that a section's <c>SecretsPath</c> names, if it is set. They override the sources before them.</summary>
+    /// <exception cref="Microsoft.Extensions.Options.OptionsValidationException">The files cannot be read, or are invalid.</exception>
+    public static void AddSecretFiles(this IConfigurationManager configuration, string section)
+    {
+        ArgumentNullException.ThrowIfNull(configuration);
+        if (configuration[$"{section}:{Secrets.PathSetting}"] is { Length: > 0 } path)
+        {
+            configuration.Add(new SecretFiles(section, Path.GetFullPath(path)));
+        }
+    }
+
+    /// <summary>
+    /// Registers <typeparamref name="TTokens"/>, and keeps it and the TLS certificates up to date with their files. Call it before
+    /// configuring an endpoint, because it replaces Kestrel's configuration loader.
+    /// </summary>
+    public static void AddReloadingCredentials<TOptions, TTokens>(this WebApplicationBuilder builder, string section)
+        where TOptions : class, new()
+        where TTokens : class, IHostTokens<TOptions>
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        var services = builder.Services;
+        services.AddSingleton<TTokens>();
+        services.AddSingleton<IReloadable>(provider =>
+            new TokenReloader<TOptions>(section, [.. builder.Configuration.Sources], provider.GetRequiredService<TTokens>()));
+        services.AddSingleton<RenewedCertificates>();
+        services.AddSingleton<IReloadable>(static provider => provider.GetRequiredService<RenewedCertificates>());
+        services.AddHostedService<FileMonitor>();
+        builder.WebHost.ConfigureKestrel(static (host, kestrel) =>
+        {
+            var certificates = kestrel.ApplicationServices.GetRequiredService<RenewedCertificates>();
+            var settings = host.Configuration.GetSection(RenewedCertificates.Section);
+            var loader = kestrel.Configure(settings, reloadOnChange: false);
+            kestrel.ConfigureHttpsDefaults(https =>
+                https.OnAuthenticate = (_, handshake) => certificates.ApplyTo(handshake, $"{settings.Path}:Certificates"));
+            foreach (var named in settings.GetSection("Endpoints").GetChildren().Where(static each => each["Certificate:Path"] is not null))
+            {
+                loader.Endpoint(named.Key, endpoint =>
+                    endpoint.HttpsOptions.OnAuthenticate = (_, handshake) => certificates.ApplyTo(handshake, named.Path));
+            }
+        });
+    }
+}

@@ -1,0 +1,95 @@
+using System.Security.Cryptography;
+using System.Text;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace DaprDynamo.ServiceDefaults.Credentials;
+
+/// <summary>Credentials that a host reads from files, and reads again when the files change.</summary>
+internal interface IReloadable
+{
+    /// <summary>What the files hold, for the log: a plural such as "tokens".</summary>
+    string Description { get; }
+
+    IEnumerable<string> ListFiles();
+
+    /// <summary>Reads the files, and starts to use their content.</summary>
+    /// <returns>Why the content is invalid, in which case nothing has changed; null on success.</returns>
+    string? Reload();
+}
+
+/// <summary>
+/// Reloads credentials when their files change. It compares the files' content once a second. Change notifications would miss the symbolic
+/// links through which Kubernetes mounts secrets, and would use one of the few inotify instances that Linux allows per user.
+/// </summary>
+internal sealed class FileMonitor(IEnumerable<IReloadable> credentials, ILogger<FileMonitor> logger) : BackgroundService
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+
+    private readonly Monitored[] _monitored = [.. credentials.Select(static each => new Monitored(each))];
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using var timer = new PeriodicTimer(PollInterval);
+        do
+        {
+            Array.ForEach(_monitored, Check);
+        }
+        while (await timer.WaitForNextTickAsync(stoppingToken));
+    }
+
+    private static string DigestOf(IReloadable credential)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        try
+        {
+            foreach (var file in credential.ListFiles())
+            {
+                using var content = File.OpenRead(file);
+                hash.AppendData(Encoding.UTF8.GetBytes(file));
+                hash.AppendData(SHA256.HashData(content));
+            }
+
+            return Convert.ToHexString(hash.GetCurrentHash());
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            // An unreadable file is a change too. The reload reports the cause.
+            return failure.Message;
+        }
+    }
+
+    private void Check(Monitored monitored)
+    {
+        // Wait until two polls agree. An edit of several files, or of one file in place, passes through states that nobody intended.
+        var digest = DigestOf(monitored.Credential);
+        var isStable = digest == monitored.LastDigest;
+        monitored.LastDigest = digest;
+        if (!isStable || digest == monitored.LoadedDigest)
+        {
+            return;
+        }
+
+        // The first reload only catches a change between the start of the process and the first poll.
+        var isFirst = monitored.LoadedDigest is null;
+        monitored.LoadedDigest = digest;
+        var description = monitored.Credential.Description;
+        if (monitored.Credential.Reload() is { } error)
+        {
+            logger.LogWarning("Keeping the previous {Credentials}, because the edit is invalid: {Reason}", description, error);
+        }
+        else if (!isFirst)
+        {
+            logger.LogInformation("Reloaded the {Credentials}", description);
+        }
+    }
+
+    private sealed class Monitored(IReloadable credential)
+    {
+        internal IReloadable Credential => credential;
+
+        internal string? LastDigest { get; set; }
+
+        internal string? LoadedDigest { get; set; }
+    }
+}

@@ -1,0 +1,54 @@
+using DaprDynamo.ServiceDefaults.Options;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Options;
+
+namespace DaprDynamo.ServiceDefaults.Credentials;
+
+/// <summary>A host's current tokens.</summary>
+/// <typeparam name="TOptions">The host's settings.</typeparam>
+public interface IHostTokens<in TOptions>
+{
+    /// <summary>Starts to use the tokens in valid settings. All other settings keep their values from startup.</summary>
+    /// <returns>Why the change needs a restart, in which case nothing has changed; null on success.</returns>
+    string? Apply(TOptions options);
+}
+
+/// <summary>
+/// Binds and validates a host's settings again when a settings file changes. It builds a separate configuration, because the host's own
+/// one would publish an edit before it is validated.
+/// </summary>
+internal sealed class TokenReloader<TOptions>(string section, IReadOnlyList<IConfigurationSource> sources, IHostTokens<TOptions> tokens)
+    : IReloadable
+    where TOptions : class, new()
+{
+    public string Description => "tokens";
+
+    public IEnumerable<string> ListFiles() => sources.SelectMany(static source => source switch
+    {
+        SecretFiles secrets => secrets.List(),
+        FileConfigurationSource { Path: { } path } file when file.FileProvider?.GetFileInfo(path) is { Exists: true } found =>
+            found.PhysicalPath is { } physicalPath ? [physicalPath] : [],
+        _ => [],
+    });
+
+    public string? Reload()
+    {
+        try
+        {
+            // The configuration is not disposed, because that would dispose the sources that it shares with the host.
+            var configuration = sources.Aggregate(new ConfigurationBuilder() as IConfigurationBuilder, static (all, one) => all.Add(one));
+            var options = new TOptions();
+            SectionBinding.Bind(configuration.Build().GetSection(section), options);
+            return new AnnotationValidation<TOptions>(section).Validate(name: null, options).FailureMessage ?? tokens.Apply(options);
+        }
+        catch (OptionsValidationException invalid)
+        {
+            return invalid.Message;
+        }
+        catch (Exception unreadable) when (unreadable is InvalidDataException or IOException or UnauthorizedAccessException)
+        {
+            // The message names the file. The inner exceptions can quote its content.
+            return unreadable.Message;
+        }
+    }
+}

@@ -1,0 +1,122 @@
+using DaprDynamo.HostTests.Node.Contract;
+using DaprDynamo.ServiceDefaults.Guard;
+using Microsoft.AspNetCore.Routing;
+using Xunit;
+
+namespace DaprDynamo.HostTests.Node.Access;
+
+/// <summary>Derives every route and option from the API's own tables, and tries it with each kind of token.</summary>
+[Collection(ScopedClusterCollection.Name)]
+public sealed class RightsTableTests(ScopedCluster cluster)
+{
+    private static readonly string?[] Callers = [null, "unknown", "api", "writer", "cluster", "metrics"];
+
+    // A check exists only in transactions, which Transaction_needs_the_right_of_each_operation covers.
+    public static IEnumerable<object[]> Endpoints => Enum.GetValues<KeyEndpoint>()
+        .Where(endpoint => int.IsPow2((int)endpoint) && endpoint != KeyEndpoint.BatchCheck)
+        .SelectMany(endpoint => new object[][] { [endpoint, false], [endpoint, true] });
+
+    [Theory]
+    [MemberData(nameof(Endpoints))]
+    public async Task Every_option_of_an_endpoint_needs_its_right(KeyEndpoint endpoint, bool isThroughPortal)
+    {
+        var cases =
+            from option in KeyApiOptions.All
+            from location in Enum.GetValues<OptionLocation>()
+            where option.IsAccepted(endpoint, location)
+            select (option, location);
+        Assert.NotEmpty(cases);
+
+        var owner = cluster.As("api");
+        var callers = new[] { "writer", "reader", "stranger" }.ToDictionary(name => name, name => cluster.As(name, isThroughPortal));
+        foreach (var (option, location) in cases)
+        {
+            var right = RightFor(endpoint, option, location);
+            foreach (var (name, http) in callers)
+            {
+                var observed = await new OptionProbe(owner, endpoint, option) { Caller = http, Folder = "in/" }.RunAsync(location);
+
+                var label = $"{name} with {option.Name} in {location}: {observed}";
+                var isAllowed = name == "writer" || (name == "reader" && right == "Read");
+                Assert.True(isAllowed ? observed.Status is not (400 or 401 or 403 or >= 500) : observed.Status == 403, label);
+
+                // To end a long poll, the probe itself creates a key.
+                Assert.True(isAllowed || option.Name == "wait" || observed.Before == observed.After, label);
+                Assert.True(isAllowed || observed.Body.Contains($"Dynamo:Clients:{name}:{right}", StringComparison.Ordinal), label);
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData("""{"get":"in/t"}""", "Read")]
+    [InlineData("""{"check":"in/t","ifNoneMatch":"*"}""", "Read")]
+    [InlineData("""{"put":"in/t","value":1}""", "Write")]
+    [InlineData("""{"create":"in/u","value":1}""", "Write")]
+    [InlineData("""{"delete":"in/t"}""", "Write")]
+    public async Task Transaction_needs_the_right_of_each_operation(string operation, string right)
+    {
+        foreach (var (name, ownFolder) in new[] { ("stranger", "IN/"), ("reader", "out/"), ("writer", "in/") })
+        {
+            var ownKey = ownFolder + ContractNodes.NewPrefix();
+            var isGet = operation.Contains("get", StringComparison.Ordinal);
+            var first = isGet ? $$"""{"get":"{{ownKey}}"}""" : $$"""{"put":"{{ownKey}}","value":1}""";
+            var second = operation.Replace("in/", $"in/{ContractNodes.NewPrefix()}", StringComparison.Ordinal);
+
+            var reply = await cluster.As(name).CallAsync("POST /v1", $$"""{"atomic":true,"operations":[{{first}},{{second}}]}""");
+
+            var isAllowed = name == "writer" || (name == "reader" && right == "Read");
+            Assert.Equal(isAllowed ? (200, null) : (403, 1), (reply.Status, (int?)reply.Json["operation"]));
+            Assert.Equal(isAllowed && !isGet ? 200 : 404, (await cluster.As(name).CallAsync($"GET /v1/{ownKey}")).Status);
+        }
+    }
+
+    [Fact]
+    public async Task Every_route_accepts_only_the_tokens_of_its_rule()
+    {
+        var routes =
+            from endpoint in ((IEndpointRouteBuilder)cluster.Node.Host).DataSources.SelectMany(source => source.Endpoints)
+            from method in endpoint.Metadata.GetMetadata<HttpMethodMetadata>()?.HttpMethods ?? ["GET"]
+            select (method, ((RouteEndpoint)endpoint).RoutePattern);
+        var callers = Callers.Select(name => (Name: name, Http: cluster.As(name))).ToList();
+
+        foreach (var (method, pattern) in routes)
+        {
+            var path = pattern.Parameters.Aggregate(pattern.RawText!, (text, _) => FirstParameterReplaced(text));
+            var expected = CallersOf(path);
+
+            // Accepted callers do not send the admin API's commands, which would change the shared cluster.
+            var isCommand = method != "GET" && path.StartsWith("/admin", StringComparison.Ordinal);
+            foreach (var (name, http) in callers.Where(caller => !isCommand || !expected.Contains(caller.Name)))
+            {
+                using var response = await http.OpenAsync($"{method} {path}", body: null);
+                Assert.True(expected.Contains(name) == ((int)response.StatusCode != 401), $"{name}: {method} {path}: {response.StatusCode}");
+            }
+        }
+
+        static string FirstParameterReplaced(string text) =>
+            text[..text.IndexOf('{', StringComparison.Ordinal)] + "v1" + text[(text.IndexOf('}', StringComparison.Ordinal) + 1)..];
+    }
+
+    private static string?[] CallersOf(string path) => path.Split('/')[1] switch
+    {
+        "v1" or "nodes" => ["api", "writer"],
+        "admin" or "telemetry" => ["cluster"],
+        "metrics" => ["cluster", "metrics"],
+        "healthz" or "docs" or "openapi" or "peer" => Callers,
+        _ => throw new NotSupportedException($"Decide who may call the new route {path}."),
+    };
+
+    private static string RightFor(KeyEndpoint endpoint, KeyApiOption option, OptionLocation location)
+    {
+        var effective = option.EndpointsIn(location).HasFlag(endpoint) ? option.Name : null;
+        return (endpoint, effective) switch
+        {
+            (KeyEndpoint.Get or KeyEndpoint.BatchGet, "ttl") => "Write",
+            (KeyEndpoint.Get or KeyEndpoint.BatchGet or KeyEndpoint.List or KeyEndpoint.Watch, _) => "Read",
+            (KeyEndpoint.DeletePrefix, "dryRun") or (KeyEndpoint.Batch, "consistency") => "Read",
+            (KeyEndpoint.Create or KeyEndpoint.Put or KeyEndpoint.Delete or KeyEndpoint.DeletePrefix or KeyEndpoint.Batch, _) => "Write",
+            (KeyEndpoint.BatchCreate or KeyEndpoint.BatchPut or KeyEndpoint.BatchDelete, _) => "Write",
+            _ => throw new NotSupportedException($"Decide which right the new endpoint {endpoint} needs."),
+        };
+    }
+}

@@ -1,0 +1,62 @@
+using DaprDynamo.HostTests.Node.Contract;
+using DaprDynamo.Node;
+using DaprDynamo.Node.Hosting;
+using DaprDynamo.ServiceDefaults.Startup;
+using DaprDynamo.TestKit.InProcess;
+using DaprDynamo.TestKit.Processes;
+using Xunit;
+
+namespace DaprDynamo.HostTests.Node.Access;
+
+/// <summary>How a node reads clients and tokens at startup.</summary>
+public sealed class TokenSettingsTests
+{
+    private const string Secret = "top-secret-value";
+
+    [Theory]
+    [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Read":[""]}}}}""", "Dynamo:Clients:a:Read': a prefix is empty")]
+    [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Write":[null]}}}}""", "Dynamo:Clients:a:Write': a prefix is empty")]
+    [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Write":["cart/*"]}}}}""", "not a pattern")]
+    [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Write":"cart/"}}}}""", "'Dynamo:Clients:a:Write' is a list")]
+    [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Token":["top-secret-value"]}}}}""", "did you mean 'Tokens'")]
+    [InlineData("a.json", """{"Dynamo":{"Clients":{"a":"top-secret-value"}}}""", "'Dynamo:Clients:a' is a section")]
+    [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{}}}}""", "'Dynamo:Clients:a' is empty")]
+    [InlineData("a.json", """{"Dynamo":{"Clients":{"a b":{"Read":["*"]}}}}""", "a client's name")]
+    [InlineData(
+        "a.json",
+        """{"Dynamo":{"Clients":{"a":{"Tokens":["top-secret-value"]},"b":{"Tokens":["top-secret-value"]}}}}""",
+        "must differ from Clients:a:Tokens:0")]
+    [InlineData(
+        "a.json", """{"Dynamo":{"ClusterToken":"top-secret-value","Clients":{"a":{"Tokens":["top-secret-value"]}}}}""", "from ClusterToken")]
+    [InlineData("a.json", """{"Clients":{"a":{"Read":["*"]}}}""", "outside the sections")]
+    [InlineData("a.json", "{\n\"Dynamo\":{\"ApiToken\":top-secret-value}}", "not valid JSON, see line 2")]
+    [InlineData("Dynamo__AcceptedApiTokens__0", Secret, "no effect without ApiToken")]
+    [InlineData("Dynamo__Clients__a__Tokens__0", " ", "the value is blank")]
+    [InlineData("api-token", Secret, "named after a setting")]
+    public async Task Invalid_secret_file_fails_the_start_without_quoting_a_token(string name, string content, string expected)
+    {
+        using var secrets = new SecretsFolder((name, content));
+        using var error = new StringWriter();
+
+        var exitCode = await HostRunner.RunAsync(
+            () => NodeHost.Build([$"--Dynamo:SecretsPath={secrets.Path}", "--Dynamo:Storage=Memory", "--urls=http://127.0.0.1:0"]),
+            NodeStartupFailure.Recognize,
+            error).WithTimeoutAsync();
+
+        Assert.Equal(StartupFailure.ExitCodeBadOptions, exitCode);
+        Assert.Contains(expected, error.ToString(), StringComparison.Ordinal);
+        Assert.DoesNotContain(Secret, error.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task One_client_in_files_saved_on_Windows_turns_anonymous_access_off()
+    {
+        using var secrets = new SecretsFolder(
+            ("Dynamo__Clients__a__Tokens__0", $"\uFEFF{Secret}\r"), ("Dynamo__Clients__a__Read__0", "in/\r"), ("Portal__Token", "other"));
+        await using var node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:SecretsPath"] = secrets.Path });
+        await node.WaitUntilReadyAsync();
+
+        Assert.Equal(401, (await node.Http.CallAsync("GET /v1/in/a")).Status);
+        Assert.Equal(404, (await node.Http.CallAsync("GET /v1/in/a", body: null, $"Authorization: Bearer {Secret}")).Status);
+    }
+}
