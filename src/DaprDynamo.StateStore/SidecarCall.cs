@@ -23,7 +23,7 @@ internal static class SidecarCall
         internal SidecarConnection Connection => context.GetHttpContext().Features.GetRequiredFeature<SidecarConnection>();
     }
 
-    /// <summary>Returns the client for the cluster of the call's component.</summary>
-    internal static DaprDynamoClient ClientOf(this ComponentRegistry components, ServerCallContext context) =>
+    /// <summary>Returns the client for the cluster of the call's component, and the location of its outbox markers.</summary>
+    internal static (DaprDynamoClient Client, OutboxMarkers Outbox) Of(this ComponentRegistry components, ServerCallContext context) =>
         components.Use(context.ComponentName, context.Connection);
 }

@@ -34,15 +34,19 @@ internal sealed class StateStoreService(ComponentRegistry components) : Protocol
 
     public override Task<Empty> Ping(Empty request, ServerCallContext context) => Task.FromResult(new Empty());
 
-    public override Task<GetResponse> Get(GetRequest request, ServerCallContext context) =>
-        StateReader.GetAsync(components.ClientOf(context), request, context.CancellationToken);
+    public override Task<GetResponse> Get(GetRequest request, ServerCallContext context)
+    {
+        var (client, outbox) = components.Of(context);
+        return StateReader.GetAsync(client, outbox.Move(request), context.CancellationToken);
+    }
 
     public override Task<BulkGetResponse> BulkGet(BulkGetRequest request, ServerCallContext context) =>
-        StateReader.GetAsync(components.ClientOf(context), request, context.CancellationToken);
+        StateReader.GetAsync(components.Of(context).Client, request, context.CancellationToken);
 
     public override Task<Empty> Set(SetRequest request, ServerCallContext context) => WriteAsync([StateWrite.From(request)], context);
 
-    public override Task<Empty> Delete(DeleteRequest request, ServerCallContext context) => WriteAsync([StateWrite.From(request)], context);
+    public override Task<Empty> Delete(DeleteRequest request, ServerCallContext context) =>
+        WriteAsync([StateWrite.From(components.Of(context).Outbox.Move(request))], context);
 
     // All items are validated before the first is written, so an invalid request changes nothing.
     public override Task<Empty> BulkSet(BulkSetRequest request, ServerCallContext context) =>
@@ -53,7 +57,7 @@ internal sealed class StateStoreService(ComponentRegistry components) : Protocol
 
     private async Task<Empty> WriteAsync(IReadOnlyList<StateWrite> writes, ServerCallContext context)
     {
-        await StateWriter.WriteAsync(components.ClientOf(context), writes, context.CancellationToken);
+        await StateWriter.WriteAsync(components.Of(context).Client, writes, context.CancellationToken);
         return new();
     }
 }

@@ -12,7 +12,8 @@ internal sealed class TransactionService(ComponentRegistry components) : Transac
 {
     public override async Task<Empty> Transact(TransactRequest request, ServerCallContext context)
     {
-        await StateTransaction.ExecuteAsync(components.ClientOf(context), request, context.CancellationToken);
+        var (client, outbox) = components.Of(context);
+        await StateTransaction.ExecuteAsync(client, outbox.Move(request), context.CancellationToken);
         return new();
     }
 }

@@ -46,7 +46,11 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
     {
         var read = ReadKeyAsync(settings, cancellationToken);
         var lists = await Task.WhenAll(settings.Urls.Select(url => FindMembersAsync(url, settings.ApiToken, cancellationToken)));
-        return new([.. lists.OfType<ClusterMembers>().DistinctBy(static cluster => cluster.ClusterId)], await read);
+        var responses = lists.OfType<NodeList>().ToList();
+        return new([.. responses.Select(static each => each.Members).DistinctBy(static cluster => cluster.ClusterId)], await read)
+        {
+            ClientName = responses.Select(static each => each.ClientName).FirstOrDefault(static name => name is not null),
+        };
     }
 
     /// <summary>Creates the client that serves a component's requests. This method sends no request.</summary>
@@ -82,6 +86,11 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
             await client.GetAsync<RawJson>(ProbeKey, quorum: 1, cancellationToken);
             return null;
         }
+        catch (DaprDynamoException denied) when (denied.ProblemType == ProblemTypes.MissingRight)
+        {
+            // The token is valid, but limited to its application's keys.
+            return null;
+        }
         catch (DaprDynamoException failure)
         {
             return failure is (DaprDynamoOverloadedException or QuorumNotReachedException) and { ProblemType: not null } ? null : failure;
@@ -89,7 +98,7 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
     }
 
     /// <returns>Null if the URL lists no members. The portal and some proxies serve only keys.</returns>
-    private async Task<ClusterMembers?> FindMembersAsync(string url, string? apiToken, CancellationToken cancellationToken)
+    private async Task<NodeList?> FindMembersAsync(string url, string? apiToken, CancellationToken cancellationToken)
     {
         var client = new DaprDynamoClient(_http, new() { BaseAddress = new(url), BearerToken = apiToken, TimeoutMs = MembersTimeoutMs });
         var request = new KeyRequest(HttpMethod.Get, Key: "", Quorum: null) { MultiKeyPathAndQuery = KeyApi.NodesPath };
@@ -97,11 +106,13 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
         {
             using var response = await client.KeyConnection.SendAtMostOnceAsync(request, cancellationToken);
             var cluster = response.ReadBody(ApiJson.Context.NodesResponse);
-            return new(cluster.Formation, cluster.Nodes);
+            return new(new(cluster.Formation, cluster.Nodes), response.ClientName);
         }
         catch (DaprDynamoException)
         {
             return null;
         }
     }
+
+    private sealed record NodeList(ClusterMembers Members, string? ClientName);
 }

@@ -76,14 +76,14 @@ internal sealed partial class ComponentRegistry(
     /// <exception cref="IOException">The file cannot be written.</exception>
     internal void ForgetThisRun() => Write(_loaded.Where(loaded => ReferenceEquals(loaded, _components[loaded.Saved.Name])));
 
-    /// <summary>Returns the client for a request, and records that the connection uses the component.</summary>
+    /// <summary>Returns what serves a request, and records that the connection uses the component.</summary>
     /// <exception cref="RpcException">No sidecar has initialized the component.</exception>
-    internal DaprDynamoClient Use(string name, SidecarConnection connection)
+    internal (DaprDynamoClient Client, OutboxMarkers Outbox) Use(string name, SidecarConnection connection)
     {
         var component = _components.GetValueOrDefault(name) ?? throw StateErrors.Misconfigured(
             $"The state store has no settings for the component '{name}'. Restart the sidecar, so that it sends them again.");
         connection.RecordUse(name);
-        return component.Client.Keys;
+        return (component.Client.Keys, new(component.Saved.Settings.OutboxKeyPrefix));
     }
 
     /// <summary>Checks a component's settings against its cluster, persists them, and starts to use them.</summary>
@@ -185,14 +185,8 @@ internal sealed partial class ComponentRegistry(
 
         // Another Init may have replaced the settings that were probed.
         var currentProbe = probes.CurrentSettings == currentSettings ? probes.Current : null;
-
-        // The client's ID is outdated if the cluster was recreated, and the probe has none if the current URLs are down.
-        string?[] currentIds = [current.Client.Members?.ClusterId, currentProbe?.Members?.ClusterId];
-        var isSameCluster = currentSettings.Nodes == settings.Nodes || (members is not null && currentIds.Contains(members.ClusterId));
-
-        // A token that works is never replaced, because the new one may have fewer rights.
-        var isTokenAllowed = currentSettings.ApiToken == settings.ApiToken || currentProbe?.Failure is DaprDynamoUnauthorizedException;
-        if (isSameCluster && isTokenAllowed)
+        var change = new SettingsChange(currentSettings, current.Client.Members?.ClusterId, currentProbe, settings, probes.New);
+        if (change.FindConflict() is not { } conflict)
         {
             return (settings, CreateClient(settings, members));
         }
@@ -205,21 +199,16 @@ internal sealed partial class ComponentRegistry(
         }
 
         // A rejection would stop every sidecar that reloads the file. With a URL in common, the current settings can serve this one too.
-        if (currentSettings.ApiToken == settings.ApiToken && currentSettings.Urls.Intersect(settings.Urls).Any())
+        if (change.CanKeepCurrent)
         {
             LogNodesKept(name, currentSettings.Nodes, settings.Nodes);
             return (currentSettings, current.Client);
         }
 
         var user = otherSidecars is [var first, ..] ? $"Another sidecar (process {first.Id})" : "Another sidecar";
-        var isIdentified = members is not null && currentIds is not [null, null];
-        var relation = isIdentified ? "belong to another cluster" : "could not be confirmed to belong to that cluster";
-        var difference = isSameCluster
-            ? "another 'apiToken'"
-            : $"the cluster at {currentSettings.Nodes}. The nodes at {settings.Nodes} {relation}";
         throw new RpcException(new(
             StatusCode.AlreadyExists,
-            $"{user} uses the component '{name}' with {difference}. Rename this component, or stop all sidecars that use the name."));
+            $"{user} uses the component '{name}' with {conflict}. Rename this component, or stop all sidecars that use the name."));
     }
 
     private ClusterClient CreateClient(ClusterSettings settings, ClusterMembers? members) =>

@@ -5,8 +5,10 @@ namespace DaprDynamo.StateStore.Configuration;
 /// <summary>The cluster that a component file names. Two files with equal settings can share one client.</summary>
 /// <param name="Nodes">The nodes' URLs, normalized, sorted and separated by commas.</param>
 /// <param name="ApiToken">The token for the key API; null to send none.</param>
-internal sealed record ClusterSettings(string Nodes, string? ApiToken)
+/// <param name="OutboxKeyPrefix">The prefix under which the outbox's markers are stored; empty for none.</param>
+internal sealed record ClusterSettings(string Nodes, string? ApiToken, string OutboxKeyPrefix = "")
 {
+    internal const string OutboxKeyPrefixName = "outboxKeyPrefix";
     private const string NodesName = "nodes";
     private const string ApiTokenName = "apiToken";
     private const string InitWaitName = "initWaitSeconds";
@@ -44,7 +46,8 @@ internal sealed record ClusterSettings(string Nodes, string? ApiToken)
 
         var nodes = ParseNodes(entries.GetValueOrDefault(NodesName, ""));
         var token = ParseToken(entries.GetValueOrDefault(ApiTokenName, ""));
-        return (new(nodes, token), ParseInitWait(entries.GetValueOrDefault(InitWaitName, "0")));
+        var outboxKeyPrefix = entries.GetValueOrDefault(OutboxKeyPrefixName, "");
+        return (new(nodes, token, outboxKeyPrefix), ParseInitWait(entries.GetValueOrDefault(InitWaitName, "0")));
     }
 
     /// <summary>Returns the nodes only, so that the token cannot end up in a log.</summary>
@@ -52,10 +55,11 @@ internal sealed record ClusterSettings(string Nodes, string? ApiToken)
 
     private static void ThrowIfUnknown(string name)
     {
-        if (!SidecarNames.Append(NodesName).Append(ApiTokenName).Append(InitWaitName).Contains(name, NameComparer))
+        if (!SidecarNames.Concat([NodesName, ApiTokenName, InitWaitName, OutboxKeyPrefixName]).Contains(name, NameComparer))
         {
             throw new FormatException(
-                $"The metadata entry '{name}' is unknown. This component takes '{NodesName}', '{ApiTokenName}' and '{InitWaitName}'.");
+                $"The metadata entry '{name}' is unknown. "
+                + $"This component takes '{NodesName}', '{ApiTokenName}', '{InitWaitName}' and '{OutboxKeyPrefixName}'.");
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Google.Rpc;
@@ -45,6 +46,8 @@ internal static class StateErrors
             HttpStatusCode.GatewayTimeout,
             "OUTCOME_UNKNOWN",
             $"{context}The write may have taken effect, or may still do so. Read the key before you retry. {CauseOf(failure)}"),
+        { ProblemType: ProblemTypes.MissingRight } =>
+            ForApplication(Code.PermissionDenied, HttpStatusCode.Forbidden, "MISSING_RIGHT", context + failure.Message),
         { Status: HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden } =>
             Misconfigured($"{context}DaprDynamo rejected the component's 'apiToken'. {failure.Message}"),
         DaprDynamoRequestException => InvalidRequest(context + failure.Message),

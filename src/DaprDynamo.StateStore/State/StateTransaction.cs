@@ -1,4 +1,6 @@
 using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.StateStore.Configuration;
 using DaprDynamo.StateStore.Protocol;
 using Grpc.Core;
 
@@ -10,6 +12,9 @@ namespace DaprDynamo.StateStore.State;
 /// </summary>
 internal static class StateTransaction
 {
+    private const string OutboxAdvice =
+        $"The outbox's keys have no prefix: set '{ClusterSettings.OutboxKeyPrefixName}' to a prefix that the token may write. ";
+
     /// <exception cref="RpcException">An operation is invalid, a condition is false, or the transaction failed.</exception>
     internal static async Task ExecuteAsync(DaprDynamoClient client, TransactRequest request, CancellationToken cancellationToken)
     {
@@ -33,7 +38,9 @@ internal static class StateTransaction
             var context = failure.Outcome == OperationOutcome.Unknown
                 ? "The transaction applies to all of its keys or to none. "
                 : "No operation of the transaction took effect. ";
-            throw StateErrors.From(failure, context);
+            var mayLackOutboxRight = failure.ProblemType == ProblemTypes.MissingRight
+                && writes.Exists(static write => OutboxMarkers.IsMarker(write.Key));
+            throw StateErrors.From(failure, mayLackOutboxRight ? context + OutboxAdvice : context);
         }
 
         if (result.RejectedKey is { } key)
