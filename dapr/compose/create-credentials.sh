@@ -49,6 +49,9 @@ sign() {
 issue sentry issuer 'basicConstraints=critical,CA:true\nkeyUsage=critical,keyCertSign,digitalSignature'
 issue consul server 'subjectAltName=DNS:server.dc1.consul\nextendedKeyUsage=serverAuth,clientAuth'
 
+# For the operator's own secret files, which override .env.
+mkdir -m 755 "$work/credentials/node" "$work/credentials/portal"
+
 while IFS= read -r line; do
     case $line in
         *_TOKEN= | *_PASSWORD=) value=$(openssl rand -hex 16) ;;

@@ -24,6 +24,7 @@ services:
       Portal__ClusterToken: ${CLUSTER_TOKEN:?run create-credentials.sh on the first host}
       Portal__ApiToken: ${API_TOKEN:?run create-credentials.sh on the first host}
       Portal__MetricsToken: ${METRICS_TOKEN:?run create-credentials.sh on the first host}
+      Portal__SecretsPath: /secrets
       Portal__SeqUrl: http://${HOST_ADDRESS}:5341
       APP_PORT: "6080"
       APP_API_TOKEN: ${SIDECAR_TOKEN:?run create-credentials.sh on the first host}
@@ -34,6 +35,7 @@ services:
       Seq__ApiKey: ${SEQ_API_KEY:-}
     volumes:
       - portal:/home/app
+      - ./credentials/portal:/secrets:ro
     tmpfs: [/tmp]
     depends_on: [portal-sidecar]
 

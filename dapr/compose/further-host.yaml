@@ -26,6 +26,7 @@ services:
       Dynamo__ClusterToken: ${CLUSTER_TOKEN:?run create-credentials.sh on the first host}
       Dynamo__ApiToken: ${API_TOKEN:?run create-credentials.sh on the first host}
       Dynamo__MetricsToken: ${METRICS_TOKEN:?run create-credentials.sh on the first host}
+      Dynamo__SecretsPath: /secrets
       APP_PORT: "6081"
       APP_API_TOKEN: ${SIDECAR_TOKEN:?run create-credentials.sh on the first host}
       DAPR_API_TOKEN: ${SIDECAR_TOKEN}
@@ -36,6 +37,7 @@ services:
       Seq__ApiKey: ${SEQ_API_KEY:-}
     volumes:
       - node:/home/app
+      - ./credentials/node:/secrets:ro
     tmpfs: [/tmp]
     # Services start correctly in any order, as they must after a reboot. This dependency makes the node stop before its sidecar.
     depends_on: [sidecar]

@@ -31,32 +31,13 @@ public sealed class DaprDynamoResource(string name) : Resource(name), IResourceW
     /// <c>Endpoints=http://localhost:5081,http://localhost:5082;Token="secret"</c>. In Aspire's publish mode, the value comes from a
     /// parameter. Set that parameter to the connection string of an existing cluster.
     /// </summary>
-    public ReferenceExpression ConnectionStringExpression
-    {
-        get
-        {
-            var text = new ReferenceExpressionBuilder();
-            if (PublishModeConnectionParameter is { } published)
-            {
-                text.Append($"{published}");
-                return text.Build();
-            }
+    public ReferenceExpression ConnectionStringExpression =>
+        PublishModeConnectionParameter is { } published ? ReferenceExpression.Create($"{published}") : ConnectionStringWith(ApiToken);
 
-            text.AppendLiteral("Endpoints=");
-            foreach (var (index, node) in _nodes.Index())
-            {
-                text.AppendLiteral(index == 0 ? "" : ",");
-                text.Append($"{AddressOf(node)}");
-            }
+    internal List<DaprDynamoClientResource> Clients { get; } = [];
 
-            if (ApiToken is { } token)
-            {
-                text.Append($";Token=\"{token}\"");
-            }
-
-            return text.Build();
-        }
-    }
+    /// <summary>The full path from which the nodes and the portal reload tokens; empty for none.</summary>
+    internal string SecretsPath { get; set; } = "";
 
     /// <summary>The parameter that supplies the connection string in publish mode; null otherwise.</summary>
     internal ParameterResource? PublishModeConnectionParameter { get; init; }
@@ -66,6 +47,24 @@ public sealed class DaprDynamoResource(string name) : Resource(name), IResourceW
 
     /// <summary>The node and portal binaries; null in publish mode.</summary>
     internal ClusterBinaries? Binaries { get; init; }
+
+    internal ReferenceExpression ConnectionStringWith(ParameterResource? token)
+    {
+        var text = new ReferenceExpressionBuilder();
+        text.AppendLiteral("Endpoints=");
+        foreach (var (index, node) in _nodes.Index())
+        {
+            text.AppendLiteral(index == 0 ? "" : ",");
+            text.Append($"{AddressOf(node)}");
+        }
+
+        if (token is not null)
+        {
+            text.Append($";Token=\"{token}\"");
+        }
+
+        return text.Build();
+    }
 
     internal void Add(ExecutableResource node) => _nodes.Add(node);
 

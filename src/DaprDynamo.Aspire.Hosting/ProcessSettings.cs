@@ -29,6 +29,7 @@ internal static class ProcessSettings
 
         AddNodeList(cluster, "Dynamo__Seeds", variables);
         AddAuthTokenVariables(cluster, "Dynamo", variables);
+        cluster.Clients.ForEach(client => AddClient(client, variables));
         foreach (var given in cluster.Annotations.OfType<EnvironmentCallbackAnnotation>())
         {
             await given.Callback(context);
@@ -58,12 +59,24 @@ internal static class ProcessSettings
         variables["Logging__OpenTelemetry__IncludeFormattedMessage"] = "true";
     }
 
-    private static void AddNodeList(DaprDynamoResource cluster, string settingName, Dictionary<string, object> variables)
+    private static void AddNodeList(DaprDynamoResource cluster, string settingName, Dictionary<string, object> variables) => AddList(
+        settingName,
+        cluster.Nodes.Select(node => ReferenceExpression.Create($"{DaprDynamoResource.IdOf(node)}={DaprDynamoResource.AddressOf(node)}")),
+        variables);
+
+    private static void AddClient(DaprDynamoClientResource client, Dictionary<string, object> variables)
     {
-        foreach (var (index, node) in cluster.Nodes.Index())
+        var section = $"Dynamo__Clients__{client.Name}";
+        AddList($"{section}__Tokens", [client.Secret], variables);
+        AddList($"{section}__Read", client.ReadPrefixes, variables);
+        AddList($"{section}__Write", client.WritePrefixes, variables);
+    }
+
+    private static void AddList(string settingName, IEnumerable<object> values, Dictionary<string, object> variables)
+    {
+        foreach (var (index, value) in values.Index())
         {
-            variables[string.Create(CultureInfo.InvariantCulture, $"{settingName}__{index}")] =
-                ReferenceExpression.Create($"{DaprDynamoResource.IdOf(node)}={DaprDynamoResource.AddressOf(node)}");
+            variables[string.Create(CultureInfo.InvariantCulture, $"{settingName}__{index}")] = value;
         }
     }
 
@@ -72,5 +85,6 @@ internal static class ProcessSettings
         // Set missing tokens to empty, so that the processes do not inherit another cluster's tokens from the developer's environment.
         variables[$"{section}__ApiToken"] = cluster.ApiToken is { } apiToken ? apiToken : "";
         variables[$"{section}__ClusterToken"] = cluster.ClusterToken is { } clusterToken ? clusterToken : "";
+        variables[$"{section}__SecretsPath"] = cluster.SecretsPath;
     }
 }

@@ -63,6 +63,11 @@ serviceAccountName: {{ . | quote }}
 {{- fail (printf "%s cannot be set in settings, because the chart sets %s:%s itself." $name $section $name) }}
 {{- end }}
 {{- end }}
+{{- range $name, $_ := .users }}
+{{- if regexMatch "(?i)^(Accepted[a-z]*Tokens:.*|Clients:.*:Tokens:.*|Oidc:ClientSecret)$" $name }}
+{{- fail (printf "%s is a secret, so it cannot be set in settings. Add it to the tokens' secret, and set tokens.reload=true." $name) }}
+{{- end }}
+{{- end }}
 {{- range $name, $value := merge (dict) .users .charts }}
 {{- /* Helm parses numbers as floats, and would render large ones in scientific notation. */}}
 {{- if and (kindIs "float64" $value) (eq (floor $value) $value) }}
@@ -77,6 +82,59 @@ serviceAccountName: {{ . | quote }}
 - name: {{ .variable }}
   valueFrom:
     secretKeyRef: {name: {{ include "daprdynamo.tokens" .root }}, key: {{ .key }}}
+{{- end }}
+
+{{/* The settings that a component takes from the tokens' secret, by key. A pod starts without the optional ones. */}}
+{{- define "daprdynamo.secretKeys" -}}
+{{- $tokens := .root.Values.tokens }}
+{{- $isNode := eq .component "node" }}
+{{- $section := ternary "Dynamo" "Portal" $isNode }}
+required:
+  cluster-token: {{ $section }}__ClusterToken
+  {{- if not $tokens.anonymousClients }}
+  api-token: {{ $section }}__ApiToken
+  {{- end }}
+  {{- if $tokens.metrics }}
+  metrics-token: {{ $section }}__MetricsToken
+  {{- end }}
+  {{- if not $isNode }}
+  portal-token: Portal__Token
+  {{- end }}
+optional:
+  accepted-metrics-token: {{ $section }}__AcceptedMetricsTokens__0
+  {{- if $isNode }}
+  accepted-cluster-token: Dynamo__AcceptedClusterTokens__0
+  accepted-api-token: Dynamo__AcceptedApiTokens__0
+  clients.json: clients.json
+  {{- else }}
+  accepted-portal-token: Portal__AcceptedTokens__0
+  oidc-client-secret: Portal__Oidc__ClientSecret
+  {{- end }}
+{{- end }}
+
+{{- define "daprdynamo.tokenVariables" -}}
+{{- if .root.Values.tokens.reload }}
+- {name: {{ ternary "Dynamo" "Portal" (eq .component "node") }}__SecretsPath, value: /run/daprdynamo}
+{{- else }}
+{{- range $key, $variable := (include "daprdynamo.secretKeys" . | fromYaml).required }}
+{{ include "daprdynamo.token" (dict "root" $.root "variable" $variable "key" $key) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "daprdynamo.tokenVolume" -}}
+- name: daprdynamo-tokens
+  projected:
+    sources:
+      {{- range $kind, $keys := include "daprdynamo.secretKeys" . | fromYaml }}
+      - secret:
+          name: {{ include "daprdynamo.tokens" $.root }}
+          optional: {{ eq $kind "optional" }}
+          items:
+            {{- range $key, $path := $keys }}
+            - {key: {{ $key }}, path: {{ $path }}}
+            {{- end }}
+      {{- end }}
 {{- end }}
 
 {{- define "daprdynamo.containerSecurity" -}}

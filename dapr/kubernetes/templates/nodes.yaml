@@ -87,13 +87,7 @@ spec:
             - name: Dynamo__Zone
               value: zone-$(ZONE)
             {{- end }}
-            {{- include "daprdynamo.token" (dict "root" $ "variable" "Dynamo__ClusterToken" "key" "cluster-token") | nindent 12 }}
-            {{- if not $.Values.tokens.anonymousClients }}
-            {{- include "daprdynamo.token" (dict "root" $ "variable" "Dynamo__ApiToken" "key" "api-token") | nindent 12 }}
-            {{- end }}
-            {{- if $.Values.tokens.metrics }}
-            {{- include "daprdynamo.token" (dict "root" $ "variable" "Dynamo__MetricsToken" "key" "metrics-token") | nindent 12 }}
-            {{- end }}
+            {{- include "daprdynamo.tokenVariables" $labels | trim | nindent 12 }}
             {{- $settings := dict "ClusterName" $name "Transport" $.Values.nodes.transport "PeerPort" 6081 }}
             {{- if $.Values.tokens.anonymousClients }}
             {{- $_ := set $settings "AllowAnonymous" true }}
@@ -150,12 +144,18 @@ spec:
           volumeMounts:
             - {name: home, mountPath: /home/app}
             - {name: tmp, mountPath: /tmp}
+            {{- if $.Values.tokens.reload }}
+            - {name: daprdynamo-tokens, mountPath: /run/daprdynamo, readOnly: true}
+            {{- end }}
             {{- with $.Values.nodes.volumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
       volumes:
         - name: tmp
           emptyDir: {}
+        {{- if $.Values.tokens.reload }}
+        {{- include "daprdynamo.tokenVolume" $labels | nindent 8 }}
+        {{- end }}
         {{- with $.Values.nodes.volumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

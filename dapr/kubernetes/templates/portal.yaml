@@ -41,14 +41,7 @@ spec:
           image: {{ include "daprdynamo.image" $labels }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           env:
-            {{- include "daprdynamo.token" (dict "root" . "variable" "Portal__Token" "key" "portal-token") | nindent 12 }}
-            {{- include "daprdynamo.token" (dict "root" . "variable" "Portal__ClusterToken" "key" "cluster-token") | nindent 12 }}
-            {{- if not .Values.tokens.anonymousClients }}
-            {{- include "daprdynamo.token" (dict "root" . "variable" "Portal__ApiToken" "key" "api-token") | nindent 12 }}
-            {{- end }}
-            {{- if .Values.tokens.metrics }}
-            {{- include "daprdynamo.token" (dict "root" . "variable" "Portal__MetricsToken" "key" "metrics-token") | nindent 12 }}
-            {{- end }}
+            {{- include "daprdynamo.tokenVariables" $labels | trim | nindent 12 }}
             {{- $settings := dict "Transport" .Values.nodes.transport }}
             {{- range $index := until (min 3 .Values.nodes.count | int) }}
             {{- $id := printf "%s-%d" $name $index }}
@@ -81,6 +74,9 @@ spec:
           volumeMounts:
             - {name: home, mountPath: /home/app}
             - {name: tmp, mountPath: /tmp}
+            {{- if .Values.tokens.reload }}
+            - {name: daprdynamo-tokens, mountPath: /run/daprdynamo, readOnly: true}
+            {{- end }}
       volumes:
         - name: home
           {{- if .Values.portal.existingClaim }}
@@ -90,6 +86,9 @@ spec:
           {{- end }}
         - name: tmp
           emptyDir: {}
+        {{- if .Values.tokens.reload }}
+        {{- include "daprdynamo.tokenVolume" $labels | nindent 8 }}
+        {{- end }}
 ---
 apiVersion: v1
 kind: Service

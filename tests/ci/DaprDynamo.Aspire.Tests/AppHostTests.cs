@@ -25,6 +25,7 @@ public sealed class AppHostTests : IDisposable
     public async Task Project_that_references_the_store_can_use_its_three_healthy_nodes()
     {
         RequireOrchestrator();
+        using var secrets = new SecretsFolder(("Dynamo__Clients__carts__Write__0", "from-file/"));
         await using var builder = DistributedApplicationTestingBuilder.Create();
         // Aspire requires a dashboard path, although the test runs no dashboard.
         builder.Configuration["DcpPublisher:DashboardPath"] = "none";
@@ -34,9 +35,11 @@ public sealed class AppHostTests : IDisposable
             .WithClusterToken(builder.AddParameter("cluster-token", "another", secret: true))
             .WithEnvironment("Dynamo__RequestTimeoutMs", LongTimeoutMs)
             .WithEnvironment("Dynamo__HeartbeatTimeoutMs", "60000")
-            .WithEnvironment("Dynamo__Zone", "here");
+            .WithEnvironment("Dynamo__Zone", "here")
+            .WithSecretsPath(secrets.Path);
+        var carts = store.AddClient("carts").WithRead("cart");
         // This executable substitutes for a project: it starts once the store is ready, and gets the same environment variables.
-        builder.AddExecutable("shop", "dotnet", ".", "--version").WithReference(store).WaitFor(store);
+        builder.AddExecutable("shop", "dotnet", ".", "--version").WithReference(store).WithReference(carts).WaitFor(store);
         await using var app = await builder.BuildAsync();
         using var timeout = new CancellationTokenSource(TestTimeout.LongWork);
 
@@ -72,6 +75,7 @@ public sealed class AppHostTests : IDisposable
             variables.Select(variable => KeyValuePair.Create(variable.Name.Replace("__", ":", StringComparison.Ordinal), variable.Value)));
         builder.Configuration["Aspire:DaprDynamo:Client:TimeoutMs"] = LongTimeoutMs;
         builder.AddDaprDynamoClient("store");
+        builder.AddKeyedDaprDynamoClient("carts");
         using var host = builder.Build();
         var client = host.Services.GetRequiredService<DaprDynamoClient>();
 
@@ -79,6 +83,12 @@ public sealed class AppHostTests : IDisposable
         Assert.Equal("milk", (await client.GetAsync<string>("cart")).Value);
         Assert.Equal(HealthStatus.Healthy, (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status);
         Assert.Equal(3, builder.Configuration.GetConnectionString("store")!.Split(',').Length);
+
+        var carts = host.Services.GetRequiredKeyedService<DaprDynamoClient>("carts");
+        Assert.Equal("milk", (await carts.GetAsync<string>("cart")).Value);
+        Assert.True((await carts.TryCreateAsync("from-file/a", 1)).Created);
+        var denied = await Assert.ThrowsAsync<DaprDynamoRequestException>(() => carts.DeleteAsync("cart"));
+        Assert.Equal(HttpStatusCode.Forbidden, denied.Status);
     }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
+using Aspire.Hosting.Testing;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
 
@@ -26,6 +27,35 @@ public sealed class ReadmeExampleTests
         }
 
         Assert.Contains("ConnectionStrings__store", environment.EnvironmentVariables.Keys);
+    }
+
+    [Fact]
+    public void Published_client_has_a_connection_string_parameter_of_its_own()
+    {
+        var builder = DistributedApplication.CreateBuilder(["--publisher", "manifest", "--output-path", "unused"]);
+
+        var store = builder.AddDaprDynamo("store");
+        var carts = store.AddClient("carts").WithWrite("cart/").WithRead("catalog/");
+
+        builder.AddProject<Projects.Shop>("shop").WithReference(carts).WaitFor(store);
+
+        Assert.Equal("{carts-connection.value}", carts.Resource.ConnectionStringExpression.ValueExpression);
+    }
+
+    [Fact]
+    public void Single_sign_on_example_gives_the_portal_a_fixed_port()
+    {
+        using var builder = DistributedApplicationTestingBuilder.Create();
+
+        builder.AddDaprDynamo("store").WithPortal(portal => portal
+            .WithEndpoint("http", endpoint => endpoint.Port = 5080)
+            .WithEnvironment("Portal__Oidc__Authority", "https://login.example/realms/staff")
+            .WithEnvironment("Portal__Oidc__ClientId", "daprdynamo")
+            .WithEnvironment("Portal__Oidc__ClientSecret", builder.AddParameter("portal-secret", secret: true))
+            .WithEnvironment("Portal__Oidc__Operators__0", "store-admins"));
+
+        var resource = Assert.Single(builder.Resources.OfType<DaprDynamoResource>()).Portal!;
+        Assert.Equal(5080, Assert.Single(resource.Annotations.OfType<EndpointAnnotation>()).Port);
     }
 
     /// <summary>Imitates the class that Aspire's SDK generates for an app host's project references.</summary>

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using DaprDynamo.HostTests.Tool;
 using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.Node;
+using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
 
@@ -12,6 +13,7 @@ public sealed class ChartTests
 {
     private const string Name = $"{RenderedChart.Release}-daprdynamo";
     private const string DisableSecretStore = "dapr.io/disable-builtin-k8s-secret-store";
+    private const string Clients = """{"Dynamo": {"Clients": {"cart": {"Tokens": ["cart"], "Write": ["cart||"]}}}}""";
 
     [Fact]
     public async Task Chart_passes_lint_and_uses_the_product_version_as_image_tag()
@@ -121,6 +123,44 @@ public sealed class ChartTests
         Assert.Equal(hasToken, token is { Length: 40 });
         Assert.Equal(token, portal.GetValueOrDefault("Portal__MetricsToken"));
         Assert.NotEqual(node["Dynamo__ClusterToken"], token);
+    }
+
+    [Fact]
+    public async Task Node_and_portal_start_from_the_mounted_secret_with_all_optional_keys()
+    {
+        var chart = await RenderedChart.RenderAsync(
+            "tokens.reload=true", "tokens.metrics=true", "portal.settings.Oidc:Authority=http://127.0.0.1:9",
+            "portal.settings.Oidc:ClientId=portal", "portal.settings.Oidc:Viewers:0=staff");
+        using var nodeSecrets = Mount(chart.One("StatefulSet", Name), "Dynamo");
+        using var portalSecrets = Mount(chart.All("Deployment")[0], "Portal");
+        var oidc = new Pod(chart, chart.All("Deployment")[0], "portal").Environment
+            .Where(variable => variable.Key.StartsWith("Portal__Oidc", StringComparison.Ordinal))
+            .Select(variable => $"--{variable.Key.Replace("__", ":", StringComparison.Ordinal)}={variable.Value}");
+
+        await using var node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:SecretsPath"] = nodeSecrets.Path });
+        await using var portal = await TestPortal.StartAsync([$"--Portal:SecretsPath={portalSecrets.Path}", .. oidc]);
+
+        Assert.Equal(7, await CountTokensAsync(node.Address, "accepted-cluster-token"));
+        Assert.Equal(4, await CountTokensAsync(portal.Address, "accepted-portal-token"));
+
+        // Projects each key as Kubernetes would. A token's value is its key.
+        SecretsFolder Mount(JsonNode workload, string section)
+        {
+            var pod = PodSpecOf(workload);
+            var variables = new Pod(chart, workload, "pod").Environment;
+            Assert.DoesNotContain(variables.Keys, name => name.EndsWith("Token", StringComparison.Ordinal));
+            var mount = pod["containers"]![0]!["volumeMounts"]!.AsArray()
+                .Single(each => (string?)each!["mountPath"] == variables[$"{section}__SecretsPath"])!;
+            var volume = pod["volumes"]!.AsArray().Single(each => (string?)each!["name"] == (string?)mount["name"])!;
+            return new(volume["projected"]!["sources"]!.AsArray().SelectMany(source => source!["secret"]!["items"]!.AsArray()).Select(item =>
+                ((string)item!["path"]!, (string?)item["key"] is "clients.json" ? Clients : (string?)item["key"])));
+        }
+
+        static async Task<int> CountTokensAsync(Uri host, string token)
+        {
+            using var http = new HttpClient { DefaultRequestHeaders = { Authorization = new("Bearer", token) } };
+            return JsonNode.Parse(await http.GetStringAsync(new Uri(host, "/admin/tokens")))!["tokens"]!.AsArray().Count;
+        }
     }
 
     [Theory]
