@@ -12,8 +12,8 @@ namespace DaprDynamo.Portal.Access;
 internal sealed class ForeignBearerFilter(RequestDelegate next, PortalTokens tokens, INamedClients clients)
 {
     /// <summary>
-    /// Shorter tokens are left to <see cref="BearerHandler"/>. This filter compares tokens without throttling, so it must not serve to guess
-    /// a weak one.
+    /// Shorter tokens are left to <see cref="BearerHandler"/>. This filter compares tokens without throttling, so it must not serve to
+    /// guess a weak one.
     /// </summary>
     private const int MinForeignTokenLength = 32;
 
