@@ -29,7 +29,7 @@ internal static class OidcSetup
     {
         handler.Authority = oidc.Authority;
         handler.RequireHttpsMetadata = new Uri(oidc.Authority).Scheme == Uri.UriSchemeHttps;
-        handler.BackchannelTimeout = OidcSignIn.ProviderTimeout;
+        handler.BackchannelTimeout = TimeSpan.FromMilliseconds(oidc.TimeoutMs);
         handler.ClientId = oidc.ClientId;
         handler.ClientSecret = oidc.ClientSecret.Length > 0 ? oidc.ClientSecret : null;
         handler.ResponseType = OpenIdConnectResponseType.Code;

@@ -12,9 +12,6 @@ namespace DaprDynamo.Portal.Access;
 internal sealed class OidcSignIn(
     PortalOptions options, OidcUserMapper users, AuditLog audit, AuditSummarizer failures, TimeProvider time, ILogger<OidcSignIn> logger)
 {
-    /// <summary>How long the portal waits for a response from the provider.</summary>
-    internal static readonly TimeSpan ProviderTimeout = TimeSpan.FromSeconds(10);
-
     private const string Scheme = OpenIdConnectDefaults.AuthenticationScheme;
     private const string AuditAction = "sign in with single sign-on";
 
@@ -79,7 +76,7 @@ internal sealed class OidcSignIn(
     {
         var handler = context.RequestServices.GetRequiredService<IOptionsMonitor<OpenIdConnectOptions>>().Get(Scheme);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
-        timeout.CancelAfter(ProviderTimeout);
+        timeout.CancelAfter(handler.BackchannelTimeout);
         await handler.ConfigurationManager!.GetConfigurationAsync(timeout.Token);
     }
 

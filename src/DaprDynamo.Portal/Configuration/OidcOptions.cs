@@ -49,6 +49,10 @@ public sealed class OidcOptions : IValidatableObject
     [Range(1, 168)]
     public int SignInHours { get; init; } = 8;
 
+    /// <summary>Timeout for the portal's requests to the provider, in milliseconds.</summary>
+    [Range(100, 600_000)]
+    public int TimeoutMs { get; init; } = 10_000;
+
     internal bool IsEnabled => Authority.Length > 0;
 
     /// <inheritdoc/>

@@ -106,14 +106,21 @@ public sealed class OidcSignInTests(TestIdentityProvider provider) : IClassFixtu
         Assert.False(await IsSignedInAsync(portal));
     }
 
-    [Fact]
-    public async Task Token_sign_in_works_while_the_provider_is_down()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Token_sign_in_works_while_the_provider_is_down(bool hangs)
     {
-        // A socket that is bound but does not listen refuses connections, and keeps other tests from taking its port.
+        // A bound socket refuses connections. Once it listens, it accepts them but never responds.
         using var stopped = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         stopped.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        await using var portal =
-            await PortalUnderTest.StartAsync([.. ArgumentsFor($"http://{stopped.LocalEndPoint}"), "--Portal:Token=operators-secret"]);
+        if (hangs)
+        {
+            stopped.Listen();
+        }
+
+        await using var portal = await PortalUnderTest.StartAsync(
+            [.. ArgumentsFor($"http://{stopped.LocalEndPoint}"), "--Portal:Oidc:TimeoutMs=100", "--Portal:Token=operators-secret"]);
 
         using var started = await portal.Http.GetAsync("/sign-in/oidc");
         await AssertRefusedAsync(portal, started.Headers.Location!.OriginalString, "The identity provider is unavailable");

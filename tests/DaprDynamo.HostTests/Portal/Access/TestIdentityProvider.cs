@@ -54,7 +54,7 @@ public sealed class TestIdentityProvider : IAsyncLifetime
     [
         $"--Portal:Oidc:Authority={authority}", $"--Portal:Oidc:ClientId={ClientId}", $"--Portal:Oidc:ClientSecret={ClientSecret}",
         "--Portal:Oidc:Scopes:0=groups", "--Portal:Oidc:RoleClaim=groups", "--Portal:Oidc:Operators:0=dba",
-        "--Portal:Oidc:Viewers:0=developers", "--Portal:Oidc:Monitors:0=noc",
+        "--Portal:Oidc:Viewers:0=developers", "--Portal:Oidc:Monitors:0=noc", "--Portal:Oidc:TimeoutMs=600000",
     ];
 
     public async Task InitializeAsync()
