@@ -1,5 +1,6 @@
 using System.CommandLine;
 using DaprDynamo.Benchmarks.Absent;
+using DaprDynamo.Benchmarks.Access;
 using DaprDynamo.Benchmarks.Backups;
 using DaprDynamo.Benchmarks.Baseline;
 using DaprDynamo.Benchmarks.Codecs;
@@ -326,7 +327,7 @@ RootCommand root = new("Benchmarks and load tests of DaprDynamo, against real no
 {
     load, compare, growth, replication, overload, tail, rates, deletes, expiry, absent, pages, cpuComparison, peers, routing, watchers,
     listing, neighbours, coldStart, backup, codecs, bare,
-    ActorsRun.CreateCommand(),
+    ActorsRun.CreateCommand(), NamedClientsRun.CreateCommand(),
     StateStoreRun.CreateCommand(), ScaleRun.CreateCommand(), FailoverRun.CreateCommand(threeNodes, etcdPrograms),
     TransactionSizesRun.CreateCommand(), TransactionLatencyRun.CreateCommand(etcdPrograms),
 };

@@ -168,7 +168,7 @@ public sealed class DiagnosticsTests
         var shown = EffectiveSettings.Of(options).Where(setting => setting.Value.Contains("s3cr3t", StringComparison.Ordinal));
 
         Assert.Equal(
-            ["Dynamo:NodeId", "Dynamo:ClusterName", "Dynamo:Zone", "Dynamo:Replaces", "Dynamo:DataDirectory"],
+            ["Dynamo:NodeId", "Dynamo:ClusterName", "Dynamo:Zone", "Dynamo:Replaces", "Dynamo:DataDirectory", "Dynamo:SecretsPath"],
             shown.Select(setting => setting.Key));
     }
 

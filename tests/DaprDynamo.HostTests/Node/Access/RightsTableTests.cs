@@ -1,16 +1,13 @@
 using DaprDynamo.HostTests.Node.Contract;
 using DaprDynamo.ServiceDefaults.Guard;
-using Microsoft.AspNetCore.Routing;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Node.Access;
 
-/// <summary>Derives every route and option from the API's own tables, and tries it with each kind of token.</summary>
+/// <summary>Derives every endpoint and option from the key API's table, and tries it with each scope.</summary>
 [Collection(ScopedClusterCollection.Name)]
 public sealed class RightsTableTests(ScopedCluster cluster)
 {
-    private static readonly string?[] Callers = [null, "unknown", "api", "writer", "cluster", "metrics"];
-
     // A check exists only in transactions, which Transaction_needs_the_right_of_each_operation covers.
     public static IEnumerable<object[]> Endpoints => Enum.GetValues<KeyEndpoint>()
         .Where(endpoint => int.IsPow2((int)endpoint) && endpoint != KeyEndpoint.BatchCheck)
@@ -69,42 +66,6 @@ public sealed class RightsTableTests(ScopedCluster cluster)
             Assert.Equal(isAllowed && !isGet ? 200 : 404, (await cluster.As(name).CallAsync($"GET /v1/{ownKey}")).Status);
         }
     }
-
-    [Fact]
-    public async Task Every_route_accepts_only_the_tokens_of_its_rule()
-    {
-        var routes =
-            from endpoint in ((IEndpointRouteBuilder)cluster.Node.Host).DataSources.SelectMany(source => source.Endpoints)
-            from method in endpoint.Metadata.GetMetadata<HttpMethodMetadata>()?.HttpMethods ?? ["GET"]
-            select (method, ((RouteEndpoint)endpoint).RoutePattern);
-        var callers = Callers.Select(name => (Name: name, Http: cluster.As(name))).ToList();
-
-        foreach (var (method, pattern) in routes)
-        {
-            var path = pattern.Parameters.Aggregate(pattern.RawText!, (text, _) => FirstParameterReplaced(text));
-            var expected = CallersOf(path);
-
-            // Accepted callers do not send the admin API's commands, which would change the shared cluster.
-            var isCommand = method != "GET" && path.StartsWith("/admin", StringComparison.Ordinal);
-            foreach (var (name, http) in callers.Where(caller => !isCommand || !expected.Contains(caller.Name)))
-            {
-                using var response = await http.OpenAsync($"{method} {path}", body: null);
-                Assert.True(expected.Contains(name) == ((int)response.StatusCode != 401), $"{name}: {method} {path}: {response.StatusCode}");
-            }
-        }
-
-        static string FirstParameterReplaced(string text) =>
-            text[..text.IndexOf('{', StringComparison.Ordinal)] + "v1" + text[(text.IndexOf('}', StringComparison.Ordinal) + 1)..];
-    }
-
-    private static string?[] CallersOf(string path) => path.Split('/')[1] switch
-    {
-        "v1" or "nodes" => ["api", "writer"],
-        "admin" or "telemetry" => ["cluster"],
-        "metrics" => ["cluster", "metrics"],
-        "healthz" or "docs" or "openapi" or "peer" => Callers,
-        _ => throw new NotSupportedException($"Decide who may call the new route {path}."),
-    };
 
     private static string RightFor(KeyEndpoint endpoint, KeyApiOption option, OptionLocation location)
     {

@@ -8,7 +8,7 @@ namespace DaprDynamo.HostTests.Portal.Access;
 /// <summary>
 /// Compares the callers that each endpoint admits with an expected table, also for alternative spellings of the path. When you add an
 /// endpoint, list it under the callers that may use it. Each endpoint checks finer permissions itself; <see cref="OptionAccessTests"/>
-/// covers those of the key API's options.
+/// and <c>RightsTableTests</c> cover those of the key API's options.
 /// </summary>
 public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassFixture<TestIdentityProvider>
 {
@@ -33,6 +33,8 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
             """
             operator
                 POST /v1, POST /v1/{key}
+            operator, other page
+                GET /admin/tokens
             stranger, viewer, operator
                 POST /connection-check, POST /not-found, POST /sign-in
             stranger, viewer, operator, other page
@@ -91,7 +93,7 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
                 POST /events, POST /hubs/cluster/negotiate, POST /sign-out, socket /_blazor
                 socket /hubs/cluster
             operator
-                POST /v1, POST /v1/{key}
+                GET /admin/tokens, POST /v1, POST /v1/{key}
             stranger, monitor, viewer, operator
                 GET /docs/favicon.svg, GET /docs/scalar.aspnetcore.js, GET /docs/scalar.js, GET /not-found
                 GET /sign-in, GET /sign-in/oidc, GET /{**path:file}, HEAD /{**path:file}
@@ -129,11 +131,12 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
                 socket /_blazor, socket /hubs/cluster
             user, other page
                 GET /, GET /_blazor/disconnect, GET /_blazor/initializers, GET /_blazor/negotiate
-                GET /_framework/opaque-redirect, GET /api, GET /audit.csv, GET /charts
-                GET /cluster, GET /cluster/actions/restart, GET /cluster/{NodeId}, GET /downloads/{id}
-                GET /events, GET /hubs/cluster/negotiate, GET /keys, GET /keys/import-export
-                GET /metrics, GET /not-found, GET /sign-in, GET /traces
-                GET /traces/{TraceId}, GET /{**path:file}, HEAD /{**path:file}, files
+                GET /_framework/opaque-redirect, GET /admin/tokens, GET /api, GET /audit.csv
+                GET /charts, GET /cluster, GET /cluster/actions/restart, GET /cluster/{NodeId}
+                GET /downloads/{id}, GET /events, GET /hubs/cluster/negotiate, GET /keys
+                GET /keys/import-export, GET /metrics, GET /not-found, GET /sign-in
+                GET /traces, GET /traces/{TraceId}, GET /{**path:file}, HEAD /{**path:file}
+                files
             user, other page, other name, sidecar
                 GET /healthz/live, GET /healthz/ready, POST /healthz/live, POST /healthz/ready
             user, other page, sidecar
@@ -153,21 +156,27 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
     [Fact]
     public async Task Each_endpoint_of_a_node_with_tokens_admits_only_the_expected_callers()
     {
-        await using var node = await TestNode.StartAsync(
-            new Dictionary<string, string?> { ["Dynamo:ClusterToken"] = "members-secret", ["Dynamo:ApiToken"] = "clients-secret" });
+        await using var node = await TestNode.StartAsync(new Dictionary<string, string?>
+        {
+            ["Dynamo:ClusterToken"] = "members-secret",
+            ["Dynamo:ApiToken"] = "clients-secret",
+            ["Dynamo:Clients:team:Tokens:0"] = "teams-secret",
+            ["Dynamo:Clients:team:Write:0"] = "*",
+        });
         using var probe = new EndpointProbe();
 
         AssertTable(
             """
-            client
+            client, team
                 DELETE /v1, DELETE /v1/{key}, GET /nodes, GET /v1
                 GET /v1/{key}, POST /v1, POST /v1/{key}, PUT /v1/{key}
             member
                 GET /admin/diagnostics, GET /admin/keys, GET /admin/lost-records, GET /admin/members
                 GET /admin/ok-to-stop, GET /admin/plan, GET /admin/replica, GET /admin/ring
-                GET /admin/stats, GET /metrics, GET /telemetry/events, POST /admin/leave
-                POST /admin/lost-records/acknowledge, POST /admin/members/{id}/remove, POST /admin/rebalance, POST /metrics
-            stranger, client, member
+                GET /admin/stats, GET /admin/tokens, GET /metrics, GET /telemetry/events
+                POST /admin/leave, POST /admin/lost-records/acknowledge, POST /admin/members/{id}/remove, POST /admin/rebalance
+                POST /metrics
+            stranger, client, team, member
                 GET /docs/favicon.svg, GET /docs/scalar.aspnetcore.js, GET /docs/scalar.js, GET /docs/{documentName?}
                 GET /healthz/live, GET /healthz/ready, GET /openapi/{documentName}.json, GET /peer
                 POST /healthz/live, POST /healthz/ready
@@ -176,6 +185,7 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
                 node.Host,
                 new Caller("stranger", node.Address),
                 new Caller("client", node.Address, ("Authorization", "Bearer clients-secret")),
+                new Caller("team", node.Address, ("Authorization", "Bearer teams-secret")),
                 new Caller("member", node.Address, ("Authorization", "Bearer members-secret"))));
     }
 
@@ -192,9 +202,10 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
             user, other page, sidecar
                 GET /admin/diagnostics, GET /admin/keys, GET /admin/lost-records, GET /admin/members
                 GET /admin/ok-to-stop, GET /admin/plan, GET /admin/replica, GET /admin/ring
-                GET /admin/stats, GET /docs/favicon.svg, GET /docs/scalar.aspnetcore.js, GET /docs/scalar.js
-                GET /docs/{documentName?}, GET /metrics, GET /nodes, GET /openapi/{documentName}.json
-                GET /peer, GET /telemetry/events, GET /v1, GET /v1/{key}
+                GET /admin/stats, GET /admin/tokens, GET /docs/favicon.svg, GET /docs/scalar.aspnetcore.js
+                GET /docs/scalar.js, GET /docs/{documentName?}, GET /metrics, GET /nodes
+                GET /openapi/{documentName}.json, GET /peer, GET /telemetry/events, GET /v1
+                GET /v1/{key}
             user, sidecar
                 DELETE /v1, DELETE /v1/{key}, POST /admin/leave, POST /admin/lost-records/acknowledge
                 POST /admin/members/{id}/remove, POST /admin/rebalance, POST /metrics, POST /v1

@@ -142,7 +142,7 @@ public sealed class OidcSignInTests(TestIdentityProvider provider) : IClassFixtu
     [Theory]
     [InlineData("--Portal:Oidc:Authority=", "'Portal:Oidc:Operators': this setting has no effect without Authority")]
     [InlineData("--Portal:Oidc:Operator:0=dba", "unknown setting 'Portal:Oidc:Operator' (did you mean 'Operators'?)")]
-    [InlineData("--Portal:Oidc=true", "unknown setting 'Portal:Oidc'")]
+    [InlineData("--Portal:Oidc=true", "'Portal:Oidc' is a section")]
     public async Task Invalid_single_sign_on_setting_prevents_startup(string setting, string message)
     {
         var rejection =

@@ -43,6 +43,7 @@ internal static partial class CommandSpecs
         ["lost-records"] = new(
             ForMembers(new() { ["--acknowledge"] = Flag(t => t.SentQuery("total=3")), ["--yes"] = Yes }),
             new CommandForm(_ => [], t => t.Prints("orders/7")) { Always = ["--acknowledge", "--yes"] }),
+        ["tokens"] = new(ForMembers([]), new CommandForm(_ => [], t => t.Prints("0badc0de"))),
         ["join"] = new(
             ForMembers(new() { ["--zone"] = new(_ => "west", t => t.SentQuery("zone=west")) }),
             new CommandForm(_ => [], t => Posted(t, ControlEndpoints.Path)) { Always = ["--port"] },

@@ -93,6 +93,8 @@ public sealed class RecordingNode : IAsyncLifetime, IStartupFilter
         ("GET", "/admin/lost-records") => Results.Json(
             new LostRecordsResponse { NodeId = MemberId, Total = 3, Unacknowledged = 1, Keys = ["orders/7"] }),
         ("POST", "/admin/lost-records/acknowledge") => Results.Json(new ChangeResponse("OK")),
+        ("GET", "/admin/tokens") => Results.Json(
+            new TokensResponse { NodeId = MemberId, Tokens = [new() { Setting = "Dynamo:ApiToken", Fingerprint = "0badc0de" }] }),
         ("GET", "/admin/ok-to-stop") => Results.Json(
             new OkToStopResponse { NodeId = MemberId, Stop = Safety(SafetyVerdict.Unsafe), LoseDisk = Safety(SafetyVerdict.Safe) }),
         ("POST", "/admin/leave" or "/admin/rebalance" or $"/admin/members/{MemberId}/remove") => Results.Json(new ChangeResponse("OK")),
