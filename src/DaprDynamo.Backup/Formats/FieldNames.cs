@@ -4,8 +4,24 @@ namespace DaprDynamo.Backup.Formats;
 internal static class FieldNames
 {
     /// <summary>Returns whether two names differ at most in case, white space, underscores and hyphens.</summary>
-    internal static bool AreSimilar(string first, string second) =>
-        Normalize(first) is { Length: > 0 } normalized ? normalized == Normalize(second) : first == second;
+    /// <remarks>It allocates nothing, because it runs for every property of a JSON file.</remarks>
+    internal static bool AreSimilar(string first, string second)
+    {
+        var left = SkipIgnored(first);
+        var right = SkipIgnored(second);
+        if (left.IsEmpty)
+        {
+            return first == second;
+        }
+
+        while (!left.IsEmpty && !right.IsEmpty && char.ToUpperInvariant(left[0]) == char.ToUpperInvariant(right[0]))
+        {
+            left = SkipIgnored(left[1..]);
+            right = SkipIgnored(right[1..]);
+        }
+
+        return left.IsEmpty && right.IsEmpty;
+    }
 
     /// <summary>Returns the indexes of the names that equal a name or, if there is none, of the similar ones.</summary>
     internal static IReadOnlyList<int> FindAll(IReadOnlyList<string> names, string wanted)
@@ -15,6 +31,13 @@ internal static class FieldNames
         return equal.Count > 0 ? equal : [.. indexes.Where(index => AreSimilar(wanted, names[index]))];
     }
 
-    private static string Normalize(string name) =>
-        string.Concat(name.Where(letter => !char.IsWhiteSpace(letter) && letter is not ('_' or '-' or '\uFEFF'))).ToUpperInvariant();
+    private static ReadOnlySpan<char> SkipIgnored(ReadOnlySpan<char> name)
+    {
+        while (name is [var letter, .. var rest] && (char.IsWhiteSpace(letter) || letter is '_' or '-' or '\uFEFF'))
+        {
+            name = rest;
+        }
+
+        return name;
+    }
 }

@@ -7,14 +7,14 @@ namespace DaprDynamo.Backup.Formats;
 /// <summary>
 /// A JSON Lines, JSON or CSV file that has been checked for an import. The file is read twice: once to find every problem, so that the
 /// caller can stop before anything is written, and once to stream its entries. No pass holds the file in memory. The check is
-/// repeated if a late cell has shown the decimal mark of earlier ones.
+/// repeated if a late record has changed the meaning of earlier ones (see <see cref="FileEvidence"/>).
 /// </summary>
 public sealed class ImportFile : IAsyncDisposable
 {
     private readonly Stream _input;
     private readonly long _start;
     private readonly ImportOptions _options;
-    private readonly DecimalMarkEvidence _decimalMarks = new();
+    private readonly FileEvidence _evidence = new();
 
     // All passes compare expiries with the same time, so that they find the same records valid.
     private readonly DateTimeOffset _checkedAt = TimeProvider.System.GetUtcNow();
@@ -51,9 +51,9 @@ public sealed class ImportFile : IAsyncDisposable
         var file = new ImportFile(input, options);
         try
         {
-            var firstPass = new RecordReader(input, options, file._decimalMarks, file._checkedAt, file._copy);
+            var firstPass = new RecordReader(input, options, file._evidence, file._checkedAt, file._copy);
             file.Check = await file.ReadAndCheckAsync(firstPass, onProgress, cancellationToken);
-            if (file._decimalMarks.HasLateEvidence)
+            if (file._evidence.HasLateEvidence)
             {
                 file.Check = await file.ReadAndCheckAsync(file.Rewind(), onProgress, cancellationToken);
             }
@@ -101,7 +101,7 @@ public sealed class ImportFile : IAsyncDisposable
     {
         var source = _copy ?? _input;
         source.Position = _start;
-        return new RecordReader(source, _options, _decimalMarks, _checkedAt, copy: null);
+        return new RecordReader(source, _options, _evidence, _checkedAt, copy: null);
     }
 
     private async Task<ImportCheck> ReadAndCheckAsync(RecordReader reader, Action<long>? onProgress, CancellationToken cancellationToken)

@@ -4,10 +4,12 @@ using DaprDynamo.Contracts.PublicApi;
 namespace DaprDynamo.Backup.Formats;
 
 /// <summary>Turns the records of a JSON file into entries. A value keeps its exact numbers and escapes.</summary>
-/// <param name="options">The key property.</param>
-internal sealed class JsonRecordMapper(ImportOptions options)
+internal sealed class JsonRecordMapper(ImportOptions options, KeySpellingEvidence keySpelling, ImportNotes notes)
 {
     private bool _isFirst = true;
+
+    // Notes quote only this spelling, so that their number is bounded.
+    private string? _firstOtherSpelling;
 
     /// <summary>Maps one valid JSON value.</summary>
     /// <exception cref="ImportException">The first record of an export is no entry, so the file is probably not an export.</exception>
@@ -53,7 +55,7 @@ internal sealed class JsonRecordMapper(ImportOptions options)
         _ => null,
     };
 
-    private static ParsedRecord MapRecord(RecordPosition position, ReadOnlyMemory<byte> json, string keyField)
+    private ParsedRecord MapRecord(RecordPosition position, ReadOnlyMemory<byte> json, string keyField)
     {
         using var document = JsonDocument.Parse(json, ApiJson.DocumentOptions);
         var record = document.RootElement;
@@ -63,7 +65,7 @@ internal sealed class JsonRecordMapper(ImportOptions options)
         }
 
         var names = NamesIn(record);
-        var matches = FieldNames.FindAll(names, keyField);
+        var matches = FindKey(position, names, keyField);
         if (matches is not [var index])
         {
             var name = ImportMessage.Quote(keyField);
@@ -78,6 +80,34 @@ internal sealed class JsonRecordMapper(ImportOptions options)
             : ParsedRecord.Invalid(
                 position,
                 $"The key {ImportMessage.Quote(property.Name)} must be a string or a whole number, not {Describe(property.Value)}.");
+    }
+
+    /// <returns>The indexes of the properties that count as the key.</returns>
+    private IReadOnlyList<int> FindKey(RecordPosition position, List<string> names, string keyField)
+    {
+        var matches = FieldNames.FindAll(names, keyField);
+        if (matches is not [var index])
+        {
+            return matches;
+        }
+
+        if (names[index] == keyField)
+        {
+            keySpelling.AddRecord(keyField, names);
+            return matches;
+        }
+
+        if (!keySpelling.TryAccept(keyField, names[index]))
+        {
+            return [];
+        }
+
+        _firstOtherSpelling ??= names[index];
+        notes.Add(
+            position.Line,
+            $"The record has no property {ImportMessage.Quote(keyField)}, so its key was taken from "
+            + $"{ImportMessage.Quote(_firstOtherSpelling)} or a similar name.");
+        return matches;
     }
 
     private void RequireShapeOfExport(RecordPosition position, ReadOnlyMemory<byte> json)

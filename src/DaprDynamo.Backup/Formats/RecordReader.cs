@@ -4,7 +4,7 @@ using DaprDynamo.Backup.Transfer;
 namespace DaprDynamo.Backup.Formats;
 
 /// <summary>Reads a file once from start to end, in any format and encoding, and applies the rules that all formats share.</summary>
-internal sealed class RecordReader(Stream input, ImportOptions options, DecimalMarkEvidence decimalMarks, DateTimeOffset now, Stream? copy)
+internal sealed class RecordReader(Stream input, ImportOptions options, FileEvidence evidence, DateTimeOffset now, Stream? copy)
 {
     /// <summary>What the reader has assumed or changed so far.</summary>
     internal ImportNotes Notes { get; } = new();
@@ -60,7 +60,7 @@ internal sealed class RecordReader(Stream input, ImportOptions options, DecimalM
         }
 
         var splitter = new JsonRecordSplitter(text, RecordSizeLimit.For(options));
-        var mapper = new JsonRecordMapper(options);
+        var mapper = new JsonRecordMapper(options, evidence.KeySpelling, Notes);
         while (await splitter.ReadAsync(cancellationToken))
         {
             yield return mapper.Map(splitter.Position, splitter.Record);
@@ -78,7 +78,7 @@ internal sealed class RecordReader(Stream input, ImportOptions options, DecimalM
         }
 
         var layout = await CsvLayout.FindAsync(sample, options, cancellationToken);
-        var mapper = new CsvRecordMapper(layout, options, decimalMarks, Notes);
+        var mapper = new CsvRecordMapper(layout, options, evidence.DecimalMarks, Notes);
         await using var rows = new CsvRowReader(text, layout.Delimiter, RecordSizeLimit.For(options));
 
         // Stay one row behind, because the mapper must know which row is the last.

@@ -41,6 +41,30 @@ public sealed class JsonImportTests
     public async Task Record_keeps_its_numbers_and_escapes(string text, string line) =>
         Assert.Equal([line], (await ImportRun.OfAsync(text, ById)).Lines);
 
+    [Theory]
+    [InlineData("""{"_id":"x1","id":"c1"} {"_id":"x2"}""")]
+    [InlineData("""{"_id":"x2"} {"_id":"x1","id":"c1"}""")]
+    [InlineData("""{"_id":"x2"} {"id":"c1"}""")]
+    [InlineData("""{"ID":"x2"} {"ID":"x1","id":"c1"}""")]
+    public async Task Record_without_the_key_is_not_stored_under_another_property(string text)
+    {
+        var run = await ImportRun.OfAsync(text, ById);
+
+        Assert.Equal("c1", Assert.Single(run.Entries).Key);
+        Assert.StartsWith("Line 1: The record has no property 'id'.", Assert.Single(run.Problems), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("""{"_id":"a"} {"_id":"b"}""", "_id")]
+    [InlineData("""{"id":"a"} {"ID":"b"}""", "ID")]
+    public async Task Key_in_another_spelling_is_used_with_a_note(string text, string spelling)
+    {
+        var run = await ImportRun.OfAsync(text, ById);
+
+        Assert.Equal(["a", "b"], run.Entries.Select(entry => entry.Key));
+        Assert.Contains($"its key was taken from '{spelling}'", run.Notes, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Files_that_were_joined_with_their_byte_order_marks_are_read() =>
         Assert.Equal(2, (await ImportRun.OfAsync("\uFEFF{\"id\":1}\r\n\uFEFF{\"id\":2}\r\n", ById)).Entries.Count);

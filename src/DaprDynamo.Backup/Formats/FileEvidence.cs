@@ -1,0 +1,12 @@
+namespace DaprDynamo.Backup.Formats;
+
+/// <summary>What some records of a file show about the meaning of the others. All passes over the file share it.</summary>
+internal sealed class FileEvidence
+{
+    internal DecimalMarkEvidence DecimalMarks { get; } = new();
+
+    internal KeySpellingEvidence KeySpelling { get; } = new();
+
+    /// <summary>Whether a record was read before the evidence that changes its meaning.</summary>
+    internal bool HasLateEvidence => DecimalMarks.HasLateEvidence || KeySpelling.HasLateEvidence;
+}
