@@ -14,6 +14,9 @@ public sealed class LineReader(Stream input, int maxLineSizeBytes)
     /// <summary>The number of the last line that was returned, counting from 1.</summary>
     public long LineNumber { get; private set; }
 
+    /// <summary>Whether a read has failed because a line exceeds the maximum size, and not because the stream is corrupt.</summary>
+    public bool HasExceededLimit { get; private set; }
+
     /// <summary>Reads the next line, including its line feed. Only the last line of the stream can lack one.</summary>
     /// <returns>The line, which is valid until the next call; empty at the end of the stream.</returns>
     /// <exception cref="InvalidDataException">The line is too long. The reader fails as soon as it has read the maximum size.</exception>
@@ -66,9 +69,12 @@ public sealed class LineReader(Stream input, int maxLineSizeBytes)
 
         if (_buffer.Length == maxLineSizeBytes)
         {
+            HasExceededLimit = true;
             throw new InvalidDataException($"Line {LineNumber + 1} is longer than {maxLineSizeBytes:N0} bytes.");
         }
 
-        Array.Resize(ref _buffer, (int)Math.Min(2L * _buffer.Length, maxLineSizeBytes));
+        // The old and the new buffer exist at the same time. Doubling up to the maximum would need twice the maximum.
+        var doubled = 2L * _buffer.Length;
+        Array.Resize(ref _buffer, doubled > maxLineSizeBytes / 4 ? maxLineSizeBytes : (int)doubled);
     }
 }

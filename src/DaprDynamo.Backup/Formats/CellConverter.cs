@@ -42,7 +42,9 @@ internal sealed partial class CellConverter(ImportOptions options, char delimite
             CellType.Boolean => ConvertBoolean(text),
             _ => CheckJson(text),
         };
-        json.WriteRawValue(converted ?? "null", skipInputValidation: true);
+
+        // The overload for strings would reserve three bytes per character.
+        json.WriteRawValue(Encoding.UTF8.GetBytes(converted ?? "null"), skipInputValidation: true);
         return problem is null ? null : $"{ImportMessage.Quote(cell)} in column {ImportMessage.Quote(column)} {problem}";
     }
 

@@ -65,6 +65,9 @@ internal sealed class CsvHeader
 
     internal IReadOnlyList<CsvField> Fields { get; }
 
+    /// <summary>The index of the column with an entry's siblings; null if there is none.</summary>
+    internal int? SiblingsIndex => IsEntry ? Fields.FirstOrDefault(column => column.Property == "siblings")?.Index : null;
+
     private IEnumerable<int> NamedColumns => Enumerable.Range(0, Names.Count).Where(index => Names[index].Length > 0);
 
     private List<CsvField> SelectFields()

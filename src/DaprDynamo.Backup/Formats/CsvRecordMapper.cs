@@ -46,6 +46,9 @@ internal sealed partial class CsvRecordMapper
         }
     }
 
+    /// <inheritdoc cref="CsvHeader.SiblingsIndex"/>
+    internal int? SiblingsIndex => _header.SiblingsIndex;
+
     [GeneratedRegex(@"^((grand|sub) ?)?totals?:?\z", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex TotalLabel { get; }
 
@@ -59,7 +62,7 @@ internal sealed partial class CsvRecordMapper
     {
         var position = new RecordPosition(row.Line);
         AdaptToTrailingDelimiters(row);
-        if ((FindLayoutProblem(row) ?? FindRowWithoutData(row, isLast)) is { } layoutProblem)
+        if ((FindLayoutProblem(row) ?? FindOversizedCell(row) ?? FindRowWithoutData(row, isLast)) is { } layoutProblem)
         {
             return ParsedRecord.Invalid(position, layoutProblem);
         }
@@ -112,6 +115,18 @@ internal sealed partial class CsvRecordMapper
         }
 
         return null;
+    }
+
+    private string? FindOversizedCell(CsvRow row)
+    {
+        if (!row.OversizedCells.Any(index => index == _header.KeyIndex || _header.Fields.Any(field => field.Index == index)))
+        {
+            return null;
+        }
+
+        return _header.SiblingsIndex is { } siblings && row.OversizedCells.Contains(siblings)
+            ? $"The row has more than {RecordSizeLimit.ForSiblingsCell} in '{ExportColumns.SiblingsJson}'. One write cannot set that much."
+            : $"The row is larger than {RecordSizeLimit.ForRecords}, but a value can have at most {KeyApi.MaxValueSizeBytes:N0} bytes.";
     }
 
     private string? FindRowWithoutData(CsvRow row, bool isLast)

@@ -9,6 +9,9 @@ namespace DaprDynamo.Backup.Formats;
 /// <param name="MisquotedCell">The index of the first cell whose opening quote has no matching closing quote; otherwise null.</param>
 internal sealed record CsvRow(long Line, string[] Cells, bool IsTrimmed, int? MisquotedCell)
 {
+    /// <summary>The indexes of the cells that were too large to copy. <see cref="Cells"/> has a placeholder for them.</summary>
+    internal IReadOnlyList<int> OversizedCells { get; init; } = [];
+
     /// <summary>The number of cells that are not empty.</summary>
     internal int FilledCount => Cells.Count(cell => cell.Length > 0);
 
@@ -52,6 +55,9 @@ internal sealed class CsvRowReader : IAsyncDisposable
         _limit = limit;
     }
 
+    /// <summary>The index of the column that holds siblings, whose cells have a limit of their own; null if there is none.</summary>
+    internal int? SiblingsColumn { get; init; }
+
     /// <summary>Reads the next row, skipping empty lines.</summary>
     /// <returns>Null at the end of the text.</returns>
     /// <exception cref="ImportException">The row is too large.</exception>
@@ -65,7 +71,7 @@ internal sealed class CsvRowReader : IAsyncDisposable
         catch (CsvFormatException tooLarge)
         {
             // The reader recovers from all other malformed input.
-            throw _limit.Exceeded(new RecordPosition(tooLarge.LineNumber), "A closing quote may be missing.");
+            throw _limit.Exceeded(new RecordPosition(tooLarge.LineNumber), " A closing quote may be missing.");
         }
     }
 
@@ -89,15 +95,29 @@ internal sealed class CsvRowReader : IAsyncDisposable
         var cells = new string[_csv.FieldCount];
         var isTrimmed = false;
         int? misquotedCell = null;
+        List<int>? oversized = null;
+
+        // Converting a cell takes several times its size, so only what could be a valid record is copied.
+        var remainingBytes = RecordSizeLimit.ForRecords.SizeBytes;
         for (var i = 0; i < cells.Length; i++)
         {
-            cells[i] = _csv.GetString(i);
             var raw = _csv.GetRawSpan(i);
             var trimmed = raw.Trim(" \t"u8);
             isTrimmed |= trimmed.Length < raw.Length;
             misquotedCell ??= HasMatchingQuotes(trimmed) ? null : i;
+
+            var sizeBytes = trimmed.Length - (trimmed.Count((byte)'"') / 2);
+            if (sizeBytes > (i == SiblingsColumn ? RecordSizeLimit.ForSiblingsCell.SizeBytes : remainingBytes))
+            {
+                (oversized ??= []).Add(i);
+                cells[i] = "…";
+                continue;
+            }
+
+            cells[i] = _csv.GetString(i);
+            remainingBytes -= i == SiblingsColumn ? 0 : sizeBytes;
         }
 
-        return new CsvRow(_csv.LineNumber, cells, isTrimmed, misquotedCell);
+        return new CsvRow(_csv.LineNumber, cells, isTrimmed, misquotedCell) { OversizedCells = oversized ?? [] };
     }
 }

@@ -25,7 +25,7 @@ internal sealed class JsonRecordMapper(ImportOptions options, KeySpellingEvidenc
         var parsed = ParsedRecord.OfEntryJson(position, json.Span);
         if (isFirst && parsed.Problem is not null)
         {
-            RequireShapeOfExport(position, json);
+            RequireShapeOfExport(position, json.Span);
         }
 
         return parsed;
@@ -39,13 +39,6 @@ internal sealed class JsonRecordMapper(ImportOptions options, KeySpellingEvidenc
         JsonValueKind.Array => "an array",
         _ => ImportMessage.Quote(value.GetRawText()),
     };
-
-    /// <summary>Explains how to import a file such as <c>{"customers":[...]}</c>; returns an empty text for any other record.</summary>
-    private static string AdviseOnWrapper(JsonElement record) => record.EnumerateObject()
-        .Where(property => property.Value.ValueKind == JsonValueKind.Array)
-        .Where(property => property.Value.EnumerateArray().FirstOrDefault().ValueKind == JsonValueKind.Object)
-        .Select(property => $" If the records are in {ImportMessage.Quote(property.Name)}, extract that array first, for example with jq.")
-        .FirstOrDefault("");
 
     /// <summary>Returns the text of a string or a whole number. 12.0 is rejected, because it would not give the key 12.</summary>
     private static string? ReadKey(JsonElement key) => key.ValueKind switch
@@ -69,7 +62,7 @@ internal sealed class JsonRecordMapper(ImportOptions options, KeySpellingEvidenc
         if (matches is not [var index])
         {
             var name = ImportMessage.Quote(keyField);
-            var others = names.Count == 0 ? "" : $" It has {ImportMessage.QuoteAll(names)}.{AdviseOnWrapper(record)}";
+            var others = names.Count == 0 ? "" : $" It has {ImportMessage.QuoteAll(names)}.{JsonOutline.AdviseOnWrapper(json.Span)}";
             return ParsedRecord.Invalid(
                 position, matches.Count == 0 ? $"The record has no property {name}.{others}" : $"The record has {name} more than once.");
         }
@@ -110,22 +103,20 @@ internal sealed class JsonRecordMapper(ImportOptions options, KeySpellingEvidenc
         return matches;
     }
 
-    private void RequireShapeOfExport(RecordPosition position, ReadOnlyMemory<byte> json)
+    private void RequireShapeOfExport(RecordPosition position, ReadOnlySpan<byte> json)
     {
-        using var document = JsonDocument.Parse(json, ApiJson.DocumentOptions);
-        var record = document.RootElement;
-        if (record.ValueKind != JsonValueKind.Object)
+        if (!json.StartsWith((byte)'{'))
         {
             return;
         }
 
-        var names = NamesIn(record);
+        var names = JsonOutline.Of(json).ConvertAll(property => property.Name);
         if (!names.Contains("key") || !(names.Contains("value") || names.Contains("siblings")))
         {
             throw new ImportException(
                 position,
                 $"The record does not have 'key' and 'value', as an export does. Set {options.Names.Key} to the property that holds the "
-                + $"keys. The properties are {ImportMessage.QuoteAll(names)}.{AdviseOnWrapper(record)}")
+                + $"keys. The properties are {ImportMessage.QuoteAll(names)}.{JsonOutline.AdviseOnWrapper(json)}")
             {
                 KeyCandidates = names,
             };

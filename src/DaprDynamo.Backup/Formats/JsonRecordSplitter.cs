@@ -1,5 +1,5 @@
 using System.Buffers;
-using System.Text;
+using System.Runtime.InteropServices;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Backup.Formats;
@@ -13,7 +13,6 @@ namespace DaprDynamo.Backup.Formats;
 internal sealed class JsonRecordSplitter(Stream text, RecordSizeLimit limit)
 {
     private const int EndOfText = -1;
-    private const string JsonAdvice = "If this object only wraps an array of records, extract the array first.";
 
     private static readonly SearchValues<byte> StringDelimiters = SearchValues.Create("\"\\\r\n"u8);
     private static readonly SearchValues<byte> Structure = SearchValues.Create("\"{}[]"u8);
@@ -203,7 +202,7 @@ internal sealed class JsonRecordSplitter(Stream text, RecordSizeLimit limit)
         {
             // A missing bracket makes a record swallow the following ones. The JSON reader then finds an error well before the end.
             var error = FindSyntaxError();
-            throw error is not null && !error.IsIncomplete ? Locate(error) : limit.Exceeded(Position, JsonAdvice);
+            throw error is { IsIncomplete: false } ? Locate(error) : limit.Exceeded(Position, JsonOutline.AdviseOnWrapper(Record.Span));
         }
     }
 
@@ -224,15 +223,23 @@ internal sealed class JsonRecordSplitter(Stream text, RecordSizeLimit limit)
 
     private JsonSyntaxError? FindSyntaxError()
     {
-        if (JsonInput.FindError(Record.Span, KeyApi.MaxAnswerDepth) is null)
+        var error = JsonInput.FindSyntaxError(Record.Span, KeyApi.MaxAnswerDepth);
+        if (error is null)
         {
             return null;
         }
 
-        // Repeat the check for the message. It counts only LF as a line break, and would reject a character that the size limit has split.
-        var normalized = Encoding.UTF8.GetString(Record.Span)
-            .Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
-        return JsonInput.FindSyntaxError(Encoding.UTF8.GetBytes(normalized), KeyApi.MaxAnswerDepth);
+        // The error's position counts only LF as a line break. The record is abandoned, so it can be changed in place.
+        var record = MemoryMarshal.AsMemory(Record).Span;
+        for (var i = 0; i < record.Length; i++)
+        {
+            if (record[i] == '\r' && !record[i..].StartsWith("\r\n"u8))
+            {
+                record[i] = (byte)'\n';
+            }
+        }
+
+        return JsonInput.FindSyntaxError(record, KeyApi.MaxAnswerDepth);
     }
 
     private ImportException Locate(JsonSyntaxError error) => error.Line == 1

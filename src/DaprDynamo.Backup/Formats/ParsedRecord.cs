@@ -19,6 +19,11 @@ internal readonly record struct ParsedRecord(RecordPosition Position, Entry? Ent
     /// <summary>Parses a record that has the shape of an export; see <see cref="EntryJson"/>.</summary>
     internal static ParsedRecord OfEntryJson(RecordPosition position, ReadOnlySpan<byte> json)
     {
+        if (CountSiblingsIfLarge(json) is > KeyApi.MaxSiblingsPerWrite and var count)
+        {
+            return Invalid(position, $"The key has {count:N0} siblings, but the limit is {KeyApi.MaxSiblingsPerWrite:N0}.");
+        }
+
         try
         {
             return new(position, EntryJson.Parse(json), null);
@@ -28,4 +33,9 @@ internal readonly record struct ParsedRecord(RecordPosition Position, Entry? Ent
             return Invalid(position, invalid.Message);
         }
     }
+
+    /// <summary>Counts without parsing, because millions of tiny siblings would take 30 times the record's size.</summary>
+    private static int CountSiblingsIfLarge(ReadOnlySpan<byte> json) => json.Length > KeyApi.MaxValueSizeBytes
+        ? JsonOutline.Of(json).Find(property => property.Name == "siblings").ObjectCount
+        : 0;
 }

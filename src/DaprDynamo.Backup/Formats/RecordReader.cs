@@ -79,7 +79,10 @@ internal sealed class RecordReader(Stream input, ImportOptions options, FileEvid
 
         var layout = await CsvLayout.FindAsync(sample, options, cancellationToken);
         var mapper = new CsvRecordMapper(layout, options, evidence.DecimalMarks, Notes);
-        await using var rows = new CsvRowReader(text, layout.Delimiter, RecordSizeLimit.For(options));
+        await using var rows = new CsvRowReader(text, layout.Delimiter, RecordSizeLimit.For(options))
+        {
+            SiblingsColumn = mapper.SiblingsIndex,
+        };
 
         // Stay one row behind, because the mapper must know which row is the last.
         CsvRow? previous = null;

@@ -17,9 +17,15 @@ internal readonly record struct RecordSizeLimit(int SizeBytes)
     /// <summary>The limit for an exported key with all its siblings. CSV doubles the quotes in them.</summary>
     internal static RecordSizeLimit ForExports => new(2 * KeyApi.MaxSiblingsBodySizeBytes);
 
+    /// <summary>The limit for the CSV cell with a key's siblings, without the doubled quotes.</summary>
+    internal static RecordSizeLimit ForSiblingsCell => new(32 * MiB);
+
     internal static RecordSizeLimit For(ImportOptions options) => options.KeyField is null ? ForExports : ForRecords;
 
-    internal ImportException Exceeded(RecordPosition position, string advice) => new(
-        position,
-        $"The record is longer than {SizeBytes / MiB} MiB, but a value can have at most {KeyApi.MaxValueSizeBytes / MiB} MiB. {advice}");
+    /// <param name="position">The record's position.</param>
+    /// <param name="advice">Sentences that start with a space; may be empty.</param>
+    internal ImportException Exceeded(RecordPosition position, string advice) =>
+        new(position, $"The record is longer than {this}, but a value can have at most {KeyApi.MaxValueSizeBytes / MiB} MiB.{advice}");
+
+    public override string ToString() => $"{SizeBytes / MiB} MiB";
 }

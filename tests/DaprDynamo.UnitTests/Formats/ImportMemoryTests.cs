@@ -1,0 +1,71 @@
+using System.Text;
+using DaprDynamo.Backup.Entries;
+using DaprDynamo.Backup.Formats;
+using DaprDynamo.TestKit.Backups;
+using Xunit;
+
+namespace DaprDynamo.UnitTests.Formats;
+
+/// <summary>
+/// Oversized records must be rejected within the 384 MiB of heap that .NET has in a container of 512 MiB. The tests count allocated bytes.
+/// Reading from memory never leaves the thread, so other tests do not add to the count.
+/// </summary>
+public sealed class ImportMemoryTests
+{
+    private const int MiB = 1024 * 1024;
+    private const long MaxAllocatedBytes = 256 * MiB;
+
+    [Theory]
+    [InlineData("{\"Items\":[", "{\"id\":\"a1\",\"n\":12},", "{}]}", "If the records are in 'Items'")]
+    [InlineData("{\"key\":\"a\",\"siblings\":[", "{\"value\":1},", "{\"value\":1}]}", "siblings, but the limit is 1,024.")]
+    [InlineData("{\"key\":\"a\",\r\n\"value\":\"", "0123456789", "\",}", "Line 2: Invalid JSON")]
+    [InlineData("key,value\na,", "0123456789", "", "Line 2: The row is larger than 8 MiB")]
+    [InlineData("key,valueJson,siblingsJson\na,,", "0123456789", "", "32 MiB in 'siblingsJson'")]
+    public async Task Record_of_45_MiB_is_rejected_with_bounded_memory(string start, string repeated, string end, string message)
+    {
+        var content = Fill(start, repeated, end, 45 * MiB);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        var error = await CheckAsync(content);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, MaxAllocatedBytes);
+        Assert.Contains(message, error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Oversized_cell_matters_only_if_its_column_is_imported()
+    {
+        var content = Fill("key,photo,name\na,", "0123456789", ",Ann\nb,,Bob", 9 * MiB);
+
+        Assert.Equal("b", Assert.Single((await ImportRun.OfAsync(content, new ImportOptions())).Entries).Key);
+        Assert.Equal(2, (await ImportRun.OfAsync(content, new ImportOptions { Columns = ["name"] })).Entries.Count);
+    }
+
+    [Fact]
+    public async Task Line_reader_needs_less_than_twice_its_limit()
+    {
+        const int Limit = (4 * MiB) + 1;
+        var lines = new LineReader(new MemoryStream(new byte[2 * Limit]), Limit);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        await Assert.ThrowsAsync<InvalidDataException>(async () => await lines.ReadAsync(CancellationToken.None));
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, Limit, 1.6 * Limit);
+    }
+
+    private static async Task<string> CheckAsync(byte[] content)
+    {
+        try
+        {
+            await using var file = await ImportFile.CheckAsync(new MemoryStream(content), new ImportOptions());
+            return Assert.Single(file.Check.Problems).ToString();
+        }
+        catch (ImportException unreadable)
+        {
+            return unreadable.Message;
+        }
+    }
+
+    private static byte[] Fill(string start, string repeated, string end, int sizeBytes) => Encoding.UTF8.GetBytes(
+        new StringBuilder().Insert(0, repeated, sizeBytes / repeated.Length).Insert(0, start).Append(end).ToString());
+}
