@@ -161,6 +161,10 @@ public sealed class BackupFileReader(Stream input)
             _sizeBytes += line.Length;
             return line;
         }
+        catch (InvalidDataException tooLong) when (lines.HasExceededLimit)
+        {
+            throw Corrupt($"line {lines.LineNumber + 1:N0} exceeds the limit of {EntryJson.MaxSizeBytes / (1024 * 1024)} MiB", tooLong);
+        }
         catch (InvalidDataException invalid)
         {
             throw Corrupt($"it cannot be decoded after line {lines.LineNumber:N0}", invalid);

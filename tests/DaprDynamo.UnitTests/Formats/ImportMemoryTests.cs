@@ -1,5 +1,6 @@
 using System.Text;
 using DaprDynamo.Backup.Entries;
+using DaprDynamo.Backup.Files;
 using DaprDynamo.Backup.Formats;
 using DaprDynamo.TestKit.Backups;
 using Xunit;
@@ -51,6 +52,16 @@ public sealed class ImportMemoryTests
         await Assert.ThrowsAsync<InvalidDataException>(async () => await lines.ReadAsync(CancellationToken.None));
 
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, Limit, 1.6 * Limit);
+    }
+
+    [Fact]
+    public async Task Endless_line_of_a_backup_is_reported_with_the_limit()
+    {
+        var reader = new BackupFileReader(new MemoryStream(new byte[EntryJson.MaxSizeBytes + 1]));
+
+        var error = await Assert.ThrowsAsync<BackupFileException>(async () => await reader.ReadAsync().ToListAsync());
+
+        Assert.Contains("line 1 exceeds the limit of 129 MiB", error.Message, StringComparison.Ordinal);
     }
 
     private static async Task<string> CheckAsync(byte[] content)
