@@ -1,5 +1,3 @@
-using DaprDynamo.Backup.Files;
-
 namespace DaprDynamo.Backup.Formats;
 
 /// <summary>A file format for imports and exports.</summary>
@@ -15,7 +13,7 @@ public enum DataFormat
     Csv,
 }
 
-/// <summary>Recognizes formats by their file name extensions, and backups by their content.</summary>
+/// <summary>Recognizes formats by their file name extensions.</summary>
 public static class DataFormats
 {
     /// <summary>Returns a format's usual extension, without the dot. The command line uses it as the format's name.</summary>
@@ -36,8 +34,10 @@ public static class DataFormats
         _ => null,
     };
 
-    /// <summary>Returns whether a file starts like a backup: compressed with gzip, or already unpacked by a browser.</summary>
-    /// <param name="start">The first 64 bytes of the file, or all of a shorter file.</param>
-    public static bool StartsLikeBackup(ReadOnlySpan<byte> start) =>
-        start is [0x1F, 0x8B, ..] || start.StartsWith(BackupFormat.HeaderStart);
+    /// <summary>Returns the format of a file to import, whose name may end in <c>.gz</c>; null if the extension is unknown.</summary>
+    public static DataFormat? FromFileName(string name)
+    {
+        var isPacked = Path.GetExtension(name).Equals(".gz", StringComparison.OrdinalIgnoreCase);
+        return FromExtension(Path.GetExtension(isPacked ? Path.GetFileNameWithoutExtension(name) : name));
+    }
 }

@@ -58,6 +58,9 @@ public sealed record ImportOptions
     /// <summary>The decimal mark of number columns. If it is null, the unambiguous numbers of each column decide.</summary>
     public DecimalMark? DecimalMark { get; init; }
 
+    /// <summary>The maximum size of a gzip file's content, which bounds the temporary files. Null for no limit.</summary>
+    public int? MaxUnpackedSizeMiB { get; init; }
+
     /// <summary>The names by which messages refer to these options.</summary>
     public ImportOptionNames Names { get; init; } = new();
 

@@ -12,20 +12,35 @@ internal sealed class RecordReader(Stream input, ImportOptions options, FileEvid
     /// <summary>The format and encoding, such as "CSV with semicolons, utf-8". It is set when the last record has been read.</summary>
     internal string Description { get; private set; } = "";
 
+    private static ReadOnlySpan<byte> WhiteSpace => " \t\r\n"u8;
+
     /// <summary>Reads the records, with their complete keys.</summary>
     /// <exception cref="ImportException">The file cannot be read any further.</exception>
     internal async IAsyncEnumerable<ParsedRecord> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        await using var source = new SourceStream(input, copy);
+        var start = await source.PeekAsync(UnpackedStream.Signature.Length, cancellationToken);
+        var isPacked = start.Span.SequenceEqual(UnpackedStream.Signature);
+        await using Stream content = isPacked ? new UnpackedStream(source, options.MaxUnpackedSizeMiB) : source;
         var decoder = new TextDecoder(options, Notes);
-        await using var text = new DecodedStream(input, decoder, copy);
+        await using var text = new DecodedStream(content, decoder);
         var sample = await text.PeekAsync(CsvLayout.SampleSizeBytes, cancellationToken);
+        if (sample.Length < CsvLayout.SampleSizeBytes && sample.Span.TrimStart(WhiteSpace).IsEmpty)
+        {
+            // JSON Lines and gzip files can be empty. Any other empty input suggests that the program that wrote it has failed.
+            var isComplete = isPacked || options.Format == DataFormat.JsonLines;
+            Description = isComplete ? "JSON Lines" : throw new ImportException("The file is empty.");
+            Notes.Add(1, "The file has no records.");
+            yield break;
+        }
+
         var records = IsCsv(sample.Span) ? ReadCsvAsync(text, sample, cancellationToken) : ReadJsonAsync(text, cancellationToken);
         await foreach (var record in records)
         {
             yield return Complete(record);
         }
 
-        Description += $", {decoder.EncodingName}";
+        Description += $", {decoder.EncodingName}{(isPacked ? ", gzip" : "")}";
     }
 
     private static string NameOf(char delimiter) => delimiter switch
@@ -36,12 +51,8 @@ internal sealed class RecordReader(Stream input, ImportOptions options, FileEvid
         _ => $"'{delimiter}'",
     };
 
-    private bool IsCsv(ReadOnlySpan<byte> sample) => sample.TrimStart(" \t\r\n"u8) switch
-    {
-        [] when sample.Length < CsvLayout.SampleSizeBytes => throw new ImportException("The file is empty."),
-        _ when options.Format is { } format => format == DataFormat.Csv,
-        var start => start is not [(byte)'{' or (byte)'[', ..],
-    };
+    private bool IsCsv(ReadOnlySpan<byte> sample) =>
+        options.Format is { } format ? format == DataFormat.Csv : sample.TrimStart(WhiteSpace) is not [(byte)'{' or (byte)'[', ..];
 
     private async IAsyncEnumerable<ParsedRecord> ReadJsonAsync(Stream text, [EnumeratorCancellation] CancellationToken cancellationToken)
     {

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Unicode;
+using DaprDynamo.Backup.Files;
 
 namespace DaprDynamo.Backup.Formats;
 
@@ -50,7 +51,8 @@ internal sealed class TextDecoder(ImportOptions options, ImportNotes notes)
 
     private static string? DescribeBinaryFile(ReadOnlySpan<byte> start) => start switch
     {
-        _ when DataFormats.StartsLikeBackup(start) => "The file is a backup or is compressed. Use 'daprdynamo restore', or unpack it.",
+        _ when start.StartsWith(BackupFormat.HeaderStart) => "The file is a backup. Use 'daprdynamo restore'.",
+        _ when start.StartsWith(UnpackedStream.Signature) => "The file is compressed twice. Unpack it once.",
         [0x50, 0x4B, 3, 4, ..] => "The file is a spreadsheet workbook or a ZIP archive. Save the sheet as CSV, or unpack the archive.",
         [0xD0, 0xCF, 0x11, 0xE0, ..] => "The file is an Excel workbook. Save the sheet as CSV.",
         _ => null,

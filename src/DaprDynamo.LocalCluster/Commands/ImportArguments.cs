@@ -45,7 +45,7 @@ internal sealed class ImportArguments
     {
         KeyField = run.ValueOf(_key),
         Prefix = run.ValueOf(_prefix) ?? "",
-        Format = run.ValueOf(_format) ?? DataFormats.FromExtension(Path.GetExtension(path)),
+        Format = run.ValueOf(_format) ?? DataFormats.FromFileName(path),
         Types = run.ValueOf(_types) ?? [],
         Columns = run.ValueOf(_columns) ?? [],
         DecimalMark = run.ValueOf(_decimalMark),

@@ -36,7 +36,7 @@ public sealed record ImportForm
     /// <exception cref="FormatException">A field has invalid text.</exception>
     internal ImportOptions ToOptions(string fileName, string temporaryDirectory) => new()
     {
-        Format = DataFormats.FromExtension(Path.GetExtension(fileName)),
+        Format = DataFormats.FromFileName(fileName),
         KeyField = string.IsNullOrWhiteSpace(KeyField) ? null : KeyField,
         Prefix = Prefix,
         Types = string.IsNullOrWhiteSpace(Types) ? [] : ImportOptionParser.ParseTypes(Types),
@@ -47,6 +47,7 @@ public sealed record ImportForm
         Names = new(
             $"'{Labels.Key}'", $"'{Labels.Prefix}'", $"'{Labels.Encoding}'", $"'{Labels.Delimiter}'", $"'{Labels.Columns}'",
             $"'{Labels.Types}'", $"'{Labels.DecimalMark}'"),
+        MaxUnpackedSizeMiB = UploadStore.MaxFileSizeMiB,
         TemporaryDirectory = temporaryDirectory,
     };
 }

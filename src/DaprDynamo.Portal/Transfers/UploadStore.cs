@@ -1,3 +1,4 @@
+using DaprDynamo.Backup.Files;
 using DaprDynamo.Backup.Formats;
 using DaprDynamo.Portal.Configuration;
 
@@ -62,7 +63,9 @@ internal sealed class UploadStore(PortalOptions options)
             }
 
             await using var source = open();
-            return file with { IsBackup = await CopyAsync(source, file.Content, sizeBytes, onProgress, cancellationToken) };
+            await CopyAsync(source, file.Content, sizeBytes, onProgress, cancellationToken);
+            file.Content.Position = 0;
+            return file with { IsBackup = await BackupFileReader.HasHeaderAsync(file.Content, cancellationToken) };
         }
         catch
         {
@@ -71,22 +74,18 @@ internal sealed class UploadStore(PortalOptions options)
         }
     }
 
-    /// <returns>Whether the content starts like a backup.</returns>
-    private static async Task<bool> CopyAsync(
+    private static async Task CopyAsync(
         Stream source, Stream target, long sizeBytes, Action<long> onProgress, CancellationToken cancellationToken)
     {
         var chunk = new byte[ChunkSizeBytes];
-        var isBackup = false;
         while (target.Position < sizeBytes)
         {
             var part = chunk.AsMemory(0, (int)Math.Min(chunk.Length, sizeBytes - target.Position));
             await source.ReadExactlyAsync(part, cancellationToken);
-            isBackup |= target.Position == 0 && DataFormats.StartsLikeBackup(part.Span);
             await target.WriteAsync(part, cancellationToken);
             onProgress(target.Position);
         }
 
         await target.FlushAsync(cancellationToken);
-        return isBackup;
     }
 }

@@ -79,10 +79,11 @@ public sealed partial class ExportTests
     }
 
     [Theory]
+    [InlineData(DataFormat.JsonLines)]
     [InlineData(DataFormat.Json)]
     [InlineData(DataFormat.Csv)]
     public async Task Export_without_keys_imports_no_keys(DataFormat format) =>
-        Assert.Empty((await ImportRun.OfAsync(await ExportAsync([], format), new ImportOptions())).Entries);
+        Assert.Empty((await ImportRun.OfAsync(await ExportAsync([], format), new ImportOptions { Format = format })).Entries);
 
     [Theory]
     [InlineData(DataFormat.JsonLines, 1)]

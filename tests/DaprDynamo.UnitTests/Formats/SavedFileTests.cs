@@ -155,7 +155,7 @@ public sealed class SavedFileTests
     [Theory]
     [InlineData("504B030414", "spreadsheet workbook")]
     [InlineData("D0CF11E0A1", "Excel workbook")]
-    [InlineData("1F8B0800", "daprdynamo restore")]
+    [InlineData("1F8B0800", "The gzip file is cut off")]
     [InlineData("", "The file is empty.")]
     [InlineData("EFBBBF0D0A", "The file is empty.")]
     [InlineData("FFFE690064000A0031", "Line 2: The text is not valid utf-16")]

@@ -1,0 +1,46 @@
+namespace DaprDynamo.Backup.Formats;
+
+/// <summary>The original bytes of a file or pipe. The stream can look ahead, and can continue with other bytes after the end.</summary>
+/// <param name="input">The file. It is not disposed.</param>
+/// <param name="copy">Receives the bytes as they are read, so that a pipe can be read twice; null for no copy.</param>
+internal sealed class SourceStream(Stream input, Stream? copy) : AsyncReadStream
+{
+    private ReadOnlyMemory<byte> _pending;
+
+    /// <summary>The bytes that follow the end of the file.</summary>
+    internal ReadOnlyMemory<byte> Suffix { get; set; }
+
+    /// <summary>Whether a read has gone beyond the file's last byte.</summary>
+    internal bool HasEnded { get; private set; }
+
+    /// <summary>Returns the start of the file without consuming it. Call it once, before the first read.</summary>
+    internal async Task<ReadOnlyMemory<byte>> PeekAsync(int sizeBytes, CancellationToken cancellationToken)
+    {
+        var start = new byte[sizeBytes];
+        var length = await ReadAtLeastAsync(start, sizeBytes, throwOnEndOfStream: false, cancellationToken);
+        _pending = start.AsMemory(0, length);
+        return _pending;
+    }
+
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        if (_pending.IsEmpty && !HasEnded)
+        {
+            // WaitAsync makes Ctrl-C take effect immediately, because a read of standard input ignores its cancellation token.
+            var length = await input.ReadAsync(buffer, cancellationToken).AsTask().WaitAsync(cancellationToken);
+            if (length > 0)
+            {
+                await (copy?.WriteAsync(buffer[..length], cancellationToken) ?? ValueTask.CompletedTask);
+                return length;
+            }
+
+            HasEnded = true;
+            _pending = Suffix;
+        }
+
+        var part = _pending[..Math.Min(buffer.Length, _pending.Length)];
+        part.CopyTo(buffer);
+        _pending = _pending[part.Length..];
+        return part.Length;
+    }
+}
