@@ -12,6 +12,9 @@ namespace DaprDynamo.Backup.Formats;
 /// <param name="notes">Receives a note for each decimal mark that was assumed.</param>
 internal sealed partial class CellConverter(ImportOptions options, char delimiter, DecimalMarkEvidence evidence, ImportNotes notes)
 {
+    /// <summary>How PostgreSQL's and MySQL's text formats write null.</summary>
+    internal const string SqlNull = @"\N";
+
     private const string Sign = @"^(?<sign>[+\-\u2212])?";
     private const string Exponent = @"(?<exponent>[eE][+\-]?[0-9]+)?\z";
     private const string GroupMarks = @" '\u00A0\u202F\u2019";
@@ -37,7 +40,7 @@ internal sealed partial class CellConverter(ImportOptions options, char delimite
         var text = cell.Trim();
         var (converted, problem) = type switch
         {
-            _ when text.Length == 0 => ("null", null),
+            _ when text is "" or SqlNull => ("null", null),
             CellType.Number => ConvertNumber(line, column, text),
             CellType.Boolean => ConvertBoolean(text),
             _ => CheckJson(text),
@@ -50,9 +53,9 @@ internal sealed partial class CellConverter(ImportOptions options, char delimite
 
     private static (string? Json, string? Problem) ConvertBoolean(string text) => text.ToUpperInvariant() switch
     {
-        "TRUE" or "YES" or "1" => ("true", null),
-        "FALSE" or "NO" or "0" => ("false", null),
-        _ => (null, "is not a boolean. Use true or false, yes or no, or 1 or 0."),
+        "TRUE" or "T" or "YES" or "1" => ("true", null),
+        "FALSE" or "F" or "NO" or "0" => ("false", null),
+        _ => (null, "is not a boolean. Use true or false, t or f, yes or no, or 1 or 0."),
     };
 
     private static (string? Json, string? Problem) CheckJson(string text)
@@ -63,7 +66,8 @@ internal sealed partial class CellConverter(ImportOptions options, char delimite
             return ConvertBoolean(text);
         }
 
-        var error = JsonInput.FindSyntaxError(Encoding.UTF8.GetBytes(text), KeyApi.MaxAnswerDepth);
+        // The row adds one level.
+        var error = JsonInput.FindSyntaxError(Encoding.UTF8.GetBytes(text), KeyApi.MaxAnswerDepth - 1);
         return error is null ? (text, null) : (null, $"is not valid JSON: {error.Cause}.");
     }
 

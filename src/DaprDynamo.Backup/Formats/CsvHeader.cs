@@ -70,6 +70,20 @@ internal sealed class CsvHeader
 
     private IEnumerable<int> NamedColumns => Enumerable.Range(0, Names.Count).Where(index => Names[index].Length > 0);
 
+    /// <summary>Returns the property that a column becomes; null if no column is named.</summary>
+    /// <exception cref="ImportException">The column is missing, or is not imported.</exception>
+    internal string? PropertyOf(string? column, string option)
+    {
+        if (column is null)
+        {
+            return null;
+        }
+
+        var index = IndexOf(column, option);
+        return Fields.FirstOrDefault(field => field.Index == index)?.Property
+            ?? throw new ImportException(_line, $"{option} names {ImportMessage.Quote(column)}, but {_options.Names.Columns} omits it.");
+    }
+
     private List<CsvField> SelectFields()
     {
         if (_options.Columns.Count > 0)

@@ -10,12 +10,14 @@ namespace DaprDynamo.Backup.Formats;
 internal sealed partial class CsvRecordMapper
 {
     private static readonly JsonWriterOptions WriterOptions = new() { Encoder = ApiJson.Encoder };
+    private static readonly JsonDocumentOptions RecordOptions = new() { MaxDepth = KeyApi.MaxAnswerDepth };
 
     private readonly ArrayBufferWriter<byte> _json = new();
     private readonly ImportOptions _options;
     private readonly ImportNotes _notes;
     private readonly CsvHeader _header;
     private readonly CellConverter _converter;
+    private readonly EntryBuilder _builder;
 
     // The range of cell counts that a row may have. The first row can still change it.
     private int _minWidth;
@@ -29,6 +31,12 @@ internal sealed partial class CsvRecordMapper
         _notes = notes;
         _header = new CsvHeader(layout.Header, options);
         _converter = new CellConverter(options, layout.Delimiter, decimalMarks, notes);
+        var properties = options with
+        {
+            ValueField = _header.PropertyOf(options.ValueField, options.Names.Value),
+            ExpiryField = _header.PropertyOf(options.ExpiryField, options.Names.Expiry),
+        };
+        _builder = new EntryBuilder(properties, notes);
         _minWidth = Array.FindLastIndex(layout.Header.Cells, name => name.Length > 0) + 1;
         _maxWidth = _header.Names.Count;
         foreach (var title in layout.Titles)
@@ -75,7 +83,13 @@ internal sealed partial class CsvRecordMapper
             return ParsedRecord.Invalid(position, cellProblem);
         }
 
-        return _header.IsEntry ? ParsedRecord.OfEntryJson(position, _json.WrittenSpan) : ParsedRecord.OfValue(position, key, Compact());
+        if (_header.IsEntry)
+        {
+            return ParsedRecord.OfEntryJson(position, _json.WrittenSpan);
+        }
+
+        using var record = JsonDocument.Parse(_json.WrittenMemory, RecordOptions);
+        return _builder.Build(position, key, record.RootElement);
     }
 
     /// <summary>
@@ -103,7 +117,7 @@ internal sealed partial class CsvRecordMapper
             return $"The row has {CountText.Of(width, "cell")}, but the {model} has {_maxWidth}.{advice}";
         }
 
-        for (var index = 0; index < width; index++)
+        for (var index = HasRowNumber(row) ? 1 : 0; index < width; index++)
         {
             var isLeftOutOnPurpose = _options.Columns.Count > 0 && index < _minWidth && index < _header.Names.Count;
             var hasName = index < _header.Names.Count && _header.Names[index].Length > 0;
@@ -116,6 +130,9 @@ internal sealed partial class CsvRecordMapper
 
         return null;
     }
+
+    /// <summary>Whether the row starts with a number in a column without a name, as pandas and R write it by default.</summary>
+    private bool HasRowNumber(CsvRow row) => _header.Names[0].Length == 0 && row.Cells[0].Length > 0 && row.Cells[0].All(char.IsAsciiDigit);
 
     private string? FindOversizedCell(CsvRow row)
     {
@@ -160,6 +177,24 @@ internal sealed partial class CsvRecordMapper
             _notes.Add(row.Line, "An apostrophe before =, +, - or @ was removed, because an export adds it to disable formulas.");
         }
 
+        if (_options.Columns.Count == 0 && HasRowNumber(row))
+        {
+            _notes.Add(row.Line, "The first column has no name, so it was skipped as a row number. To import it, give it a name.");
+        }
+
+        if (_options.KeyField is not null && cells.Contains(CellConverter.SqlNull))
+        {
+            _notes.Add(
+                row.Line,
+                @"\N suggests the text format of PostgreSQL or MySQL. It stays as it is in string columns, and so do escapes such as \t. "
+                + "If they matter, export the table as CSV.");
+        }
+
+        if (key.StartsWith("ObjectId(", StringComparison.Ordinal))
+        {
+            _notes.Add(row.Line, "The key has the form ObjectId(...), as in mongoexport's CSV. Its JSON would give the bare ID.");
+        }
+
         if (RoundedNumber.IsMatch(key))
         {
             _notes.Add(row.Line, "The key has the form 1.23E+11. A spreadsheet may have rounded a long number.");
@@ -188,15 +223,5 @@ internal sealed partial class CsvRecordMapper
 
         json.WriteEndObject();
         return firstProblem;
-    }
-
-    /// <summary>Copies the object without the white space that JSON cells may contain.</summary>
-    private ReadOnlyMemory<byte> Compact()
-    {
-        var reader = new Utf8JsonReader(_json.WrittenSpan, new JsonReaderOptions { MaxDepth = KeyApi.MaxAnswerDepth + 1 });
-        reader.Read();
-        var compact = new ArrayBufferWriter<byte>(_json.WrittenCount);
-        CompactJson.Copy(ref reader, compact);
-        return compact.WrittenMemory;
     }
 }

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using DaprDynamo.Backup.Text;
 
@@ -19,6 +20,19 @@ public sealed record ImportMessage(long Line, string Text)
 
     /// <summary>Puts text from the file in quotation marks, and truncates it so that a huge cell cannot flood the message.</summary>
     internal static string Quote(string text) => $"'{TextExcerpt.Of(text, start: 0, MaxQuotedLength)}'";
+
+    internal static string Describe(JsonElement value) => value.ValueKind switch
+    {
+        JsonValueKind.Object => "an object",
+        JsonValueKind.Array => "an array",
+        _ => Quote(value.GetRawText()),
+    };
+
+    internal static string DescribeMissingProperty(string name, JsonElement record) =>
+        DescribeMissingProperty(name, [.. record.EnumerateObject().Select(property => property.Name)]);
+
+    internal static string DescribeMissingProperty(string name, IReadOnlyCollection<string> names) =>
+        $"The record has no property {Quote(name)}.{(names.Count == 0 ? "" : $" It has {QuoteAll(names)}.")}";
 
     /// <summary>Quotes the first names of a list, separated by commas.</summary>
     internal static string QuoteAll(IReadOnlyCollection<string> names)

@@ -71,6 +71,20 @@ public static class ImportOptionParser
         _ => throw new FormatException($"'{text}' is not a decimal mark. Use 'point' or 'comma'."),
     };
 
+    /// <summary>Parses <c>key</c>, <c>value</c> or <c>key,value</c>.</summary>
+    /// <exception cref="FormatException">The text is none of these.</exception>
+    public static Base64Parts ParseBase64Parts(string text)
+    {
+        ArgumentNullException.ThrowIfNull(text);
+        return text.ToUpperInvariant().Split(',', StringSplitOptions.TrimEntries) switch
+        {
+            ["KEY"] => Base64Parts.Key,
+            ["VALUE"] => Base64Parts.Value,
+            ["KEY", "VALUE"] or ["VALUE", "KEY"] => Base64Parts.Key | Base64Parts.Value,
+            _ => throw new FormatException($"'{text}' does not name the parts in base64. Use 'key', 'value' or 'key,value'."),
+        };
+    }
+
     private static (string Column, CellType Type) ParseType(string item)
     {
         var split = item.LastIndexOf('=');

@@ -28,6 +28,20 @@ public enum DecimalMark
     Comma,
 }
 
+/// <summary>The parts of a record that a file has in base64.</summary>
+[Flags]
+public enum Base64Parts
+{
+    /// <summary>Neither part.</summary>
+    None = 0,
+
+    /// <summary>The key, which must decode to UTF-8.</summary>
+    Key = 1,
+
+    /// <summary>The value, which may decode to any bytes.</summary>
+    Value = 2,
+}
+
 /// <summary>Specifies how a file is turned into keys and values. Everything that is null or empty is detected from the file.</summary>
 public sealed record ImportOptions
 {
@@ -35,10 +49,22 @@ public sealed record ImportOptions
     public DataFormat? Format { get; init; }
 
     /// <summary>
-    /// The column or property that holds each record's key. The whole record is then the value. Null for a file that has the shape of an
-    /// export.
+    /// The column or <see cref="JsonPath"/> of each record's key. In JSON, it can be a comma-separated list of the key's parts. Null for a
+    /// file that has the shape of an export, or a <see cref="KnownFormat"/> with keys.
     /// </summary>
     public string? KeyField { get; init; }
+
+    /// <summary>The column or <see cref="JsonPath"/> of each record's value. Null if the whole record is the value.</summary>
+    public string? ValueField { get; init; }
+
+    /// <summary>The column or <see cref="JsonPath"/> of each record's expiry. Null if the values never expire.</summary>
+    public string? ExpiryField { get; init; }
+
+    /// <summary>The <see cref="JsonPath"/> of the records in each object that wraps them. Null if they are not wrapped.</summary>
+    public string? RecordsPath { get; init; }
+
+    /// <summary>The parts to decode.</summary>
+    public Base64Parts Base64 { get; init; }
 
     /// <summary>The text that is put before every key.</summary>
     public string Prefix { get; init; } = "";
@@ -76,6 +102,10 @@ public sealed record ImportOptions
 /// <param name="Columns">The name of <see cref="ImportOptions.Columns"/>.</param>
 /// <param name="Types">The name of <see cref="ImportOptions.Types"/>.</param>
 /// <param name="DecimalMark">The name of <see cref="ImportOptions.DecimalMark"/>.</param>
+/// <param name="Value">The name of <see cref="ImportOptions.ValueField"/>.</param>
+/// <param name="Expiry">The name of <see cref="ImportOptions.ExpiryField"/>.</param>
+/// <param name="Records">The name of <see cref="ImportOptions.RecordsPath"/>.</param>
+/// <param name="Base64">The name of <see cref="ImportOptions.Base64"/>.</param>
 public sealed record ImportOptionNames(
     string Key = "--key",
     string Prefix = "--prefix",
@@ -83,4 +113,8 @@ public sealed record ImportOptionNames(
     string Delimiter = "--delimiter",
     string Columns = "--columns",
     string Types = "--type",
-    string DecimalMark = "--decimal");
+    string DecimalMark = "--decimal",
+    string Value = "--value",
+    string Expiry = "--expiry",
+    string Records = "--records",
+    string Base64 = "--base64");

@@ -32,9 +32,9 @@ internal static class JsonOutline
     }
 
     /// <summary>Explains how to import a file such as <c>{"customers":[...]}</c>; returns an empty text for any other record.</summary>
-    internal static string AdviseOnWrapper(ReadOnlySpan<byte> json) => Of(json)
+    internal static string AdviseOnWrapper(ReadOnlySpan<byte> json, ImportOptions options) => Of(json)
         .Where(property => property.ObjectCount > 0)
-        .Select(property => $" If the records are in {ImportMessage.Quote(property.Name)}, extract that array first, for example with jq.")
+        .Select(property => $" If the records are in {ImportMessage.Quote(property.Name)}, set {options.Names.Records} to its path.")
         .FirstOrDefault("");
 
     private static void ReadProperties(ref Utf8JsonReader reader, List<OutlineProperty> properties)

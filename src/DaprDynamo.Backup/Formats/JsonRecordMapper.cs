@@ -4,19 +4,31 @@ using DaprDynamo.Contracts.PublicApi;
 namespace DaprDynamo.Backup.Formats;
 
 /// <summary>Turns the records of a JSON file into entries. A value keeps its exact numbers and escapes.</summary>
-internal sealed class JsonRecordMapper(ImportOptions options, KeySpellingEvidence keySpelling, ImportNotes notes)
+internal sealed class JsonRecordMapper(ImportOptions options, KnownFormat? format, KeySpellingEvidence keySpelling, ImportNotes notes)
 {
+    private const char KeyPartSeparator = '/';
+
+    private readonly EntryBuilder _builder = new(options, notes) { AllowsMissingValue = format is { OmitsEmptyProperties: true } };
     private bool _isFirst = true;
 
     // Notes quote only this spelling, so that their number is bounded.
     private string? _firstOtherSpelling;
 
-    /// <summary>Maps one valid JSON value.</summary>
     /// <exception cref="ImportException">The first record of an export is no entry, so the file is probably not an export.</exception>
-    internal ParsedRecord Map(RecordPosition position, ReadOnlyMemory<byte> json)
+    internal ParsedRecord Map(JsonRecord record)
     {
         var isFirst = _isFirst;
         _isFirst = false;
+        var (position, json) = record;
+        try
+        {
+            json = format is { HasTypedAttributes: true } ? DynamoDbJson.ToPlain(json) : json;
+        }
+        catch (FormatException untyped)
+        {
+            return ParsedRecord.Invalid(position, untyped.Message);
+        }
+
         if (options.KeyField is { } keyField)
         {
             return MapRecord(position, json, keyField);
@@ -31,21 +43,16 @@ internal sealed class JsonRecordMapper(ImportOptions options, KeySpellingEvidenc
         return parsed;
     }
 
-    private static List<string> NamesIn(JsonElement record) => [.. record.EnumerateObject().Select(property => property.Name)];
-
-    private static string Describe(JsonElement value) => value.ValueKind switch
-    {
-        JsonValueKind.Object => "an object",
-        JsonValueKind.Array => "an array",
-        _ => ImportMessage.Quote(value.GetRawText()),
-    };
+    /// <inheritdoc cref="EntryBuilder.Complete"/>
+    internal void Complete() => _builder.Complete();
 
     /// <summary>Returns the text of a string or a whole number. 12.0 is rejected, because it would not give the key 12.</summary>
-    private static string? ReadKey(JsonElement key) => key.ValueKind switch
+    private static KeyText ReadKey(string name, JsonElement found) => JsonPath.Unwrap(found) switch
     {
-        JsonValueKind.String => key.GetString(),
-        JsonValueKind.Number when !key.GetRawText().AsSpan().ContainsAny('.', 'e', 'E') => key.GetRawText(),
-        _ => null,
+        { ValueKind: JsonValueKind.String } text => new(text.GetString(), null),
+        { ValueKind: JsonValueKind.Number } number when !number.GetRawText().AsSpan().ContainsAny('.', 'e', 'E') =>
+            new(number.GetRawText(), null),
+        _ => new(null, $"The key {ImportMessage.Quote(name)} must be a string or a whole number, not {ImportMessage.Describe(found)}."),
     };
 
     private ParsedRecord MapRecord(RecordPosition position, ReadOnlyMemory<byte> json, string keyField)
@@ -54,25 +61,42 @@ internal sealed class JsonRecordMapper(ImportOptions options, KeySpellingEvidenc
         var record = document.RootElement;
         if (record.ValueKind != JsonValueKind.Object)
         {
-            return ParsedRecord.Invalid(position, $"A record must be a JSON object, not {Describe(record)}.");
+            return ParsedRecord.Invalid(position, $"A record must be a JSON object, not {ImportMessage.Describe(record)}.");
         }
 
-        var names = NamesIn(record);
-        var matches = FindKey(position, names, keyField);
-        if (matches is not [var index])
+        if (format?.LostProperty is var (lost, note) && record.TryGetProperty(lost, out var content) && content.GetRawText() != "0")
         {
-            var name = ImportMessage.Quote(keyField);
-            var others = names.Count == 0 ? "" : $" It has {ImportMessage.QuoteAll(names)}.{JsonOutline.AdviseOnWrapper(json.Span)}";
-            return ParsedRecord.Invalid(
-                position, matches.Count == 0 ? $"The record has no property {name}.{others}" : $"The record has {name} more than once.");
+            notes.Add(position.Line, note);
         }
 
-        var property = record.EnumerateObject().ElementAt(index);
-        return ReadKey(property.Value) is { } key
-            ? ParsedRecord.OfValue(position, key, CompactJson.Of(record))
-            : ParsedRecord.Invalid(
-                position,
-                $"The key {ImportMessage.Quote(property.Name)} must be a string or a whole number, not {Describe(property.Value)}.");
+        List<string> names = [.. record.EnumerateObject().Select(property => property.Name)];
+        var key = FindKey(position, names, keyField) switch
+        {
+            [var index] => ReadKey(names[index], record.EnumerateObject().ElementAt(index).Value),
+            [] => JoinKeyParts(record, json.Span, keyField),
+            _ => new KeyText(null, $"The record has {ImportMessage.Quote(keyField)} more than once."),
+        };
+        return key.Text is null ? ParsedRecord.Invalid(position, key.Problem!) : _builder.Build(position, key.Text, record);
+    }
+
+    /// <summary>Reads a key that is not one property of the record itself: a path, or a list of paths.</summary>
+    private KeyText JoinKeyParts(JsonElement record, ReadOnlySpan<byte> json, string keyField)
+    {
+        var parts = new List<string>();
+        foreach (var path in keyField.Split(',', StringSplitOptions.TrimEntries))
+        {
+            var part = JsonPath.Find(record, path) is { } found
+                ? ReadKey(path, found)
+                : new KeyText(null, ImportMessage.DescribeMissingProperty(path, record) + JsonOutline.AdviseOnWrapper(json, options));
+            if (part.Text is null)
+            {
+                return part;
+            }
+
+            parts.Add(part.Text);
+        }
+
+        return new KeyText(string.Join(KeyPartSeparator, parts), null);
     }
 
     /// <returns>The indexes of the properties that count as the key.</returns>
@@ -116,10 +140,13 @@ internal sealed class JsonRecordMapper(ImportOptions options, KeySpellingEvidenc
             throw new ImportException(
                 position,
                 $"The record does not have 'key' and 'value', as an export does. Set {options.Names.Key} to the property that holds the "
-                + $"keys. The properties are {ImportMessage.QuoteAll(names)}.{JsonOutline.AdviseOnWrapper(json)}")
+                + $"keys. The properties are {ImportMessage.QuoteAll(names)}.{JsonOutline.AdviseOnWrapper(json, options)}")
             {
                 KeyCandidates = names,
             };
         }
     }
+
+    /// <summary>A record's key, or the reason why it has none.</summary>
+    private readonly record struct KeyText(string? Text, string? Problem);
 }

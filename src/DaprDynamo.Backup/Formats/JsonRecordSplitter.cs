@@ -1,252 +1,185 @@
-using System.Buffers;
-using System.Runtime.InteropServices;
-using DaprDynamo.Contracts.PublicApi;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
 
 namespace DaprDynamo.Backup.Formats;
 
+/// <summary>A record of a JSON file.</summary>
+/// <param name="Position">The record's position.</param>
+/// <param name="Json">One valid JSON value. Reading the next record overwrites it.</param>
+internal readonly record struct JsonRecord(RecordPosition Position, ReadOnlyMemory<byte> Json);
+
 /// <summary>
-/// Splits JSON into records without holding more than one in memory. The records are the items of one array, or a sequence of values:
-/// JSON Lines, or the indented values that jq prints. The splitter only follows brackets and strings; a JSON reader validates each record.
+/// Splits JSON into records without holding more than one in memory. The text is one array, or a sequence of values: JSON Lines, or the
+/// indented values that jq prints. With <see cref="ImportOptions.RecordsPath"/>, each of them wraps a record or an array of records.
 /// </summary>
-/// <param name="text">The text, in UTF-8.</param>
-/// <param name="limit">The size at which a record is rejected, without reading the rest of it.</param>
-internal sealed class JsonRecordSplitter(Stream text, RecordSizeLimit limit)
+internal sealed class JsonRecordSplitter(Stream text, ImportOptions options, KnownFormat? format, ImportNotes notes)
 {
-    private const int EndOfText = -1;
+    private const int EndOfText = JsonScanner.EndOfText;
+    private const int MaxListedNames = 20;
 
-    private static readonly SearchValues<byte> StringDelimiters = SearchValues.Create("\"\\\r\n"u8);
-    private static readonly SearchValues<byte> Structure = SearchValues.Create("\"{}[]"u8);
-    private static readonly SearchValues<byte> LiteralEnds = SearchValues.Create(",] \t\r\n"u8);
+    private readonly JsonScanner _scanner = new(text, options);
 
-    private readonly byte[] _chunk = new byte[DecodedStream.ChunkSizeBytes];
-    private readonly ArrayBufferWriter<byte> _record = new();
-    private ReadOnlyMemory<byte> _unread;
-    private LineCounter _lines;
-    private long _column = 1;
-    private long _recordColumn;
-    private long _recordCount;
-
-    /// <summary>Whether the records are the items of an array. It is known after the first read.</summary>
+    /// <summary>Whether the file has an array of records. It is known after the first read.</summary>
     internal bool IsArray { get; private set; }
 
-    /// <summary>The position of the current record.</summary>
-    internal RecordPosition Position { get; private set; }
-
-    /// <summary>The current record: one valid JSON value. The next read overwrites it.</summary>
-    internal ReadOnlyMemory<byte> Record => _record.WrittenMemory;
-
-    /// <summary>Advances to the next record.</summary>
-    /// <returns>False at the end of the text.</returns>
-    /// <exception cref="ImportException">The text is not valid JSON, or a record is too large.</exception>
-    internal async ValueTask<bool> ReadAsync(CancellationToken cancellationToken)
+    /// <exception cref="ImportException">The text is not valid JSON, a record is too large, or the records' path is missing.</exception>
+    internal async IAsyncEnumerable<JsonRecord> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var next = await SkipWhiteSpaceAsync(cancellationToken);
-        if (_recordCount == 0 && next == '[')
+        var isOneArray = await _scanner.SkipWhiteSpaceAsync(cancellationToken) == '[';
+        await foreach (var item in isOneArray ? MoveThroughArrayAsync(cancellationToken) : MoveThroughSequenceAsync(cancellationToken))
         {
-            IsArray = true;
-            Consume(1);
-        }
-
-        var hasRecord = IsArray ? await MoveToNextItemAsync(cancellationToken) : next != EndOfText;
-        if (!hasRecord)
-        {
-            return false;
-        }
-
-        _recordCount++;
-        _recordColumn = _column;
-        Position = new RecordPosition(_lines.Line, IsArray ? _recordCount : null);
-        _record.ResetWrittenCount();
-        if (!IsArray && next == ',')
-        {
-            throw SyntaxError("a comma between records is allowed only in an array. Remove the commas, or put the records in [ ].");
-        }
-
-        await CopyValueAsync(cancellationToken);
-        return FindSyntaxError() is { } error ? throw Locate(error) : true;
-    }
-
-    /// <summary>Consumes the comma before an item, or the end of the array.</summary>
-    /// <returns>False if the array has ended.</returns>
-    private async ValueTask<bool> MoveToNextItemAsync(CancellationToken cancellationToken)
-    {
-        var next = await SkipWhiteSpaceAsync(cancellationToken);
-        if (next == ']')
-        {
-            Consume(1);
-            var following = await SkipWhiteSpaceAsync(cancellationToken);
-            return following == EndOfText ? false : throw SyntaxError("text follows the end of the array. A file can hold only one array.");
-        }
-
-        if (_recordCount > 0 && next != EndOfText)
-        {
-            Consume(next == ',' ? 1 : throw SyntaxError("expected a comma or ']'."));
-            next = await SkipWhiteSpaceAsync(cancellationToken);
-        }
-
-        return next switch
-        {
-            EndOfText => throw SyntaxError("the array has no closing ']'. The file may be cut off."),
-            ']' => throw SyntaxError("a trailing comma is not allowed."),
-            _ => true,
-        };
-    }
-
-    /// <summary>Copies the next value to the record. An invalid value may be copied only in part, but always including its error.</summary>
-    private async ValueTask CopyValueAsync(CancellationToken cancellationToken)
-    {
-        if (_unread.Span[0] is not ((byte)'{' or (byte)'[' or (byte)'"'))
-        {
-            Copy(1);
-            await CopyUntilAsync(LiteralEnds, cancellationToken);
-            return;
-        }
-
-        var depth = 0;
-        do
-        {
-            var token = await CopyUntilAsync(Structure, cancellationToken);
-            if (token == EndOfText)
+            if (options.RecordsPath is not { } path)
             {
-                return;
+                yield return await ReadRecordAsync(item, cancellationToken);
+                continue;
             }
 
-            Copy(1);
-            depth += token switch { '{' or '[' => 1, '}' or ']' => -1, _ => 0 };
-            var isComplete = token != '"' || await CopyRestOfStringAsync(cancellationToken);
-            if (!isComplete)
+            await foreach (var record in ReadWrapperAsync(path, cancellationToken))
             {
-                return;
-            }
-        }
-        while (depth > 0);
-    }
-
-    /// <returns>False if the line or the text ends before the closing quote.</returns>
-    private async ValueTask<bool> CopyRestOfStringAsync(CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            var delimiter = await CopyUntilAsync(StringDelimiters, cancellationToken);
-            Copy(delimiter == EndOfText ? 0 : 1);
-            if (delimiter is '\r' or '\n')
-            {
-                // Close the string, so that the error is reported as a line break in it, and not as a file that ends too early.
-                _record.Write("\""u8);
-            }
-
-            if (delimiter != '\\')
-            {
-                return delimiter == '"';
-            }
-
-            var hasEscapedCharacter = await FillAsync(cancellationToken);
-            Copy(hasEscapedCharacter ? 1 : 0);
-        }
-    }
-
-    /// <summary>Copies the text before the next delimiter, and returns that delimiter without consuming it.</summary>
-    private async ValueTask<int> CopyUntilAsync(SearchValues<byte> delimiters, CancellationToken cancellationToken)
-    {
-        while (await FillAsync(cancellationToken))
-        {
-            var index = _unread.Span.IndexOfAny(delimiters);
-            Copy(index < 0 ? _unread.Length : index);
-            if (index >= 0)
-            {
-                return _unread.Span[0];
+                yield return record;
             }
         }
 
-        return EndOfText;
+        if (await _scanner.SkipWhiteSpaceAsync(cancellationToken) != EndOfText)
+        {
+            throw _scanner.SyntaxError("text follows the end of the array. A file can hold only one array.");
+        }
     }
 
-    /// <summary>Returns the next byte that is not white space, without consuming it.</summary>
-    private async ValueTask<int> SkipWhiteSpaceAsync(CancellationToken cancellationToken)
+    /// <summary>Stops before each value, which the caller must read. The values have no item numbers.</summary>
+    private async IAsyncEnumerable<long?> MoveThroughSequenceAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        while (await FillAsync(cancellationToken))
+        while (await _scanner.SkipWhiteSpaceAsync(cancellationToken) is not EndOfText and var next)
         {
-            switch (_unread.Span)
+            if (next == ',')
             {
-                case [(byte)' ' or (byte)'\t' or (byte)'\r' or (byte)'\n', ..]:
-                    Consume(1);
-                    break;
-                case [0xEF, 0xBB, 0xBF, ..]:
-                    // Joining files that were saved on Windows leaves their byte order marks between the records.
-                    Consume(3);
-                    break;
-                case var text:
-                    return text[0];
+                throw _scanner.SyntaxError(
+                    "a comma between records is allowed only in an array. Remove the commas, or put the records in [ ].");
+            }
+
+            yield return null;
+        }
+    }
+
+    private IAsyncEnumerable<long?> MoveThroughArrayAsync(CancellationToken cancellationToken)
+    {
+        IsArray = true;
+        return MoveThroughAsync("array", ']', cancellationToken);
+    }
+
+    /// <summary>Consumes the brackets and commas of an array or object. It stops before each member, which the caller must read.</summary>
+    /// <returns>The members' numbers, counting from 1.</returns>
+    private async IAsyncEnumerable<long?> MoveThroughAsync(
+        string container, char closing, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var next = await _scanner.AdvanceAsync(cancellationToken);
+        for (var item = 1L; next != closing; item++)
+        {
+            if (item > 1 && next != EndOfText)
+            {
+                next = next == ','
+                    ? await _scanner.AdvanceAsync(cancellationToken)
+                    : throw _scanner.SyntaxError($"expected a comma or '{closing}'.");
+            }
+
+            if (next == EndOfText)
+            {
+                throw _scanner.SyntaxError($"the {container} has no closing '{closing}'. The file may be cut off.");
+            }
+
+            yield return next == closing ? throw _scanner.SyntaxError("a trailing comma is not allowed.") : item;
+            next = await _scanner.SkipWhiteSpaceAsync(cancellationToken);
+        }
+
+        await _scanner.AdvanceAsync(cancellationToken);
+    }
+
+    private async ValueTask<JsonRecord> ReadRecordAsync(long? item, CancellationToken cancellationToken)
+    {
+        await _scanner.ReadValueAsync(item, cancellationToken);
+        return new JsonRecord(_scanner.Position, _scanner.Record);
+    }
+
+    /// <summary>Reads the next value, and returns the records at a path in it.</summary>
+    private async IAsyncEnumerable<JsonRecord> ReadWrapperAsync(string path, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var isObject = await _scanner.SkipWhiteSpaceAsync(cancellationToken) == '{';
+        var line = _scanner.Line;
+        if (!isObject)
+        {
+            throw new ImportException(line, $"{options.Names.Records} needs an object with {ImportMessage.Quote(path)} here.");
+        }
+
+        var otherNames = new List<string>();
+        var isFound = false;
+        await foreach (var _ in MoveThroughAsync("object", '}', cancellationToken))
+        {
+            var name = await ReadNameAsync(cancellationToken);
+            if (JsonPath.Enter(path, name) is not { } rest)
+            {
+                await SkipPropertyAsync(name, otherNames, cancellationToken);
+                continue;
+            }
+
+            isFound = true;
+            await foreach (var record in rest.Length > 0 ? ReadWrapperAsync(rest, cancellationToken) : ReadTargetAsync(cancellationToken))
+            {
+                yield return record;
             }
         }
 
-        return EndOfText;
+        if (!isFound && format is not { OmitsEmptyProperties: true })
+        {
+            var problem = ImportMessage.DescribeMissingProperty(path, otherNames);
+            throw new ImportException(line, $"{problem} Check {options.Names.Records}.");
+        }
     }
 
-    /// <returns>False if the whole text has been consumed.</returns>
-    private async ValueTask<bool> FillAsync(CancellationToken cancellationToken)
+    private async IAsyncEnumerable<JsonRecord> ReadTargetAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        if (_unread.IsEmpty)
+        if (await _scanner.SkipWhiteSpaceAsync(cancellationToken) != '[')
         {
-            _unread = _chunk.AsMemory(0, await text.ReadAsync(_chunk, cancellationToken));
+            yield return await ReadRecordAsync(item: null, cancellationToken);
+            yield break;
         }
 
-        return !_unread.IsEmpty;
+        await foreach (var item in MoveThroughArrayAsync(cancellationToken))
+        {
+            yield return await ReadRecordAsync(item, cancellationToken);
+        }
     }
 
-    private void Copy(int length)
+    /// <summary>Reads a property's name and the colon after it.</summary>
+    private async ValueTask<string> ReadNameAsync(CancellationToken cancellationToken)
     {
-        _record.Write(_unread.Span[..length]);
-        Consume(length);
-        if (_record.WrittenCount > limit.SizeBytes)
+        if (await _scanner.SkipWhiteSpaceAsync(cancellationToken) != '"')
         {
-            // A missing bracket makes a record swallow the following ones. The JSON reader then finds an error well before the end.
-            var error = FindSyntaxError();
-            throw error is { IsIncomplete: false } ? Locate(error) : limit.Exceeded(Position, JsonOutline.AdviseOnWrapper(Record.Span));
+            throw _scanner.SyntaxError("expected a property name in double quotes.");
         }
+
+        await _scanner.ReadValueAsync(item: null, cancellationToken);
+        var name = JsonSerializer.Deserialize<string>(_scanner.Record.Span)!;
+        if (await _scanner.SkipWhiteSpaceAsync(cancellationToken) != ':')
+        {
+            throw _scanner.SyntaxError("expected a colon.");
+        }
+
+        await _scanner.AdvanceAsync(cancellationToken);
+        return name;
     }
 
-    private void Consume(int length)
+    private async ValueTask SkipPropertyAsync(string name, List<string> skippedNames, CancellationToken cancellationToken)
     {
-        var consumed = _unread.Span[..length];
-        var lineStart = consumed.LastIndexOfAny((byte)'\n', (byte)'\r') + 1;
-        _column = lineStart > 0 ? 1 : _column;
-        foreach (var code in consumed[lineStart..])
+        await _scanner.ReadValueAsync(item: null, cancellationToken);
+        if (skippedNames.Count < MaxListedNames)
         {
-            // A UTF-8 continuation byte does not start a character.
-            _column += code is >= 0x80 and < 0xC0 ? 0 : 1;
+            skippedNames.Add(name);
         }
 
-        _lines.Advance(consumed);
-        _unread = _unread[length..];
+        var isSet = !_scanner.Record.Span.SequenceEqual("false"u8) && !_scanner.Record.Span.SequenceEqual("null"u8);
+        if (isSet && format is not null && format.ContinuationProperties.Contains(name))
+        {
+            notes.Add(_scanner.Position.Line, $"{ImportMessage.Quote(name)} says that the source has more records than the file.");
+        }
     }
-
-    private JsonSyntaxError? FindSyntaxError()
-    {
-        var error = JsonInput.FindSyntaxError(Record.Span, KeyApi.MaxAnswerDepth);
-        if (error is null)
-        {
-            return null;
-        }
-
-        // The error's position counts only LF as a line break. The record is abandoned, so it can be changed in place.
-        var record = MemoryMarshal.AsMemory(Record).Span;
-        for (var i = 0; i < record.Length; i++)
-        {
-            if (record[i] == '\r' && !record[i..].StartsWith("\r\n"u8))
-            {
-                record[i] = (byte)'\n';
-            }
-        }
-
-        return JsonInput.FindSyntaxError(record, KeyApi.MaxAnswerDepth);
-    }
-
-    private ImportException Locate(JsonSyntaxError error) => error.Line == 1
-        ? new(Position.Line, $"Invalid JSON at column {_recordColumn + error.Column - 1}: {error.Cause}.")
-        : new(
-            Position.Line + error.Line - 1,
-            $"Invalid JSON at column {error.Column}: {error.Cause}. The record starts on line {Position.Line}.");
-
-    private ImportException SyntaxError(string cause) => new(_lines.Line, $"Invalid JSON at column {_column}: {cause}");
 }

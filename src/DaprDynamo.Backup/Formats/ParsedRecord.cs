@@ -12,10 +12,6 @@ internal readonly record struct ParsedRecord(RecordPosition Position, Entry? Ent
 {
     internal static ParsedRecord Invalid(RecordPosition position, string problem) => new(position, null, problem);
 
-    /// <summary>Returns a record with one value that never expires.</summary>
-    internal static ParsedRecord OfValue(RecordPosition position, string key, ReadOnlyMemory<byte> json) =>
-        new(position, new Entry(key, [new EntryValue(new RawJson(json))]), null);
-
     /// <summary>Parses a record that has the shape of an export; see <see cref="EntryJson"/>.</summary>
     internal static ParsedRecord OfEntryJson(RecordPosition position, ReadOnlySpan<byte> json)
     {

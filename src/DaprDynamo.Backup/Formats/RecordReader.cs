@@ -34,7 +34,7 @@ internal sealed class RecordReader(Stream input, ImportOptions options, FileEvid
             yield break;
         }
 
-        var records = IsCsv(sample.Span) ? ReadCsvAsync(text, sample, cancellationToken) : ReadJsonAsync(text, cancellationToken);
+        var records = IsCsv(sample.Span) ? ReadCsvAsync(text, sample, cancellationToken) : ReadJsonAsync(text, sample, cancellationToken);
         await foreach (var record in records)
         {
             yield return Complete(record);
@@ -54,7 +54,8 @@ internal sealed class RecordReader(Stream input, ImportOptions options, FileEvid
     private bool IsCsv(ReadOnlySpan<byte> sample) =>
         options.Format is { } format ? format == DataFormat.Csv : sample.TrimStart(WhiteSpace) is not [(byte)'{' or (byte)'[', ..];
 
-    private async IAsyncEnumerable<ParsedRecord> ReadJsonAsync(Stream text, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private async IAsyncEnumerable<ParsedRecord> ReadJsonAsync(
+        Stream text, ReadOnlyMemory<byte> sample, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var names = options.Names;
         var csvOption = options switch
@@ -70,19 +71,27 @@ internal sealed class RecordReader(Stream input, ImportOptions options, FileEvid
             throw new ImportException($"{csvOption} applies only to CSV, but the file is JSON.");
         }
 
-        var splitter = new JsonRecordSplitter(text, RecordSizeLimit.For(options));
-        var mapper = new JsonRecordMapper(options, evidence.KeySpelling, Notes);
-        while (await splitter.ReadAsync(cancellationToken))
+        var format = KnownFormat.Find(sample.Span, options, Notes);
+        var effective = format?.ApplyTo(options) ?? options;
+        var splitter = new JsonRecordSplitter(text, effective, format, Notes);
+        var mapper = new JsonRecordMapper(effective, format, evidence.KeySpelling, Notes);
+        await foreach (var record in splitter.ReadAsync(cancellationToken))
         {
-            yield return mapper.Map(splitter.Position, splitter.Record);
+            yield return mapper.Map(record);
         }
 
+        mapper.Complete();
         Description = splitter.IsArray ? "JSON array" : "JSON Lines";
     }
 
     private async IAsyncEnumerable<ParsedRecord> ReadCsvAsync(
         Stream text, ReadOnlyMemory<byte> sample, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
+        if (options.RecordsPath is not null)
+        {
+            throw new ImportException($"{options.Names.Records} applies only to JSON, but the file is CSV.");
+        }
+
         if (options.DecimalMark is not null && !options.Types.Any(column => column.Type == CellType.Number))
         {
             throw new ImportException($"{options.Names.DecimalMark} applies only to number columns. Name them in {options.Names.Types}.");

@@ -7,11 +7,16 @@ namespace DaprDynamo.LocalCluster.Commands;
 /// <summary>The options of the <c>import</c> command that say how the file is read.</summary>
 internal sealed class ImportArguments
 {
-    private readonly Option<string?> _key = FormatArguments.CreateParsedOption<string?>(
-        "--key",
-        "The column or property that holds the keys. Each whole record becomes a value. Omit it for a file that 'export' wrote.",
-        "name",
-        ImportOptionParser.ParseName);
+    private readonly Option<string?> _key = CreateNameOption(
+        "--key", "The column or property that holds the keys. Omit it for a file that 'export', Consul or etcd wrote.");
+    private readonly Option<string?> _value =
+        CreateNameOption("--value", "The column or property that holds the values. Default: each whole record becomes a value.");
+    private readonly Option<string?> _expiry =
+        CreateNameOption("--expiry", "The column or property that says when a value expires: a time with an offset, or a Unix time.");
+    private readonly Option<string?> _records =
+        CreateNameOption("--records", "For JSON: the property that holds the records, such as items or result.rows.");
+    private readonly Option<Base64Parts?> _base64 = FormatArguments.CreateParsedOption<Base64Parts?>(
+        "--base64", "Decode the keys, the values or both from base64.", "key,value", text => ImportOptionParser.ParseBase64Parts(text));
     private readonly Option<string?> _prefix = TransferArguments.CreatePrefixOption("Put this text before every key, such as customers/.");
     private readonly Option<DataFormat?> _format =
         FormatArguments.CreateFormatOption("The format. Default: detected from the file's extension or content.");
@@ -39,11 +44,16 @@ internal sealed class ImportArguments
         "name",
         ImportOptionParser.ParseEncoding);
 
-    internal IEnumerable<Option> All => [_key, _prefix, _format, _types, _columns, _decimalMark, _delimiter, _encoding];
+    internal IEnumerable<Option> All =>
+        [_key, _value, _expiry, _records, _base64, _prefix, _format, _types, _columns, _decimalMark, _delimiter, _encoding];
 
     internal ImportOptions ToOptions(Invocation run, string path) => new()
     {
         KeyField = run.ValueOf(_key),
+        ValueField = run.ValueOf(_value),
+        ExpiryField = run.ValueOf(_expiry),
+        RecordsPath = run.ValueOf(_records),
+        Base64 = run.ValueOf(_base64) ?? Base64Parts.None,
         Prefix = run.ValueOf(_prefix) ?? "",
         Format = run.ValueOf(_format) ?? DataFormats.FromFileName(path),
         Types = run.ValueOf(_types) ?? [],
@@ -52,4 +62,7 @@ internal sealed class ImportArguments
         Delimiter = run.ValueOf(_delimiter),
         Encoding = run.ValueOf(_encoding),
     };
+
+    private static Option<string?> CreateNameOption(string name, string description) =>
+        FormatArguments.CreateParsedOption<string?>(name, description, "name", ImportOptionParser.ParseName);
 }

@@ -6,11 +6,24 @@ namespace DaprDynamo.Portal.Transfers;
 public sealed record ImportForm
 {
     /// <summary>The labels of the fields, which messages refer to.</summary>
-    internal static ImportOptionNames Labels { get; } =
-        new("Key field", "Prefix to add", "Encoding", "Delimiter", "Columns to import", "Column types", "Decimal mark");
+    internal static ImportOptionNames Labels { get; } = new(
+        "Key field", "Prefix to add", "Encoding", "Delimiter", "Columns to import", "Column types", "Decimal mark",
+        "Value field", "Expiry field", "Records path", "Decode from base64");
 
     /// <inheritdoc cref="ImportOptions.KeyField"/>
     public string KeyField { get; init; } = "";
+
+    /// <inheritdoc cref="ImportOptions.ValueField"/>
+    public string ValueField { get; init; } = "";
+
+    /// <inheritdoc cref="ImportOptions.ExpiryField"/>
+    public string ExpiryField { get; init; } = "";
+
+    /// <inheritdoc cref="ImportOptions.RecordsPath"/>
+    public string RecordsPath { get; init; } = "";
+
+    /// <summary>The text for <see cref="ImportOptionParser.ParseBase64Parts"/>.</summary>
+    public string Base64 { get; init; } = "";
 
     /// <inheritdoc cref="ImportOptions.Prefix"/>
     public string Prefix { get; init; } = "";
@@ -38,6 +51,10 @@ public sealed record ImportForm
     {
         Format = DataFormats.FromFileName(fileName),
         KeyField = string.IsNullOrWhiteSpace(KeyField) ? null : KeyField,
+        ValueField = string.IsNullOrWhiteSpace(ValueField) ? null : ValueField,
+        ExpiryField = string.IsNullOrWhiteSpace(ExpiryField) ? null : ExpiryField,
+        RecordsPath = string.IsNullOrWhiteSpace(RecordsPath) ? null : RecordsPath,
+        Base64 = string.IsNullOrWhiteSpace(Base64) ? Base64Parts.None : ImportOptionParser.ParseBase64Parts(Base64),
         Prefix = Prefix,
         Types = string.IsNullOrWhiteSpace(Types) ? [] : ImportOptionParser.ParseTypes(Types),
         Columns = string.IsNullOrWhiteSpace(Columns) ? [] : ImportOptionParser.ParseColumns(Columns),
@@ -46,7 +63,8 @@ public sealed record ImportForm
         Encoding = string.IsNullOrWhiteSpace(Encoding) ? null : ImportOptionParser.ParseEncoding(Encoding),
         Names = new(
             $"'{Labels.Key}'", $"'{Labels.Prefix}'", $"'{Labels.Encoding}'", $"'{Labels.Delimiter}'", $"'{Labels.Columns}'",
-            $"'{Labels.Types}'", $"'{Labels.DecimalMark}'"),
+            $"'{Labels.Types}'", $"'{Labels.DecimalMark}'", $"'{Labels.Value}'", $"'{Labels.Expiry}'", $"'{Labels.Records}'",
+            $"'{Labels.Base64}'"),
         MaxUnpackedSizeMiB = UploadStore.MaxFileSizeMiB,
         TemporaryDirectory = temporaryDirectory,
     };

@@ -1,9 +1,11 @@
+using System.IO.Compression;
 using System.IO.Pipelines;
 using System.Net;
 using System.Text.Json;
 using DaprDynamo.Backup.Formats;
 using DaprDynamo.Portal.Access;
 using DaprDynamo.Portal.Transfers;
+using DaprDynamo.TestKit.Backups;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 using static DaprDynamo.HostTests.Portal.Transfers.TransferFixture;
@@ -38,6 +40,25 @@ public sealed class TransferTests(TransferFixture fixture) : IClassFixture<Trans
         var entry = await fixture.ReadLatestAuditEntryAsync();
         Assert.Equal(("operator", $"import file people.csv with prefix {_prefix}"), (entry.Who, entry.What));
         Assert.Equal("done: 1 key written, 1 left unchanged because the key exists, 1 skipped as invalid", entry.Outcome);
+    }
+
+    [Fact]
+    public async Task Gzip_file_that_is_no_backup_is_imported_with_the_fields_of_the_form()
+    {
+        using var file = new MemoryStream();
+        await using (var gzip = new GZipStream(file, CompressionLevel.Fastest))
+        {
+            await gzip.WriteAsync("""{"rows":[{"id":"a","v":"NTQzMg==","until":1896091200}]}"""u8.ToArray());
+        }
+
+        await using var session = fixture.CreateSession(await fixture.SignInAsync(OperatorToken));
+        await OpenAsync(session, "rows.json.gz", file.ToArray());
+        Assert.EndsWith("If the records are in 'rows', set 'Records path' to its path.", session.Error, StringComparison.Ordinal);
+
+        await session.ChangeAsync(
+            new() { RecordsPath = "rows", KeyField = "id", ValueField = "v", Base64 = "value", ExpiryField = "until" });
+
+        Assert.Equal("a=\"5432\" @ 2030-01-31 12:00:00.000", ImportRun.Format(Assert.Single(session.Plan!.Check.Preview)));
     }
 
     [Fact]

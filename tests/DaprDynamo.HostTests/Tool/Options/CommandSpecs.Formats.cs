@@ -30,7 +30,7 @@ internal static partial class CommandSpecs
     /// <summary>Returns a file that exists if the command may overwrite it, and otherwise a new one.</summary>
     private static string ExportFileOf(Trial trial) => trial.Has("--overwrite") ? trial.File : Path.Combine(trial.Tool.Folder, "new.json");
 
-    /// <summary>Specifies the <c>import</c> command, with a file that needs every option for reading.</summary>
+    /// <summary>Specifies the <c>import</c> command, with a table and a JSON file that together need every option for reading.</summary>
     private static CommandSpec Import()
     {
         const string Imported = """{"N":1.5,"text":"да"}""";
@@ -46,18 +46,23 @@ internal static partial class CommandSpecs
             ["--columns"] = Reads(_ => "N,text"),
             ["--skip-invalid"] = FaultFlag,
         };
+        var mapping = new OptionTable
+        {
+            ["--records"] = Reads(_ => "rows"),
+            ["--value"] = Reads(_ => "v"),
+            ["--base64"] = Reads(_ => "value"),
+            ["--expiry"] = new(_ => "until", t => !t.Keys.Contains($"{t.Prefix}expired")),
+        };
         return new(
-            ForKeys(new(reading)
+            ForKeys(new(reading.Concat(mapping))
             {
                 ["--overwrite"] = Flag(t => t.After.ETag != t.Before.ETag),
                 ["--dry-run"] = Flag(t => t.Keys.Count == 3),
                 ["--rate"] = new(_ => "19", t => t.KeyRequests.Count() == 2),
                 ["--timeout"] = FaultFlag with { Value = _ => "5m" },
             }),
-            new CommandForm(t => [WriteTable(t)], t => t.Keys.Contains($"{t.Prefix}z") != t.Has("--dry-run"))
-            {
-                Always = [.. reading.Keys],
-            })
+            new CommandForm(t => [WriteTable(t)], IsDone) { Always = [.. reading.Keys] },
+            new CommandForm(t => [WriteWrappedRecords(t)], IsDone) { Always = ["--key", "--prefix", .. mapping.Keys] })
         {
             Combinations =
             [
@@ -68,6 +73,16 @@ internal static partial class CommandSpecs
 
         static OptionSpec Reads(Func<Trial, string> value) =>
             new(value, t => t.Has("--dry-run") ? t.Prints($"{t.Key}\t{Imported}") : t.After.Value.GetRawText() == Imported);
+
+        static bool IsDone(Trial trial) => trial.Keys.Contains($"{trial.Prefix}z") != trial.Has("--dry-run");
+
+        static string WriteWrappedRecords(Trial trial)
+        {
+            var v = System.Text.Encoding.UTF8.GetBytes(Imported);
+            object[] rows = [new { id = "a", v }, new { id = "z", v }, new { id = "expired", v, until = 1_000_000_000 }];
+            File.WriteAllText(trial.File, System.Text.Json.JsonSerializer.Serialize(new { rows }));
+            return trial.File;
+        }
 
         static string WriteTable(Trial trial)
         {
