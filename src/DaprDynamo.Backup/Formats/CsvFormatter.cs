@@ -13,18 +13,24 @@ namespace DaprDynamo.Backup.Formats;
 /// </summary>
 internal sealed class CsvFormatter : IExportFormatter
 {
+    // Excel's limits, beyond which it truncates a file. LibreOffice has as many rows, and larger cells.
+    private const int MaxSpreadsheetRows = 1_048_576;
+    private const int MaxSpreadsheetCellLength = 32_767;
+
     private static readonly CsvWriterOptions Options = new() { WriteByteOrderMark = true, Quoting = CsvQuoting.WhenNeededOrWhitespace };
     private static readonly string[] JsonColumns = [ExportColumns.ValueJson, ExportColumns.ExpiresAt, ExportColumns.SiblingsJson];
 
     private readonly IReadOnlyList<string> _columns;
     private readonly HashSet<string> _unusedColumns;
     private readonly CsvWriter _csv;
-    private bool _isEmpty = true;
+    private readonly bool _isForSpreadsheet;
+    private long _keyCount;
 
     /// <param name="buffer">Receives the text.</param>
     /// <param name="columns">The properties that become columns; empty to write whole values as JSON.</param>
+    /// <param name="isForSpreadsheet">Whether the cells also pass through <see cref="ConversionGuard"/>.</param>
     /// <exception cref="ExportException">A column would have the same name as the key column.</exception>
-    internal CsvFormatter(MemoryStream buffer, IReadOnlyList<string> columns)
+    internal CsvFormatter(MemoryStream buffer, IReadOnlyList<string> columns, bool isForSpreadsheet)
     {
         if (columns.Contains(ExportColumns.Key))
         {
@@ -32,20 +38,29 @@ internal sealed class CsvFormatter : IExportFormatter
         }
 
         _columns = columns;
+        _isForSpreadsheet = isForSpreadsheet;
         _unusedColumns = [.. columns];
         _csv = CsvWriter.Create(buffer, Options, leaveOpen: true);
-        WriteRow(ExportColumns.Key, columns.Count > 0 ? columns : JsonColumns);
+        var names = columns.Count > 0 ? columns : JsonColumns;
+        WriteRow([isForSpreadsheet ? ConversionGuard.KeyHeader : ExportColumns.Key, .. names.Select(GuardLaterCell)]);
     }
 
     public void Write(Entry entry)
     {
-        WriteRow(entry.Key, _columns.Count > 0 ? SelectCells(entry) : ToJsonCells(entry));
-        _isEmpty = false;
+        var values = _columns.Count > 0 ? SelectCells(entry) : ToJsonCells(entry);
+        string[] cells = [Guard(entry.Key, isFirstInRow: true), .. values.Select(GuardLaterCell)];
+        _keyCount++;
+        if (_isForSpreadsheet && FindSpreadsheetMisfit(entry.Key, cells) is { } misfit)
+        {
+            throw new ExportException($"{misfit} Choose a narrower prefix, or another format.");
+        }
+
+        WriteRow(cells);
     }
 
     public void Complete()
     {
-        if (!_isEmpty && _unusedColumns.Count > 0)
+        if (_keyCount > 0 && _unusedColumns.Count > 0)
         {
             throw new ExportException($"No value has the property {ImportMessage.QuoteAll(_unusedColumns)}. Check the spelling and case.");
         }
@@ -104,12 +119,28 @@ internal sealed class CsvFormatter : IExportFormatter
         return cells;
     }
 
-    private void WriteRow(string key, IReadOnlyList<string> cells)
+    private string? FindSpreadsheetMisfit(string key, string[] cells)
     {
-        _csv.WriteField(FormulaGuard.Add(key, isFirstInRow: true));
+        if (_keyCount >= MaxSpreadsheetRows)
+        {
+            return $"A spreadsheet holds only {MaxSpreadsheetRows - 1:N0} keys.";
+        }
+
+        return Array.Exists(cells, cell => cell.Length > MaxSpreadsheetCellLength)
+            ? $"The value of {ImportMessage.Quote(key)} exceeds the {MaxSpreadsheetCellLength:N0} characters of a spreadsheet's cell."
+            : null;
+    }
+
+    private string Guard(string text, bool isFirstInRow) =>
+        _isForSpreadsheet ? ConversionGuard.Add(text, isFirstInRow) : FormulaGuard.Add(text, isFirstInRow);
+
+    private string GuardLaterCell(string text) => Guard(text, isFirstInRow: false);
+
+    private void WriteRow(string[] cells)
+    {
         foreach (var cell in cells)
         {
-            _csv.WriteField(FormulaGuard.Add(cell, isFirstInRow: false));
+            _csv.WriteField(cell);
         }
 
         _csv.EndRecord();

@@ -29,14 +29,18 @@ internal sealed class CsvHeader
     private readonly long _line;
     private readonly ImportOptions _options;
 
+    // Every export has the column "key", and went through FormulaGuard. In other tables, an apostrophe is data.
+    private readonly bool _mayBeExport;
+
     /// <exception cref="ImportException">A column is missing, repeated or ambiguous.</exception>
     internal CsvHeader(CsvRow row, ImportOptions options)
     {
         row.RequireMatchingQuotes();
         _line = row.Line;
         _options = options;
-        IsGuarded = row.Cells.Contains(ExportColumns.Key);
-        Names = [.. row.Cells.Select(cell => (IsGuarded ? FormulaGuard.Remove(cell) : cell).TrimStart('\uFEFF').Trim())];
+        _mayBeExport = row.Cells.Contains(ExportColumns.Key);
+        IsForSpreadsheet = !_mayBeExport && row.Cells.Contains(ConversionGuard.KeyHeader);
+        Names = [.. row.Cells.Select(cell => RemoveGuards(cell).TrimStart('\uFEFF').Trim())];
         KeyIndex = IndexOf(options.KeyField ?? ExportColumns.Key, options.Names.Key);
         IsEntry = options.KeyField is null && options.Columns.Count == 0
             && Names.Any(name => FieldNames.AreSimilar("value", name) || FieldNames.AreSimilar(ExportColumns.ValueJson, name));
@@ -57,11 +61,8 @@ internal sealed class CsvHeader
     /// <summary>Whether the fields form an entry. Otherwise, they form the value.</summary>
     internal bool IsEntry { get; }
 
-    /// <summary>
-    /// Whether the table may be an export, so that its cells went through <see cref="FormulaGuard"/>. Every export has the column
-    /// <c>key</c>. In other tables, an apostrophe is data.
-    /// </summary>
-    internal bool IsGuarded { get; }
+    /// <summary>Whether the cells went through <see cref="ConversionGuard"/>.</summary>
+    internal bool IsForSpreadsheet { get; }
 
     internal IReadOnlyList<CsvField> Fields { get; }
 
@@ -69,6 +70,14 @@ internal sealed class CsvHeader
     internal int? SiblingsIndex => IsEntry ? Fields.FirstOrDefault(column => column.Property == "siblings")?.Index : null;
 
     private IEnumerable<int> NamedColumns => Enumerable.Range(0, Names.Count).Where(index => Names[index].Length > 0);
+
+    /// <summary>Removes the apostrophes that an export added to a cell.</summary>
+    internal string RemoveGuards(string cell) => this switch
+    {
+        { IsForSpreadsheet: true } => ConversionGuard.Remove(cell),
+        { _mayBeExport: true } => FormulaGuard.Remove(cell),
+        _ => cell,
+    };
 
     /// <summary>Returns the property that a column becomes; null if no column is named.</summary>
     /// <exception cref="ImportException">The column is missing, or is not imported.</exception>

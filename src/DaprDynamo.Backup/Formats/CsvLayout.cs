@@ -104,7 +104,8 @@ internal sealed record CsvLayout(char Delimiter, CsvRow Header, IReadOnlyList<Cs
     private bool IsTitleOf(CsvLayout other) =>
         Header.FilledCount == 1 && other.Header.FilledCount > 1 && other.Titles.Any(title => title.Line == Header.Line);
 
-    private bool HasColumn(string name) => Header.Cells.Any(cell => FieldNames.AreSimilar(name, cell));
+    private bool HasColumn(string name) =>
+        Header.Cells.Any(cell => FieldNames.AreSimilar(name, cell == ConversionGuard.KeyHeader ? ExportColumns.Key : cell));
 
     /// <summary>
     /// Whether the rows above the header can be skipped: each is a comment or is narrower than the header. One wider row is

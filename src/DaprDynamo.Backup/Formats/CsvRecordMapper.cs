@@ -75,7 +75,7 @@ internal sealed partial class CsvRecordMapper
             return ParsedRecord.Invalid(position, layoutProblem);
         }
 
-        var cells = _header.IsGuarded ? Array.ConvertAll(row.Cells, FormulaGuard.Remove) : row.Cells;
+        var cells = Array.ConvertAll(row.Cells, _header.RemoveGuards);
         var key = cells[_header.KeyIndex];
         AddNotes(row, cells, key);
         if (WriteFields(row.Line, cells) is { } cellProblem)
@@ -171,8 +171,9 @@ internal sealed partial class CsvRecordMapper
             _notes.Add(row.Line, "Spaces around a cell were removed. To keep them, put the cell in quotes.");
         }
 
-        // Only a table with the column valueJson is certainly an export. In one that was written by hand, the apostrophe may be data.
-        if (!_header.Names.Contains(ExportColumns.ValueJson) && !cells.AsSpan().SequenceEqual(row.Cells))
+        // In a table that was written by hand, the apostrophe may be data.
+        var isCertainlyExport = _header.IsForSpreadsheet || _header.Names.Contains(ExportColumns.ValueJson);
+        if (!isCertainlyExport && !cells.AsSpan().SequenceEqual(row.Cells))
         {
             _notes.Add(row.Line, "An apostrophe before =, +, - or @ was removed, because an export adds it to disable formulas.");
         }
@@ -195,7 +196,7 @@ internal sealed partial class CsvRecordMapper
             _notes.Add(row.Line, "The key has the form ObjectId(...), as in mongoexport's CSV. Its JSON would give the bare ID.");
         }
 
-        if (RoundedNumber.IsMatch(key))
+        if (RoundedNumber.IsMatch(row.Cells[_header.KeyIndex]))
         {
             _notes.Add(row.Line, "The key has the form 1.23E+11. A spreadsheet may have rounded a long number.");
         }

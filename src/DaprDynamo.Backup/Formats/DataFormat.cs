@@ -11,11 +11,17 @@ public enum DataFormat
 
     /// <summary>A table with a header row (RFC 4180).</summary>
     Csv,
+
+    /// <summary>CSV whose cells a spreadsheet does not change. An import recognizes it by its header.</summary>
+    Spreadsheet,
 }
 
 /// <summary>Recognizes formats by their file name extensions.</summary>
 public static class DataFormats
 {
+    /// <summary>Returns whether a format has rows and columns.</summary>
+    public static bool IsTable(this DataFormat format) => format is DataFormat.Csv or DataFormat.Spreadsheet;
+
     /// <summary>Returns a format's usual extension, without the dot. The command line uses it as the format's name.</summary>
     public static string ToExtension(this DataFormat format) => format switch
     {

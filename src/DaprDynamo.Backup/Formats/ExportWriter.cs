@@ -18,7 +18,7 @@ public static class ExportWriter
     /// </param>
     /// <param name="onProgress">Called after each key with the number of keys so far.</param>
     /// <param name="cancellationToken">Cancels the export.</param>
-    /// <exception cref="ExportException">The values do not fit <paramref name="columns"/>.</exception>
+    /// <exception cref="ExportException">The values do not fit <paramref name="columns"/>, or a spreadsheet.</exception>
     /// <exception cref="IOException">The destination could not be written.</exception>
     public static async Task<ExportResult> WriteAsync(
         IAsyncEnumerable<Entry> entries,
@@ -31,10 +31,10 @@ public static class ExportWriter
         ArgumentNullException.ThrowIfNull(entries);
         ArgumentNullException.ThrowIfNull(output);
         ArgumentNullException.ThrowIfNull(columns);
-        ArgumentOutOfRangeException.ThrowIfNotEqual(format == DataFormat.Csv || columns.Count == 0, true, nameof(columns));
+        ArgumentOutOfRangeException.ThrowIfNotEqual(format.IsTable() || columns.Count == 0, true, nameof(columns));
         using var buffer = new MemoryStream();
-        using IExportFormatter formatter = format == DataFormat.Csv
-            ? new CsvFormatter(buffer, columns)
+        using IExportFormatter formatter = format.IsTable()
+            ? new CsvFormatter(buffer, columns, isForSpreadsheet: format == DataFormat.Spreadsheet)
             : new JsonFormatter(buffer, isArray: format == DataFormat.Json);
         var keyCount = 0L;
         var oversized = new OversizedKeyCollector();
@@ -117,6 +117,6 @@ internal interface IExportFormatter : IDisposable
     void Complete();
 }
 
-/// <summary>The values cannot be exported with the chosen columns. The message names the key or column.</summary>
+/// <summary>The values cannot be exported with the chosen columns or format. The message names the key or column.</summary>
 /// <param name="message">The cause, with a remedy.</param>
 public sealed class ExportException(string message) : Exception(message);

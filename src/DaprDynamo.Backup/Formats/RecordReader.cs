@@ -52,7 +52,7 @@ internal sealed class RecordReader(Stream input, ImportOptions options, FileEvid
     };
 
     private bool IsCsv(ReadOnlySpan<byte> sample) =>
-        options.Format is { } format ? format == DataFormat.Csv : sample.TrimStart(WhiteSpace) is not [(byte)'{' or (byte)'[', ..];
+        options.Format is { } format ? format.IsTable() : sample.TrimStart(WhiteSpace) is not [(byte)'{' or (byte)'[', ..];
 
     private async IAsyncEnumerable<ParsedRecord> ReadJsonAsync(
         Stream text, ReadOnlyMemory<byte> sample, [EnumeratorCancellation] CancellationToken cancellationToken)

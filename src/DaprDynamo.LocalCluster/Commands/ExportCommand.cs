@@ -23,16 +23,20 @@ internal static class ExportCommand
         var format = FormatArguments.CreateFormatOption("The format. Default: the file's extension, or jsonl if there is none.");
         var columns = FormatArguments.CreateColumnsOption(
             "For CSV: the properties of the values that become columns after the key. Default: the whole value, as JSON.");
+        var spreadsheet = new Option<bool>("--spreadsheet")
+        {
+            Description = "Write CSV whose keys and values, such as 00123, survive opening and saving in a spreadsheet.",
+        };
         var overwrite = new Option<bool>("--overwrite") { Description = "Replace the file if it exists, once the export has finished." };
         var transfer = new TransferArguments();
         var command = new Command("export", "Writes keys and values as JSON Lines, JSON or CSV.")
         {
-            file, prefix, format, columns, overwrite, transfer.Rate, transfer.Timeout,
+            file, prefix, format, spreadsheet, columns, overwrite, transfer.Rate, transfer.Timeout,
         };
         return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
             var path = DataFiles.NormalizeOutputPath(run.ValueOf(file));
-            var chosenFormat = run.ValueOf(format) ?? FormatOf(path);
+            var chosenFormat = ChooseFormat(run.ValueOf(format) ?? FormatOf(path), run.ValueOf(spreadsheet));
             var chosenColumns = run.ValueOf(columns) ?? [];
             if (FindMistake(run, path, chosenFormat, chosenColumns, run.ValueOf(overwrite)) is { } mistake)
             {
@@ -65,17 +69,25 @@ internal static class ExportCommand
         });
     }
 
-    /// <summary>Returns the format of a file name. An unknown extension is an error, because people.xlsx must not get JSON.</summary>
-    private static DataFormat FormatOf(string path) => Path.GetExtension(path) switch
+    private static DataFormat ChooseFormat(DataFormat? named, bool isForSpreadsheet) => named switch
     {
-        "" => DataFormat.JsonLines,
+        _ when !isForSpreadsheet => named ?? DataFormat.JsonLines,
+        null or DataFormat.Csv => DataFormat.Spreadsheet,
+        _ => throw new ToolException("--spreadsheet applies only to CSV. Name a .csv file, or use --format csv.", ExitCodes.BadArguments),
+    };
+
+    /// <summary>Returns the format of a file name. An unknown extension is an error, because people.xlsx must not get JSON.</summary>
+    /// <returns>Null if the name has no extension.</returns>
+    private static DataFormat? FormatOf(string path) => Path.GetExtension(path) switch
+    {
+        "" => null,
         var extension => DataFormats.FromExtension(extension) ?? throw new ToolException(
             $"The extension '{extension}' names no format. Use .jsonl, .json or .csv, or add --format.", ExitCodes.BadArguments),
     };
 
     private static string? FindMistake(Invocation run, string path, DataFormat format, IReadOnlyList<string> columns, bool overwrites)
     {
-        if (columns.Count > 0 && format != DataFormat.Csv)
+        if (columns.Count > 0 && !format.IsTable())
         {
             return "--columns applies only to CSV. Name a .csv file, or add --format csv.";
         }

@@ -122,6 +122,7 @@ public sealed partial class ImportExportCommandTests(ImportExportCommandTests.On
     [Theory]
     [InlineData("names no format", "export", "people.xlsx")]
     [InlineData("--columns applies only to CSV", "export", "people.json", "--columns", "name")]
+    [InlineData("--spreadsheet applies only to CSV", "export", "people.json", "--spreadsheet")]
     [InlineData("use --format json", "export", "--json")]
     [InlineData("use --format json", "export", "/dev/stdout", "--json")]
     [InlineData("--overwrite applies only to a file", "export", "--overwrite")]

@@ -90,6 +90,7 @@ public sealed partial class ExportTests
     [InlineData(DataFormat.Json, 2)]
     [InlineData(DataFormat.Csv, 3)]
     [InlineData(DataFormat.Csv, 4)]
+    [InlineData(DataFormat.Spreadsheet, 7)]
     public async Task Import_of_an_export_gives_the_same_keys_values_and_expiries(DataFormat format, int seed)
     {
         var random = new Random(seed);
@@ -104,14 +105,15 @@ public sealed partial class ExportTests
     }
 
     [Theory]
-    [InlineData(5)]
-    [InlineData(6)]
-    public async Task Exported_cells_start_no_formula_and_import_as_the_original_text(int seed)
+    [InlineData(DataFormat.Csv, 5)]
+    [InlineData(DataFormat.Csv, 6)]
+    [InlineData(DataFormat.Spreadsheet, 8)]
+    public async Task Exported_cells_start_no_formula_and_import_as_the_original_text(DataFormat format, int seed)
     {
         var random = new Random(seed);
         var entries = Generate(random, () => [Serialize(new Dictionary<string, string> { ["@a"] = Text(random), ["b"] = Text(random) })]);
 
-        var csv = await ExportAsync(entries, DataFormat.Csv, "@a", "b");
+        var csv = await ExportAsync(entries, format, "@a", "b");
 
         Assert.DoesNotMatch(FormulaWithOtherDelimiter, csv[1..]);
         var cells = CommaCell.Matches(csv[1..]).Select(match => match.Groups["cell"].Value).ToList();
@@ -147,7 +149,7 @@ public sealed partial class ExportTests
             .Select(key => new Entry(key, values())),
     ];
 
-    private static async Task<string> ExportAsync(IEnumerable<Entry> entries, DataFormat format, params string[] columns)
+    internal static async Task<string> ExportAsync(IEnumerable<Entry> entries, DataFormat format, params string[] columns)
     {
         using var output = new MemoryStream();
         await ExportWriter.WriteAsync(entries.ToAsyncEnumerable(), output, format, columns);

@@ -9,7 +9,8 @@ internal static partial class CommandSpecs
         ForKeys(new()
         {
             ["--prefix"] = new(t => t.Has("--columns") ? $"{t.Prefix}none" : t.Prefix, t => t.Prints(t.Prefix)),
-            ["--format"] = new(_ => "csv", t => File.ReadAllText(ExportFileOf(t)).StartsWith("key,", StringComparison.Ordinal)),
+            ["--format"] = new(_ => "csv", t => File.ReadAllText(ExportFileOf(t)).Contains("key,", StringComparison.Ordinal)),
+            ["--spreadsheet"] = Flag(t => File.ReadAllText(ExportFileOf(t)).StartsWith("'key,", StringComparison.Ordinal)),
             ["--columns"] = new(_ => "name", t => File.ReadAllText(ExportFileOf(t)) == "key,name\r\n"),
             ["--overwrite"] = Flag(t => File.ReadAllText(ExportFileOf(t)) != Trial.FileValue),
             ["--rate"] = new(_ => "500", t => t.SentQuery("limit=50")),
@@ -23,7 +24,7 @@ internal static partial class CommandSpecs
         Combinations =
         [
             ["--rate", "--address", "--api-token", "--json"], ["--format", "--timeout", "--port", "--no-color"],
-            ["--format", "--columns", "--overwrite"], ["--address", "--port"],
+            ["--format", "--columns", "--overwrite"], ["--format", "--spreadsheet"], ["--address", "--port"],
         ],
     };
 

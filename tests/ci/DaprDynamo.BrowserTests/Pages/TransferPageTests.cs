@@ -30,10 +30,10 @@ public sealed class TransferPageTests(PortalFixture portal)
         await tab.Button("Import 2 keys").ClickAsync();
         await Expect(tab.Page.GetByText("2 keys written, 1 skipped as invalid.")).ToBeVisibleAsync();
 
-        await tab.Page.GetByRole(AriaRole.Radio, new() { Name = "CSV" }).CheckAsync();
+        await Expect(tab.Page.GetByRole(AriaRole.Radio, new() { Name = "Spreadsheet" })).ToBeCheckedAsync();
         await tab.Field("Columns to export").FillAsync("name");
         var download = await tab.Page.RunAndWaitForDownloadAsync(() => tab.Button("Download").ClickAsync());
-        Assert.Equal($"key,name\r\n{prefix}007,Zoë\r\n{prefix}8,'=1+1\r\n", await File.ReadAllTextAsync(await download.PathAsync()));
+        Assert.Equal($"'key,name\r\n'{prefix}007,Zoë\r\n'{prefix}8,'=1+1\r\n", await File.ReadAllTextAsync(await download.PathAsync()));
         await Expect(tab.Page.GetByText("Sent 2 keys.")).ToBeVisibleAsync();
 
         await AccessibilityTests.AssertAccessibleAsync(tab);
