@@ -8,12 +8,15 @@ namespace DaprDynamo.Backup.Formats;
 /// comma ignores the quotes and starts a new cell there. Text that already has an apostrophe in such a place gets a second one, so
 /// <see cref="Remove"/> always restores the original.
 /// </summary>
-internal static partial class FormulaGuard
+public static partial class FormulaGuard
 {
     private const string CellBoundary = @"(?<=^|[;\t\r\n])";
 
-    // Spreadsheets skip spaces and quotes before a formula, and East Asian versions also accept the full-width signs.
-    private const string Formula = @"[ \u00A0""']*[=+\-@\uFF1D\uFF0B\uFF0D\uFF20]";
+    // East Asian versions also accept the full-width signs.
+    private const string Sign = @"[=+\-@\uFF1D\uFF0B\uFF0D\uFF20]";
+
+    // Spreadsheets skip spaces and quotes before a formula.
+    private const string Formula = $@"[ \u00A0""']*{Sign}";
     private const string ControlCharacter = @"[ \u00A0""']*[\t\r]";
 
     [GeneratedRegex($"{CellBoundary}(?={Formula})|^(?={ControlCharacter})")]
@@ -24,6 +27,13 @@ internal static partial class FormulaGuard
 
     [GeneratedRegex(@"^-[0-9]+(\.[0-9]+)?\z")]
     private static partial Regex NegativeNumber { get; }
+
+    // Letters and digits are never delimiters, so a sign after one cannot start a cell.
+    [GeneratedRegex($@"(?<![\p{{L}}\p{{N}}])(?={Sign}|[\t\r])", RegexOptions.CultureInvariant)]
+    private static partial Regex FormulaStartAfterAnyDelimiter { get; }
+
+    /// <summary>Guards a cell that is never imported again. It can therefore allow for any delimiter, such as a space.</summary>
+    public static string AddForAnyDelimiter(string text) => FormulaStartAfterAnyDelimiter.Replace(text, "'");
 
     /// <summary>Guards a cell. A negative number is left alone, so that a spreadsheet can calculate with it.</summary>
     /// <param name="text">The cell's text.</param>

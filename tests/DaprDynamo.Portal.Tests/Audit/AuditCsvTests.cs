@@ -18,6 +18,7 @@ public sealed class AuditCsvTests
     [InlineData("+1")]
     [InlineData("-1")]
     [InlineData("@SUM(A1)")]
+    [InlineData("＝1")]
     public void Spreadsheet_formulas_are_escaped(string what) =>
         Assert.Contains(
             $",\"'{what.Replace("\"", "\"\"", StringComparison.Ordinal)}\",",
