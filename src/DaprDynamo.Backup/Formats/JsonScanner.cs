@@ -24,6 +24,7 @@ internal sealed class JsonScanner(Stream text, ImportOptions options)
     private LineCounter _lines;
     private long _column = 1;
     private long _recordColumn;
+    private bool _isFirstValue = true;
 
     /// <summary>The line of the next byte.</summary>
     internal long Line => _lines.Line;
@@ -49,6 +50,7 @@ internal sealed class JsonScanner(Stream text, ImportOptions options)
         Position = new RecordPosition(_lines.Line, item);
         _record.ResetWrittenCount();
         await CopyValueAsync(cancellationToken);
+        _isFirstValue = false;
         if (FindSyntaxError() is { } error)
         {
             throw Locate(error);
@@ -169,8 +171,14 @@ internal sealed class JsonScanner(Stream text, ImportOptions options)
 
     private void Copy(int length)
     {
+        var previousSizeBytes = _record.WrittenCount;
         _record.Write(_unread.Span[..length]);
         Consume(length);
+        if (IsLargeWrapper(previousSizeBytes))
+        {
+            throw RecordSizeLimit.ForRecords.Exceeded(Position, JsonOutline.AdviseOnWrapper(Record.Span, options));
+        }
+
         if (_record.WrittenCount > _limit.SizeBytes)
         {
             // A missing bracket makes a record swallow the following ones. The JSON reader then finds an error well before the end.
@@ -179,6 +187,17 @@ internal sealed class JsonScanner(Stream text, ImportOptions options)
                 ? Locate(error)
                 : _limit.Exceeded(Position, JsonOutline.AdviseOnWrapper(Record.Span, options));
         }
+    }
+
+    /// <summary>
+    /// Whether the file's first value has just outgrown a record, and holds an array of records. Only an exported key may be larger, so
+    /// the rest need not be read.
+    /// </summary>
+    private bool IsLargeWrapper(int previousSizeBytes)
+    {
+        var limit = RecordSizeLimit.ForRecords.SizeBytes;
+        return _isFirstValue && previousSizeBytes <= limit && _record.WrittenCount > limit
+            && JsonOutline.Of(Record.Span).Exists(property => property is { ObjectCount: > 0, Name: not ("value" or "siblings") });
     }
 
     private void Consume(int length)

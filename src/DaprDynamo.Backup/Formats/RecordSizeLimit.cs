@@ -17,8 +17,8 @@ internal readonly record struct RecordSizeLimit(int SizeBytes)
     /// <summary>The limit for an exported key with all its siblings. CSV doubles the quotes in them.</summary>
     internal static RecordSizeLimit ForExports => new(2 * KeyApi.MaxSiblingsBodySizeBytes);
 
-    /// <summary>The limit for the CSV cell with a key's siblings, without the doubled quotes.</summary>
-    internal static RecordSizeLimit ForSiblingsCell => new(32 * MiB);
+    /// <summary>The limit for the CSV cell with a key's siblings, without the doubled quotes, but with room for formula guards.</summary>
+    internal static RecordSizeLimit ForSiblingsCell => new(KeyApi.MaxSiblingsBodySizeBytes + MiB);
 
     internal static RecordSizeLimit For(ImportOptions options) => options.KeyField is null ? ForExports : ForRecords;
 

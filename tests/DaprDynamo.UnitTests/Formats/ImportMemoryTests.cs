@@ -17,11 +17,11 @@ public sealed class ImportMemoryTests
     private const long MaxAllocatedBytes = 256 * MiB;
 
     [Theory]
-    [InlineData("{\"Items\":[", "{\"id\":\"a1\",\"n\":12},", "{}]}", "If the records are in 'Items'")]
+    [InlineData("{\"numbers\":[", "1234567,", "1]}", "The properties are 'numbers'.")]
     [InlineData("{\"key\":\"a\",\"siblings\":[", "{\"value\":1},", "{\"value\":1}]}", "siblings, but the limit is 1,024.")]
     [InlineData("{\"key\":\"a\",\r\n\"value\":\"", "0123456789", "\",}", "Line 2: Invalid JSON")]
     [InlineData("key,value\na,", "0123456789", "", "Line 2: The row is larger than 8 MiB")]
-    [InlineData("key,valueJson,siblingsJson\na,,", "0123456789", "", "32 MiB in 'siblingsJson'")]
+    [InlineData("key,valueJson,siblingsJson\na,,", "0123456789", "", "26 MiB in 'siblingsJson'")]
     public async Task Record_of_45_MiB_is_rejected_with_bounded_memory(string start, string repeated, string end, string message)
     {
         var content = Fill(start, repeated, end, 45 * MiB);
@@ -32,6 +32,23 @@ public sealed class ImportMemoryTests
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, MaxAllocatedBytes);
         Assert.Contains(message, error, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task Wrapped_array_is_rejected_without_reading_on()
+    {
+        using var input = new MemoryStream(Fill("{\"Items\":[", "{\"id\":1},", "{}]}", 12 * MiB));
+
+        var error = await Assert.ThrowsAsync<ImportException>(() => ImportRun.OfAsync(input, new ImportOptions()));
+
+        Assert.EndsWith("If the records are in 'Items', set --records to its path.", error.Message, StringComparison.Ordinal);
+        Assert.InRange(input.Position, 0, 9 * MiB);
+    }
+
+    [Fact]
+    public async Task Cell_that_cannot_fit_a_value_is_not_escaped() => Assert.StartsWith(
+        "Line 2: Column 'value' has 3,145,728 characters",
+        await CheckAsync(Fill("key,value\na,", "\u0001", "", 3 * MiB)),
+        StringComparison.Ordinal);
 
     [Fact]
     public async Task Oversized_cell_matters_only_if_its_column_is_imported()
