@@ -148,6 +148,8 @@ public sealed class BackupFileReader(Stream input)
                 throw Corrupt($"a checksum is missing before line {lines.LineNumber:N0}");
             }
 
+            // Write alone would double the buffer step by step, which takes twice the size of a long line.
+            _block.GetSpan(line.Length);
             _block.Write(line.Span);
             hash.AppendData(line.Span);
         }
