@@ -1,3 +1,7 @@
+using DiffPlex.Chunkers;
+using DiffPlex.DiffBuilder;
+using DiffPlex.DiffBuilder.Model;
+
 namespace DaprDynamo.Portal.Keys;
 
 /// <summary>The kind of a line in a diff.</summary>
@@ -21,14 +25,17 @@ public enum DiffKind
 /// <param name="Text">The line's text or, for a gap, a note that says what is omitted.</param>
 public readonly record struct DiffLine(DiffKind Kind, string Text);
 
-/// <summary>Computes a line-based diff with a few lines of context, using the longest common subsequence.</summary>
+/// <summary>Computes a line-based diff with a few lines of context.</summary>
 public static class TextDiff
 {
     private const int ContextLines = 3;
 
-    // The limit on old lines times new lines for the quadratic diff algorithm. Above it, the whole changed region is shown as removed and
-    // added.
+    // The limit on old lines times new lines, because the diff takes quadratic time at worst. Above it, the whole changed region is
+    // shown as removed and added.
     private const int MaxComparedLinePairs = 4_000_000;
+
+    // DiffPlex's own line chunker also splits at a carriage return, which would hide a change of line endings.
+    private static readonly CustomFunctionChunker Lines = new(static text => text.Split('\n')[..^1]);
 
     /// <summary>Returns the diff between two texts.</summary>
     public static IReadOnlyList<DiffLine> Of(string before, string after)
@@ -66,39 +73,19 @@ public static class TextDiff
             return [.. old.Select(line => new DiffLine(DiffKind.Removed, line)), .. now.Select(line => new DiffLine(DiffKind.Added, line))];
         }
 
-        // common[i, j] is the length of the longest common subsequence of old[i..] and now[j..].
-        var common = new int[old.Length + 1, now.Length + 1];
-        for (var i = old.Length - 1; i >= 0; i--)
-        {
-            for (var j = now.Length - 1; j >= 0; j--)
-            {
-                common[i, j] = old[i] == now[j] ? common[i + 1, j + 1] + 1 : Math.Max(common[i + 1, j], common[i, j + 1]);
-            }
-        }
-
-        var lines = new List<DiffLine>();
-        var at = 0;
-        var to = 0;
-        while (at < old.Length || to < now.Length)
-        {
-            if (at < old.Length && to < now.Length && old[at] == now[to])
-            {
-                lines.Add(new(DiffKind.Same, old[at]));
-                at++;
-                to++;
-            }
-            else if (to == now.Length || (at < old.Length && common[at + 1, to] >= common[at, to + 1]))
-            {
-                lines.Add(new(DiffKind.Removed, old[at++]));
-            }
-            else
-            {
-                lines.Add(new(DiffKind.Added, now[to++]));
-            }
-        }
-
-        return CollapseUnchangedLines(lines);
+        var diff = InlineDiffBuilder.Diff(TextOf(old), TextOf(now), ignoreWhiteSpace: false, chunker: Lines);
+        return CollapseUnchangedLines(diff.Lines.ConvertAll(static line => new DiffLine(KindOf(line.Type), line.Text)));
     }
+
+    // Terminates every line, because DiffPlex would take a single empty line for no lines.
+    private static string TextOf(string[] lines) => string.Concat(lines.Select(static line => line + '\n'));
+
+    private static DiffKind KindOf(ChangeType type) => type switch
+    {
+        ChangeType.Deleted => DiffKind.Removed,
+        ChangeType.Inserted => DiffKind.Added,
+        _ => DiffKind.Same,
+    };
 
     private static IEnumerable<DiffLine> CollapseUnchangedLines(List<DiffLine> lines)
     {

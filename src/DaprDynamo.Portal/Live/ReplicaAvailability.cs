@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Core.Paxos;
 
 namespace DaprDynamo.Portal.Live;
 
@@ -46,7 +47,7 @@ public sealed class ReplicaAvailability
     public static int CountNeededCopies(RingResponse ring, int replicaCount)
     {
         ArgumentNullException.ThrowIfNull(ring);
-        return Math.Max((replicaCount / 2) + 1, Math.Min(replicaCount, Math.Max(ring.ReadQuorum, ring.WriteQuorum)));
+        return Math.Max(Majority.Of(replicaCount), Math.Min(replicaCount, Math.Max(ring.ReadQuorum, ring.WriteQuorum)));
     }
 
     /// <summary>Returns the availability after one more node has failed.</summary>

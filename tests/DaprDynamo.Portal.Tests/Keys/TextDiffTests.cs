@@ -9,6 +9,8 @@ public sealed class TextDiffTests
     [InlineData("a b c", "a x c", " a -b +x  c")]
     [InlineData("a b", "a b", " a  b")]
     [InlineData("a", "a b", " a +b")]
+    [InlineData("a  c", "a x c", " a - +x  c")]
+    [InlineData("a\r b", "a b", "-a\r +a  b")]
     [InlineData("a b c d", "b d e", "-a  b -c  d +e")]
     public void Differing_lines_are_marked(string before, string after, string expected) =>
         Assert.Equal(expected, Show(TextDiff.Of(before.Replace(' ', '\n'), after.Replace(' ', '\n'))));

@@ -1,5 +1,6 @@
 using DaprDynamo.Backup.Text;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Core.Paxos;
 
 namespace DaprDynamo.Portal.Live.Health;
 
@@ -101,7 +102,7 @@ internal static class ImpactRules
         }
 
         var count = blockedGroups.DistinctBy(group => group.Index).Count();
-        var need = ring.WriteQuorum > (ring.Replicas / 2) + 1 ? FormattableString.Invariant($"{ring.WriteQuorum}") : "a majority";
+        var need = ring.WriteQuorum > Majority.Of(ring.Replicas) ? FormattableString.Invariant($"{ring.WriteQuorum}") : "a majority";
         return new($"Conditional writes are unavailable for {DescribeScope(count, ring)}", $"They need {need} of a key's replicas.");
 
         bool CanVote(string nodeId, int partition) => writableIds.Contains(nodeId) && !availability.IsIncomplete(nodeId, partition);
