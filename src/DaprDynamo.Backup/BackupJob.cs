@@ -31,7 +31,7 @@ public static class BackupJob
 
         // Read the first page before creating the writer, so that a caller can still send an error instead of the file.
         var hasEntry = await entries.MoveNextAsync();
-        await using var file = new BackupFileWriter(output, startedAt, options.Prefix);
+        await using var file = new BackupFileWriter(output, startedAt, options.Prefix, source.ClusterId);
         while (hasEntry)
         {
             await file.WriteAsync(entries.Current, cancellationToken);

@@ -20,6 +20,9 @@ public sealed class BackupFileReader(Stream input)
     /// <summary>The number of entries that have been returned.</summary>
     public long KeyCount { get; private set; }
 
+    /// <summary>The origin of the file; null until its first line has been read. It is verified before the first entry.</summary>
+    public BackupOrigin? Origin => _header?.ToOrigin();
+
     /// <summary>The description of the file; null until it has been read to its end without an error.</summary>
     public BackupInfo? Info { get; private set; }
 
@@ -39,6 +42,14 @@ public sealed class BackupFileReader(Stream input)
         {
             return false;
         }
+    }
+
+    /// <summary>Reads the whole file, and checks all of its checksums.</summary>
+    /// <inheritdoc cref="ReadAsync" path="/exception"/>
+    public async Task<BackupInfo> VerifyAsync(CancellationToken cancellationToken = default)
+    {
+        await ReadAsync(cancellationToken).LongCountAsync(cancellationToken);
+        return Info!;
     }
 
     /// <summary>Reads the entries.</summary>
@@ -81,7 +92,7 @@ public sealed class BackupFileReader(Stream input)
             throw Corrupt("its last bytes are missing or wrong");
         }
 
-        Info = new BackupInfo(_header.StartedAt, _header.Prefix, KeyCount, end.Warnings);
+        Info = BackupInfo.Of(_header, KeyCount, end.Warnings);
     }
 
     private static List<Entry> ParseEntries(ReadOnlyMemory<byte> block)

@@ -27,10 +27,11 @@ public sealed class BackupFileWriter : IAsyncDisposable
     /// <param name="output">The destination, which the caller disposes of.</param>
     /// <param name="startedAt">When the backup began.</param>
     /// <param name="prefix">The prefix of the keys; empty for all keys.</param>
-    public BackupFileWriter(Stream output, DateTimeOffset startedAt, string prefix)
+    /// <param name="clusterId">The ID of the cluster; null if it is unknown.</param>
+    public BackupFileWriter(Stream output, DateTimeOffset startedAt, string prefix, string? clusterId = null)
     {
         _gzip = new GZipStream(output, CompressionLevel.Optimal, leaveOpen: true);
-        _header = new HeaderRecord(BackupFormat.Name, BackupFormat.Version, startedAt, prefix, ClientVersion.Current);
+        _header = new HeaderRecord(BackupFormat.Name, BackupFormat.Version, startedAt, prefix, ClientVersion.Current, clusterId);
         AppendLine(JsonSerializer.SerializeToUtf8Bytes(_header, BackupJsonContext.Default.HeaderRecord));
         AppendChecksum();
     }
@@ -72,7 +73,7 @@ public sealed class BackupFileWriter : IAsyncDisposable
         AppendLine(JsonSerializer.SerializeToUtf8Bytes(new EndRecord(new(KeyCount, warnings)), BackupJsonContext.Default.EndRecord));
         await WriteBlockAsync(cancellationToken);
         await _gzip.DisposeAsync();
-        return new BackupInfo(_header.StartedAt, _header.Prefix, KeyCount, warnings) { OversizedKeys = _oversized.Keys };
+        return BackupInfo.Of(_header, KeyCount, warnings) with { OversizedKeys = _oversized.Keys };
     }
 
     /// <inheritdoc/>

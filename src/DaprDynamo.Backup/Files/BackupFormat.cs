@@ -6,7 +6,7 @@ namespace DaprDynamo.Backup.Files;
 /// <summary>
 /// The format of a backup file, which every later release must be able to read. The file is JSON Lines, compressed with gzip:
 /// <code>
-/// {"format":"daprdynamo-backup","version":1,"startedAt":"2030-01-31T12:00:00+00:00","prefix":"","release":"0.3.0"}
+/// {"format":"daprdynamo-backup","version":1,"startedAt":"2030-01-31T12:00:00+00:00","prefix":"","release":"0.4.0","clusterId":"..."}
 /// {"sha256":"..."}
 /// {"key":"a","value":1}
 /// {"key":"b","value":2}
@@ -36,8 +36,12 @@ internal static class BackupFormat
     internal static byte[] ChecksumLine(byte[] hash) => Encoding.ASCII.GetBytes($"{{\"sha256\":\"{Convert.ToHexStringLower(hash)}\"}}\n");
 }
 
-/// <summary>The first line of a backup file.</summary>
-internal sealed record HeaderRecord(string Format, int Version, DateTimeOffset StartedAt, string Prefix, string Release);
+/// <summary>The first line of a backup file. Release 0.3.0 writes no cluster ID, and ignores one.</summary>
+internal sealed record HeaderRecord(
+    string Format, int Version, DateTimeOffset StartedAt, string Prefix, string Release, string? ClusterId = null)
+{
+    internal BackupOrigin ToOrigin() => new(StartedAt, Prefix, ClusterId);
+}
 
 /// <summary>The line that follows the last entry. Only a complete backup has it.</summary>
 internal sealed record EndRecord(EndTotals End);

@@ -9,6 +9,15 @@ namespace DaprDynamo.Backup.Files;
 /// <param name="Warnings">Why the backup may lack acknowledged writes, as sentences; empty unless the cluster was degraded.</param>
 public sealed record BackupInfo(DateTimeOffset StartedAt, string Prefix, long KeyCount, IReadOnlyList<string> Warnings)
 {
+    /// <inheritdoc cref="BackupOrigin.ClusterId"/>
+    public string? ClusterId { get; init; }
+
+    /// <summary>The release of the program that wrote the file.</summary>
+    public string Release { get; init; } = "";
+
+    /// <summary>Whether the backup may lack acknowledged writes.</summary>
+    public bool IsDegraded => Warnings.Count > 0;
+
     /// <summary>
     /// The keys that are in the file, but have more siblings than a restore can write; at most <see cref="WriteReport.MaxRejections"/>.
     /// Only the writer of a file lists them, because a restore reports them itself.
@@ -19,6 +28,9 @@ public sealed record BackupInfo(DateTimeOffset StartedAt, string Prefix, long Ke
     /// <param name="formatKey">Converts a key to the text to display.</param>
     public IEnumerable<string> DescribeOversizedKeys(Func<string, string> formatKey) => OversizedKeys.Select(oversized =>
         $"'{formatKey(oversized.Key)}' is in the backup, but cannot be restored. {oversized.Reason} Merge them, and back up again.");
+
+    internal static BackupInfo Of(HeaderRecord header, long keyCount, IReadOnlyList<string> warnings) =>
+        new(header.StartedAt, header.Prefix, keyCount, warnings) { ClusterId = header.ClusterId, Release = header.Release };
 }
 
 /// <summary>A file is not a backup, has a newer format, or is truncated or corrupt. The message names the cause.</summary>

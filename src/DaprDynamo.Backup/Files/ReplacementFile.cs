@@ -30,6 +30,9 @@ public sealed partial class ReplacementFile : IAsyncDisposable
     /// <summary>The stream that receives the content. It has no buffer.</summary>
     public Stream Stream => _stream;
 
+    /// <summary>The path under which <see cref="CommitAsync"/> keeps the previous file, which must exist; null to discard it.</summary>
+    public string? KeptPath { get; set; }
+
     /// <summary>Starts to write a file. If the path is a symbolic link, its target is replaced.</summary>
     /// <exception cref="IOException">The path is a folder, its folder does not exist, or another process is writing the file.</exception>
     /// <exception cref="UnauthorizedAccessException">The folder is not writable.</exception>
@@ -55,6 +58,9 @@ public sealed partial class ReplacementFile : IAsyncDisposable
         return new ReplacementFile(new FileStream(file.FullName + PartialSuffix, options), file.FullName);
     }
 
+    /// <summary>Returns the full path of the file that would be replaced, which differs from the path for a symbolic link.</summary>
+    public static string TargetOf(string path) => FollowLinks(path).FullName;
+
     /// <summary>Returns whether a path names an ordinary file that is not empty, so that replacing it would destroy something.</summary>
     public static bool HasContent(string path) => HasContent(FollowLinks(path));
 
@@ -66,8 +72,7 @@ public sealed partial class ReplacementFile : IAsyncDisposable
         await _stream.DisposeAsync();
         if (_path is not null)
         {
-            File.Move(_path + PartialSuffix, _path, overwrite: true);
-            FlushFolder(Path.GetDirectoryName(_path)!);
+            Rename(_path);
         }
 
         _isCommitted = true;
@@ -81,6 +86,20 @@ public sealed partial class ReplacementFile : IAsyncDisposable
         {
             File.Delete(_path + PartialSuffix);
         }
+    }
+
+    private void Rename(string path)
+    {
+        if (KeptPath is null)
+        {
+            File.Move(path + PartialSuffix, path, overwrite: true);
+        }
+        else
+        {
+            File.Replace(path + PartialSuffix, path, KeptPath);
+        }
+
+        FlushFolder(Path.GetDirectoryName(path)!);
     }
 
     /// <summary>Makes a rename durable. Until then, a power failure can bring back the previous file, or leave none.</summary>

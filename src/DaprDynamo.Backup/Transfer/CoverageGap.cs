@@ -1,3 +1,4 @@
+using DaprDynamo.Backup.Text;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Backup.Transfer;
@@ -32,6 +33,11 @@ internal sealed record CoverageGap(CoverageGapKind Kind, string Description)
             gaps.Add(new(CoverageGapKind.UnreadKey, DescribeUnreadKeys(key, count: 1)));
         }
 
+        if (coverage.LostRecords > 0)
+        {
+            gaps.Add(new(CoverageGapKind.LostRecords, DescribeLostRecords(coverage.LostRecords)));
+        }
+
         if (isFirstPage)
         {
             gaps.AddRange(coverage.OutdatedNodes.Select(static nodeId =>
@@ -46,6 +52,10 @@ internal sealed record CoverageGap(CoverageGapKind Kind, string Description)
 
         return gaps;
     }
+
+    /// <summary>Returns a sentence about records whose keys are missing from every listing, as if they had been deleted.</summary>
+    internal static string DescribeLostRecords(long count) =>
+        $"The cluster has lost {CountText.Of(count, "corrupt record")}; see 'daprdynamo lost-records'.";
 
     /// <summary>Returns a sentence about one or more keys that no replica could read.</summary>
     internal static string DescribeUnreadKeys(string firstKey, long count) => count == 1
@@ -64,6 +74,9 @@ internal enum CoverageGapKind
 
     /// <summary>None of a key's replicas could read it.</summary>
     UnreadKey,
+
+    /// <summary>Records were corrupt on every replica. An operator must acknowledge the loss, so waiting does not help.</summary>
+    LostRecords,
 
     /// <summary>A node must be upgraded, so waiting does not help.</summary>
     OlderRelease,

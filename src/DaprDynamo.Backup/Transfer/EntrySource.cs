@@ -18,13 +18,23 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
     private readonly RateLimit _rate = new(options);
     private readonly List<string> _warnings = [];
     private bool _hasReachedCluster;
-    private string? _clusterId;
     private string? _firstSkippedKey;
     private long _skippedKeyCount;
+    private long _lostRecordCount;
+
+    /// <summary>The ID of the cluster that is read; null before the first page, for a quorum reading, and before release 0.3.0.</summary>
+    public string? ClusterId { get; private set; }
 
     /// <summary>Why acknowledged writes may be missing, as sentences. Only <see cref="ReadScope.ReachableReplicas"/> causes any.</summary>
-    public IReadOnlyList<string> Warnings =>
-        _firstSkippedKey is null ? _warnings : [.. _warnings, CoverageGap.DescribeUnreadKeys(_firstSkippedKey, _skippedKeyCount)];
+    public IReadOnlyList<string> Warnings
+    {
+        get
+        {
+            var lost = _lostRecordCount > 0 ? CoverageGap.DescribeLostRecords(_lostRecordCount) : null;
+            var skipped = _firstSkippedKey is null ? null : CoverageGap.DescribeUnreadKeys(_firstSkippedKey, _skippedKeyCount);
+            return [.. _warnings.Append(lost).Append(skipped).OfType<string>()];
+        }
+    }
 
     /// <summary>Reads the entries.</summary>
     /// <exception cref="DegradedClusterException">Not every replica could be read, or hints remained, until the retry timeout.</exception>
@@ -84,17 +94,20 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
                 throw new DegradedClusterException(string.Join(' ', reasons));
             }
 
-            Accept(gaps, page.Coverage?.UnreadKey);
+            Accept(gaps, page.Coverage);
             return page;
         }
     }
 
-    /// <summary>Records the gaps of a page as warnings. Unread keys share one warning, because there may be any number of them.</summary>
-    private void Accept(List<CoverageGap> gaps, string? unreadKey)
+    /// <summary>Records the gaps of a page as warnings. Unread keys and lost records get one each, however many there are.</summary>
+    private void Accept(List<CoverageGap> gaps, ReplicaCoverageResponse? coverage)
     {
-        var reasons = gaps.Where(static gap => gap.Kind != CoverageGapKind.UnreadKey).Select(static gap => gap.Description);
+        var reasons = gaps
+            .Where(static gap => gap.Kind is not (CoverageGapKind.UnreadKey or CoverageGapKind.LostRecords))
+            .Select(static gap => gap.Description);
         _warnings.AddRange([.. reasons.Except(_warnings, StringComparer.Ordinal)]);
-        if (unreadKey is not null)
+        _lostRecordCount = Math.Max(_lostRecordCount, coverage?.LostRecords ?? 0);
+        if (coverage?.UnreadKey is { } unreadKey)
         {
             _firstSkippedKey ??= unreadKey;
             _skippedKeyCount++;
@@ -107,8 +120,8 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
     /// </summary>
     private void RequireSameCluster(string? clusterId)
     {
-        _clusterId ??= clusterId;
-        if (clusterId is not null && clusterId != _clusterId)
+        ClusterId ??= clusterId;
+        if (clusterId is not null && clusterId != ClusterId)
         {
             throw new DaprDynamoException("Another cluster has taken over the address while the keys were being read.");
         }
@@ -122,11 +135,12 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
     {
         if (options.Scope == ReadScope.AllReplicas)
         {
-            return gaps.TrueForAll(static gap => gap.Kind != CoverageGapKind.OlderRelease);
+            return gaps.TrueForAll(static gap => gap.Kind is not (CoverageGapKind.OlderRelease or CoverageGapKind.LostRecords));
         }
 
-        return gaps.Exists(static gap => gap.Kind == CoverageGapKind.UnreadKey)
+        var kinds = gaps.Select(static gap => gap.Kind).Where(static kind => kind != CoverageGapKind.LostRecords).ToHashSet();
+        return kinds.Contains(CoverageGapKind.UnreadKey)
             ? unreadKeyAttempts < MaxAttemptsPerUnreadKey
-            : gaps.TrueForAll(static gap => gap.Kind == CoverageGapKind.PendingHints);
+            : kinds.SetEquals([CoverageGapKind.PendingHints]);
     }
 }

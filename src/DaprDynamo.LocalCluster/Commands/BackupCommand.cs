@@ -5,6 +5,7 @@ using DaprDynamo.Backup.Text;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.LocalCluster.Backups;
 using DaprDynamo.LocalCluster.Keys;
 using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.LocalCluster.Transfers;
@@ -26,7 +27,7 @@ internal static class BackupCommand
         var prefix = TransferArguments.CreatePrefixOption("Back up only the keys with this prefix.");
         var allowDegraded = new Option<bool>("--allow-degraded")
         {
-            Description = "Back up what can be read even if nodes are down or run an older release. The file is marked as degraded.",
+            Description = "Back up what can be read despite lost records, or nodes that are down or older. The file is marked as degraded.",
         };
         var transfer = new TransferArguments();
         var command = new Command("backup", "Writes all keys to a compressed file while the cluster keeps serving.")
@@ -37,21 +38,20 @@ internal static class BackupCommand
         {
             var path = DataFiles.NormalizeOutputPath(run.ValueOf(file));
             RejectUnusableStandardOutput(run, path);
-            await RejectOtherFileAsync(run, path);
+            await PreviousBackup.RejectOtherFileAsync(run.Terminal, path, run.Stopping);
             using var cluster = await run.ConnectAsync();
             var start = run.ValueOf(prefix) ?? "";
             var scope = run.ValueOf(allowDegraded) ? ReadScope.ReachableReplicas : ReadScope.AllReplicas;
-            var backup = await DataFiles.WriteOutputAsync(run.Terminal, path, async output =>
+            var (backup, kept) = await DataFiles.WriteOutputAsync(run.Terminal, path, async output =>
             {
                 var written = await KeyProgress.ShowAsync(run.Terminal, "Backing up", progress =>
                 {
                     var options = transfer.ToSourceOptions(run, progress) with { Prefix = start, Scope = scope };
                     return WriteAsync(run, cluster.Keys, output, options, progress);
                 }, run.Stopping);
-                await RejectEmptyReplacementAsync(path, written, run.Stopping);
-                return written;
-            }, run.Stopping);
-            await PrintAsync(run, path, backup);
+                return (written, Kept: await PreviousBackup.DecideAsync(path, written, run.Stopping));
+            }, static result => result.Kept?.Path, run.Stopping);
+            await PrintAsync(run, path, backup, kept);
             return ExitCodes.Success;
         });
     }
@@ -66,47 +66,6 @@ internal static class BackupCommand
         if (path == DataFiles.StandardStream && run.Terminal.IsStdoutTerminal)
         {
             throw new ToolException("A backup is binary. Redirect standard output, or name a file.", ExitCodes.BadArguments);
-        }
-    }
-
-    /// <summary>Throws if the backup would replace a file that is not a backup, because the name is then probably a mistake.</summary>
-    private static async Task RejectOtherFileAsync(Invocation run, string path)
-    {
-        if (!DataFiles.WouldReplaceContent(path))
-        {
-            return;
-        }
-
-        await using var existing = await DataFiles.OpenInputAsync(run.Terminal, path, run.Stopping);
-        if (!await BackupFileReader.HasHeaderAsync(existing, run.Stopping))
-        {
-            throw new ToolException($"'{path}' exists and is not a backup. Delete it, or use another name.", ExitCodes.BadArguments);
-        }
-    }
-
-    /// <summary>
-    /// Throws if a backup without keys would replace one that has some. After the loss of a cluster, a scheduled backup, or typing
-    /// <c>backup</c> instead of <c>restore</c>, would otherwise destroy the only copy of the data.
-    /// </summary>
-    private static async Task RejectEmptyReplacementAsync(string path, BackupInfo backup, CancellationToken cancellationToken)
-    {
-        if (backup.KeyCount > 0 || !DataFiles.WouldReplaceContent(path))
-        {
-            return;
-        }
-
-        try
-        {
-            await using var previous = File.OpenRead(path);
-            if (await new BackupFileReader(previous).ReadAsync(cancellationToken).AnyAsync(cancellationToken))
-            {
-                throw new ToolException(
-                    $"There are no keys to back up, so the backup in '{path}' was kept. To replace it with an empty one, delete it first.");
-            }
-        }
-        catch (BackupFileException)
-        {
-            // The previous file holds no key that could be restored.
         }
     }
 
@@ -158,10 +117,14 @@ internal static class BackupCommand
         }
     }
 
-    private static async Task PrintAsync(Invocation run, string path, BackupInfo backup)
+    private static async Task PrintAsync(Invocation run, string path, BackupInfo backup, KeptBackup? kept)
     {
-        var isDegraded = backup.Warnings.Count > 0;
-        if (isDegraded)
+        if (kept is not null)
+        {
+            await run.Terminal.WriteMessageAsync($"Warning: the previous backup was kept as '{kept.Path}', because {kept.Reason}.");
+        }
+
+        if (backup.IsDegraded)
         {
             await run.Terminal.WriteMessageAsync(
                 $"Warning: the backup is marked as degraded, and may lack acknowledged writes. {string.Join(' ', backup.Warnings)}");
@@ -185,9 +148,11 @@ internal static class BackupCommand
             keys = backup.KeyCount,
             backup.Prefix,
             backup.StartedAt,
-            degraded = isDegraded,
+            degraded = backup.IsDegraded,
             backup.Warnings,
             oversizedKeys = backup.OversizedKeys.Select(static oversized => oversized.Key),
+            backup.ClusterId,
+            kept = kept?.Path,
         };
         await run.PrintAsync(json, $"Backed up {keys} to {path}.");
     }

@@ -55,8 +55,13 @@ internal static class DataFiles
 
     /// <summary>Writes a file or standard output. A file gets its name only once it is complete.</summary>
     /// <exception cref="ToolException">The output could not be written. A closed pipe counts, because the reader has lost data.</exception>
+    internal static Task<T> WriteOutputAsync<T>(
+        Terminal terminal, string path, Func<Stream, Task<T>> write, CancellationToken cancellationToken) =>
+        WriteOutputAsync(terminal, path, write, keptPathOf: static _ => null, cancellationToken);
+
+    /// <summary>Writes a file or standard output, and keeps the previous file if <c>keptPathOf</c> returns a path for it.</summary>
     internal static async Task<T> WriteOutputAsync<T>(
-        Terminal terminal, string path, Func<Stream, Task<T>> write, CancellationToken cancellationToken)
+        Terminal terminal, string path, Func<Stream, Task<T>> write, Func<T, string?> keptPathOf, CancellationToken cancellationToken)
     {
         try
         {
@@ -68,6 +73,7 @@ internal static class DataFiles
 
             await using var file = await OpenAsync(() => ReplacementFile.Create(path), cancellationToken);
             var result = await write(file.Stream);
+            file.KeptPath = keptPathOf(result);
             await file.CommitAsync();
             return result;
         }

@@ -54,7 +54,7 @@ public partial class LayerTests
         ["DaprDynamo.LocalCluster"] =
         [
             "Configuration", "Nodes", "Output", "Control", "Portal", "Settings", "Clients", "Changes", "Keys", "Load", "Transfers",
-            "Commands",
+            "Backups", "Commands",
         ],
     };
 

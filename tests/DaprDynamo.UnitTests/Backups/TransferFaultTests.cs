@@ -45,6 +45,7 @@ public sealed class TransferFaultTests
     [InlineData("ignored", "A node runs a release before 0.3.0", false, false)]
     [InlineData("outdated", "node-2 runs a release before 0.3.0", false, false)]
     [InlineData("down", "node-2 could not be read. Some keys are missing", true, false)]
+    [InlineData("lost", "The cluster has lost 2 corrupt records", false, false)]
     [InlineData("hints", "1 write has not reached every replica", true, true)]
     public async Task Gap_fails_a_complete_reading_and_marks_a_degraded_one(string gap, string reason, bool waits, bool degradedWaits)
     {
@@ -52,6 +53,7 @@ public sealed class TransferFaultTests
         {
             "outdated" => Complete with { OutdatedNodes = ["node-2"] },
             "down" => Complete with { UnreadNodes = ["node-2"], HasUnreadPartitions = true },
+            "lost" => Complete with { LostRecords = 2 },
             "hints" => Complete with { PendingHints = 1 },
             _ => null,
         });
