@@ -1,3 +1,4 @@
+using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Client;
@@ -9,10 +10,13 @@ namespace DaprDynamo.Backup;
 /// <param name="options">How the entries are written.</param>
 public sealed class RestoreJob(IDaprDynamoClient client, WriteOptions options)
 {
-    private readonly EntryWriter _writer = new(client, options);
+    private readonly EntryWriter _writer = new(client, options with { IsRestore = true });
 
     /// <summary>The prefix of the keys to restore; empty for all keys.</summary>
     public string Prefix { get; init; } = "";
+
+    /// <summary>The prefixes of the keys that are not restored.</summary>
+    public IReadOnlyList<string> ExcludedPrefixes { get; init; } = [];
 
     /// <summary>Whether to restore the intact entries of a damaged file, up to the damage, instead of failing.</summary>
     public bool Salvages { get; init; }
@@ -38,7 +42,7 @@ public sealed class RestoreJob(IDaprDynamoClient client, WriteOptions options)
     public async Task<RestoreResult> RunAsync(Stream input, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(input);
-        var keys = new BackupSelection(input, Prefix);
+        var keys = new BackupSelection(input, new KeyFilter(Prefix) { ExcludedPrefixes = ExcludedPrefixes });
         if (input.CanSeek)
         {
             // Ignore damage that is salvaged here. The second pass finds it again, and reports it.

@@ -4,12 +4,12 @@ using DaprDynamo.Backup.Entries;
 namespace DaprDynamo.Backup.Files;
 
 /// <summary>
-/// The keys of a backup file that have a prefix. If the file can seek, each reading starts at its beginning, so that a caller can verify
+/// Some of the keys of a backup file. If the file can seek, each reading starts at its beginning, so that a caller can verify
 /// the whole file before it restores anything.
 /// </summary>
 /// <param name="input">The file or pipe, which the caller disposes of.</param>
-/// <param name="prefix">The prefix of the keys; empty for all keys.</param>
-public sealed class BackupSelection(Stream input, string prefix)
+/// <param name="filter">Selects the keys.</param>
+public sealed class BackupSelection(Stream input, KeyFilter filter)
 {
     private readonly long? _start = input.CanSeek ? input.Position : null;
 
@@ -33,7 +33,7 @@ public sealed class BackupSelection(Stream input, string prefix)
         var file = new BackupFileReader(input);
         await foreach (var entry in file.ReadAsync(cancellationToken))
         {
-            if (entry.Key.StartsWith(prefix, StringComparison.Ordinal))
+            if (filter.Includes(entry.Key))
             {
                 KeyCount++;
                 yield return entry;

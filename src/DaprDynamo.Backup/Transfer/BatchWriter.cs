@@ -1,4 +1,3 @@
-using System.Net;
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
@@ -7,15 +6,15 @@ namespace DaprDynamo.Backup.Transfer;
 
 /// <summary>
 /// Writes one batch of entries. The client retries rejected entries on other nodes; this class waits out outages that exceed the client's
-/// timeout. Every write is linearizable and sets all values of its key atomically, so repeating it never adds siblings. Thread-safe.
+/// timeout. Unless <see cref="WriteOptions.CreatesUnconditionally"/> is set, every write is linearizable and sets all values of its key
+/// atomically, so repeating it never adds siblings. Thread-safe.
 /// </summary>
 internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options)
 {
-    private static readonly WriteReport WrittenKey = new() { Written = 1 };
-    private static readonly WriteReport ReplacedKey = new() { Written = 1, Replaced = 1 };
-    private static readonly WriteReport ExistingKey = new() { Existing = 1 };
     private static readonly WriteReport ExpiredKey = new() { Expired = 1 };
 
+    private readonly EntryComparer _comparer = new(client, options);
+    private readonly ClusterIdentityCheck? _identity = options is { IsRestore: true, IsDryRun: false } ? new(client, options) : null;
     private volatile bool _hasReachedCluster;
     private volatile bool _hasHadUnknownOutcome;
 
@@ -39,6 +38,11 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
             {
                 each.Reject(error);
             }
+        }
+
+        if (_identity is not null && pending.Find(static each => each.Outcome is null) is { } valid)
+        {
+            await _identity.CheckIfDueAsync(valid.Entry.Key, cancellationToken);
         }
 
         var retries = new RetryWindow(options);
@@ -84,30 +88,35 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
         }
     }
 
+    /// <summary>Throws if the cluster is no longer the one that got the first batch. Call it after the last batch.</summary>
+    internal Task ConfirmClusterAsync(CancellationToken cancellationToken) =>
+        _identity?.CheckAsync(cancellationToken) ?? Task.CompletedTask;
+
+    private bool IsWaitingForComparison(PendingEntry entry) => _comparer.IsNeeded && entry.OutcomeIfOverwritten is null;
+
     /// <summary>Gives each entry either an outcome or a failure.</summary>
     private async Task AttemptAsync(List<PendingEntry> pending, CancellationToken cancellationToken)
     {
         var now = options.Time.GetUtcNow();
-        var batched = new List<PendingEntry>(pending.Count);
         foreach (var each in pending.Where(static each => each.Outcome is null))
         {
             each.LiveValues = [.. each.Entry.Values.Where(value => value.ExpiresAt is not { } expiry || expiry > now)];
-            if (each.LiveValues.Count == 0)
-            {
-                each.Outcome = ExpiredKey;
-            }
-            else if (each.LiveValues.Count == 1 || options.IsDryRun)
-            {
-                batched.Add(each);
-            }
+            each.Outcome = each.LiveValues.Count == 0 ? ExpiredKey : null;
         }
 
-        await SendBatchAsync(batched, cancellationToken);
+        var uncompared = pending.FindAll(each => each.Outcome is null && IsWaitingForComparison(each));
+        if (uncompared.Count > 0 && await _comparer.CompareAsync(uncompared, cancellationToken))
+        {
+            _hasReachedCluster = true;
+        }
+
+        var writable = pending.FindAll(each => each.Outcome is null && !IsWaitingForComparison(each));
+        await SendBatchAsync(writable.FindAll(static each => each.LiveValues.Count == 1), cancellationToken);
 
         // A batch cannot write siblings, so each key that has several values needs a request of its own. After one such request has failed,
         // the rest wait for the retry, because each could take the client's whole timeout to fail.
         DaprDynamoException? failure = null;
-        foreach (var each in pending.Where(each => each.Outcome is null && each.LiveValues.Count > 1 && !options.IsDryRun))
+        foreach (var each in writable.Where(static each => each.LiveValues.Count > 1))
         {
             each.Failure = failure;
             failure ??= await SendSiblingsAsync(each, cancellationToken);
@@ -160,16 +169,16 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
     {
         var key = pending.Entry.Key;
         var (json, expiresAt) = pending.LiveValues[0];
-        if (options.IsDryRun)
+        var expiry = ValueExpiry.At(expiresAt);
+        if (options.Overwrites)
         {
-            var read = batch.Get<RawJson>(key);
-            var outcomeIfExists = options.Overwrites ? ReplacedKey : ExistingKey;
-            return WithOutcome(read, current => current.Exists ? outcomeIfExists : WrittenKey);
+            return WithOutcome(batch.Overwrite(key, json, expiry), _ => pending.OutcomeIfOverwritten ?? PendingEntry.WrittenKey);
         }
 
-        return options.Overwrites
-            ? WithOutcome(batch.Overwrite(key, json, ValueExpiry.At(expiresAt)), static _ => WrittenKey)
-            : WithOutcome(batch.TryCreate(key, json, ValueExpiry.At(expiresAt)), pending.OutcomeOf);
+        // After an unknown outcome, only a conditional create is sure to see a first attempt that has reached a majority.
+        return options.CreatesUnconditionally && !pending.MayHaveBeenWritten
+            ? WithOutcome(batch.Create(key, json, expiry), pending.OutcomeOf)
+            : WithOutcome(batch.TryCreate(key, json, expiry), pending.OutcomeOf);
 
         static (BatchOperation, Func<WriteReport?>) WithOutcome<T>(BatchOperation<T> operation, Func<T, WriteReport> classify) =>
             (operation, () => operation.Succeeded ? classify(operation.Result) : null);
@@ -184,7 +193,7 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
             if (options.Overwrites)
             {
                 await client.OverwriteSiblingsAsync(pending.Entry.Key, siblings, cancellationToken);
-                pending.Outcome = WrittenKey;
+                pending.Outcome = pending.OutcomeIfOverwritten ?? PendingEntry.WrittenKey;
             }
             else
             {
@@ -199,57 +208,5 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
         }
 
         return pending.Outcome is null ? pending.Failure : null;
-    }
-
-    /// <summary>An entry and the state of the attempts to write it.</summary>
-    private sealed class PendingEntry(Entry entry)
-    {
-        internal Entry Entry => entry;
-
-        /// <summary>Whether an attempt has failed with an unknown outcome.</summary>
-        internal bool MayHaveBeenWritten { get; set; }
-
-        /// <summary>The values that had not expired when the latest attempt began.</summary>
-        internal List<EntryValue> LiveValues { get; set; } = [];
-
-        /// <summary>The final outcome, as a report of one entry; null while the entry needs another attempt.</summary>
-        internal WriteReport? Outcome { get; set; }
-
-        /// <summary>Why the latest attempt failed.</summary>
-        internal DaprDynamoException? Failure { get; set; }
-
-        internal void Reject(string reason) => Outcome = WriteReport.Of(new Rejection(entry.Key, entry.Line, reason));
-
-        internal void Fail(DaprDynamoException failure)
-        {
-            Failure = failure;
-            MayHaveBeenWritten |= failure.Outcome != OperationOutcome.NotApplied;
-        }
-
-        /// <summary>Gives the entry an outcome if the failure concerns only this entry, so that the others are still written.</summary>
-        internal void ApplyFailure(DaprDynamoException failure)
-        {
-            switch (failure.Status)
-            {
-                case HttpStatusCode.BadRequest or HttpStatusCode.RequestEntityTooLarge or HttpStatusCode.UnsupportedMediaType:
-                    Reject(failure.Message);
-                    break;
-
-                // The client reports a create of an existing key as a failure if the key's values did not fit in the batch's response.
-                case HttpStatusCode.PreconditionFailed:
-                    Outcome = ExistingKey;
-                    break;
-                default:
-                    Fail(failure);
-                    break;
-            }
-        }
-
-        /// <summary>Classifies the result of a create. A key that an earlier attempt has created counts as written.</summary>
-        internal WriteReport OutcomeOf(CreateResult<RawJson> result)
-        {
-            var isOwnWrite = MayHaveBeenWritten && result.Current.Siblings.ToHashSet().SetEquals(LiveValues.Select(value => value.Json));
-            return result.Created || isOwnWrite ? WrittenKey : ExistingKey;
-        }
     }
 }

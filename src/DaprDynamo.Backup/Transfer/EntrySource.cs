@@ -22,8 +22,11 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
     private long _skippedKeyCount;
     private long _lostRecordCount;
 
-    /// <summary>The ID of the cluster that is read; null before the first page, for a quorum reading, and before release 0.3.0.</summary>
-    public string? ClusterId { get; private set; }
+    /// <summary>
+    /// The ID of the cluster that every page must come from. Unless it is set in advance, the first page sets it. It stays null for a
+    /// quorum reading, and before release 0.3.0.
+    /// </summary>
+    public string? ClusterId { get; internal set; }
 
     /// <summary>Why acknowledged writes may be missing, as sentences. Only <see cref="ReadScope.ReachableReplicas"/> causes any.</summary>
     public IReadOnlyList<string> Warnings
@@ -76,6 +79,7 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
             _hasReachedCluster = true;
             RequireSameCluster(page.Coverage?.ClusterId);
             var gaps = readsAllReplicas ? CoverageGap.Of(page.Coverage, isFirstPage: after.Length == 0) : [];
+            gaps.RemoveAll(gap => options.IgnoresLostRecords && gap.Kind == CoverageGapKind.LostRecords);
             if (gaps.Count == 0)
             {
                 return page;

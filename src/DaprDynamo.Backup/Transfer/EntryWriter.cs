@@ -101,6 +101,7 @@ public sealed class EntryWriter(IDaprDynamoClient client, WriteOptions options)
                 if (!abort.IsCancellationRequested)
                 {
                     await WaitUntilInFlightIsBelowAsync(1);
+                    await _batches.ConfirmClusterAsync(cancellationToken);
                 }
             }
             finally

@@ -27,6 +27,9 @@ public sealed record SourceOptions : TransferOptions
 
     /// <summary>Which replicas are read.</summary>
     public ReadScope Scope { get; init; }
+
+    /// <summary>Whether lost records are no reason to fail or warn, because the caller only needs the keys that exist.</summary>
+    public bool IgnoresLostRecords { get; init; }
 }
 
 /// <summary>Which replicas an <see cref="EntrySource"/> reads, and what it does if some of them do not respond.</summary>
@@ -50,6 +53,18 @@ public sealed record WriteOptions : TransferOptions
 {
     /// <summary>Whether an entry replaces the values of an existing key. If false, existing keys are counted and left unchanged.</summary>
     public bool Overwrites { get; init; }
+
+    /// <summary>
+    /// Whether this is a restore. It fails if another cluster takes over the address, and overwrites only the keys whose values or expiries
+    /// differ, so that the others keep their ETags.
+    /// </summary>
+    public bool IsRestore { get; init; }
+
+    /// <summary>
+    /// Whether absent keys are created without consensus, which costs the nodes much less. A concurrent write, or a repetition after a node
+    /// has failed, can then add a sibling.
+    /// </summary>
+    public bool CreatesUnconditionally { get; init; }
 
     /// <summary>Whether to report what would happen without writing anything.</summary>
     public bool IsDryRun { get; init; }

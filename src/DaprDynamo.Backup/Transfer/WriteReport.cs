@@ -14,6 +14,12 @@ public sealed record WriteReport
     /// <summary>How many of the <see cref="Written"/> keys already have a value. Only a dry run that overwrites counts them.</summary>
     public long Replaced { get; init; }
 
+    /// <summary>The <see cref="Written"/> keys whose previous values had a TTL. Only a restore that overwrites counts them.</summary>
+    public ExpiringKeys ReplacedExpiring { get; init; }
+
+    /// <summary>The number of keys that a restore did not overwrite, because they already have the same values and expiries.</summary>
+    public long Unchanged { get; init; }
+
     /// <summary>The number of keys that were left unchanged, because they already have a value.</summary>
     public long Existing { get; init; }
 
@@ -27,7 +33,7 @@ public sealed record WriteReport
     public ImmutableList<Rejection> Rejections { get; init; } = [];
 
     /// <summary>The number of entries that have an outcome.</summary>
-    public long Processed => Written + Existing + Expired + Rejected;
+    public long Processed => Written + Unchanged + Existing + Expired + Rejected;
 
     /// <summary>Returns the report of one rejected entry.</summary>
     internal static WriteReport Of(Rejection rejection) => new() { Rejected = 1, Rejections = [rejection] };
@@ -37,6 +43,8 @@ public sealed record WriteReport
     {
         Written = Written + other.Written,
         Replaced = Replaced + other.Replaced,
+        ReplacedExpiring = ReplacedExpiring.Add(other.ReplacedExpiring),
+        Unchanged = Unchanged + other.Unchanged,
         Existing = Existing + other.Existing,
         Expired = Expired + other.Expired,
         Rejected = Rejected + other.Rejected,

@@ -180,7 +180,7 @@ internal sealed partial class CommandLineCheck(IReadOnlyList<string> args, Parse
 
         var empty = Command.Options.Concat<Symbol>(Command.Arguments)
             .Where(symbol => !NamesThatAllowEmptyValue.Contains(symbol.Name, StringComparer.Ordinal))
-            .FirstOrDefault(symbol => parsed.GetResult(symbol) is { Tokens: [{ Value: "" }] });
+            .FirstOrDefault(symbol => parsed.GetResult(symbol)?.Tokens.Any(static token => token.Value.Length == 0) == true);
         return empty switch
         {
             null => null,

@@ -1,8 +1,6 @@
 using System.CommandLine;
-using DaprDynamo.Backup;
-using DaprDynamo.Backup.Files;
+using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Text;
-using DaprDynamo.Client;
 using DaprDynamo.LocalCluster.Keys;
 using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.LocalCluster.Transfers;
@@ -16,81 +14,88 @@ internal static class RestoreCommand
     {
         var file = new Argument<string>("file") { Description = "The backup file, or - for standard input." };
         var prefix = TransferArguments.CreatePrefixOption("Restore only the keys with this prefix.");
+        var exclude = new Option<string[]>("--exclude")
+        {
+            Description = "Leave the keys with this prefix as they are, such as locks. You can repeat the option.",
+            HelpName = "prefix",
+        };
         var overwrite = TransferArguments.CreateOverwriteOption();
+        var deleteExtra = new Option<bool>("--delete-extra")
+        {
+            Description = "Overwrite, and also delete the keys that the backup covers but does not contain. Asks for confirmation first.",
+        };
+        var yes = Confirmation.CreateYesOption();
         var dryRun = TransferArguments.CreateDryRunOption();
         var salvage = new Option<bool>("--salvage")
         {
             Description = "If the file is truncated or corrupt, restore the intact keys before the damage. The exit code is then 1.",
         };
+        var fast = new Option<bool>("--fast")
+        {
+            Description = "Create keys without consensus, in a cluster that no application uses yet. Concurrent writes become siblings.",
+        };
         var transfer = new TransferArguments();
         var command = new Command("restore", "Writes the keys of a backup to a cluster of any size. It is safe to repeat.")
         {
-            file, prefix, overwrite, dryRun, salvage, transfer.Rate, transfer.Timeout,
+            file, prefix, exclude, overwrite, deleteExtra, yes, dryRun, salvage, fast, transfer.Rate, transfer.Timeout,
         };
+        command.RejectTogether(deleteExtra, salvage, "--delete-extra needs an intact backup, so it cannot be used with --salvage.");
+        command.RejectTogether(fast, overwrite, "--fast only creates keys, so it cannot be used with --overwrite.");
+        command.RejectTogether(fast, deleteExtra, "--fast only creates keys, so it cannot be used with --delete-extra.");
         return set.ConfigureKeyApiCommand(command, isMutating: true, async run =>
         {
+            if (run.ValueOf(yes) && !run.ValueOf(deleteExtra))
+            {
+                throw new ToolException("--yes applies only to --delete-extra.", ExitCodes.BadArguments);
+            }
+
             await using var input = await DataFiles.OpenInputAsync(run.Terminal, run.ValueOf(file), run.Stopping);
             using var cluster = await run.ConnectAsync();
-            var isDryRun = run.ValueOf(dryRun);
-            var activity = isDryRun ? "Comparing" : "Restoring";
-            var result = await KeyProgress.ShowAsync(run.Terminal, input.CanSeek ? "Verifying the file" : activity, progress =>
+            var filter = new KeyFilter(run.ValueOf(prefix) ?? "") { ExcludedPrefixes = [.. run.ValueOf(exclude)!.Select(KeyText.Parse)] };
+            var restore = new RestoreSteps(run, transfer, cluster.Keys, input, filter)
             {
-                var options = transfer.ToWriteOptions(run, progress) with { Overwrites = run.ValueOf(overwrite), IsDryRun = isDryRun };
-                var job = new RestoreJob(cluster.Keys, options)
-                {
-                    Prefix = run.ValueOf(prefix) ?? "",
-                    Salvages = run.ValueOf(salvage),
-                    OnVerified = keyCount => progress.Begin(activity, keyCount),
-                };
-                return RunAsync(job, input, isDryRun, run.Stopping);
-            }, run.Stopping);
-            await PrintAsync(run, result, run.ValueOf(prefix), isDryRun);
-            return result is { Damage: null, Report.Rejected: 0 } ? ExitCodes.Success : ExitCodes.Failed;
+                Overwrites = run.ValueOf(overwrite) || run.ValueOf(deleteExtra),
+                Salvages = run.ValueOf(salvage),
+                IsFast = run.ValueOf(fast),
+            };
+            var outcome = run.ValueOf(deleteExtra)
+                ? await restore.WriteAndDeleteExtraAsync(run.ValueOf(dryRun), isConfirmed: run.ValueOf(yes))
+                : await restore.WriteAsync(run.ValueOf(dryRun));
+            await WarnAsync(run.Terminal, outcome, run.ValueOf(prefix));
+            await PrintAsync(run, outcome);
+            return outcome.Result is { Damage: null, Report.Rejected: 0 } ? ExitCodes.Success : ExitCodes.Failed;
         });
     }
 
-    private static async Task<RestoreResult> RunAsync(RestoreJob job, Stream input, bool isDryRun, CancellationToken cancellationToken)
+    private static async Task WarnAsync(Terminal terminal, RestoreOutcome outcome, string? prefix)
     {
-        try
-        {
-            return await job.RunAsync(input, cancellationToken);
-        }
-        catch (BackupFileException invalid)
-        {
-            var outcome = job.Report.Written switch
-            {
-                > 0 and var written when !isDryRun => $"Restored {CountText.OfKeys(written)}.",
-                _ when invalid.IsSalvageable && input.CanSeek => "Nothing was written. Add --salvage to restore the intact keys.",
-                _ => "Nothing was written.",
-            };
-            throw new ToolException($"{invalid.Message} {outcome}");
-        }
-        catch (DaprDynamoException failure)
-        {
-            throw TransferArguments.DescribeInterruptedWrite(failure, job.Report, job.HasHadUnknownOutcome, isDryRun);
-        }
-    }
-
-    private static async Task PrintAsync(Invocation run, RestoreResult result, string? prefix, bool isDryRun)
-    {
-        var (report, backup, damage) = result;
-        await WriteReportText.WriteRejectionsAsync(run.Terminal, report);
+        var (report, backup, damage) = outcome.Result;
+        await WriteReportText.WriteRejectionsAsync(terminal, report);
         if (damage is not null)
         {
-            await run.Terminal.WriteMessageAsync($"{damage} Any later keys are lost.");
+            await terminal.WriteMessageAsync($"{damage} Any later keys are lost.");
         }
 
         if (backup is { Warnings: [_, ..] warnings })
         {
-            await run.Terminal.WriteMessageAsync(
+            await terminal.WriteMessageAsync(
                 $"Warning: the backup was made of a degraded cluster, and may lack acknowledged writes. {string.Join(' ', warnings)}");
+        }
+
+        if (outcome.ExpiringKeysWarning is { } warning)
+        {
+            await terminal.WriteMessageAsync(warning);
         }
 
         if (prefix is not null && backup is not null && report.Processed == 0)
         {
-            await run.Terminal.WriteMessageAsync($"The backup has no key{KeyText.DescribePrefix(prefix)}.");
+            await terminal.WriteMessageAsync($"The backup has no key{KeyText.DescribePrefix(prefix)}.");
         }
+    }
 
+    private static Task PrintAsync(Invocation run, RestoreOutcome outcome)
+    {
+        var ((report, backup, damage), isDryRun, extra) = outcome;
         var json = new
         {
             report.Written,
@@ -101,7 +106,11 @@ internal static class RestoreCommand
             dryRun = isDryRun,
             damage,
             backup = backup is null ? null : new { keys = backup.KeyCount, backup.Prefix, backup.StartedAt, backup.Warnings },
+            report.Unchanged,
+            deleted = extra?.Count,
+            changedWithTtl = outcome.Expiring.Count,
         };
-        await run.PrintAsync(json, WriteReportText.Summarize(report, isDryRun ? "Would restore" : "Restored", isDryRun));
+        var deleted = extra is { Count: var count } ? $" {(isDryRun ? "Would delete" : "Deleted")} {CountText.OfKeys(count)}." : "";
+        return run.PrintAsync(json, WriteReportText.Summarize(report, isDryRun ? "Would restore" : "Restored", isDryRun) + deleted);
     }
 }

@@ -19,6 +19,7 @@ internal static class WriteReportText
         string?[] sentences =
         [
             $"{action} {CountText.OfKeys(report.Written)}{replaced}.",
+            report.Unchanged > 0 ? $"{skipped} {CountText.OfKeys(report.Unchanged)} that had not changed." : null,
             report.Existing > 0 ? $"{skipped} {CountText.OfKeys(report.Existing)} that already existed; --overwrite replaces them." : null,
             report.Expired > 0 ? $"{skipped} {CountText.OfKeys(report.Expired)} that had expired." : null,
             report.Rejected > 0 ? $"{CountText.OfKeys(report.Rejected)} cannot be stored." : null,

@@ -72,6 +72,7 @@ internal sealed class AuditedImporter(
         (long Count, string Text)[] others =
         [
             (report.Replaced, "of them replacing an existing key"),
+            (report.Unchanged, "already equal to the backup"),
             (report.Existing, "left unchanged because the key exists"),
             (report.Expired, "expired"),
             (report.Rejected, "rejected by the cluster"),
@@ -83,7 +84,7 @@ internal sealed class AuditedImporter(
 
     private async Task<TransferOutcome> TransferAsync(ImportPlan plan, WriteOptions options, CancellationToken cancellationToken)
     {
-        var writer = new EntryWriter(keys.Client, options);
+        var writer = new EntryWriter(keys.Client, options with { IsRestore = plan.Backup is not null });
         string? error = null;
         try
         {
@@ -96,9 +97,11 @@ internal sealed class AuditedImporter(
 
         // Requests that were in flight during a failure may have written further keys.
         var summary = Summarize(writer.Report, plan.Check.InvalidCount, options.IsDryRun);
+        var rejections = writer.Report.Rejections.Select(rejected => $"{AuditLog.TruncateKey(rejected.Key)}: {rejected.Reason}");
+        var expiring = writer.Report.ReplacedExpiring.Describe(options.IsDryRun, AuditLog.TruncateKey);
         return new TransferOutcome(error, error is null ? summary : $"at least {summary}")
         {
-            Warnings = [.. writer.Report.Rejections.Select(rejected => $"{AuditLog.TruncateKey(rejected.Key)}: {rejected.Reason}")],
+            Warnings = [.. rejections.Prepend(expiring).OfType<string>()],
         };
     }
 

@@ -33,7 +33,7 @@ public sealed record ImportPlan(
 
     private static async Task<ImportPlan> CreateForBackupAsync(UploadedFile file, string prefix, CancellationToken cancellationToken)
     {
-        var keys = new BackupSelection(file.Content, prefix);
+        var keys = new BackupSelection(file.Content, new KeyFilter(prefix));
         var preview = await keys.VerifyAsync(ImportCheck.MaxPreviewEntries, cancellationToken);
         var check = new ImportCheck("Backup", keys.KeyCount, InvalidCount: 0, Problems: [], Notes: [], preview);
         return new ImportPlan(Describe("restore", file, prefix), check, keys.Info, keys.ReadAsync);

@@ -75,7 +75,7 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
 
         Assert.Equal(new WriteReport { Written = written, Existing = existing }, first);
         Assert.Equal(first with { Replaced = overwrites ? 2 : 0 }, predicted);
-        Assert.Equal(overwrites ? first : new WriteReport { Existing = 4 }, second);
+        Assert.Equal(overwrites ? new WriteReport { Unchanged = 4 } : new WriteReport { Existing = 4 }, second);
         Assert.Equal(afterFirst, await ReadClusterAsync(Large, _prefix));
         Assert.Equal(kept, (await Large.GetAsync<string>($"{_prefix}b")).Value);
         Assert.Equal(overwrites ? 2 : 1, (await Large.GetAsync<RawJson>($"{_prefix}d")).Siblings.Count);

@@ -1,3 +1,6 @@
+using DaprDynamo.Backup;
+using DaprDynamo.Backup.Transfer;
+using DaprDynamo.Client;
 using DaprDynamo.HostTests.Tool;
 using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.LocalCluster.Output;
@@ -59,5 +62,30 @@ public sealed class FalseSuccessTests(TwoClusters clusters) : IClassFixture<TwoC
         Assert.Contains("heartbeat", Assert.Single(await ReadFileAsync(await File.ReadAllBytesAsync(FilePath))), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Restore_fails_if_another_cluster_takes_over_the_address()
+    {
+        using var http = new HttpClient(new ClusterSwitch(clusters.Second.Address));
+        var job = new RestoreJob(BackupRestoreTests.Clusters.ClientOf(http, clusters.First.Address), new WriteOptions());
+        var file = await FileOfAsync(Numbered(_prefix, EntryWriter.MaxKeysPerBatch + 1));
+
+        var failure = await Assert.ThrowsAsync<DaprDynamoException>(() => job.RunAsync(new MemoryStream(file)));
+
+        Assert.StartsWith("Another cluster has taken over the address", failure.Message, StringComparison.Ordinal);
+    }
+
     public void Dispose() => _tool.Dispose();
+
+    /// <summary>Sends every request after the first batch to another cluster.</summary>
+    private sealed class ClusterSwitch(Uri other) : DelegatingHandler(new SocketsHttpHandler())
+    {
+        private volatile bool _hasSwitched;
+
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            request.RequestUri = _hasSwitched ? new Uri(other, request.RequestUri!.PathAndQuery) : request.RequestUri;
+            _hasSwitched |= request.Method == HttpMethod.Post;
+            return base.SendAsync(request, cancellationToken);
+        }
+    }
 }

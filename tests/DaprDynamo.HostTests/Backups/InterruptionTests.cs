@@ -30,9 +30,9 @@ public sealed class InterruptionTests(InterruptionTests.OneNode node) : IClassFi
     [InlineData(true, true, true)]
     public async Task Restore_gives_the_same_keys_after_any_interruption(bool overwrites, bool takesEffect, bool killsTool)
     {
-        // The file needs three batches and three writes of siblings.
-        const int Requests = 6;
-        for (var step = 1; step <= Requests + 1; step++)
+        // The file needs three batches, three writes of siblings, two checks of the cluster's ID and, to overwrite, three comparisons.
+        var requests = overwrites ? 11 : 8;
+        for (var step = 1; step <= requests + 1; step++)
         {
             var prefix = NewPrefix();
             Entry[] existing = [EntryOf($"{prefix}e", Value("0")), EntryOf($"{prefix}f", Value("0"), Value("9", Tomorrow))];
@@ -54,7 +54,7 @@ public sealed class InterruptionTests(InterruptionTests.OneNode node) : IClassFi
             await new RestoreJob(node.Client, options).RunAsync(new MemoryStream(file));
 
             var expected = (overwrites ? entries : [.. entries[..^2], .. existing]).Select(TextOf).ToList();
-            Assert.Equal(step <= Requests, interruption.HasHappened);
+            Assert.Equal(step <= requests, interruption.HasHappened);
             AssertFailedOnlyByInterruption(failure, interruption);
             Assert.Subset(expected.Concat(existing.Select(TextOf)).ToHashSet(), afterInterruption.ToHashSet());
             Assert.True(failure is not null || expected.SequenceEqual(afterInterruption), $"Step {step}: success with missing keys.");
@@ -134,6 +134,8 @@ public sealed class InterruptionTests(InterruptionTests.OneNode node) : IClassFi
         private TestNode _node = null!;
 
         internal DaprDynamoClient Client => ClientOf(_node.Http);
+
+        internal Uri Address => _node.Address;
 
         public async Task InitializeAsync()
         {

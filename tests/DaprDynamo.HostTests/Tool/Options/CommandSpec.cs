@@ -17,6 +17,9 @@ internal sealed record CommandForm(Func<Trial, string[]> Arguments, Func<Trial, 
 
     /// <summary>The options that the tool must reject with this form of the command.</summary>
     public string[] Rejects { get; init; } = [];
+
+    /// <summary>The options that are not tried with this form of the command, because they select another form.</summary>
+    public string[] Omits { get; init; } = [];
 }
 
 /// <summary>
@@ -36,7 +39,7 @@ internal sealed record CommandSpec(Dictionary<string, OptionSpec> Options, param
 
     public IEnumerable<string[]> CombinationsOf(CommandForm form)
     {
-        var names = Options.Keys.Except(form.Always, StringComparer.Ordinal).ToList();
+        var names = Options.Keys.Except([.. form.Always, .. form.Omits], StringComparer.Ordinal).ToList();
         var singlesAndPairs = names.SelectMany((first, index) => names.Skip(index).Select(second => new[] { first, second }));
         return (Combinations ?? [[], .. singlesAndPairs]).Select(options => options.Union(form.Always, StringComparer.Ordinal).ToArray());
     }

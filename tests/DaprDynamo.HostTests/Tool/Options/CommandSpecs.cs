@@ -154,30 +154,6 @@ internal static partial class CommandSpecs
         }),
         new CommandForm(t => [t.Prefix], t => t.Prints(t.Prefix)));
 
-    private static CommandSpec Backup() => new(
-        ForKeys(new()
-        {
-            ["--prefix"] = new(t => t.Prefix, t => t.SentQuery($"prefix={t.Prefix}")),
-            ["--allow-degraded"] = FaultFlag,
-            ["--rate"] = new(_ => "500", t => t.SentQuery("limit=50")),
-            ["--timeout"] = FaultFlag with { Value = _ => "5m" },
-        }),
-        new CommandForm(t => [t.BackupFile], t => File.Exists(t.BackupFile) && t.SentQuery("allReplicas=true")) { Always = ["--prefix"] });
-
-    private static CommandSpec Restore() => new(
-        ForKeys(new()
-        {
-            ["--prefix"] = new(t => $"{t.Prefix}z", t => !t.Keys.Contains($"{t.Prefix}y")),
-            ["--overwrite"] = Flag(t => t.Has("--dry-run") ? t.Prints("replacing") : t.Has("--prefix") || IsWritten(t)),
-            ["--dry-run"] = Flag(t => t.Keys.Count == 3 && t.After.ETag == t.Before.ETag),
-            ["--salvage"] = FaultFlag,
-            ["--rate"] = new(_ => "19", t => t.KeyRequests.Count() == (t.Has("--prefix") ? 1 : 3)),
-            ["--timeout"] = FaultFlag with { Value = _ => "5m" },
-        }),
-        new CommandForm(
-            t => [t.WriteBackup()],
-            t => t.Keys.Contains($"{t.Prefix}z") != t.Has("--dry-run") && (t.Has("--overwrite") || t.After.ETag == t.Before.ETag)));
-
     private static CommandSpec Bench() => new(
         ForKeys(new()
         {

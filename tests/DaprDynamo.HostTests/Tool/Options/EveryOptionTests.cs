@@ -102,7 +102,7 @@ public sealed class EveryOptionTests(RecordingNode node) : IClassFixture<Recordi
 
             // Check that the tool rejects a value with a line break and a quote. Skip the options that take part of a key, a folder or a
             // zone, because those may contain such characters.
-            if (name is not ("--after" or "--prefix" or "--delimiter" or "--data" or "--zone"))
+            if (name is not ("--after" or "--prefix" or "--exclude" or "--delimiter" or "--data" or "--zone"))
             {
                 await ShouldRejectAsync(trial, [.. valid, name, "é\n\""], name.TrimStart('-'));
             }

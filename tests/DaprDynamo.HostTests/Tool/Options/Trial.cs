@@ -125,7 +125,7 @@ internal sealed class Trial(RecordingNode node) : IDisposable
     private async Task<byte[]> CreateBackupAsync()
     {
         using var file = new MemoryStream();
-        await using var writer = new BackupFileWriter(file, DateTimeOffset.UnixEpoch, prefix: "");
+        await using var writer = new BackupFileWriter(file, DateTimeOffset.UnixEpoch, Prefix);
         foreach (var name in "ayz")
         {
             await writer.WriteAsync(new Entry(Prefix + name, [new EntryValue(new RawJson(Encoding.UTF8.GetBytes(NewValue)))]));

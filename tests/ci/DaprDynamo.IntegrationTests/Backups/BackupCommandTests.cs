@@ -93,7 +93,7 @@ public sealed class BackupCommandTests(RecordingNode node) : IClassFixture<Recor
     public async Task Saving_warns_of_a_key_that_cannot_be_loaded_again(string save, string load, string warning)
     {
         var path = Path.Combine(_tool.Folder, "keys");
-        await using var fake = await StartFakeNodeAsync(() => new
+        await using var fake = await StartFakeNodeAsync(_ => new
         {
             keys = new[] { new { key = "hot", value = new int[KeyApi.MaxSiblingsPerWrite + 1], clock = "c", etag = "\"e\"" } },
             next = (string?)null,
@@ -124,8 +124,13 @@ public sealed class BackupCommandTests(RecordingNode node) : IClassFixture<Recor
         await node.Client.CreateAsync($"{_prefix}a", 1);
         (await _tool.RunAsync("backup", FilePath, "--prefix", _prefix)).ShouldSucceed();
         var requestCount = 0;
-        await using var fake = await StartFakeNodeAsync(() =>
+        await using var fake = await StartFakeNodeAsync(request =>
         {
+            if (HttpMethods.IsGet(request.Method))
+            {
+                return Results.Json(new KeyEntryPageResponse { Keys = [], Next = null });
+            }
+
             var isFirst = Interlocked.Increment(ref requestCount) == 1;
             return isFirst && timesOutFirst
                 ? Results.Json(new { results = new[] { new { status = 504, type = ProblemTypes.QuorumNotReached, detail = "Too slow." } } })
@@ -246,7 +251,7 @@ public sealed class BackupCommandTests(RecordingNode node) : IClassFixture<Recor
     public void Dispose() => _tool.Dispose();
 
     /// <summary>Starts a server that gives the responses to listings and batches.</summary>
-    private static async Task<WebApplication> StartFakeNodeAsync(Func<object> respond)
+    private static async Task<WebApplication> StartFakeNodeAsync(Func<HttpRequest, object> respond)
     {
         var builder = WebApplication.CreateSlimBuilder(["--urls", "http://127.0.0.1:0"]);
         builder.Logging.ClearProviders();

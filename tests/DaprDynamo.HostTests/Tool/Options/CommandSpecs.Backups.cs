@@ -1,0 +1,43 @@
+namespace DaprDynamo.HostTests.Tool.Options;
+
+// The commands that read and write backups.
+internal static partial class CommandSpecs
+{
+    private static CommandSpec Backup() => new(
+        ForKeys(new()
+        {
+            ["--prefix"] = new(t => t.Prefix, t => t.SentQuery($"prefix={t.Prefix}")),
+            ["--allow-degraded"] = FaultFlag,
+            ["--rate"] = new(_ => "500", t => t.SentQuery("limit=50")),
+            ["--timeout"] = FaultFlag with { Value = _ => "5m" },
+        }),
+        new CommandForm(t => [t.BackupFile], t => File.Exists(t.BackupFile) && t.SentQuery("allReplicas=true")) { Always = ["--prefix"] });
+
+    private static CommandSpec Restore() => new(
+        ForKeys(new()
+        {
+            ["--prefix"] = new(t => $"{t.Prefix}z", t => !t.Keys.Contains($"{t.Prefix}y")),
+            ["--exclude"] = new(t => $"{t.Prefix}y", t => !t.Keys.Contains($"{t.Prefix}y")),
+            ["--overwrite"] = Flag(t => t.Has("--dry-run") ? t.Prints("replacing") : t.Has("--prefix") || IsWritten(t)),
+            ["--delete-extra"] = Flag(t => t.Has("--prefix") || t.Keys.Contains($"{t.Prefix}b") == t.Has("--dry-run")),
+            ["--yes"] = Yes,
+            ["--dry-run"] = Flag(t => t.Keys.Count == 3 && t.After.ETag == t.Before.ETag),
+            ["--salvage"] = FaultFlag,
+
+            // Bodies are not recorded. The three creates exceed this size only if they have conditions.
+            ["--fast"] = Flag(t => t.KeyRequests.All(request => request.BodySize is null or < 200)),
+            ["--rate"] = new(_ => "19", t => t.Has("--prefix") || t.KeyRequests.Count(request => request.Method == "POST") >= 2),
+            ["--timeout"] = FaultFlag with { Value = _ => "5m" },
+        }),
+        new CommandForm(t => [t.WriteBackup()], t => IsRestored(t) && (t.Has("--overwrite") || t.After.ETag == t.Before.ETag))
+        {
+            Rejects = ["--yes"],
+            Omits = ["--delete-extra"],
+        },
+        new CommandForm(t => [t.WriteBackup()], IsRestored) { Always = ["--delete-extra", "--yes"], Rejects = ["--salvage", "--fast"] })
+    {
+        Exclusive = [["--fast", "--overwrite"]],
+    };
+
+    private static bool IsRestored(Trial trial) => trial.Keys.Contains($"{trial.Prefix}z") != trial.Has("--dry-run");
+}
