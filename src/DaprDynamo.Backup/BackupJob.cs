@@ -16,13 +16,28 @@ public static class BackupJob
     /// <exception cref="DegradedClusterException">The cluster cannot confirm that the backup would be complete.</exception>
     /// <exception cref="DaprDynamoException">A request failed permanently, or kept failing until the retry timeout.</exception>
     /// <exception cref="IOException">The destination could not be written.</exception>
-    public static async Task<BackupInfo> RunAsync(
+    public static Task<BackupInfo> RunAsync(
         IDaprDynamoClient client,
         Stream output,
         SourceOptions options,
         Action<long>? onProgress = null,
+        CancellationToken cancellationToken = default) =>
+        RunAsync(client, _ => Task.FromResult(output), options, onProgress, cancellationToken);
+
+    /// <summary>Writes a backup to a destination whose name depends on the backup's origin.</summary>
+    /// <param name="client">The client of the cluster.</param>
+    /// <param name="openOutput">Opens the destination after the first page is read. The caller disposes of the stream.</param>
+    /// <param name="options">The keys to back up. The scope must not be <see cref="ReadScope.Quorum"/>, which can miss writes.</param>
+    /// <param name="onProgress">Called after each key with the number of keys so far.</param>
+    /// <param name="cancellationToken">Cancels the backup.</param>
+    public static async Task<BackupInfo> RunAsync(
+        IDaprDynamoClient client,
+        Func<BackupOrigin, Task<Stream>> openOutput,
+        SourceOptions options,
+        Action<long>? onProgress = null,
         CancellationToken cancellationToken = default)
     {
+        ArgumentNullException.ThrowIfNull(openOutput);
         ArgumentNullException.ThrowIfNull(options);
         ArgumentOutOfRangeException.ThrowIfEqual(options.Scope, ReadScope.Quorum);
         var startedAt = options.Time.GetUtcNow();
@@ -31,6 +46,7 @@ public static class BackupJob
 
         // Read the first page before creating the writer, so that a caller can still send an error instead of the file.
         var hasEntry = await entries.MoveNextAsync();
+        var output = await openOutput(new BackupOrigin(startedAt, options.Prefix, source.ClusterId));
         await using var file = new BackupFileWriter(output, startedAt, options.Prefix, source.ClusterId);
         while (hasEntry)
         {

@@ -12,9 +12,6 @@ public sealed record BackupInfo(DateTimeOffset StartedAt, string Prefix, long Ke
     /// <inheritdoc cref="BackupOrigin.ClusterId"/>
     public string? ClusterId { get; init; }
 
-    /// <summary>The release of the program that wrote the file.</summary>
-    public string Release { get; init; } = "";
-
     /// <summary>Whether the backup may lack acknowledged writes.</summary>
     public bool IsDegraded => Warnings.Count > 0;
 
@@ -30,7 +27,7 @@ public sealed record BackupInfo(DateTimeOffset StartedAt, string Prefix, long Ke
         $"'{formatKey(oversized.Key)}' is in the backup, but cannot be restored. {oversized.Reason} Merge them, and back up again.");
 
     internal static BackupInfo Of(HeaderRecord header, long keyCount, IReadOnlyList<string> warnings) =>
-        new(header.StartedAt, header.Prefix, keyCount, warnings) { ClusterId = header.ClusterId, Release = header.Release };
+        new(header.StartedAt, header.Prefix, keyCount, warnings) { ClusterId = header.ClusterId };
 }
 
 /// <summary>A file is not a backup, has a newer format, or is truncated or corrupt. The message names the cause.</summary>

@@ -8,7 +8,7 @@ namespace DaprDynamo.Backup.Files;
 /// never leaves an incomplete file under that name, and never destroys the previous one. The temporary name is fixed, so that a repeated
 /// command reuses what a killed one left behind. Only the owner may read the file, because it contains the store's data.
 /// </summary>
-public sealed partial class ReplacementFile : IAsyncDisposable
+public sealed partial class ReplacementFile : IPendingFile
 {
     /// <summary>The suffix that the file's name has while it is being written.</summary>
     public const string PartialSuffix = ".partial";

@@ -1,10 +1,6 @@
 using System.CommandLine;
-using DaprDynamo.Backup;
-using DaprDynamo.Backup.Files;
 using DaprDynamo.Backup.Text;
 using DaprDynamo.Backup.Transfer;
-using DaprDynamo.Client;
-using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.LocalCluster.Backups;
 using DaprDynamo.LocalCluster.Keys;
 using DaprDynamo.LocalCluster.Output;
@@ -12,52 +8,74 @@ using DaprDynamo.LocalCluster.Transfers;
 
 namespace DaprDynamo.LocalCluster.Commands;
 
-/// <summary>The <c>backup</c> command: writes the keys of a serving cluster to a file or a pipe.</summary>
+/// <summary>The <c>backup</c> command: writes the keys of a serving cluster to a file, a pipe, a folder or S3.</summary>
 internal static class BackupCommand
 {
-    // How many times faster than --rate the keys are counted. Listing a key costs a small fraction of reading it from all replicas.
-    private const double CountingRateFactor = 20;
-
     internal static Command Create(CommandSet set)
     {
         var file = new Argument<string>("file")
         {
-            Description = "The file to write, or - for standard output. An existing backup is replaced only by a finished one.",
+            Description = "The file to write, or - for standard output. In a folder or in s3://BUCKET/PREFIX, it gets a dated name.",
         };
         var prefix = TransferArguments.CreatePrefixOption("Back up only the keys with this prefix.");
         var allowDegraded = new Option<bool>("--allow-degraded")
         {
             Description = "Back up what can be read despite lost records, or nodes that are down or older. The file is marked as degraded.",
         };
+        var keep = new Option<int?>("--keep")
+        {
+            Description = "In a folder or S3, keep this many backups of the cluster, and always its newest complete one. Default: all.",
+            HelpName = "count",
+        }.InRange(1);
         var transfer = new TransferArguments();
+        var s3 = new S3Arguments();
         var command = new Command("backup", "Writes all keys to a compressed file while the cluster keeps serving.")
         {
-            file, prefix, allowDegraded, transfer.Rate, transfer.Timeout,
+            file, prefix, allowDegraded, keep, transfer.Rate, transfer.Timeout, s3.Endpoint, s3.Encryption, s3.KmsKey,
         };
         return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
             var path = DataFiles.NormalizeOutputPath(run.ValueOf(file));
-            RejectUnusableStandardOutput(run, path);
-            await PreviousBackup.RejectOtherFileAsync(run.Terminal, path, run.Stopping);
-            using var cluster = await run.ConnectAsync();
-            var start = run.ValueOf(prefix) ?? "";
-            var scope = run.ValueOf(allowDegraded) ? ReadScope.ReachableReplicas : ReadScope.AllReplicas;
-            var (backup, kept) = await DataFiles.WriteOutputAsync(run.Terminal, path, async output =>
+            using var store = OpenStore(path, s3.ToSettings(run, path));
+            if (store is null)
             {
-                var written = await KeyProgress.ShowAsync(run.Terminal, "Backing up", progress =>
-                {
-                    var options = transfer.ToSourceOptions(run, progress) with { Prefix = start, Scope = scope };
-                    return WriteAsync(run, cluster.Keys, output, options, progress);
-                }, run.Stopping);
-                return (written, Kept: await PreviousBackup.DecideAsync(path, written, run.Stopping));
-            }, static result => result.Kept?.Path, run.Stopping);
-            await PrintAsync(run, path, backup, kept);
+                await RejectUnusablePathAsync(run, path, hasKeepOption: run.ValueOf(keep) is not null);
+            }
+
+            using var cluster = await run.ConnectAsync();
+            var scope = run.ValueOf(allowDegraded) ? ReadScope.ReachableReplicas : ReadScope.AllReplicas;
+            var steps = new BackupSteps(run, transfer, cluster, run.ValueOf(prefix) ?? "", scope);
+            var outcome = store is null ? await steps.WriteToPathAsync(path) : await steps.AddToStoreAsync(store, run.ValueOf(keep));
+            await PrintAsync(run, outcome);
             return ExitCodes.Success;
         });
     }
 
-    private static void RejectUnusableStandardOutput(Invocation run, string path)
+    /// <returns>Null if the path names one file or standard output.</returns>
+    private static IBackupStore? OpenStore(string path, S3Settings s3)
     {
+        if (S3Url.Parse(path) is { } url)
+        {
+            return url.Key.EndsWith(BackupName.Extension, StringComparison.Ordinal)
+                ? throw new ToolException("Backups in S3 get dated names. Name a prefix, not a file.", ExitCodes.BadArguments)
+                : new S3Store(url, s3);
+        }
+
+        if (path != DataFiles.StandardStream && Directory.Exists(path))
+        {
+            return new FolderStore(path);
+        }
+
+        return Path.EndsInDirectorySeparator(path) ? throw new ToolException($"The folder '{path}' does not exist. Create it.") : null;
+    }
+
+    private static Task RejectUnusablePathAsync(Invocation run, string path, bool hasKeepOption)
+    {
+        if (hasKeepOption)
+        {
+            throw new ToolException("--keep applies only to an existing folder, or to s3://BUCKET/PREFIX.", ExitCodes.BadArguments);
+        }
+
         if (path == DataFiles.StandardStream && run.IsJson)
         {
             throw new ToolException("--json cannot be used with '-', because the backup goes to standard output.", ExitCodes.BadArguments);
@@ -67,59 +85,14 @@ internal static class BackupCommand
         {
             throw new ToolException("A backup is binary. Redirect standard output, or name a file.", ExitCodes.BadArguments);
         }
+
+        return PreviousBackup.RejectOtherFileAsync(run.Terminal, path, run.Stopping);
     }
 
-    private static async Task<BackupInfo> WriteAsync(
-        Invocation run, DaprDynamoClient client, Stream output, SourceOptions options, KeyProgress progress)
+    private static async Task PrintAsync(Invocation run, BackupOutcome outcome)
     {
-        // Count the keys only for a user who watches the bar, because counting takes another scan.
-        if (run.Terminal.IsStderrTerminal)
-        {
-            progress.Begin("Counting", totalKeys: null);
-            progress.Begin("Backing up", await CountKeysAsync(client, options, progress, run.Stopping));
-        }
-
-        try
-        {
-            return await BackupJob.RunAsync(client, output, options, progress.Report, run.Stopping);
-        }
-        catch (DegradedClusterException degraded)
-        {
-            throw new ToolException(
-                $"No backup was made, because it could lack acknowledged writes. {degraded.Message} "
-                + "Repair the cluster, or add --allow-degraded to back up what can be read.",
-                ExitCodes.Unavailable);
-        }
-    }
-
-    /// <returns>The number of keys; null if they cannot be listed now, which the backup itself then handles or reports.</returns>
-    private static async Task<long?> CountKeysAsync(
-        DaprDynamoClient client, SourceOptions options, KeyProgress progress, CancellationToken cancellationToken)
-    {
-        try
-        {
-            var count = 0L;
-            await foreach (var _ in client.ListAsync(options.Prefix, cancellationToken: cancellationToken))
-            {
-                count++;
-                progress.Report(count);
-                if (count % KeyApi.MaxPageLimit == 0 && options.MaxKeysPerSecond is { } rate)
-                {
-                    await Task.Delay(TimeSpan.FromSeconds(KeyApi.MaxPageLimit / (CountingRateFactor * rate)), cancellationToken);
-                }
-            }
-
-            return count;
-        }
-        catch (DaprDynamoException)
-        {
-            return null;
-        }
-    }
-
-    private static async Task PrintAsync(Invocation run, string path, BackupInfo backup, KeptBackup? kept)
-    {
-        if (kept is not null)
+        var (path, backup) = outcome;
+        if (outcome.Kept is { } kept)
         {
             await run.Terminal.WriteMessageAsync($"Warning: the previous backup was kept as '{kept.Path}', because {kept.Reason}.");
         }
@@ -152,8 +125,10 @@ internal static class BackupCommand
             backup.Warnings,
             oversizedKeys = backup.OversizedKeys.Select(static oversized => oversized.Key),
             backup.ClusterId,
-            kept = kept?.Path,
+            kept = outcome.Kept?.Path,
+            outcome.Pruned,
         };
-        await run.PrintAsync(json, $"Backed up {keys} to {path}.");
+        var pruned = outcome.Pruned.Count > 0 ? $" Deleted {CountText.Of(outcome.Pruned.Count, "older backup")}." : "";
+        await run.PrintAsync(json, $"Backed up {keys} to {path}.{pruned}");
     }
 }

@@ -12,7 +12,7 @@ internal static class RestoreCommand
 {
     internal static Command Create(CommandSet set)
     {
-        var file = new Argument<string>("file") { Description = "The backup file, or - for standard input." };
+        var file = TransferArguments.CreateBackupArgument();
         var prefix = TransferArguments.CreatePrefixOption("Restore only the keys with this prefix.");
         var exclude = new Option<string[]>("--exclude")
         {
@@ -35,9 +35,10 @@ internal static class RestoreCommand
             Description = "Create keys without consensus, in a cluster that no application uses yet. Concurrent writes become siblings.",
         };
         var transfer = new TransferArguments();
+        var s3 = new S3Arguments();
         var command = new Command("restore", "Writes the keys of a backup to a cluster of any size. It is safe to repeat.")
         {
-            file, prefix, exclude, overwrite, deleteExtra, yes, dryRun, salvage, fast, transfer.Rate, transfer.Timeout,
+            file, prefix, exclude, overwrite, deleteExtra, yes, dryRun, salvage, fast, transfer.Rate, transfer.Timeout, s3.Endpoint,
         };
         command.RejectTogether(deleteExtra, salvage, "--delete-extra needs an intact backup, so it cannot be used with --salvage.");
         command.RejectTogether(fast, overwrite, "--fast only creates keys, so it cannot be used with --overwrite.");
@@ -49,10 +50,10 @@ internal static class RestoreCommand
                 throw new ToolException("--yes applies only to --delete-extra.", ExitCodes.BadArguments);
             }
 
-            await using var input = await DataFiles.OpenInputAsync(run.Terminal, run.ValueOf(file), run.Stopping);
+            await using var source = await s3.OpenBackupAsync(run, run.ValueOf(file));
             using var cluster = await run.ConnectAsync();
             var filter = new KeyFilter(run.ValueOf(prefix) ?? "") { ExcludedPrefixes = [.. run.ValueOf(exclude)!.Select(KeyText.Parse)] };
-            var restore = new RestoreSteps(run, transfer, cluster.Keys, input, filter)
+            var restore = new RestoreSteps(run, transfer, cluster.Keys, source.Content, filter)
             {
                 Overwrites = run.ValueOf(overwrite) || run.ValueOf(deleteExtra),
                 Salvages = run.ValueOf(salvage),

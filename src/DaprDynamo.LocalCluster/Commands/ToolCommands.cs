@@ -87,6 +87,7 @@ internal static class ToolCommands
             WatchCommand.Create(set),
             BackupCommand.Create(set),
             RestoreCommand.Create(set),
+            VerifyCommand.Create(set),
             ExportCommand.Create(set),
             ImportCommand.Create(set),
             MembersCommand.Create(set),

@@ -20,6 +20,11 @@ internal sealed class TransferArguments
         "--timeout",
         $"How long to keep retrying while the cluster allows no progress. Default: {TransferOptions.DefaultRetryTimeoutSeconds} seconds.");
 
+    internal static Argument<string> CreateBackupArgument() => new("file")
+    {
+        Description = "A backup: a file, an s3:// URL, or - for standard input. A folder or S3 prefix selects its newest backup.",
+    };
+
     internal static Option<string?> CreatePrefixOption(string description) =>
         new("--prefix") { Description = description, CustomParser = KeyArguments.ParseKey };
 

@@ -77,11 +77,15 @@ internal static class DataFiles
             await file.CommitAsync();
             return result;
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException || IsFileTooLarge(failure))
+        catch (Exception failure) when (IsStorageFailure(failure))
         {
             throw CannotWrite(path, failure);
         }
     }
+
+    /// <summary>Returns whether an exception means that a file cannot be read or written.</summary>
+    internal static bool IsStorageFailure(Exception failure) =>
+        failure is IOException or UnauthorizedAccessException || IsFileTooLarge(failure);
 
     /// <summary>Opens a file on another thread, because opening a named pipe blocks until a process opens its other end.</summary>
     private static Task<T> OpenAsync<T>(Func<T> open, CancellationToken cancellationToken) =>
@@ -91,10 +95,10 @@ internal static class DataFiles
     private static bool IsFileTooLarge(Exception failure) =>
         failure is ArgumentOutOfRangeException && failure.Message.Contains("too large for the file system", StringComparison.Ordinal);
 
-    private static ToolException CannotWrite(string path, Exception failure) =>
+    internal static ToolException CannotWrite(string path, Exception failure) =>
         new($"Cannot write {(path == StandardStream ? "to standard output" : $"'{path}'")}. {Explain(failure)}");
 
-    private static string Explain(Exception failure) => failure switch
+    internal static string Explain(Exception failure) => failure switch
     {
         FileNotFoundException => "There is no such file.",
         DirectoryNotFoundException => "Its folder does not exist.",

@@ -31,6 +31,9 @@ internal sealed record CommandSpec(Dictionary<string, OptionSpec> Options, param
     /// <summary>Groups of options of which at most one is allowed.</summary>
     public string[][] Exclusive { get; init; } = [];
 
+    /// <summary>The options that take effect only with another server. Here they must be rejected, and other tests cover them.</summary>
+    public string[] NeedServer { get; init; } = [];
+
     /// <summary>
     /// The option combinations to try for a command that is too slow to try them all. If null, the test tries no option, each option and
     /// each pair.
@@ -45,6 +48,6 @@ internal sealed record CommandSpec(Dictionary<string, OptionSpec> Options, param
     }
 
     public bool MustReject(CommandForm form, string[] options) =>
-        options.Intersect(form.Rejects, StringComparer.Ordinal).Any()
+        options.Intersect([.. form.Rejects, .. NeedServer], StringComparer.Ordinal).Any()
         || Exclusive.Append(["--address", "--port"]).Any(group => group.Intersect(options, StringComparer.Ordinal).Skip(1).Any());
 }

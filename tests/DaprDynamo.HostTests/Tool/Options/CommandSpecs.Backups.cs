@@ -3,6 +3,8 @@ namespace DaprDynamo.HostTests.Tool.Options;
 // The commands that read and write backups.
 internal static partial class CommandSpecs
 {
+    private static OptionSpec UnusedS3Option(string value) => new(_ => value, _ => false);
+
     private static CommandSpec Backup() => new(
         ForKeys(new()
         {
@@ -10,8 +12,27 @@ internal static partial class CommandSpecs
             ["--allow-degraded"] = FaultFlag,
             ["--rate"] = new(_ => "500", t => t.SentQuery("limit=50")),
             ["--timeout"] = FaultFlag with { Value = _ => "5m" },
+            ["--keep"] = FaultFlag with { Value = _ => "1" },
+            ["--s3-endpoint"] = UnusedS3Option("http://127.0.0.1:1"),
+            ["--s3-encryption"] = UnusedS3Option("aws:kms"),
+            ["--s3-kms-key"] = UnusedS3Option("key"),
         }),
-        new CommandForm(t => [t.BackupFile], t => File.Exists(t.BackupFile) && t.SentQuery("allReplicas=true")) { Always = ["--prefix"] });
+        new CommandForm(t => [t.BackupFile], t => File.Exists(t.BackupFile) && t.SentQuery("allReplicas=true"))
+        {
+            Always = ["--prefix"],
+            Rejects = ["--keep"],
+        },
+        new CommandForm(t => [t.Tool.Folder], t => Directory.GetFiles(t.Tool.Folder, "*.backup").Length == 1) { Always = ["--prefix"] })
+    {
+        NeedServer = ["--s3-endpoint", "--s3-encryption", "--s3-kms-key"],
+    };
+
+    private static CommandSpec Verify() => new(
+        ForOutput(new() { ["--allow-degraded"] = FaultFlag, ["--s3-endpoint"] = UnusedS3Option("http://127.0.0.1:1") }),
+        new CommandForm(t => [t.WriteBackup()], t => t.Prints("complete") && t.Requests.Count == 0))
+    {
+        NeedServer = ["--s3-endpoint"],
+    };
 
     private static CommandSpec Restore() => new(
         ForKeys(new()
@@ -27,6 +48,7 @@ internal static partial class CommandSpecs
             // Bodies are not recorded. The three creates exceed this size only if they have conditions.
             ["--fast"] = Flag(t => t.KeyRequests.All(request => request.BodySize is null or < 200)),
             ["--rate"] = new(_ => "19", t => t.Has("--prefix") || t.KeyRequests.Count(request => request.Method == "POST") >= 2),
+            ["--s3-endpoint"] = UnusedS3Option("http://127.0.0.1:1"),
             ["--timeout"] = FaultFlag with { Value = _ => "5m" },
         }),
         new CommandForm(t => [t.WriteBackup()], t => IsRestored(t) && (t.Has("--overwrite") || t.After.ETag == t.Before.ETag))
@@ -37,6 +59,7 @@ internal static partial class CommandSpecs
         new CommandForm(t => [t.WriteBackup()], IsRestored) { Always = ["--delete-extra", "--yes"], Rejects = ["--salvage", "--fast"] })
     {
         Exclusive = [["--fast", "--overwrite"]],
+        NeedServer = ["--s3-endpoint"],
     };
 
     private static bool IsRestored(Trial trial) => trial.Keys.Contains($"{trial.Prefix}z") != trial.Has("--dry-run");

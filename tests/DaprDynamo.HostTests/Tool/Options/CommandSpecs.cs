@@ -33,6 +33,7 @@ internal static partial class CommandSpecs
         ["watch"] = Watch(),
         ["backup"] = Backup(),
         ["restore"] = Restore(),
+        ["verify"] = Verify(),
         ["export"] = Export(),
         ["import"] = Import(),
         ["bench"] = Bench(),

@@ -28,7 +28,7 @@ public sealed class EveryOptionTests(RecordingNode node) : IClassFixture<Recordi
     public async Task Every_option_and_pair_of_options_takes_effect_or_is_rejected(string command)
     {
         Assert.True(CommandSpecs.All.TryGetValue(command, out var spec), $"Describe '{command}' in {nameof(CommandSpecs)}.");
-        var obeyed = new SortedSet<string>(StringComparer.Ordinal);
+        var obeyed = new SortedSet<string>(spec.NeedServer, StringComparer.Ordinal);
         foreach (var form in spec.Forms)
         {
             foreach (var options in spec.CombinationsOf(form))

@@ -48,7 +48,7 @@ public sealed class KillTests : IDisposable
         {
             await WaitForKeyAsync(client, _entries[KeyCount / 3].Key, repeated);
             await cluster.Nodes[0].KillAsync();
-            await AssertSucceedsAsync(repeated, "Restored 300 keys.");
+            await AssertSucceedsAsync(repeated, "keys that had not changed.");
         }
 
         await cluster.Nodes[0].RestartAsync();
@@ -72,7 +72,9 @@ public sealed class KillTests : IDisposable
             await AssertSucceedsAsync(repeated, "Backed up 300 keys");
         }
 
-        await AssertHasAllEntriesAsync(ReadFile(Assert.Single(Directory.GetFiles(_folder.Path, "good.*"))));
+        partial.Refresh();
+        Assert.False(partial.Exists);
+        await AssertHasAllEntriesAsync(ReadFile(Path.Combine(_folder.Path, "good.backup")));
     }
 
     public void Dispose() => _folder.Dispose();

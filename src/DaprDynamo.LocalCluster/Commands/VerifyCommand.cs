@@ -1,0 +1,75 @@
+using System.CommandLine;
+using System.Globalization;
+using DaprDynamo.Backup.Files;
+using DaprDynamo.LocalCluster.Keys;
+using DaprDynamo.LocalCluster.Output;
+using DaprDynamo.LocalCluster.Transfers;
+
+namespace DaprDynamo.LocalCluster.Commands;
+
+/// <summary>The <c>verify</c> command: checks and describes a backup without a cluster.</summary>
+internal static class VerifyCommand
+{
+    internal static Command Create(CommandSet set)
+    {
+        var file = TransferArguments.CreateBackupArgument();
+        var allowDegraded = new Option<bool>("--allow-degraded") { Description = "Exit with 0 for an intact backup that is degraded." };
+        var s3 = new S3Arguments();
+        var command = new Command("verify", "Checks a backup without a cluster. The exit code is 1 unless it is intact and complete.")
+        {
+            file, allowDegraded, s3.Endpoint,
+        };
+        return set.ConfigureCommandWithoutCluster(command, async run =>
+        {
+            await using var source = await s3.OpenBackupAsync(run, run.ValueOf(file));
+            var reader = new BackupFileReader(source.Content);
+            var damage = await KeyProgress.ShowAsync(
+                run.Terminal, "Verifying", progress => FindDamageAsync(reader, progress, run.Stopping), run.Stopping);
+            await PrintAsync(run, source.Location, reader, damage);
+            var isAccepted = reader.Info is { } backup && (!backup.IsDegraded || run.ValueOf(allowDegraded));
+            return isAccepted ? ExitCodes.Success : ExitCodes.Failed;
+        });
+    }
+
+    /// <returns>What is wrong with the file; null if it is intact.</returns>
+    private static async Task<string?> FindDamageAsync(BackupFileReader reader, KeyProgress progress, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await foreach (var _ in reader.ReadAsync(cancellationToken))
+            {
+                progress.Report(reader.KeyCount);
+            }
+
+            return null;
+        }
+        catch (BackupFileException invalid)
+        {
+            return reader.Origin is null ? throw new ToolException(invalid.Message) : invalid.Message;
+        }
+    }
+
+    private static async Task PrintAsync(Invocation run, string location, BackupFileReader reader, string? damage)
+    {
+        var (startedAt, prefix, clusterId) = reader.Origin!;
+        var warnings = reader.Info?.Warnings ?? [];
+        var (state, explanation) = (damage, warnings) switch
+        {
+            ({ } cause, _) => ("damaged", $". {cause}"),
+            (_, []) => ("complete", ""),
+            _ => ("degraded", $", so it may lack acknowledged writes. {string.Join(' ', warnings)}"),
+        };
+        var json = new { file = location, state, startedAt, clusterId, prefix, keys = reader.KeyCount, warnings, damage };
+        string[] lines =
+        [
+            $"Started: {startedAt.ToString("u", CultureInfo.InvariantCulture)}",
+            $"Cluster: {clusterId ?? "not recorded"}",
+            $"Keys:    {reader.KeyCount:N0}{KeyText.DescribePrefix(prefix)}",
+            $"State:   {state}{explanation}",
+        ];
+        foreach (var line in run.IsJson ? [JsonOutput.ToSingleLineJson(json)] : lines)
+        {
+            await run.Terminal.Out.WriteLineAsync(PlainText.EscapeControlCharacters(line));
+        }
+    }
+}

@@ -1,0 +1,114 @@
+using Amazon.S3;
+using DaprDynamo.HostTests.Tool;
+using DaprDynamo.HostTests.Tool.Options;
+using DaprDynamo.LocalCluster.Backups;
+using DaprDynamo.LocalCluster.Clients;
+using DaprDynamo.LocalCluster.Output;
+using Xunit;
+using static DaprDynamo.TestKit.Backups.Samples;
+
+namespace DaprDynamo.IntegrationTests.Backups;
+
+/// <summary>Tests backups in S3 against SeaweedFS.</summary>
+public sealed class S3Tests(SeaweedServer s3, RecordingNode node) : IClassFixture<SeaweedServer>, IClassFixture<RecordingNode>
+{
+    // The prefix of both the test's keys and its objects.
+    private readonly string _prefix = NewPrefix();
+
+    private string Url => $"s3://{SeaweedServer.Bucket}/{_prefix.TrimEnd('/')}";
+
+    [Fact]
+    public async Task Backups_are_encrypted_pruned_and_restored_from_the_newest()
+    {
+        using var tool = await CreateToolAsync();
+        tool.Environment["AWS_ENDPOINT_URL"] = "not a URL";
+        string[] endpoint = ["--s3-endpoint", s3.Endpoint];
+        var files = new List<string>();
+        foreach (var number in Enumerable.Range(1, 3))
+        {
+            await node.Client.OverwriteAsync($"{_prefix}a", number);
+            var backup = await tool.RunAsync(
+                ["backup", Url, "--prefix", _prefix, "--keep", "2", "--s3-encryption", "AES256", "--json", .. endpoint]);
+            files.Add(backup.ShouldSucceed().Json.GetProperty("file").GetString()!);
+        }
+
+        await node.Client.DeleteAsync($"{_prefix}a");
+        (await tool.RunAsync(["restore", Url, .. endpoint])).ShouldSucceed();
+        Assert.Equal(3, (await node.Client.GetAsync<int>($"{_prefix}a")).Value);
+        (await tool.RunAsync(["restore", files[1], "--delete-extra", "--yes", .. endpoint])).ShouldSucceed();
+        Assert.Equal(2, (await node.Client.GetAsync<int>($"{_prefix}a")).Value);
+        (await tool.RunAsync(["verify", files[0], .. endpoint])).ShouldEndWith(ExitCodes.BadArguments);
+
+        var keys = await s3.ListAsync(_prefix);
+        Assert.Equal(files[1..], keys.Select(key => $"s3://{SeaweedServer.Bucket}/{key}"));
+        var stored = await s3.Client.GetObjectMetadataAsync(SeaweedServer.Bucket, keys[0]);
+        Assert.Equal(ServerSideEncryptionMethod.AES256, stored.ServerSideEncryptionMethod);
+    }
+
+    [Theory]
+    [InlineData(S3Upload.PartSizeBytes)]
+    [InlineData(S3Upload.PartSizeBytes + 1)]
+    public async Task Object_appears_only_when_committed_and_can_be_read_twice(int sizeBytes)
+    {
+        using var store = await CreateStoreAsync();
+        var content = new byte[sizeBytes];
+        new Random(1).NextBytes(content);
+
+        await using var upload = await store.CreateAsync("a b+ü", CancellationToken.None);
+        await upload.Stream.WriteAsync(content);
+        Assert.Empty(await store.ListAsync(CancellationToken.None));
+        await upload.CommitAsync();
+
+        Assert.Equal(["a b+ü"], await store.ListAsync(CancellationToken.None));
+        await using var download = await store.OpenAsync("a b+ü", CancellationToken.None);
+        foreach (var _ in Enumerable.Range(0, 2))
+        {
+            var read = new byte[sizeBytes + 1];
+            download.Position = 0;
+            var length = await download.ReadAtLeastAsync(read, read.Length, throwOnEndOfStream: false);
+            Assert.True(content.AsSpan().SequenceEqual(read.AsSpan(0, length)));
+        }
+    }
+
+    [Fact]
+    public async Task Abandoned_uploads_are_aborted()
+    {
+        using var store = await CreateStoreAsync();
+        await using var killed = await store.CreateAsync("killed", CancellationToken.None);
+        await using var running = await store.CreateAsync("running", CancellationToken.None);
+        await (await store.CreateAsync("failed", CancellationToken.None)).DisposeAsync();
+
+        await store.DeleteUnfinishedAsync(name => name == "killed", CancellationToken.None);
+
+        var remaining = await s3.Client.ListMultipartUploadsAsync(SeaweedServer.Bucket, _prefix);
+        Assert.Equal($"{_prefix}running", Assert.Single(remaining.MultipartUploads).Key);
+    }
+
+    [Theory]
+    [InlineData("backup", "AWS_SECRET_ACCESS_KEY", "wrong", ExitCodes.Failed, "S3 responded with 403")]
+    [InlineData("verify", "AWS_SECRET_ACCESS_KEY", "wrong", ExitCodes.Failed, "S3 responded with 403")]
+    [InlineData("backup", "AWS_SECRET_ACCESS_KEY", "", ExitCodes.BadArguments, "Set both")]
+    [InlineData("backup", "AWS_ENDPOINT_URL", "127.0.0.1", ExitCodes.BadArguments, "is not an http or https URL")]
+    public async Task Wrong_setting_is_named(string command, string variable, string value, int exitCode, string cause)
+    {
+        using var tool = await CreateToolAsync();
+        tool.Environment[variable] = value;
+
+        var result = await tool.RunAsync(command, Url);
+
+        Assert.Contains(cause, result.ShouldEndWith(exitCode).Messages, StringComparison.Ordinal);
+    }
+
+    private async Task<ToolRun> CreateToolAsync()
+    {
+        await s3.EnsureStartedAsync();
+        var variables = s3.Variables.Select(pair => (pair.Key, pair.Value));
+        return new ToolRun(variables.Append((ClusterConnectionSettings.AddressVariable, node.Address.ToString())));
+    }
+
+    private async Task<S3Store> CreateStoreAsync()
+    {
+        await s3.EnsureStartedAsync();
+        return new S3Store(S3Url.Parse(Url)!, new S3Settings(s3.Variables.GetValueOrDefault));
+    }
+}
