@@ -76,6 +76,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: A corrupt record could not be restored from any replica. Run 'daprdynamo lost-records'.
+      # For a daily schedule. The metric is 0 until a node is told of a backup, so a cluster without backups is not reported. The range
+      # covers the absence of the node that was told last.
+      - alert: DynamoBackupOld
+        expr: time() - max by (job, namespace) (max_over_time(dynamo_backup_last_complete_seconds[7d]) != 0) > 26 * 3600
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The last complete backup began more than 26 hours ago. Read the output of the scheduled 'daprdynamo backup'.
       - alert: DynamoLogEventsDropped
         expr: increase(dynamo_log_events_dropped_total[10m]) > 0
         labels: {severity: warning}

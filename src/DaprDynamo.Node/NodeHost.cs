@@ -108,6 +108,7 @@ public static class NodeHost
         ReadinessMetric.Register(app.Services);
         var access = app.Services.GetRequiredService<PublicAccess>();
         app.Services.GetRequiredService<NodesEndpoint>().Map(app, access);
+        app.Services.GetRequiredService<BackupReportEndpoint>().Map(app, access);
         app.Services.GetRequiredService<KeyEndpoints>().Map(app, access);
         var api = app.MapGroup(KeyApi.Path).AddEndpointFilter(access);
         api.AddEndpointFilter(app.Services.GetRequiredService<HttpRequestRecorder>());
@@ -152,6 +153,8 @@ public static class NodeHost
             .AddCheck<SidecarHealthCheck>("sidecar", tags: [HealthExtensions.ReadyTag]);
         services.ConfigureHttpJsonOptions(json => json.SerializerOptions.MaxDepth = KeyApi.MaxAnswerDepth);
         services.AddSingleton<ReplicationMetrics>();
+        services.AddSingleton<LastBackup>();
+        services.AddSingleton<BackupReportEndpoint>();
         services.AddSingleton<StoreMetrics>();
         services.AddHostedService(provider => provider.GetRequiredService<StoreMetrics>());
         services.AddSingleton(provider => new RequestStatistics(provider.GetRequiredService<IMeterFactory>()

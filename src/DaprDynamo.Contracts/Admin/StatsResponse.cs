@@ -44,6 +44,12 @@ public sealed record StatsResponse
 
     /// <summary>Statistics of the tombstones of deleted keys.</summary>
     public required TombstoneStatsResponse Tombstones { get; init; }
+
+    /// <summary>
+    /// When the last complete backup that was reported to this node began; null if there is none. It survives restarts. The latest time of
+    /// all members is the cluster's.
+    /// </summary>
+    public DateTimeOffset? LastBackupAt { get; init; }
 }
 
 /// <summary>Statistics of a node's local storage.</summary>

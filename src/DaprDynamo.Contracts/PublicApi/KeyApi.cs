@@ -12,6 +12,9 @@ public static class KeyApi
     /// <summary>The path that lists the nodes and the replicas of each partition.</summary>
     public const string NodesPath = "/nodes";
 
+    /// <summary>The path to which a program reports that it has stored a complete backup of all keys.</summary>
+    public const string BackupsPath = "/backups";
+
     /// <summary>The maximum size of a key, in bytes of UTF-8.</summary>
     public const int MaxKeySizeBytes = 1024;
 

@@ -27,6 +27,7 @@ internal sealed class ClusterClients : IDisposable
             ConfiguredNodesOnly = isAddressOnly,
         };
         Keys = new DaprDynamoClient(_http, options);
+        Backups = new BackupReporter(_http, address, apiToken);
         Admin = new DaprDynamoAdminClient(new SocketsHttpHandler(), clusterToken);
     }
 
@@ -35,6 +36,9 @@ internal sealed class ClusterClients : IDisposable
 
     /// <summary>The client of the key API.</summary>
     internal DaprDynamoClient Keys { get; }
+
+    /// <summary>Reports backups to <see cref="Node"/>.</summary>
+    internal BackupReporter Backups { get; }
 
     /// <summary>The client of the admin API.</summary>
     internal DaprDynamoAdminClient Admin { get; }

@@ -36,6 +36,13 @@ internal sealed class BackupSteps(Invocation run, TransferArguments transfer, Cl
             var backup = await WriteAsync(_ => Task.FromResult(output));
             return new BackupOutcome(path, backup) { Kept = await PreviousBackup.DecideAsync(path, backup, run.Stopping) };
         }, static written => written.Kept?.Path, run.Stopping);
+
+        // The tool cannot know whether the reader of a pipe or a device has stored the backup.
+        if (path != DataFiles.StandardStream && ReplacementFile.HasContent(path))
+        {
+            await ReportIfCompleteAsync(outcome.Backup);
+        }
+
         return outcome;
     }
 
@@ -46,8 +53,23 @@ internal sealed class BackupSteps(Invocation run, TransferArguments transfer, Cl
     {
         var archive = new BackupArchive(store);
         var (name, backup) = await archive.AddAsync(WriteAsync, run.Stopping);
+        await ReportIfCompleteAsync(backup);
         var pruned = keep is { } count ? await archive.PruneAsync(name, backup, count, run.Stopping) : [];
         return new BackupOutcome(store.LocationOf(name.ToString()), backup) { Pruned = pruned };
+    }
+
+    /// <summary>A failed report does not fail the command, because the backup is good, and the alert errs on the safe side.</summary>
+    private async Task ReportIfCompleteAsync(BackupInfo backup)
+    {
+        if (backup is not { Prefix: "", IsDegraded: false, OversizedKeys: [], ClusterId: { } clusterId })
+        {
+            return;
+        }
+
+        if (await cluster.Backups.ReportAsync(clusterId, DateTimeOffset.UtcNow - backup.StartedAt, run.Stopping) is { } failure)
+        {
+            await run.Terminal.WriteMessageAsync($"Note: the cluster's metric and portal will not show this backup. {failure}");
+        }
     }
 
     private Task<BackupInfo> WriteAsync(Func<BackupOrigin, Task<Stream>> openOutput) =>

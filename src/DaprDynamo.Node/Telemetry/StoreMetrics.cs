@@ -12,8 +12,8 @@ namespace DaprDynamo.Node.Telemetry;
 internal sealed record StoreUsage(long Keys, long SizeBytes, (long FreeBytes, long SizeBytes)? Volume);
 
 /// <summary>
-/// Publishes the number of keys and the disk use. The store maintains its counts, so no record is read. Samples are taken in the
-/// background, because a stalled disk would otherwise block the scrape that reports it.
+/// Publishes the number of keys, the disk use and the last backup. The store maintains its counts, so no record is read. Samples are
+/// taken in the background, because a stalled disk would otherwise block the scrape that reports it.
 /// </summary>
 internal sealed class StoreMetrics : BackgroundService
 {
@@ -22,18 +22,23 @@ internal sealed class StoreMetrics : BackgroundService
     private readonly NodeOptions _options;
     private readonly RunningNode _running;
     private readonly TimeProvider _time;
+    private readonly LastBackup _lastBackup;
     private volatile StoreUsage? _latestUsage;
 
-    public StoreMetrics(IMeterFactory meters, ServiceIdentity identity, NodeOptions options, RunningNode running, TimeProvider time)
+    public StoreMetrics(
+        IMeterFactory meters, ServiceIdentity identity, NodeOptions options, RunningNode running, LastBackup lastBackup, TimeProvider time)
     {
         _options = options;
         _running = running;
         _time = time;
+        _lastBackup = lastBackup;
         var meter = meters.Create(NodeMeter.Options("DaprDynamo.Store", identity));
         Gauge("dynamo.keys", "{key}", "Keys of which this node holds a replica.", static usage => usage.Keys);
         Gauge("dynamo.store.size", "By", "Size of this node's store.", static usage => usage.SizeBytes);
         Gauge("dynamo.disk.free", "By", "Available space on the volume of the data directory.", static usage => usage.Volume?.FreeBytes);
         Gauge("dynamo.disk.size", "By", "Size of the volume of the data directory.", static usage => usage.Volume?.SizeBytes);
+        meter.CreateObservableGauge("dynamo.backup.last_complete", () => lastBackup.StartedAt?.ToUnixTimeSeconds() ?? 0, "s",
+            "When the last complete backup that was reported to this node began, as a Unix time; 0 before the first.");
 
         void Gauge(string name, string unit, string description, Func<StoreUsage, long?> read) =>
             meter.CreateObservableGauge(name, () => Measure(read), unit, description);
@@ -48,6 +53,7 @@ internal sealed class StoreMetrics : BackgroundService
         {
             var store = await _running.Store.ReadStatisticsAsync(CancellationToken.None);
             _latestUsage = new StoreUsage(Math.Max(0, store.LiveKeys - _running.Node.Admin.ExpiredKeyCount), store.SizeBytes, ReadVolume());
+            await _lastBackup.LoadAsync();
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidOperationException)
         {

@@ -38,6 +38,12 @@ public sealed class ClientRightsTests(ScopedCluster cluster)
     }
 
     [Theory]
+    [InlineData("writer", 403)]
+    [InlineData("everything", 204)]
+    public async Task Only_a_client_that_may_read_all_keys_may_report_a_backup(string client, int status) =>
+        Assert.Equal(status, (await cluster.As(client).CallAsync("POST /backups?ageSeconds=0")).Status);
+
+    [Theory]
     [InlineData("GET", null, "If-None-Match: *")]
     [InlineData("POST", """{"value":2}""", "If-None-Match: *")]
     [InlineData("DELETE", null, "If-Match: \"other\"")]

@@ -169,7 +169,8 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
             """
             client, team
                 DELETE /v1, DELETE /v1/{key}, GET /nodes, GET /v1
-                GET /v1/{key}, POST /v1, POST /v1/{key}, PUT /v1/{key}
+                GET /v1/{key}, POST /backups, POST /v1, POST /v1/{key}
+                PUT /v1/{key}
             member
                 GET /admin/diagnostics, GET /admin/keys, GET /admin/lost-records, GET /admin/members
                 GET /admin/ok-to-stop, GET /admin/plan, GET /admin/replica, GET /admin/ring
@@ -208,8 +209,8 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
                 GET /v1/{key}
             user, sidecar
                 DELETE /v1, DELETE /v1/{key}, POST /admin/leave, POST /admin/lost-records/acknowledge
-                POST /admin/members/{id}/remove, POST /admin/rebalance, POST /metrics, POST /v1
-                POST /v1/{key}, PUT /v1/{key}
+                POST /admin/members/{id}/remove, POST /admin/rebalance, POST /backups, POST /metrics
+                POST /v1, POST /v1/{key}, PUT /v1/{key}
             """,
             await probe.ReadTableAsync(
                 node.Host,

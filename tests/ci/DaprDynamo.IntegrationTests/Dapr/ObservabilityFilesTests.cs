@@ -103,6 +103,19 @@ public sealed partial class ObservabilityFilesTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Recent_backup_counts_even_if_the_only_node_that_knows_of_it_is_down()
+    {
+        Needs.Promtool();
+        object[] series =
+        [
+            new { series = """dynamo_backup_last_complete_seconds{instance="running"}""", values = "-100000+0x160" },
+            new { series = """dynamo_backup_last_complete_seconds{instance="stopped"}""", values = "1+0x4 stale" },
+        ];
+
+        await AssertAllAsync(series, [("""count(absent(ALERTS{alertname="DynamoBackupOld"}))""", "{}")]);
+    }
+
+    [Fact]
     public async Task Failed_lists_fire_the_alert_for_failing_requests()
     {
         Needs.Promtool();
@@ -150,6 +163,9 @@ public sealed partial class ObservabilityFilesTests : IAsyncLifetime
             "dynamo_members_returned" => "1+0x160",
             "dynamo_hints_pending" => "20000+10x160",
             "dynamo_log_events_dropped_total" => "0+1x160",
+
+            // The test's clock starts at 0.
+            "dynamo_backup_last_complete_seconds" => "-100000+0x160",
             "dynamo_ready" => "0+0x160",
             "dynamo_disk_free_bytes" => "9+0x160",
             _ => SteadyValues(sample),

@@ -1,0 +1,39 @@
+using System.Net;
+using DaprDynamo.Contracts.PublicApi;
+
+namespace DaprDynamo.LocalCluster.Clients;
+
+/// <summary>Tells a node that a complete backup has been stored, for its metric and for the portal.</summary>
+internal sealed class BackupReporter(HttpClient http, Uri address, string? apiToken)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+
+    /// <param name="clusterId">The cluster of the backup. A node of another cluster rejects the report.</param>
+    /// <param name="age">The time since the backup began.</param>
+    /// <param name="cancellationToken">Cancels the request.</param>
+    /// <returns>Why the report failed, as a sentence; null if it succeeded.</returns>
+    internal async Task<string?> ReportAsync(string clusterId, TimeSpan age, CancellationToken cancellationToken)
+    {
+        var url = $"{address.AbsoluteUri.TrimEnd('/')}{KeyApi.BackupsPath}?ageSeconds={Math.Max(0, (int)age.TotalSeconds)}";
+        using var request = new HttpRequestMessage(HttpMethod.Post, url);
+        request.Headers.Authorization = string.IsNullOrEmpty(apiToken) ? null : new("Bearer", apiToken);
+        request.Headers.Add(KeyApi.ClusterIdHeader, Uri.EscapeDataString(clusterId));
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(Timeout);
+        try
+        {
+            using var response = await http.SendAsync(request, deadline.Token);
+            return response.StatusCode switch
+            {
+                HttpStatusCode.NoContent => null,
+                HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed => "That needs the address of a node of release 0.4.0 or later.",
+                var status => $"The server responded with {(int)status}.",
+            };
+        }
+        catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return $"{address} did not respond.";
+        }
+    }
+}

@@ -1,0 +1,47 @@
+using System.Net;
+using System.Net.Http.Json;
+using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HostTests.Tool;
+using DaprDynamo.LocalCluster.Clients;
+using DaprDynamo.Node.Telemetry;
+using DaprDynamo.TestKit.InProcess;
+using Microsoft.Extensions.DependencyInjection;
+using Xunit;
+
+namespace DaprDynamo.HostTests.Backups;
+
+/// <summary>Follows the time of a backup from the tool to a node's statistics and metrics.</summary>
+[Collection(WholeProcessCollection.Name)]
+public sealed class LastBackupTests
+{
+    [Fact]
+    public async Task Only_a_stored_backup_of_all_keys_is_recorded_and_survives_a_restart()
+    {
+        await using var cluster = await TestCluster.StartAsync(1, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" });
+        using var tool = new ToolRun((ClusterConnectionSettings.AddressVariable, cluster[1].Address.ToString()));
+        (await tool.RunAsync("backup", tool.Folder, "--prefix", "orders/")).ShouldSucceed();
+        (await tool.RunAsync("backup", "-")).ShouldSucceed();
+        using var invalid = await cluster[1].Http.PostAsync(new Uri("/backups?ageSeconds=-1", UriKind.Relative), null);
+        var foreign = await new BackupReporter(cluster.Http, cluster[1].Address, null).ReportAsync("other", default, default);
+        Assert.Equal((HttpStatusCode.BadRequest, "The server responded with 421."), (invalid.StatusCode, foreign));
+        Assert.Null(await ReadTimeAsync(cluster[1]));
+
+        var before = DateTimeOffset.UtcNow;
+        (await tool.RunAsync("backup", Path.Combine(tool.Folder, "a.backup"))).ShouldSucceed();
+        var ofFile = await ReadTimeAsync(cluster[1]);
+        (await tool.RunAsync("backup", tool.Folder)).ShouldSucceed();
+        var ofFolder = await ReadTimeAsync(cluster[1]);
+        await cluster.StopAsync("node-1");
+        var node = await cluster.RestartAsync("node-1");
+        await node.Host.Services.GetRequiredService<StoreMetrics>().SampleAsync();
+
+        Assert.InRange(ofFile!.Value, before.AddSeconds(-1), DateTimeOffset.UtcNow);
+        Assert.NotEqual(ofFile, ofFolder);
+        Assert.Equal(ofFolder, await ReadTimeAsync(node));
+        var metrics = await node.Http.GetStringAsync(new Uri("/metrics", UriKind.Relative));
+        Assert.Matches($@"(?m)^dynamo_backup_last_complete_seconds(\{{.*\}})? {ofFolder!.Value.ToUnixTimeSeconds()}\b", metrics);
+    }
+
+    private static async Task<DateTimeOffset?> ReadTimeAsync(TestNode node) =>
+        (await node.Http.GetFromJsonAsync<StatsResponse>("/admin/stats"))!.LastBackupAt;
+}

@@ -1,0 +1,25 @@
+using Bunit;
+using DaprDynamo.Portal.Components.Pages.Cluster;
+using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Tests.Live;
+using Xunit;
+
+namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;
+
+public sealed class LastBackupLineTests : PortalTestContext
+{
+    [Fact]
+    public void Latest_backup_of_any_node_is_shown()
+    {
+        Cluster.Update(_ => TestSnapshots.Of(3).With("node-1", node => node with { Stats = TestStats.Of(1) }));
+        var line = Render<LastBackupLine>();
+        line.WaitForState(() => line.Markup.Contains("none reported", StringComparison.Ordinal));
+
+        Cluster.Update(cluster => cluster.With("node-2", BackedUpOn(31)).With("node-3", BackedUpOn(30)));
+
+        line.WaitForAssertion(() => Assert.Equal("2030-01-31 03:00", line.Find("time").TextContent));
+    }
+
+    private static Func<NodeSnapshot, NodeSnapshot> BackedUpOn(int day) =>
+        node => node with { Stats = TestStats.Of(1) with { LastBackupAt = new DateTimeOffset(2030, 1, day, 3, 0, 0, TimeSpan.Zero) } };
+}
