@@ -115,8 +115,21 @@ portal:
 backup:
   # Whether to create a CronJob that runs "daprdynamo backup". See src/docs/backup.md.
   enabled: false
-  # An existing persistent volume claim for the backup files; required. The job never deletes a backup.
+  # An existing persistent volume claim for the backup files. Either this or s3.url is required.
   existingClaim: ""
+  s3:
+    # The destination, such as s3://backups/shop.
+    url: ""
+    # The URL of an S3-compatible server. If empty, AWS is used.
+    endpoint: ""
+    region: ""
+    # A secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. If empty, the pod needs a role.
+    existingSecret: ""
+    # Server-side encryption: AES256, or aws:kms with an optional key. If empty, the bucket's setting applies.
+    encryption: ""
+    kmsKey: ""
+  # The number of backups to keep. The newest complete one always stays. If 0, the job never deletes a backup.
+  keep: 0
   schedule: "0 3 * * *"
   # The time zone of the schedule, such as Europe/Berlin. If empty, the time zone of the Kubernetes control plane is used.
   timeZone: ""

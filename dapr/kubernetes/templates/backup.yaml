@@ -3,6 +3,27 @@
 {{- $name := include "daprdynamo.fullname" . }}
 {{- $labels := dict "root" . "component" "backup" }}
 {{- $selector := include "daprdynamo.selector" $labels | fromYaml }}
+{{- $s3 := $backup.s3 | default dict }}
+{{- if and $s3.url $backup.existingClaim }}
+{{- fail "Set either backup.existingClaim or backup.s3.url, not both." }}
+{{- end }}
+{{- if and (not $s3.url) (or $s3.endpoint $s3.region $s3.existingSecret $s3.encryption $s3.kmsKey) }}
+{{- fail "The other values of backup.s3 require backup.s3.url." }}
+{{- end }}
+{{- if and $s3.kmsKey (ne ($s3.encryption | default "") "aws:kms") }}
+{{- fail "backup.s3.kmsKey requires backup.s3.encryption=aws:kms." }}
+{{- end }}
+{{- /* Without pruning, a file on the volume is named after its job, which ends with its time in minutes since 1970. */}}
+{{- $arguments := list "backup" ($s3.url | default (ternary "/backups/$(JOB_NAME).backup" "/backups" (empty $backup.keep))) }}
+{{- with $backup.keep }}
+{{- $arguments = append $arguments (printf "--keep=%d" (int .)) }}
+{{- end }}
+{{- with $s3.encryption }}
+{{- $arguments = append $arguments (printf "--s3-encryption=%s" .) }}
+{{- end }}
+{{- with $s3.kmsKey }}
+{{- $arguments = append $arguments (printf "--s3-kms-key=%s" .) }}
+{{- end }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -40,8 +61,7 @@ spec:
             - name: backup
               image: {{ include "daprdynamo.image" (dict "root" . "component" "tool") }}
               imagePullPolicy: {{ .Values.image.pullPolicy }}
-              # Each job writes its own file. The name of a scheduled job ends with its time, in minutes since 1970.
-              args: {{ concat (list "backup" "/backups/$(JOB_NAME).backup") ($backup.arguments | default list) | toJson }}
+              args: {{ concat $arguments ($backup.arguments | default list) | toJson }}
               env:
                 - name: JOB_NAME
                   valueFrom:
@@ -51,17 +71,31 @@ spec:
                 {{- if not .Values.tokens.anonymousClients }}
                 {{- include "daprdynamo.token" (dict "root" . "variable" "DAPRDYNAMO_API_TOKEN" "key" "api-token") | nindent 16 }}
                 {{- end }}
+                {{- with $s3.endpoint }}
+                - {name: AWS_ENDPOINT_URL_S3, value: {{ . | quote }}}
+                {{- end }}
+                {{- with $s3.region }}
+                - {name: AWS_REGION, value: {{ . | quote }}}
+                {{- end }}
+              {{- with $s3.existingSecret }}
+              envFrom:
+                - secretRef: {name: {{ . | quote }}}
+              {{- end }}
               securityContext: {{- include "daprdynamo.containerSecurity" . | nindent 16 }}
               {{- with $backup.resources }}
               resources: {{- toYaml . | nindent 16 }}
               {{- end }}
               volumeMounts:
+                {{- if not $s3.url }}
                 - {name: backups, mountPath: /backups}
+                {{- end }}
                 - {name: tmp, mountPath: /tmp}
           volumes:
+            {{- if not $s3.url }}
             - name: backups
               persistentVolumeClaim:
-                claimName: {{ required "backup.enabled=true requires backup.existingClaim." $backup.existingClaim | quote }}
+                claimName: {{ required "backup.enabled requires backup.existingClaim or backup.s3.url." $backup.existingClaim | quote }}
+            {{- end }}
             - name: tmp
               emptyDir: {}
 {{- end }}

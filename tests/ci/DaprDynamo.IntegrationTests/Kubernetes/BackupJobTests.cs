@@ -1,5 +1,6 @@
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Client;
+using DaprDynamo.IntegrationTests.Backups;
 using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
@@ -11,7 +12,7 @@ namespace DaprDynamo.IntegrationTests.Kubernetes;
 /// Runs the tool as a process with the arguments and environment of the chart's CronJob. Only the service's address and the volume's path
 /// are replaced.
 /// </summary>
-public sealed class BackupJobTests
+public sealed class BackupJobTests(SeaweedServer s3) : IClassFixture<SeaweedServer>
 {
     private const string Name = $"{RenderedChart.Release}-daprdynamo";
 
@@ -45,5 +46,44 @@ public sealed class BackupJobTests
         await using var file = File.OpenRead(Path.Combine(volume.Path, "nightly-1.backup"));
         var entry = Assert.Single(await new BackupFileReader(file).ReadAsync().ToListAsync());
         Assert.Equal(("cart", "7"), (entry.Key, entry.Values[0].Json.ToString()));
+    }
+
+    [Fact]
+    public async Task Job_backs_up_to_S3_and_prunes()
+    {
+        await s3.EnsureStartedAsync();
+        var chart = await RenderedChart.RenderAsync(
+            "backup.enabled=true", "backup.keep=1", $"backup.s3.url=s3://{SeaweedServer.Bucket}/shop", $"backup.s3.endpoint={s3.Endpoint}",
+            "backup.s3.region=us-east-1", "backup.s3.existingSecret=backup-keys", "backup.s3.encryption=AES256");
+        var job = chart.One("CronJob", $"{Name}-backup")["spec"]!["jobTemplate"]!;
+        var pod = new Pod(chart, job, "nightly-1-abcde") { JobName = "nightly-1" };
+        await using var node = await TestNode.StartAsync();
+        using var folder = new TempFolder();
+        var secret = s3.Variables.Where(variable => variable.Key is not ("AWS_REGION" or "AWS_ENDPOINT_URL"));
+        var environment = pod.Environment.Concat(secret).ToDictionary(StringComparer.Ordinal);
+        environment[ClusterConnectionSettings.AddressVariable] = node.Address.ToString();
+        Assert.Equal(s3.Endpoint, environment["AWS_ENDPOINT_URL_S3"]);
+
+        foreach (var _ in Enumerable.Range(0, 2))
+        {
+            await using var tool = ChildProcess.Start("backup job", "DaprDynamo.LocalCluster.dll", pod.Arguments, folder.Path, environment);
+            Assert.True(await tool.WaitForExitAsync() == 0, tool.Output.ToString());
+        }
+
+        var spec = job["spec"]!["template"]!["spec"]!;
+        Assert.Single(await s3.ListAsync("shop/"));
+        Assert.Contains("--s3-encryption=AES256", pod.Arguments);
+        Assert.Equal("backup-keys", (string?)spec["containers"]![0]!["envFrom"]![0]!["secretRef"]!["name"]);
+        Assert.DoesNotContain("persistentVolumeClaim", spec.ToJsonString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Job_that_prunes_its_volume_writes_to_the_folder()
+    {
+        var chart = await RenderedChart.RenderAsync("backup.enabled=true", "backup.existingClaim=backups", "backup.keep=14");
+
+        var pod = new Pod(chart, chart.One("CronJob", $"{Name}-backup")["spec"]!["jobTemplate"]!, "pod") { JobName = "job" };
+
+        Assert.Equal(["backup", "/backups", "--keep=14"], pod.Arguments);
     }
 }

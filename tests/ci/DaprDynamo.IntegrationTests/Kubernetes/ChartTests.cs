@@ -220,6 +220,9 @@ public sealed class ChartTests
     [Theory]
     [InlineData("enabled=false", "only works in a parent chart")]
     [InlineData("backup.enabled=true", "requires backup.existingClaim")]
+    [InlineData("backup.enabled=true,backup.existingClaim=a,backup.s3.url=s3://b", "not both")]
+    [InlineData("backup.enabled=true,backup.existingClaim=a,backup.s3.region=b", "require backup.s3.url")]
+    [InlineData("backup.enabled=true,backup.s3.url=s3://b,backup.s3.kmsKey=k", "requires backup.s3.encryption")]
     [InlineData("serviceAccount.annotations.role=reader", "requires serviceAccount.create=true")]
     [InlineData(@"nodes.podLabels.app\.kubernetes\.io/name=other", "podLabels cannot set app.kubernetes.io/name")]
     public async Task Helm_value_that_cannot_take_effect_is_rejected_with_a_message(string value, string message)
