@@ -167,14 +167,31 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
             """{"key":"kept/ü \"😀\"\n","value":[]}""",
         ];
         var entries = lines.Select(line => EntryJson.Parse(Encoding.UTF8.GetBytes(line))).ToList();
-        var live = entries
-            .Select(entry => entry with { Values = [.. entry.Values.Where(value => !(value.ExpiresAt < DateTimeOffset.UtcNow))] })
-            .Where(entry => entry.Values.Count > 0);
 
         await RestoreAsync(Small, file, new WriteOptions());
 
         Assert.Equal(entries.Select(TextOf), await ReadFileAsync(file));
-        Assert.Equal(live.Select(TextOf), await ReadClusterAsync(Small, "kept/"));
+        Assert.Equal(WithoutExpired(entries), await ReadClusterAsync(Small, "kept/"));
+    }
+
+    /// <summary>The tool and three nodes of the released commit, 8ed23d1f, wrote the file. It has several blocks.</summary>
+    [Fact]
+    public async Task Backup_file_of_the_released_0_3_0_tool_is_restored()
+    {
+        var path = Path.Combine(Programs.RepositoryRoot, "tests", "DaprDynamo.HostTests", "Backups", "0.3.0-released.backup");
+        var expiry = new DateTimeOffset(2035, 1, 1, 0, 0, 0, TimeSpan.Zero);
+        Entry[] expected =
+        [
+            EntryOf("released/expiring", Value("null", expiry.AddMilliseconds(123))),
+            .. Numbered("released/many/", count: 700, valueLength: 200),
+            EntryOf("released/plain", Value("""{"price":1.50,"name":"\u00e9é"}""")),
+            EntryOf("released/shop||ü \"😀\"\n", Value("\"data:image/png;base64,iVBORw0K\"")),
+            EntryOf("released/siblings", Value("\"a\""), Value("\"b\"", expiry)),
+        ];
+
+        await RestoreAsync(Small, await File.ReadAllBytesAsync(path), new WriteOptions());
+
+        Assert.Equal(WithoutExpired(expected), await ReadClusterAsync(Small, "released/"));
     }
 
     [Fact]
@@ -210,6 +227,11 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
         Assert.Empty(complete.Warnings);
         Assert.Equal(entries.Select(TextOf), await ReadFileAsync(completeFile.ToArray()));
     }
+
+    private static IEnumerable<string> WithoutExpired(IEnumerable<Entry> entries) => entries
+        .Select(entry => entry with { Values = [.. entry.Values.Where(value => !(value.ExpiresAt < DateTimeOffset.UtcNow))] })
+        .Where(entry => entry.Values.Count > 0)
+        .Select(TextOf);
 
     private static async Task<WriteReport> RestoreAsync(DaprDynamoClient client, byte[] file, WriteOptions options) =>
         (await new RestoreJob(client, options).RunAsync(new MemoryStream(file))).Report;
