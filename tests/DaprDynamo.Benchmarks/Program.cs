@@ -327,6 +327,7 @@ RootCommand root = new("Benchmarks and load tests of DaprDynamo, against real no
 {
     load, compare, growth, replication, overload, tail, rates, deletes, expiry, absent, pages, cpuComparison, peers, routing, watchers,
     listing, neighbours, coldStart, backup, codecs, bare,
+    RestoreCpuRun.CreateCommand(valueSize),
     ActorsRun.CreateCommand(), NamedClientsRun.CreateCommand(),
     StateStoreRun.CreateCommand(), ScaleRun.CreateCommand(), FailoverRun.CreateCommand(threeNodes, etcdPrograms),
     TransactionSizesRun.CreateCommand(), TransactionLatencyRun.CreateCommand(etcdPrograms),

@@ -48,18 +48,18 @@ internal sealed class BackupRun(BackupOptions options)
     }
 
     /// <summary>Announces a step on standard error, because a run with a million keys takes many minutes.</summary>
-    private static void Announce(string step) =>
+    internal static void Announce(string step) =>
         Console.Error.WriteLine(Invariant($"{Stopwatch.GetElapsedTime(StartedAt).TotalSeconds,5:0} s  {step}"));
 
     private static string FileOf(SampleKeys keys) => $"{keys.Prefix.TrimEnd('/')}.backup";
 
-    private static Task<NodeCluster> StartClusterAsync(int nodes) => NodeCluster.StartAsync(new NodeClusterOptions { Nodes = nodes });
+    internal static Task<NodeCluster> StartClusterAsync(int nodes) => NodeCluster.StartAsync(new NodeClusterOptions { Nodes = nodes });
 
-    private static DaprDynamoClient ClientOf(NodeCluster cluster) =>
+    internal static DaprDynamoClient ClientOf(NodeCluster cluster) =>
         new(cluster.Http, new DaprDynamoClientOptions { Nodes = [cluster.Nodes[0].Address.ToString()] });
 
     /// <summary>Runs the tool as a process, and samples its memory.</summary>
-    private static async Task<ToolCost> RunToolAsync(NodeCluster cluster, string folder, params string[] arguments)
+    internal static async Task<ToolCost> RunToolAsync(NodeCluster cluster, string folder, params string[] arguments)
     {
         Announce(string.Join(' ', arguments));
         var started = Stopwatch.GetTimestamp();
@@ -230,7 +230,7 @@ internal sealed class BackupRun(BackupOptions options)
         return rate >= referenceRate * MinRateRatio && large.PeakSizeBytes <= small.PeakSizeBytes * MaxMemoryRatio;
     }
 
-    private readonly record struct ToolCost(TimeSpan Elapsed, long PeakSizeBytes);
+    internal readonly record struct ToolCost(TimeSpan Elapsed, long PeakSizeBytes);
 
     /// <summary>The costs of a command for a tenth of the keys and for all, and the keys per second of its reference operation.</summary>
     private readonly record struct Measurement(ToolCost Small, ToolCost Large, double ReferenceRate);
