@@ -7,6 +7,10 @@ using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Dapr;
+using DaprDynamo.HttpApi;
+using DaprDynamo.HttpApi.Docs;
+using DaprDynamo.HttpApi.Guard;
+using DaprDynamo.HttpApi.Requests;
 using DaprDynamo.Node.Access;
 using DaprDynamo.Node.Admin;
 using DaprDynamo.Node.Configuration;
@@ -23,12 +27,9 @@ using DaprDynamo.Node.PublicApi.Watches;
 using DaprDynamo.Node.Telemetry;
 using DaprDynamo.ServiceDefaults;
 using DaprDynamo.ServiceDefaults.Credentials;
-using DaprDynamo.ServiceDefaults.Docs;
 using DaprDynamo.ServiceDefaults.Guard;
 using DaprDynamo.ServiceDefaults.Health;
-using DaprDynamo.ServiceDefaults.Logging;
 using DaprDynamo.ServiceDefaults.Options;
-using DaprDynamo.ServiceDefaults.Requests;
 using DaprDynamo.ServiceDefaults.Startup;
 using Microsoft.Extensions.Options;
 
@@ -90,7 +91,7 @@ public static class NodeHost
         configureServices?.Invoke(builder.Services);
 
         var app = builder.Build();
-        app.UseServiceDefaults();
+        app.UseRequestReporting();
         app.UseProblemDetails();
         app.UseSidecarPolicy();
         app.UseKeyPaths();

@@ -1,6 +1,9 @@
 using System.Reflection;
 using DaprDynamo.Contracts.Hub;
 using DaprDynamo.Dapr;
+using DaprDynamo.HttpApi;
+using DaprDynamo.HttpApi.Docs;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Portal.Access;
 using DaprDynamo.Portal.Audit;
 using DaprDynamo.Portal.Components;
@@ -26,8 +29,6 @@ using DaprDynamo.Portal.Restarts;
 using DaprDynamo.Portal.Transfers;
 using DaprDynamo.ServiceDefaults;
 using DaprDynamo.ServiceDefaults.Credentials;
-using DaprDynamo.ServiceDefaults.Docs;
-using DaprDynamo.ServiceDefaults.Guard;
 using DaprDynamo.ServiceDefaults.Health;
 using DaprDynamo.ServiceDefaults.Options;
 using DaprDynamo.ServiceDefaults.Startup;
@@ -102,7 +103,7 @@ public static class PortalHost
 
         var app = builder.Build();
         app.UseReverseProxies();
-        app.UseServiceDefaults();
+        app.UseRequestReporting();
         app.UseMiddleware<SecurityHeaders>();
         app.UseMiddleware<ForeignBearerFilter>();
         app.UseProblems();

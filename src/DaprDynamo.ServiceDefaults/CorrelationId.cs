@@ -19,7 +19,7 @@ public static class CorrelationId
     /// and otherwise to the trace ID. The response, the span and the request's log events carry the ID.
     /// </summary>
     /// <returns>The log property, to dispose of when the request ends; null for the trace ID, which every log event already has.</returns>
-    internal static IDisposable? Assign(HttpContext context, ServiceIdentity identity)
+    public static IDisposable? Assign(HttpContext context, ServiceIdentity identity)
     {
         var sent = ReadIfValid(context.Request.Headers[HeaderName]);
         context.TraceIdentifier = sent ?? (Activity.Current?.TraceId ?? ActivityTraceId.CreateRandom()).ToHexString();

@@ -3,7 +3,6 @@ using DaprDynamo.ServiceDefaults.Health;
 using DaprDynamo.ServiceDefaults.Logging;
 using DaprDynamo.ServiceDefaults.Options;
 using DaprDynamo.ServiceDefaults.Refusals;
-using DaprDynamo.ServiceDefaults.Requests;
 using DaprDynamo.ServiceDefaults.Telemetry;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -58,21 +57,6 @@ public static class ServiceDefaultsExtensions
             });
         });
         return builder;
-    }
-
-    /// <summary>
-    /// Adds the outermost middleware of every host: HEAD support, correlation IDs, request logging, and the reporting of requests to the
-    /// registered <see cref="IKeyRequestObserver"/> services.
-    /// </summary>
-    public static IApplicationBuilder UseServiceDefaults(this IApplicationBuilder app)
-    {
-        ArgumentNullException.ThrowIfNull(app);
-        var services = app.ApplicationServices;
-        var log = new RequestLog(services.GetRequiredService<Serilog.ILogger>());
-        IKeyRequestObserver[] observers = [.. services.GetServices<IKeyRequestObserver>()];
-        var time = services.GetService<TimeProvider>() ?? TimeProvider.System;
-        var identity = services.GetRequiredService<ServiceIdentity>();
-        return app.Use(next => new RequestMiddleware(next, identity, log, observers, time).InvokeAsync);
     }
 
     /// <summary>Maps <c>/healthz/live</c> and <c>/healthz/ready</c>, and <c>/metrics</c> where the host collects them.</summary>

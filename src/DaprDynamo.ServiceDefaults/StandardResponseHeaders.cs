@@ -3,14 +3,14 @@ using Microsoft.AspNetCore.Http;
 namespace DaprDynamo.ServiceDefaults;
 
 /// <summary>Sets the headers that every response carries: the correlation ID and, by default, <c>Cache-Control: no-store</c>.</summary>
-internal static class StandardResponseHeaders
+public static class StandardResponseHeaders
 {
     /// <summary>The Cache-Control value that forbids caching. A cached response could be stale immediately.</summary>
-    internal const string NoStore = "no-store";
+    public const string NoStore = "no-store";
 
     /// <summary>Sets the headers. This is a callback for <c>HttpResponse.OnStarting</c>.</summary>
     /// <param name="state">The <see cref="HttpContext"/>.</param>
-    internal static Task SetAsync(object state)
+    public static Task SetAsync(object state)
     {
         var context = (HttpContext)state;
         var headers = context.Response.Headers;

@@ -1,5 +1,5 @@
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.LocalCluster.Nodes;
-using DaprDynamo.ServiceDefaults.Guard;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;

@@ -2,7 +2,6 @@ using DaprDynamo.Node.Access;
 using DaprDynamo.Node.PublicApi;
 using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.ServiceDefaults.Credentials;
-using DaprDynamo.ServiceDefaults.Requests;
 
 namespace DaprDynamo.Node.Admin;
 

@@ -1,6 +1,8 @@
 using System.Globalization;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.HttpApi.Guard;
+using DaprDynamo.HttpApi.Watches;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Listing;
@@ -8,9 +10,7 @@ using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.Node.PublicApi.Requests;
 using DaprDynamo.Node.PublicApi.Responses;
 using DaprDynamo.Node.PublicApi.Watches;
-using DaprDynamo.ServiceDefaults.Guard;
-using DaprDynamo.ServiceDefaults.Requests;
-using DaprDynamo.ServiceDefaults.Watches;
+using DaprDynamo.ServiceDefaults.Credentials;
 
 namespace DaprDynamo.Node.PublicApi;
 

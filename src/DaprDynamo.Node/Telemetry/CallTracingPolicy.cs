@@ -1,4 +1,4 @@
-using DaprDynamo.ServiceDefaults.Requests;
+using DaprDynamo.HttpApi.Requests;
 
 namespace DaprDynamo.Node.Telemetry;
 

@@ -1,5 +1,5 @@
 using DaprDynamo.Contracts.Telemetry;
-using DaprDynamo.ServiceDefaults.Requests;
+using DaprDynamo.HttpApi.Requests;
 
 namespace DaprDynamo.Node.Telemetry;
 

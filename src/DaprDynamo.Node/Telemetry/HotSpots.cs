@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Core.Ring;
-using DaprDynamo.ServiceDefaults.Requests;
+using DaprDynamo.ServiceDefaults.Credentials;
 
 namespace DaprDynamo.Node.Telemetry;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.HttpApi.Requests;
 using DaprDynamo.Node.Configuration;
-using DaprDynamo.ServiceDefaults.Requests;
 
 namespace DaprDynamo.Node.Telemetry;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using DaprDynamo.Contracts.Telemetry;
-using DaprDynamo.ServiceDefaults.Requests;
+using DaprDynamo.HttpApi.Requests;
 
 namespace DaprDynamo.Node.Telemetry;
 

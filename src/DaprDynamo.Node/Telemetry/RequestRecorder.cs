@@ -2,9 +2,9 @@ using System.Diagnostics;
 using System.Threading.Channels;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.HttpApi.Requests;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.ServiceDefaults.Logging;
-using DaprDynamo.ServiceDefaults.Requests;
 
 namespace DaprDynamo.Node.Telemetry;
 

@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Contracts.Admin;
-using DaprDynamo.ServiceDefaults.Requests;
+using DaprDynamo.HttpApi.Requests;
 
 namespace DaprDynamo.Node.Telemetry;
 

@@ -1,5 +1,6 @@
 using System.Security.Claims;
 using DaprDynamo.Dapr;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Portal.Audit;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.ServiceDefaults.Guard;

@@ -1,5 +1,5 @@
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Portal.Configuration;
-using DaprDynamo.ServiceDefaults.Guard;
 using Microsoft.Net.Http.Headers;
 
 namespace DaprDynamo.Portal.Access;

@@ -1,6 +1,6 @@
 using System.Security.Claims;
 using DaprDynamo.Portal.Configuration;
-using DaprDynamo.ServiceDefaults.Requests;
+using DaprDynamo.ServiceDefaults.Credentials;
 using Microsoft.AspNetCore.Authorization;
 
 namespace DaprDynamo.Portal.Access;

@@ -1,9 +1,9 @@
 using System.Net.Mime;
 using System.Text.Encodings.Web;
 using DaprDynamo.Dapr;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Http;
-using DaprDynamo.ServiceDefaults.Guard;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.SignalR;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using DaprDynamo.ServiceDefaults.Docs;
+using DaprDynamo.HttpApi.Docs;
 
 namespace DaprDynamo.Portal.Access;
 

@@ -1,7 +1,7 @@
 using System.Security.Claims;
 using System.Xml.Linq;
 using DaprDynamo.Portal.Polling;
-using DaprDynamo.ServiceDefaults.Requests;
+using DaprDynamo.ServiceDefaults.Credentials;
 using Microsoft.AspNetCore.Antiforgery;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.Cookies;

@@ -3,7 +3,6 @@ using System.Security.Cryptography;
 using System.Text;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.ServiceDefaults.Credentials;
-using DaprDynamo.ServiceDefaults.Requests;
 
 namespace DaprDynamo.Portal.Access;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.ServiceDefaults.Problems;
+using DaprDynamo.HttpApi.Problems;
 
 namespace DaprDynamo.Portal.Http;
 

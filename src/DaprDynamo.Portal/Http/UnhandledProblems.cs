@@ -1,4 +1,4 @@
-using DaprDynamo.ServiceDefaults.Problems;
+using DaprDynamo.HttpApi.Problems;
 using Microsoft.Net.Http.Headers;
 
 namespace DaprDynamo.Portal.Http;

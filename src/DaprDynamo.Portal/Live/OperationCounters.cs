@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using DaprDynamo.Contracts.Admin;
-using DaprDynamo.ServiceDefaults.Requests;
+using DaprDynamo.HttpApi.Requests;
 
 namespace DaprDynamo.Portal.Live;
 

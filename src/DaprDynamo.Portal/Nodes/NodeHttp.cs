@@ -1,9 +1,9 @@
 using System.Text;
 using DaprDynamo.Client;
 using DaprDynamo.Dapr;
+using DaprDynamo.HttpApi.Watches;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.ServiceDefaults.Credentials;
-using DaprDynamo.ServiceDefaults.Watches;
 
 namespace DaprDynamo.Portal.Nodes;
 

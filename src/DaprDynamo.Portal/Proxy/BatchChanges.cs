@@ -1,6 +1,6 @@
 using System.Globalization;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Portal.Audit;
-using DaprDynamo.ServiceDefaults.Guard;
 
 namespace DaprDynamo.Portal.Proxy;
 

@@ -1,7 +1,7 @@
 using DaprDynamo.Client.Http;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.HttpApi.Watches;
 using DaprDynamo.Portal.Http;
-using DaprDynamo.ServiceDefaults.Watches;
 using Yarp.ReverseProxy.Transforms;
 
 namespace DaprDynamo.Portal.Proxy;

@@ -3,12 +3,12 @@ using DaprDynamo.Client;
 using DaprDynamo.Client.Http;
 using DaprDynamo.Client.Routing;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.HttpApi.Guard;
+using DaprDynamo.HttpApi.Requests;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Http;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Nodes;
-using DaprDynamo.ServiceDefaults.Guard;
-using DaprDynamo.ServiceDefaults.Requests;
 using Microsoft.AspNetCore.WebUtilities;
 using Microsoft.Net.Http.Headers;
 

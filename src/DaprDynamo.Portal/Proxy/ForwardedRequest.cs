@@ -1,6 +1,6 @@
 using System.Net.Http.Headers;
 using DaprDynamo.Client.Http;
-using DaprDynamo.ServiceDefaults.Guard;
+using DaprDynamo.HttpApi.Guard;
 using Microsoft.Net.Http.Headers;
 
 namespace DaprDynamo.Portal.Proxy;

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Portal.Access;
 using DaprDynamo.ServiceDefaults;
-using DaprDynamo.ServiceDefaults.Guard;
-using DaprDynamo.ServiceDefaults.Requests;
+using DaprDynamo.ServiceDefaults.Credentials;
 using Microsoft.Net.Http.Headers;
 using Yarp.ReverseProxy.Forwarder;
 using Yarp.ReverseProxy.Transforms;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.ServiceDefaults.Requests;
+using DaprDynamo.HttpApi.Requests;
+using DaprDynamo.ServiceDefaults.Credentials;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Net.Http.Headers;
 

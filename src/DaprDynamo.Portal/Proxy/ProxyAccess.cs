@@ -1,7 +1,7 @@
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Portal.Access;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Http;
-using DaprDynamo.ServiceDefaults.Guard;
 using Microsoft.AspNetCore.Authorization;
 
 namespace DaprDynamo.Portal.Proxy;

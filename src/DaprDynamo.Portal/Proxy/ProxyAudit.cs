@@ -1,8 +1,8 @@
 using System.Globalization;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Portal.Audit;
-using DaprDynamo.ServiceDefaults.Guard;
 
 namespace DaprDynamo.Portal.Proxy;
 

@@ -1,11 +1,11 @@
 using System.Net;
 using System.Threading.RateLimiting;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.HttpApi.Guard;
+using DaprDynamo.HttpApi.Watches;
 using DaprDynamo.Portal.Access;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Http;
-using DaprDynamo.ServiceDefaults.Guard;
-using DaprDynamo.ServiceDefaults.Watches;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Net.Http.Headers;
 using Yarp.ReverseProxy.Forwarder;

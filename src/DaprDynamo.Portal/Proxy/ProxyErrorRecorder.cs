@@ -1,5 +1,5 @@
+using DaprDynamo.HttpApi.Requests;
 using DaprDynamo.Portal.Live;
-using DaprDynamo.ServiceDefaults.Requests;
 
 namespace DaprDynamo.Portal.Proxy;
 

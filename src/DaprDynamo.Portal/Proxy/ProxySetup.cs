@@ -1,12 +1,12 @@
 using DaprDynamo.Dapr;
+using DaprDynamo.HttpApi.Guard;
+using DaprDynamo.HttpApi.Requests;
 using DaprDynamo.Portal.Access;
 using DaprDynamo.Portal.Audit;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Nodes;
 using DaprDynamo.Portal.Polling;
-using DaprDynamo.ServiceDefaults.Guard;
-using DaprDynamo.ServiceDefaults.Requests;
 
 namespace DaprDynamo.Portal.Proxy;
 

@@ -2,8 +2,8 @@ using System.Globalization;
 using System.Net.Http.Headers;
 using DaprDynamo.Client.Http;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.ServiceDefaults.Guard;
-using DaprDynamo.ServiceDefaults.Watches;
+using DaprDynamo.HttpApi.Guard;
+using DaprDynamo.HttpApi.Watches;
 using Microsoft.AspNetCore.WebUtilities;
 
 namespace DaprDynamo.Portal.Proxy;

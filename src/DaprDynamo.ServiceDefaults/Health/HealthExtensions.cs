@@ -20,7 +20,7 @@ public static class HealthExtensions
     public const string ReadyPath = Root + "/ready";
 
     /// <summary>The path prefix of both probes.</summary>
-    internal const string Root = "/healthz";
+    public const string Root = "/healthz";
 
     /// <summary>The default timeout of a health check. It ensures that a probe gets a response even if a check hangs.</summary>
     private static readonly TimeSpan DefaultCheckTimeout = TimeSpan.FromSeconds(5);

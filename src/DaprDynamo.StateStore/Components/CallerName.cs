@@ -1,6 +1,6 @@
 using DaprDynamo.Client.Keys;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.ServiceDefaults.Requests;
+using DaprDynamo.ServiceDefaults.Credentials;
 
 namespace DaprDynamo.StateStore.Components;
 

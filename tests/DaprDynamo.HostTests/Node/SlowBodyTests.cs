@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.ServiceDefaults.Guard;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Wire;
 using Microsoft.AspNetCore.Server.Kestrel.Core;

@@ -1,4 +1,4 @@
-using DaprDynamo.ServiceDefaults.Logging;
+using DaprDynamo.HttpApi.Requests;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Xunit;

@@ -1,3 +1,4 @@
+using DaprDynamo.HttpApi;
 using DaprDynamo.ServiceDefaults;
 using DaprDynamo.ServiceDefaults.Options;
 using DaprDynamo.TestKit.InProcess;
@@ -55,7 +56,7 @@ internal sealed class TestHost : IAsyncDisposable
         var builder = CreateBuilder(log, node, options, settings);
         configure?.Invoke(builder);
         var app = builder.Build();
-        app.UseServiceDefaults();
+        app.UseRequestReporting();
         app.MapServiceDefaults();
         map?.Invoke(app);
         await app.StartAsync();

@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using DaprDynamo.ServiceDefaults.Watches;
+using DaprDynamo.HttpApi.Watches;
 using Microsoft.AspNetCore.Builder;
 using Xunit;
 

@@ -1,6 +1,6 @@
 using System.Text;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Portal.Proxy;
-using DaprDynamo.ServiceDefaults.Guard;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Proxy;

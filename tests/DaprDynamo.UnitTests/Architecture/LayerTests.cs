@@ -35,11 +35,8 @@ public partial class LayerTests
             RootFolder, "Caching", "Admin", "Hosting",
         ],
         ["DaprDynamo.Backup"] = ["Text", "Entries", "Transfer", "Files", "Formats"],
-        ["DaprDynamo.ServiceDefaults"] =
-        [
-            "Options", "Credentials", "Startup", "Health", "Telemetry", "Logging", "Guard", "Problems", "Refusals", "Watches", "Requests",
-            "Docs",
-        ],
+        ["DaprDynamo.ServiceDefaults"] = ["Options", "Credentials", "Startup", "Health", "Telemetry", "Logging", "Guard", "Refusals"],
+        ["DaprDynamo.HttpApi"] = ["Guard", "Problems", "Watches", "Requests", "Docs"],
         ["DaprDynamo.Node"] =
         [
             "Configuration", "Access", "Hosting", "Diagnostics", "Telemetry", "PublicApi.Problems", "PublicApi.Admission",

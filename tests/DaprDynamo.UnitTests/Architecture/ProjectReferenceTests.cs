@@ -10,6 +10,7 @@ public class ProjectReferenceTests
         ["DaprDynamo.Contracts"] = [],
         ["DaprDynamo.Core"] = [],
         ["DaprDynamo.ServiceDefaults"] = ["DaprDynamo.Contracts"],
+        ["DaprDynamo.HttpApi"] = ["DaprDynamo.Contracts", "DaprDynamo.ServiceDefaults"],
         ["DaprDynamo.Client"] = ["DaprDynamo.Contracts"],
         ["DaprDynamo.Backup"] = ["DaprDynamo.Contracts", "DaprDynamo.Client"],
         ["DaprDynamo.Dapr"] = ["DaprDynamo.Contracts"],
@@ -18,12 +19,13 @@ public class ProjectReferenceTests
         ["DaprDynamo.Transport"] = ["DaprDynamo.Core", "DaprDynamo.Cluster", "DaprDynamo.Dapr"],
         ["DaprDynamo.Node"] =
         [
-            "DaprDynamo.Contracts", "DaprDynamo.ServiceDefaults", "DaprDynamo.Dapr",
+            "DaprDynamo.Contracts", "DaprDynamo.ServiceDefaults", "DaprDynamo.HttpApi", "DaprDynamo.Dapr",
             "DaprDynamo.Core", "DaprDynamo.Cluster", "DaprDynamo.Storage", "DaprDynamo.Transport",
         ],
         ["DaprDynamo.Portal"] =
         [
             "DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.Backup", "DaprDynamo.ServiceDefaults", "DaprDynamo.Dapr",
+            "DaprDynamo.HttpApi",
             // The portal needs Core to locate keys on the ring and to parse the node addresses in its settings.
             "DaprDynamo.Core",
         ],
@@ -32,7 +34,7 @@ public class ProjectReferenceTests
         [
             // The tool hosts nodes and the portal, but talks to them through their public APIs, never to the engine directly.
             "DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.ServiceDefaults", "DaprDynamo.Node", "DaprDynamo.Portal",
-            "DaprDynamo.Backup", "DaprDynamo.StateStore",
+            "DaprDynamo.Backup", "DaprDynamo.StateStore", "DaprDynamo.HttpApi",
         ],
     };
 

@@ -14,6 +14,7 @@ internal sealed record TypeDependency(string From, string To)
     internal static readonly string[] Projects =
     [
         "DaprDynamo.Contracts", "DaprDynamo.Core", "DaprDynamo.Cluster", "DaprDynamo.Storage", "DaprDynamo.Dapr", "DaprDynamo.Transport",
+        "DaprDynamo.HttpApi",
         "DaprDynamo.ServiceDefaults", "DaprDynamo.Client", "DaprDynamo.Node", "DaprDynamo.Portal", "DaprDynamo.LocalCluster",
         "DaprDynamo.Backup", "DaprDynamo.StateStore",
     ];

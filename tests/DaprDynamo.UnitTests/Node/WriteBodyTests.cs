@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Node.PublicApi.Requests;
-using DaprDynamo.ServiceDefaults.Guard;
 using Xunit;
 
 namespace DaprDynamo.UnitTests.Node;

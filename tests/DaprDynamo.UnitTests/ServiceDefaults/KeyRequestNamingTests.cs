@@ -1,5 +1,6 @@
 using System.Net;
-using DaprDynamo.ServiceDefaults.Requests;
+using DaprDynamo.HttpApi.Requests;
+using DaprDynamo.ServiceDefaults.Credentials;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Xunit;

@@ -1,5 +1,5 @@
 using System.Text;
-using DaprDynamo.ServiceDefaults.Guard;
+using DaprDynamo.HttpApi.Guard;
 using Xunit;
 
 namespace DaprDynamo.UnitTests.ServiceDefaults;

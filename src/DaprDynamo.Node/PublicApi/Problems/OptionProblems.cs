@@ -1,5 +1,5 @@
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.ServiceDefaults.Guard;
+using DaprDynamo.HttpApi.Guard;
 
 namespace DaprDynamo.Node.PublicApi.Problems;
 

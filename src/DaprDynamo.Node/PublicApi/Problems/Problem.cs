@@ -1,6 +1,6 @@
 using System.Text.Json;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.ServiceDefaults.Problems;
+using DaprDynamo.HttpApi.Problems;
 
 namespace DaprDynamo.Node.PublicApi.Problems;
 

@@ -1,5 +1,5 @@
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.ServiceDefaults.Problems;
+using DaprDynamo.HttpApi.Problems;
 
 namespace DaprDynamo.Node.PublicApi.Problems;
 

@@ -2,8 +2,8 @@ using System.Text;
 using System.Text.Json;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Node.PublicApi.Problems;
-using DaprDynamo.ServiceDefaults.Guard;
 using Microsoft.Extensions.Primitives;
 
 namespace DaprDynamo.Node.PublicApi.Requests;

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Text.Json;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Node.PublicApi.Problems;
-using DaprDynamo.ServiceDefaults.Guard;
 using Microsoft.Net.Http.Headers;
 
 namespace DaprDynamo.Node.PublicApi.Requests;

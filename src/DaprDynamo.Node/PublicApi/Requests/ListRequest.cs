@@ -2,10 +2,10 @@ using System.Globalization;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Node.Access;
 using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Problems;
-using DaprDynamo.ServiceDefaults.Guard;
 
 namespace DaprDynamo.Node.PublicApi.Requests;
 

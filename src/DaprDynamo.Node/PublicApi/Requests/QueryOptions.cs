@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Node.PublicApi.Problems;
-using DaprDynamo.ServiceDefaults.Guard;
 using Microsoft.Extensions.Primitives;
 
 namespace DaprDynamo.Node.PublicApi.Requests;

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Node.PublicApi.Problems;
-using DaprDynamo.ServiceDefaults.Guard;
 
 namespace DaprDynamo.Node.PublicApi.Requests;
 

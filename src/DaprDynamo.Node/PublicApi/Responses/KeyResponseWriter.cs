@@ -2,9 +2,9 @@ using System.Globalization;
 using System.Text.Json;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.HttpApi.Problems;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.PublicApi.Requests;
-using DaprDynamo.ServiceDefaults.Problems;
 using Microsoft.Extensions.ObjectPool;
 using OperationStatus = DaprDynamo.Cluster.Messages.OperationStatus;
 

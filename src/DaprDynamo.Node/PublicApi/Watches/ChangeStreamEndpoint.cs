@@ -5,13 +5,13 @@ using System.Text.Json.Serialization.Metadata;
 using DaprDynamo.Cluster.Watches;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Dapr;
+using DaprDynamo.HttpApi.Guard;
+using DaprDynamo.HttpApi.Watches;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.Node.PublicApi.Requests;
 using DaprDynamo.ServiceDefaults;
-using DaprDynamo.ServiceDefaults.Guard;
-using DaprDynamo.ServiceDefaults.Watches;
 
 namespace DaprDynamo.Node.PublicApi.Watches;
 

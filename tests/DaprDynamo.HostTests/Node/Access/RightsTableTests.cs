@@ -1,5 +1,5 @@
 using DaprDynamo.HostTests.Node.Contract;
-using DaprDynamo.ServiceDefaults.Guard;
+using DaprDynamo.HttpApi.Guard;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Node.Access;

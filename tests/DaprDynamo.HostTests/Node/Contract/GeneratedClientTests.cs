@@ -1,6 +1,6 @@
 using System.Reflection;
 using DaprDynamo.HostTests.Documentation;
-using DaprDynamo.ServiceDefaults.Docs;
+using DaprDynamo.HttpApi.Docs;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using NJsonSchema.CodeGeneration.CSharp;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text;
-using DaprDynamo.ServiceDefaults.Guard;
+using DaprDynamo.HttpApi.Guard;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 

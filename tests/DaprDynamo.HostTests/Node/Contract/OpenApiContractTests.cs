@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.ServiceDefaults.Docs;
-using DaprDynamo.ServiceDefaults.Guard;
+using DaprDynamo.HttpApi.Docs;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Wire;
 using NJsonSchema;

@@ -1,4 +1,4 @@
-using DaprDynamo.ServiceDefaults.Guard;
+using DaprDynamo.HttpApi.Guard;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Node.Contract;

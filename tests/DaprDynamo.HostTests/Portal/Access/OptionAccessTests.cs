@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.ServiceDefaults.Docs;
+using DaprDynamo.HttpApi.Docs;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Portal.Access;

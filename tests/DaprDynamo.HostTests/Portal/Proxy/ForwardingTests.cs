@@ -3,7 +3,8 @@ using System.Net;
 using System.Net.Http.Json;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.HostTests.Portal.Access;
-using DaprDynamo.ServiceDefaults.Requests;
+using DaprDynamo.HttpApi.Requests;
+using DaprDynamo.ServiceDefaults.Credentials;
 using Microsoft.AspNetCore.Http;
 using Xunit;
 

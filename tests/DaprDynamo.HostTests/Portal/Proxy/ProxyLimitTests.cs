@@ -2,7 +2,7 @@ using System.Net;
 using System.Text;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.HostTests.Portal.Access;
-using DaprDynamo.ServiceDefaults.Guard;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Wire;
 using Microsoft.AspNetCore.Http;

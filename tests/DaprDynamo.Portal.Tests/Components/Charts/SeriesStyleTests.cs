@@ -1,5 +1,5 @@
+using DaprDynamo.HttpApi.Requests;
 using DaprDynamo.Portal.Components.Charts;
-using DaprDynamo.ServiceDefaults.Requests;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Components.Charts;

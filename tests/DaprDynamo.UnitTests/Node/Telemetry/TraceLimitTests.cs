@@ -1,6 +1,6 @@
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.HttpApi.Requests;
 using DaprDynamo.Node.Telemetry;
-using DaprDynamo.ServiceDefaults.Requests;
 using DaprDynamo.UnitTests.Cluster;
 using Xunit;
 

@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using DaprDynamo.ServiceDefaults.Requests;
+using DaprDynamo.ServiceDefaults.Credentials;
 using DaprDynamo.TestKit.Processes;
 using Microsoft.Playwright;
 using Xunit;

@@ -1,5 +1,5 @@
+using DaprDynamo.HttpApi.Docs;
 using DaprDynamo.Portal.Access;
-using DaprDynamo.ServiceDefaults.Docs;
 using Scalar.AspNetCore;
 
 namespace DaprDynamo.Portal.Components.Pages.Api;

@@ -1,0 +1,61 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Scalar.AspNetCore;
+
+namespace DaprDynamo.HttpApi.Docs;
+
+/// <summary>Serves a host's OpenAPI document and an interactive reference page.</summary>
+public static class ApiDocs
+{
+    /// <summary>The path of the OpenAPI document.</summary>
+    public const string DocumentPath = "/openapi/v1.json";
+
+    /// <summary>The path of the reference page.</summary>
+    public const string PagePath = "/docs";
+
+    /// <summary>
+    /// The key in <c>HttpContext.Items</c> of the nonce that the page's script has. A content security policy must allow that nonce.
+    /// </summary>
+    public const string NonceKey = ScalarOptions.NonceHttpContextItemKey;
+
+    private const string DocumentName = "v1";
+
+    /// <summary>
+    /// Registers the OpenAPI document. It describes the host's typed endpoints, its health endpoints and the given operations.
+    /// </summary>
+    /// <param name="services">The host's services.</param>
+    /// <param name="title">The document's title.</param>
+    /// <param name="version">The product's version.</param>
+    /// <param name="operations">The operations that ASP.NET Core cannot infer from endpoints.</param>
+    public static IServiceCollection AddApiDocs(
+        this IServiceCollection services, string title, string version, IEnumerable<ApiOperation> operations) =>
+        services.AddOpenApi(DocumentName, openApi => openApi
+            .AddSchemaTransformer<EnumSchemas>()
+            .AddDocumentTransformer(async (document, context, cancellationToken) =>
+            {
+                document.Info.Title = title;
+                document.Info.Version = version;
+                await new SchemaGenerator(document, context).AddAllAsync(cancellationToken);
+                ApiDocument.AddOperationsAndSecurity(document, [.. operations, .. HealthDescription.Operations]);
+            }));
+
+    /// <summary>Maps the document and the reference page. The page loads nothing from other origins.</summary>
+    /// <param name="endpoints">The host's route builder.</param>
+    /// <param name="configure">Adjusts the page's options for each request.</param>
+    public static IEndpointConventionBuilder MapApiDocs(
+        this IEndpointRouteBuilder endpoints, Action<ScalarOptions, HttpContext>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(endpoints);
+        var docs = endpoints.MapGroup("");
+        docs.MapOpenApi("/openapi/{documentName}.json");
+        docs.MapScalarApiReference(PagePath, (options, context) =>
+        {
+            options.WithOpenApiRoutePattern(DocumentPath).WithNonce().DisableDefaultFonts().DisableTelemetry()
+                .DisableAgent().DisableMcp().HideClientButton().HideDeveloperTools();
+            configure?.Invoke(options, context);
+        });
+        return docs;
+    }
+}

@@ -1,0 +1,108 @@
+using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.HttpApi.Guard;
+
+namespace DaprDynamo.HttpApi.Docs;
+
+/// <summary>Generates the OpenAPI parameters of an endpoint from <see cref="KeyApiOptions"/>, and supplies their descriptions.</summary>
+internal static class OptionParameters
+{
+    private const string TtlOnWriteDescription =
+        "Seconds until the value expires, from 1 to 315360000 (ten years), or the time at which it expires (RFC 3339, such as "
+        + "'2030-01-31T12:00:00Z'). If omitted, the value never expires, even if it replaces a value with an expiry";
+
+    private static readonly ApiParameter Key = new("key", "The key, percent-encoded: 1 to 1,024 bytes of UTF-8. It may contain slashes");
+
+    /// <summary>Returns the OpenAPI parameters for the options that the given endpoints accept.</summary>
+    /// <param name="endpoints">One endpoint, or several that share a method and a path.</param>
+    internal static IEnumerable<ApiParameter> Of(KeyEndpoint endpoints)
+    {
+        IEnumerable<KeyApiOption> options = KeyApiOptions.All;
+        if ((endpoints & KeyEndpoint.SingleKey) != 0)
+        {
+            yield return Key;
+        }
+        else
+        {
+            // Keep the order in which these endpoints gained their options, because generated clients pass parameters by position.
+            options = options.OrderBy(static option => option.Name == KeyApi.DelimiterParameter)
+                .ThenBy(static option => (option.EndpointsAcceptingInQuery & KeyEndpoint.SingleKey) != 0);
+        }
+
+        foreach (var option in options)
+        {
+            if ((option.EndpointsAcceptingInQuery & endpoints) != 0)
+            {
+                var isNumber = option.Name is KeyApi.QuorumParameter or KeyApi.WaitParameter or KeyApi.LimitParameter;
+                yield return new(option.Name, Describe(option.Name, endpoints), isNumber);
+            }
+
+            if ((option.EndpointsAcceptingInHeader & endpoints) != 0)
+            {
+                yield return new(option.HeaderName!, Describe(option.HeaderName!, endpoints), IsHeader: true);
+            }
+        }
+    }
+
+    private static string Describe(string name, KeyEndpoint endpoint) => name switch
+    {
+        KeyApi.QuorumParameter when endpoint == KeyEndpoint.Batch => "The `quorum` of every operation that does not set its own",
+        KeyApi.ConsistencyParameter when endpoint == KeyEndpoint.Batch => "'strong' makes every `get` linearizable. Writes are unaffected",
+        KeyApi.OverwriteParameter when endpoint == KeyEndpoint.Batch =>
+            "The `overwrite` of every `put` that has neither its own nor a `clock`",
+        KeyApi.TimeToLiveParameter when endpoint == KeyEndpoint.Batch =>
+            "The `ttl` of every `create` and `put` that does not set its own. 'keep' applies only to puts. Gets are unaffected",
+        KeyApi.QuorumParameter when (endpoint & KeyEndpoint.SingleKey) == 0 =>
+            "Number of replicas that must respond for each partition and key, 1 or more. A value above the number of replicas means "
+            + "all replicas. Not valid on a watch",
+        KeyApi.ConsistencyParameter when endpoint.HasFlag(KeyEndpoint.List) =>
+            "Lists only: 'strong' to see every completed conditional write and overwrite. The list is still not a snapshot",
+        KeyApi.QuorumParameter => "Number of nodes that must respond, 1 or more. A value above the number of replicas means all replicas",
+        KeyApi.EncodingParameter => "'base64url' if the key in the path is base64url-encoded",
+        KeyApi.ConsistencyParameter => "'strong' for a linearizable read, which sees every completed conditional write and overwrite",
+        KeyApi.OverwriteParameter =>
+            "'true' for a linearizable write that replaces all values or creates the key. Such a write needs no clock",
+        KeyApi.TimeToLiveParameter when endpoint == KeyEndpoint.Get =>
+            "Extends the expiry to at least this many seconds from now. Values without an expiry are unaffected. "
+            + "To take the seconds from the stored value, send a JSON Pointer (RFC 6901) such as '/seconds'",
+        KeyApi.TimeToLiveParameter when endpoint == KeyEndpoint.Put =>
+            $"{TtlOnWriteDescription}. With 'keep', the new value keeps the expiry of the old value",
+        KeyApi.TimeToLiveParameter => TtlOnWriteDescription,
+        KeyApi.WaitParameter =>
+            "Maximum time to wait for a change, from 1 to 50 seconds. With 'If-None-Match', the request waits until the key's ETag "
+            + "changes. Without that header, the request waits until the key has a value. "
+            + "A node that might miss the change responds with 503",
+        KeyApi.ClockParameter =>
+            "The clock from an earlier read. Only the values that the earlier read returned are deleted. "
+            + "If omitted, all current values are deleted",
+        "If-Match" =>
+            "With one or more ETags, the request succeeds only if the key's current ETag is among them. "
+            + "With '*', it succeeds only if the key has a value. A weak ETag (W/) never matches",
+        "If-None-Match" =>
+            "With '*', the request succeeds only if the key has no value. "
+            + "With one or more ETags, it succeeds only if the key's current ETag is not among them",
+        KeyApi.IdempotencyKeyHeader when endpoint == KeyEndpoint.Batch =>
+            "1 to 255 visible ASCII characters. The header applies to every conditional write or overwrite in the batch that has no "
+            + "`idempotencyKey` of its own. "
+            + "Writes with the same idempotency key and content are executed at most once, even if they are in different batches",
+        KeyApi.IdempotencyKeyHeader =>
+            "1 to 255 visible ASCII characters. Makes a conditional write or an overwrite safe to retry. "
+            + "If you resend the write within ten minutes with the same idempotency key and content, it is executed at most once. "
+            + "The retry returns the outcome of the first attempt. Other writes ignore this header",
+        KeyApi.PrefixParameter => "Only keys that start with this prefix (up to 1,024 bytes of UTF-8)",
+        KeyApi.AfterParameter => "Only keys after this one. Use 'next' from the previous response",
+        KeyApi.LimitParameter => "Maximum number of keys and folders per page, from 1 to 1,000. The default is 100",
+        KeyApi.ValuesParameter =>
+            $"'true' to also return each key's values: each item of 'keys' is then a {ApiSchemas.KeyEntry}. A page holds up to 4 MiB. "
+            + "It can be larger if one key's values alone exceed 4 MiB",
+        KeyApi.AllReplicasParameter =>
+            "'true', together with 'values=true', to read every replica instead of a quorum. Replicas that do not respond are then "
+            + "reported in 'coverage' instead of failing the request. Older nodes ignore this option, and send no 'coverage'",
+        KeyApi.DelimiterParameter =>
+            "Lists only: groups the keys that contain this text after the prefix into folders, which are returned in 'prefixes'. "
+            + "Not valid with 'allReplicas'. Older nodes ignore this option, and send no 'prefixes'",
+        KeyApi.FromParameter => "Watches only: the last event ID, or a list's 'changesFrom'. If omitted, the watch starts now",
+        KeyApi.LastEventIdHeader => "Watches only: the last event ID, sent by a reconnecting browser. Overrides 'from'",
+        KeyApi.DryRunParameter => "'true' to count the keys without deleting them",
+        _ => throw new ArgumentOutOfRangeException(nameof(name), name, "The option has no description."),
+    };
+}
