@@ -12,7 +12,6 @@ public static class BackupJob
     /// <param name="output">The destination, which the caller disposes of. Nothing is written to it before the first page is read.</param>
     /// <param name="options">The keys to back up. The scope must not be <see cref="ReadScope.Quorum"/>, which can miss writes.</param>
     /// <param name="onProgress">Called after each key with the number of keys so far.</param>
-    /// <param name="cancellationToken">Cancels the backup.</param>
     /// <exception cref="DegradedClusterException">The cluster cannot confirm that the backup would be complete.</exception>
     /// <exception cref="DaprDynamoException">A request failed permanently, or kept failing until the retry timeout.</exception>
     /// <exception cref="IOException">The destination could not be written.</exception>

@@ -31,7 +31,6 @@ public sealed class KeyService
     }
 
     /// <summary>Executes an operation on this node, or forwards it to a replica of its key.</summary>
-    /// <param name="operation">The operation.</param>
     /// <param name="response">Grows before the operation loads a large record that its result may contain. If it gets no memory in time,
     /// the operation ends with <see cref="OperationStatus.Overloaded"/> and has changed nothing.</param>
     /// <param name="deadline">When the client stops waiting.</param>
@@ -74,7 +73,6 @@ public sealed class KeyService
     }
 
     /// <summary>Executes operations on any keys, so that all or none of them take effect. It continues if the client disconnects.</summary>
-    /// <param name="transaction">The transaction.</param>
     /// <param name="response">Grows for the values in the result; null if the caller has reserved that memory already.</param>
     /// <param name="deadline">When the client stops waiting.</param>
     /// <exception cref="ArgumentException">There is no operation, or gets are mixed with writes.</exception>
@@ -97,7 +95,6 @@ public sealed class KeyService
     /// <param name="effort">How thorough the scan is.</param>
     /// <param name="consistency">How many replicas must list each partition.</param>
     /// <param name="deadline">When the scan ends. The page reports the partitions that were not read by then.</param>
-    /// <param name="cancellationToken">Cancels the scan.</param>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     public Task<KeyPage> ListKeysAsync(
         Key? prefix, Key? after, int limit, ScanEffort effort, ListConsistency consistency, Deadline deadline,
@@ -116,10 +113,8 @@ public sealed class KeyService
         _scan.ReadListedKeyAsync(key, consistency, deadline, cancellationToken);
 
     /// <summary>Reads a key from all of its replicas that respond, so that the result includes writes that only one of them has.</summary>
-    /// <param name="key">The key.</param>
     /// <param name="downNodeIds">Replicas that the read does not wait for, because the caller already reports them as unread.</param>
     /// <param name="deadline">When the client stops waiting.</param>
-    /// <param name="cancellationToken">Cancels the read.</param>
     /// <returns>The result, and the other replicas that did not contribute to it.</returns>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     public Task<(OperationResult Result, ImmutableArray<string> UnreadReplicaIds)> ReadFromAllReplicasAsync(
@@ -133,11 +128,9 @@ public sealed class KeyService
     /// Reads several keys from all of their replicas that respond. While no node is down, the reads are sent as one batch, which needs
     /// far fewer messages. Only the keys that the batch could not read from every replica are then read individually.
     /// </summary>
-    /// <param name="keys">The keys.</param>
     /// <param name="downNodeIds">Replicas that the reads do not wait for, because the caller already reports them as unread.</param>
     /// <param name="maxBatchSizeBytes">The maximum total size of the values that the batch loads.</param>
     /// <param name="deadline">When the client stops waiting.</param>
-    /// <param name="cancellationToken">Cancels the reads.</param>
     /// <returns>For each key, the result and the other replicas that did not contribute to it.</returns>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     public async Task<(OperationResult Result, ImmutableArray<string> UnreadReplicaIds)[]> ReadManyFromAllReplicasAsync(

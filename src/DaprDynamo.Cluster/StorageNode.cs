@@ -148,10 +148,8 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     public long? ExpiredUpToMs => _node.ClusterTime.Read() is { IsKnown: true } now ? now.UnixTimeMs : null;
 
     /// <summary>Creates a node and starts its background work. It serves clients once <see cref="NotServingReason"/> is null.</summary>
-    /// <param name="options">The engine's settings.</param>
     /// <param name="membership">The node's identity, and how it finds its cluster.</param>
     /// <param name="ports">The store, transport, clock and other dependencies.</param>
-    /// <param name="cancellationToken">Cancels the start.</param>
     /// <exception cref="StoreException">The store could not be read, or failed for a reason other than a full disk.</exception>
     /// <exception cref="MembershipOptionsException">The node should replace a member, but has no way to find the cluster.</exception>
     public static async Task<StorageNode> StartAsync(

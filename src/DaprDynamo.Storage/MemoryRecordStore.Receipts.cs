@@ -7,7 +7,7 @@ namespace DaprDynamo.Storage;
 
 public sealed partial class MemoryRecordStore
 {
-    // The estimated memory of one receipt (stored outcome of an idempotent write), including its index entry.
+    // The estimated memory of one receipt, including its index entry.
     private const long ReceiptSizeBytes = 256;
 
     private readonly ReceiptIndex _receipts = new();

@@ -31,7 +31,6 @@ public sealed partial class MemoryRecordStore : IRecordStore
     private bool _disposed;
 
     /// <summary>Creates an empty store.</summary>
-    /// <param name="space">The partition space.</param>
     /// <param name="generation">The store's generation, at least 1; null for a random one.</param>
     /// <param name="maxSizeBytes">
     /// The size limit for keys and values, in bytes; at least 1. A change that would exceed it fails with <see cref="StoreFullException"/>.

@@ -34,7 +34,6 @@ internal sealed class RecordCache(long maxSizeBytes)
     private readonly Shard[] _shards = [.. Enumerable.Range(0, ShardCount).Select(_ => new Shard(maxSizeBytes / ShardCount / 2))];
 
     /// <summary>Looks up a key's committed record and Paxos register in the cache.</summary>
-    /// <param name="key">The key.</param>
     /// <param name="writeCount">The number of writes to the key's group so far. After a miss, pass it to
     /// <see cref="Offer"/> with the state read from disk, so that a concurrent write is detected.</param>
     public CachedKeyState Find(Key key, out long writeCount)

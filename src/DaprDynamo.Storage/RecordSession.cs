@@ -9,14 +9,14 @@ using DaprDynamo.Storage.Log;
 namespace DaprDynamo.Storage;
 
 /// <summary>
-/// The transaction that changes records, Paxos registers and receipts (stored outcomes of idempotent writes), and commits them to the
-/// write-ahead log. An operation sees the earlier writes of the same transaction. Only the two counts are thread-safe.
+/// The transaction that changes records, Paxos registers and receipts, and commits them to the write-ahead log. An operation sees the
+/// earlier writes of the same transaction. Only the two counts are thread-safe.
 /// </summary>
 internal sealed class RecordSession(
     ReadSession database, WriteAheadLog log, RecordCache cache, CurrentTotals totals, RowFilters filters, StoreExceptionFactory exceptions,
     RecordCounts counts) : IWriteSession
 {
-    // The estimated size of a receipt (stored outcome of an idempotent write), used only to limit the size of a transaction.
+    // The estimated size of a receipt, used only to limit the size of a transaction.
     private const int ReceiptSizeBytes = 64;
 
     // The estimated size of a record in the database, without its key and values.

@@ -27,7 +27,6 @@ internal sealed class AppChannel(SidecarOptions options, AppHealthMonitor health
     /// <param name="pathAndQuery">The path and query string to call.</param>
     /// <param name="body">The buffered request body.</param>
     /// <param name="callerId">The app ID of the calling sidecar, or null if the application invokes itself.</param>
-    /// <param name="cancellationToken">Cancels the call.</param>
     internal async Task<(HttpResponseMessage? Answer, InvocationError? Error)> CallAsync(
         HttpRequest request, string pathAndQuery, byte[] body, string? callerId, CancellationToken cancellationToken)
     {

@@ -3,7 +3,6 @@ using DaprDynamo.Contracts.PublicApi;
 namespace DaprDynamo.Backup.Entries;
 
 /// <summary>A key with its values: the unit that is exported, imported, backed up and restored.</summary>
-/// <param name="Key">The key.</param>
 /// <param name="Values">The key's values. There is at least one, and there are several (siblings) after concurrent writes.</param>
 public sealed record Entry(string Key, IReadOnlyList<EntryValue> Values)
 {

@@ -65,7 +65,6 @@ public sealed class BackupFileWriter : IAsyncDisposable
 
     /// <summary>Writes the end of the file.</summary>
     /// <param name="warnings">Why the backup may lack acknowledged writes; empty if it is complete.</param>
-    /// <param name="cancellationToken">Cancels the write.</param>
     /// <exception cref="IOException">The destination could not be written.</exception>
     public async Task<BackupInfo> CompleteAsync(IReadOnlyList<string> warnings, CancellationToken cancellationToken = default)
     {

@@ -34,7 +34,6 @@ internal sealed class BackupInput : Stream
     internal bool IsGzip { get; }
 
     /// <param name="input">The file, which the caller disposes of.</param>
-    /// <param name="cancellationToken">Cancels the read.</param>
     internal static async Task<BackupInput> OpenAsync(Stream input, CancellationToken cancellationToken)
     {
         var start = new byte[2];

@@ -18,7 +18,6 @@ internal sealed record CsvLayout(char Delimiter, CsvRow Header, IReadOnlyList<Cs
     /// <summary>Finds the layout.</summary>
     /// <param name="sample">The start of the file, in UTF-8.</param>
     /// <param name="options">The key column, and the delimiter if the user named one.</param>
-    /// <param name="cancellationToken">Cancels the search.</param>
     /// <exception cref="ImportException">No row near the start is a header with the key column.</exception>
     internal static async Task<CsvLayout> FindAsync(ReadOnlyMemory<byte> sample, ImportOptions options, CancellationToken cancellationToken)
     {

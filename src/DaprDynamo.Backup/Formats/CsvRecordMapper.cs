@@ -64,7 +64,6 @@ internal sealed partial class CsvRecordMapper
     private static partial Regex RoundedNumber { get; }
 
     /// <summary>Maps a row that is not blank.</summary>
-    /// <param name="row">The row.</param>
     /// <param name="isLast">Whether no other row with content follows.</param>
     internal ParsedRecord Map(CsvRow row, bool isLast)
     {

@@ -18,7 +18,6 @@ internal sealed class DecodedStream(Stream source, TextDecoder decoder) : AsyncR
 
     /// <summary>Returns the start of the text without consuming it. Call it before the first read.</summary>
     /// <param name="minSizeBytes">The size to return at least, unless the text is shorter.</param>
-    /// <param name="cancellationToken">Cancels the read.</param>
     internal async Task<ReadOnlyMemory<byte>> PeekAsync(int minSizeBytes, CancellationToken cancellationToken)
     {
         while (_decoded.WrittenCount < minSizeBytes && !_hasEnded)

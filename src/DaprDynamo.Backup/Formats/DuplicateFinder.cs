@@ -1,9 +1,7 @@
 namespace DaprDynamo.Backup.Formats;
 
 /// <summary>A record whose key occurs earlier in the file.</summary>
-/// <param name="Key">The key.</param>
 /// <param name="Index">The record's number among all records, counting from 0.</param>
-/// <param name="Position">The record's position.</param>
 /// <param name="First">The position of the first record with the key.</param>
 internal readonly record struct DuplicateKey(string Key, int Index, RecordPosition Position, RecordPosition First);
 

@@ -34,7 +34,6 @@ internal sealed class EntryBuilder
     /// <summary>Whether a record without the value's property has the empty string as its value. Otherwise, it is invalid.</summary>
     internal bool AllowsMissingValue { get; init; }
 
-    /// <param name="position">The record's position.</param>
     /// <param name="key">The key, as the file has it.</param>
     /// <param name="record">The whole record, which is an object.</param>
     internal ParsedRecord Build(RecordPosition position, string key, JsonElement record)

@@ -10,14 +10,11 @@ public static class ExportWriter
     private const int FullBufferSizeBytes = 64 * 1024;
 
     /// <summary>Writes an export. If it fails before the first entry, nothing has been written.</summary>
-    /// <param name="entries">The entries.</param>
     /// <param name="output">The destination, which the caller disposes of.</param>
-    /// <param name="format">The format.</param>
     /// <param name="columns">
     /// For CSV, the properties of the values that become columns after the key. If it is empty, values are written as JSON, without loss.
     /// </param>
     /// <param name="onProgress">Called after each key with the number of keys so far.</param>
-    /// <param name="cancellationToken">Cancels the export.</param>
     /// <exception cref="ExportException">The values do not fit <paramref name="columns"/>, or a spreadsheet.</exception>
     /// <exception cref="IOException">The destination could not be written.</exception>
     public static async Task<ExportResult> WriteAsync(

@@ -36,7 +36,6 @@ public static partial class FormulaGuard
     public static string AddForAnyDelimiter(string text) => FormulaStartAfterAnyDelimiter.Replace(text, "'");
 
     /// <summary>Guards a cell. A negative number is left alone, so that a spreadsheet can calculate with it.</summary>
-    /// <param name="text">The cell's text.</param>
     /// <param name="isFirstInRow">
     /// Whether the cell starts its row. It is then guarded even if it is a number, because a spreadsheet that does not split at commas
     /// joins it with the cells that follow.

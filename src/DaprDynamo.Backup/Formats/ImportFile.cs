@@ -40,7 +40,6 @@ public sealed class ImportFile : IAsyncDisposable
     /// <param name="input">The file or pipe. The caller disposes of it after the result.</param>
     /// <param name="options">How to read the file.</param>
     /// <param name="onProgress">Called after each record with the number of records so far.</param>
-    /// <param name="cancellationToken">Cancels the check.</param>
     /// <exception cref="ImportException">The file cannot be read to its end. Invalid records cause no exception.</exception>
     /// <exception cref="IOException">The file could not be read, or a temporary file could not be written.</exception>
     public static async Task<ImportFile> CheckAsync(

@@ -4,7 +4,6 @@ using DaprDynamo.Contracts.PublicApi;
 namespace DaprDynamo.Backup.Formats;
 
 /// <summary>A property at the top level of a record.</summary>
-/// <param name="Name">The property's name.</param>
 /// <param name="ObjectCount">The number of objects in the property's array; 0 if the value is no array.</param>
 internal readonly record struct OutlineProperty(string Name, int ObjectCount);
 

@@ -4,7 +4,6 @@ using System.Text.Json;
 namespace DaprDynamo.Backup.Formats;
 
 /// <summary>A record of a JSON file.</summary>
-/// <param name="Position">The record's position.</param>
 /// <param name="Json">One valid JSON value. Reading the next record overwrites it.</param>
 internal readonly record struct JsonRecord(RecordPosition Position, ReadOnlyMemory<byte> Json);
 

@@ -37,7 +37,6 @@ internal sealed class JsonScanner(Stream text, ImportOptions options)
 
     /// <summary>Reads the value that starts at the byte which <see cref="SkipWhiteSpaceAsync"/> has returned.</summary>
     /// <param name="item">The value's number in its array; null if it is not in one.</param>
-    /// <param name="cancellationToken">Cancels the read.</param>
     /// <exception cref="ImportException">The value is not valid JSON, or is too large.</exception>
     internal async ValueTask ReadValueAsync(long? item, CancellationToken cancellationToken)
     {

@@ -5,7 +5,6 @@ using DaprDynamo.Contracts.PublicApi;
 namespace DaprDynamo.Backup.Formats;
 
 /// <summary>One record of a file: either an entry, or the reason why the record cannot be imported.</summary>
-/// <param name="Position">The record's position.</param>
 /// <param name="Entry">The entry; null if the record has a problem.</param>
 /// <param name="Problem">The problem, in complete sentences; null if the record is valid.</param>
 internal readonly record struct ParsedRecord(RecordPosition Position, Entry? Entry, string? Problem)

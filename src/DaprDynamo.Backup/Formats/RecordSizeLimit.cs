@@ -22,7 +22,6 @@ internal readonly record struct RecordSizeLimit(int SizeBytes)
 
     internal static RecordSizeLimit For(ImportOptions options) => options.KeyField is null ? ForExports : ForRecords;
 
-    /// <param name="position">The record's position.</param>
     /// <param name="advice">Sentences that start with a space; may be empty.</param>
     internal ImportException Exceeded(RecordPosition position, string advice) =>
         new(position, $"The record is longer than {this}, but a value can have at most {KeyApi.MaxValueSizeBytes / MiB} MiB.{advice}");

@@ -4,7 +4,6 @@ namespace DaprDynamo.Backup.Text;
 public static class CountText
 {
     /// <summary>Returns a count with a singular or plural noun, such as "1 request" or "1,204 requests".</summary>
-    /// <param name="count">The count.</param>
     /// <param name="noun">The singular of a noun whose plural only adds an s.</param>
     public static string Of(long count, string noun) => FormattableString.Invariant($"{count:N0} {noun}{(count == 1 ? "" : "s")}");
 

@@ -25,7 +25,6 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
     internal bool HasReachedCluster => _hasReachedCluster;
 
     /// <summary>Writes the entries.</summary>
-    /// <param name="entries">The entries.</param>
     /// <param name="record">Receives the outcomes of each attempt, so that they are counted even if a later attempt fails.</param>
     /// <param name="cancellationToken">Cancels the requests. Writes may still take effect.</param>
     /// <exception cref="DaprDynamoException">A write failed permanently, or kept failing until the retry timeout.</exception>

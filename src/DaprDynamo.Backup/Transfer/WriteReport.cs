@@ -53,7 +53,6 @@ public sealed record WriteReport
 }
 
 /// <summary>An entry that was not written, because the store does not accept it.</summary>
-/// <param name="Key">The entry's key.</param>
 /// <param name="Line">The entry's line in the input file; null if it has none.</param>
 /// <param name="Reason">Why the entry was rejected, as a sentence.</param>
 public sealed record Rejection(string Key, long? Line, string Reason);

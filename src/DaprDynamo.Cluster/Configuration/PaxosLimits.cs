@@ -26,6 +26,6 @@ public sealed record PaxosLimits
     /// </summary>
     public long ReceiptRetentionMs { get; init; } = 10 * 60 * 1000;
 
-    /// <summary>How many receipts (stored outcomes of idempotent writes) are transferred, or checked for expiry, in one step.</summary>
+    /// <summary>How many receipts are transferred, or checked for expiry, in one step.</summary>
     public int ReceiptsPerPage { get; init; } = 2_000;
 }

@@ -52,7 +52,6 @@ public sealed class OperationTrace
 
     /// <summary>Starts to trace an operation.</summary>
     /// <param name="observer">Receives the completed trace; null if tracing is disabled.</param>
-    /// <param name="operation">The operation.</param>
     /// <param name="isForwarded">See <see cref="IsForwarded"/>.</param>
     /// <param name="mayRecordCalls">
     /// False to record no calls, because another operation of the same batch records their shared messages.

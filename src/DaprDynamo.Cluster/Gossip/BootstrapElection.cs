@@ -12,7 +12,6 @@ namespace DaprDynamo.Cluster.Gossip;
 /// </summary>
 /// <param name="table">The source of this node's ID and address.</param>
 /// <param name="session">A random number that identifies this run of the process.</param>
-/// <param name="time">The clock.</param>
 internal sealed class BootstrapElection(MemberTable table, ulong session, TimeProvider time)
 {
     /// <summary>
@@ -117,7 +116,6 @@ internal sealed class BootstrapElection(MemberTable table, ulong session, TimePr
     }
 
     /// <summary>Records the nodes that a response reports, and releases this node's vote if its candidate has withdrawn.</summary>
-    /// <param name="response">The response.</param>
     /// <param name="sentAt">The timestamp at which the request was sent.</param>
     internal void RecordResponse(ClusterNotFound response, long sentAt)
     {

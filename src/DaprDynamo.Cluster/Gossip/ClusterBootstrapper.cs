@@ -30,7 +30,6 @@ internal sealed class ClusterBootstrapper(
 
     /// <summary>Runs one round of the search: contacts the seeds, then joins a cluster, creates one, or keeps waiting.</summary>
     /// <param name="round">The number of this round, starting at 1.</param>
-    /// <param name="stopping">Cancels the operation.</param>
     /// <returns>Whether the node now belongs to a cluster, and if not, why.</returns>
     internal async Task<StepResult> RunRoundAsync(int round, CancellationToken stopping)
     {

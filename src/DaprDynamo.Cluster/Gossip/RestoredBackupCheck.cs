@@ -171,7 +171,6 @@ internal sealed class RestoredBackupCheck(
     /// </summary>
     /// <param name="pullAsync">Pulls a member's membership entries without pushing this node's. Returns whether the member
     /// responded.</param>
-    /// <param name="stopping">Cancels the operation.</param>
     internal async Task RunAsync(Func<string, Task<bool>> pullAsync, CancellationToken stopping)
     {
         while (!IsCompleted)

@@ -12,7 +12,6 @@ internal sealed class RollbackProbe(NodeContext node, ReplicaClient replicas)
     /// node serve clients: a member that responds later can still reveal a rollback.
     /// </summary>
     /// <param name="pullAsync">Pulls a member's membership entries, and returns whether the member responded.</param>
-    /// <param name="stopping">Cancels the operation.</param>
     /// <returns>Whether enough members responded that at least one of them knows of this node's previous run.</returns>
     internal async Task<bool> PullFromPeersAsync(Func<string, Task<bool>> pullAsync, CancellationToken stopping)
     {

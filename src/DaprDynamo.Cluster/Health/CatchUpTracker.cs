@@ -37,7 +37,6 @@ internal sealed class CatchUpTracker(NodeContext node, TransferLedger ledger, Pe
 
     /// <summary>Runs the background loop that tracks whether the node has received the writes that it missed during an outage.</summary>
     /// <param name="isOtherwiseReady">Whether the node has joined, holds its partitions and reaches enough members.</param>
-    /// <param name="stopping">Cancels the loop.</param>
     internal async Task RunAsync(Func<bool> isOtherwiseReady, CancellationToken stopping)
     {
         // Start the first attempt to catch up on missed writes. After a restart, every anti-entropy comparison since startup counts towards

@@ -22,7 +22,6 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
     /// <param name="effort">How complete the page must be.</param>
     /// <param name="consistency">Overrides R.</param>
     /// <param name="deadline">When to stop. Partitions that have not been read by then are reported as missing or uncertain.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
     internal async Task<KeyPage> ReadPageAsync(
         ListKeys request, ScanEffort effort, ListConsistency consistency, Deadline deadline, CancellationToken cancellationToken)
     {
@@ -48,10 +47,8 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
         ReadListedKeyAsync(node.Members.Current, key, consistency, deadline, cancellationToken);
 
     /// <summary>Reads a key from all of its replicas that respond.</summary>
-    /// <param name="key">The key.</param>
     /// <param name="downNodeIds">Replicas that the read does not wait for, because the caller already reports them as unread.</param>
     /// <param name="deadline">When to stop.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The result, and the other replicas that did not contribute to it.</returns>
     internal async Task<(OperationResult Result, ImmutableArray<string> UnreadReplicaIds)> ReadFromAllReplicasAsync(
         Key key, IReadOnlySet<string> downNodeIds, Deadline deadline, CancellationToken cancellationToken)

@@ -29,7 +29,6 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
     /// <param name="consistency">Overrides R.</param>
     /// <param name="deadline">When to stop. Each round gets half of the remaining time, so that another member can be asked if one
     /// hangs.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
     internal async Task<KeyPageMerger> QueryAsync(
         ClusterView view, ListKeys query, ScanEffort effort, ListConsistency consistency, Deadline deadline,
         CancellationToken cancellationToken)

@@ -66,10 +66,7 @@ internal sealed class DiskWatermarks
     internal bool HasPurged => HasPurgedSince(long.MinValue);
 
     /// <summary>Loads the watermarks, and makes this start a <see cref="RestorePoint"/> for each peer that has no earlier one.</summary>
-    /// <param name="store">The node's store.</param>
     /// <param name="savedView">The persisted membership; null if the node has never belonged to a cluster.</param>
-    /// <param name="selfId">This node's ID.</param>
-    /// <param name="cancellationToken">Cancels the read.</param>
     internal static async Task<DiskWatermarks> OpenAsync(
         IRecordStore store, ClusterView? savedView, string selfId, CancellationToken cancellationToken)
     {

@@ -6,7 +6,6 @@ namespace DaprDynamo.Cluster.Membership;
 
 /// <summary>Resolves a DNS name to its addresses, in the same order on every node. Returns an empty list for an unknown name.</summary>
 /// <param name="host">The DNS name.</param>
-/// <param name="cancellationToken">Cancels the operation.</param>
 public delegate Task<IReadOnlyList<string>> HostResolver(string host, CancellationToken cancellationToken);
 
 /// <summary>

@@ -12,7 +12,6 @@ public sealed class FixedSeeds(IReadOnlyList<Seed> seeds, bool isSelfFirst) : ID
 
     /// <summary>Parses a configured seed list and removes this node from it, so that all nodes can use the same list.</summary>
     /// <param name="seeds">The seeds, in the format of <see cref="Seed.TryParse"/>.</param>
-    /// <param name="selfId">This node's ID.</param>
     /// <param name="ownAddress">This node's address.</param>
     /// <exception cref="ArgumentException">A seed is malformed.</exception>
     public static FixedSeeds Create(IReadOnlyList<string> seeds, string selfId, Uri ownAddress)

@@ -14,7 +14,6 @@ public interface IBootstrapRegistry
     /// still exist, the registry accepts no other node.
     /// </summary>
     /// <param name="hasUnresponsiveSeeds">Whether some seeds did not respond. They may belong to an existing cluster.</param>
-    /// <param name="cancellationToken">Cancels the operation.</param>
     /// <returns>Whether this node may create the cluster.</returns>
     Task<Approval> RegisterAsync(bool hasUnresponsiveSeeds, CancellationToken cancellationToken);
 }

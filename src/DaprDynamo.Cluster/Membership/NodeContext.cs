@@ -9,12 +9,10 @@ namespace DaprDynamo.Cluster.Membership;
 
 /// <summary>The dependencies that all components of a node share: membership, options, clocks, statistics and logging.</summary>
 /// <param name="members">The member records, including this node's.</param>
-/// <param name="options">The engine's options.</param>
 /// <param name="time">The source of local time and timers.</param>
 /// <param name="clusterTime">The time by which values expire.</param>
 /// <param name="session">A random number that identifies this run of the process.</param>
 /// <param name="disk">The health of the node's disk.</param>
-/// <param name="logger">The node's logger.</param>
 internal sealed class NodeContext(
     MemberTable members, StorageNodeOptions options, TimeProvider time, ClusterTime clusterTime, ulong session, DiskHealth disk,
     ILogger logger)

@@ -6,7 +6,6 @@ namespace DaprDynamo.Cluster.Membership;
 
 /// <summary>The membership state that a node persists across restarts.</summary>
 /// <param name="SelfId">The ID of the node that owns the data directory. No other node may use the directory.</param>
-/// <param name="ClusterId">The cluster ID.</param>
 /// <param name="Members">The member records.</param>
 /// <param name="MayRejoin">
 /// Whether the node started with this directory after it had left or been removed, and has not rejoined yet.
@@ -16,10 +15,8 @@ internal sealed record SavedMembership(string SelfId, string ClusterId, IReadOnl
     private const string MetadataName = "membership";
 
     /// <summary>Reads the membership state that the node saved before it last stopped.</summary>
-    /// <param name="store">The node's store.</param>
     /// <param name="selfId">This node's ID. The old format does not record which node saved the state, so this ID is assumed for
     /// it.</param>
-    /// <param name="cancellationToken">Cancels the read.</param>
     /// <returns>The state; null if none was saved.</returns>
     internal static async Task<SavedMembership?> ReadAsync(IRecordStore store, string selfId, CancellationToken cancellationToken)
     {

@@ -135,7 +135,6 @@ internal sealed class TransferLedger
 
     /// <summary>Records that a task has copied a partition. Does nothing if another task has replaced that task.</summary>
     /// <param name="copyingTask">The task that copied the partition.</param>
-    /// <param name="partition">The partition.</param>
     /// <param name="sizeBytesDone">The total number of bytes that the task has copied.</param>
     /// <param name="wasEmpty">
     /// Whether the partition was empty. If so, the progress is not persisted, because repeating the copy is cheaper than the disk write.

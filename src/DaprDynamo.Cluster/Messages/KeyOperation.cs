@@ -6,7 +6,6 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Cluster.Messages;
 
 /// <summary>A client's operation on one key.</summary>
-/// <param name="Key">The key.</param>
 /// <param name="Quorum">How many replicas must respond, 1 or more. A value above N means N, and null means the cluster's default.</param>
 public abstract record KeyOperation(Key Key, int? Quorum)
 {
@@ -42,7 +41,6 @@ public abstract record KeyOperation(Key Key, int? Quorum)
 }
 
 /// <summary>Reads a key's values.</summary>
-/// <param name="Key">The key.</param>
 /// <param name="Quorum">How many replicas must respond; see <see cref="KeyOperation"/>.</param>
 public sealed record ReadKey(Key Key, int? Quorum) : KeyOperation(Key, Quorum)
 {
@@ -59,7 +57,6 @@ public sealed record ReadKey(Key Key, int? Quorum) : KeyOperation(Key, Quorum)
 }
 
 /// <summary>Replaces or deletes the values that the client has seen.</summary>
-/// <param name="Key">The key.</param>
 /// <param name="Quorum">How many replicas must respond; see <see cref="KeyOperation"/>.</param>
 /// <param name="Value">JSON text in UTF-8; null to delete.</param>
 /// <param name="Seen">The client's causal context; null to use the context of the read that checks the condition.</param>

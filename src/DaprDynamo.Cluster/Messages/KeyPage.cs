@@ -30,7 +30,6 @@ public sealed record KeyPage(ImmutableArray<ListedKey> Keys, Key? ContinueAfter,
 }
 
 /// <summary>A key that has a value, as reported by one replica.</summary>
-/// <param name="Key">The key.</param>
 /// <param name="SiblingCount">How many values it has, 1 or more.</param>
 /// <param name="SizeBytes">The total size of its values, in bytes.</param>
 /// <param name="ChangedAtMs">When the replica last changed it, in milliseconds since 1970 by its own clock.</param>

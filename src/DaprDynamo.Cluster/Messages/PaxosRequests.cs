@@ -14,12 +14,11 @@ internal interface IAcceptorRequest
 /// Paxos phase 1: asks an acceptor to promise a ballot, and to return the key's Paxos state (register) and record. Without a ballot it is a
 /// plain read.
 /// </summary>
-/// <param name="Key">The key.</param>
 /// <param name="Ballot">The ballot; <see cref="Core.Paxos.Ballot.None"/> to promise nothing.</param>
 internal sealed record PrepareRequest(Key Key, Ballot Ballot)
     : PeerRequest(RequestPriority.Client, maxEpochLag: 1, readsStoredData: true), IAcceptorRequest
 {
-    /// <summary>The IDs of the idempotent requests whose stored outcomes (receipts) the acceptor should return.</summary>
+    /// <summary>The IDs of the idempotent requests whose receipts the acceptor should return.</summary>
     public ImmutableArray<ulong> RequestIds { get; init; } = [];
 
     /// <summary>
@@ -30,8 +29,6 @@ internal sealed record PrepareRequest(Key Key, Ballot Ballot)
 }
 
 /// <summary>Paxos phase 2: asks an acceptor to persist a proposal, without showing it to readers.</summary>
-/// <param name="Key">The key.</param>
-/// <param name="Proposal">The proposal.</param>
 /// <param name="Basis">
 /// A summary of the record against which the proposer evaluated the writes' conditions. Null if the proposal may already be chosen: it must
 /// then be accepted even if the key has been written since.
@@ -49,8 +46,6 @@ internal sealed record AcceptRequest(Key Key, Proposal Proposal, ProposalBasis? 
 /// Tells a replica that a Paxos proposal is chosen. The replica merges the proposed record into its own, and stores the proposal's receipts
 /// (outcomes of idempotent writes).
 /// </summary>
-/// <param name="Key">The key.</param>
-/// <param name="Proposal">The proposal.</param>
 /// <param name="ReceiverClockReading">A timestamp on the receiver's clock, by which it rejects a request that is too old; see
 /// <see cref="ClockEcho"/>.</param>
 internal sealed record CommitRequest(Key Key, Proposal Proposal, ClockEcho ReceiverClockReading)
@@ -59,17 +54,14 @@ internal sealed record CommitRequest(Key Key, Proposal Proposal, ClockEcho Recei
 /// <summary>
 /// Like <see cref="CommitRequest"/>, for a replica that has accepted the proposal. If it has not, it rejects the request.
 /// </summary>
-/// <param name="Key">The key.</param>
-/// <param name="Id">The proposal's ID.</param>
 /// <param name="ReceiverClockReading">See <see cref="ClockEcho"/>.</param>
 internal sealed record CommitByIdRequest(Key Key, ProposalId Id, ClockEcho ReceiverClockReading)
     : ExpiringRequest(maxEpochLag: 1, readsStoredData: true), IAcceptorRequest;
 
 /// <summary>
-/// Asks for one page of a partition's receipts (stored outcomes of idempotent writes). It is sent only to a member that has set
-/// <see cref="RecordsPulled.HasReceipts"/> in its response.
+/// Asks for one page of a partition's receipts. It is sent only to a member that has set <see cref="RecordsPulled.HasReceipts"/> in its
+/// response.
 /// </summary>
-/// <param name="Partition">The partition.</param>
 /// <param name="AfterPosition">The ring position of the previous page's last receipt; 0 for the first page.</param>
 /// <param name="AfterRequestId">The request ID of that receipt; 0 for the first page.</param>
 internal sealed record PullReceipts(int Partition, ulong AfterPosition, ulong AfterRequestId)

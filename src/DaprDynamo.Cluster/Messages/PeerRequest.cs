@@ -9,7 +9,6 @@ namespace DaprDynamo.Cluster.Messages;
 public abstract record PeerRequest
 {
     /// <summary>Sets the properties that are fixed for each kind of request.</summary>
-    /// <param name="priority">The request's priority.</param>
     /// <param name="maxEpochLag">
     /// How many ring epochs the sender may be behind. Only adjacent epochs are compatible, so requests on behalf of clients allow 1.
     /// Background work allows 0, because it can wait for gossip. Requests that do not depend on the ring allow any number.

@@ -22,7 +22,6 @@ public abstract record ExpiringRequest : PeerRequest
 }
 
 /// <summary>Reads the receiver's record of a key. A fallback node includes its hints.</summary>
-/// <param name="Key">The key.</param>
 internal sealed record ReadReplica(Key Key) : PeerRequest(RequestPriority.Client, maxEpochLag: 1, readsStoredData: true)
 {
     /// <summary>Whether a record that the receiver may have lost is reported as corrupt. Otherwise it looks like a deleted one.</summary>
@@ -30,7 +29,6 @@ internal sealed record ReadReplica(Key Key) : PeerRequest(RequestPriority.Client
 }
 
 /// <summary>Merges a record into the receiver's replica. The receiver responds once the result is durable.</summary>
-/// <param name="Key">The key.</param>
 /// <param name="Versions">The record.</param>
 /// <param name="Cause">Why the record is sent. A busy node rejects background merges, but not client writes.</param>
 /// <param name="ReceiverClockReading">A reading of the receiver's clock, by which the receiver detects a long-delayed message; see
@@ -40,7 +38,6 @@ internal sealed record MergeReplica(Key Key, DottedVersionVectorSet Versions, Me
 
 /// <summary>Stores a hint on a fallback node, which delivers it when the unreachable replica returns (Dynamo, section 4.6).</summary>
 /// <param name="OwnerId">The replica that cannot be reached.</param>
-/// <param name="Key">The key.</param>
 /// <param name="Versions">The record.</param>
 /// <param name="ReceiverClockReading">An earlier reading of the receiver's clock, from which the receiver bounds the record's age; see
 /// <see cref="ClockEcho"/>.</param>
@@ -48,7 +45,6 @@ internal sealed record StoreHint(string OwnerId, Key Key, DottedVersionVectorSet
     : ExpiringRequest(maxEpochLag: 1);
 
 /// <summary>Forwards a client's operation to a replica of its key, which then coordinates it.</summary>
-/// <param name="Operation">The operation.</param>
 /// <param name="Id">Identifies the request, so that a duplicate is not executed again.</param>
 /// <param name="ReceiverClockReading">An earlier reading of the receiver's clock, from which the receiver bounds the request's age; see
 /// <see cref="ClockEcho"/>.</param>
@@ -71,11 +67,9 @@ public sealed record Ping() : PeerRequest(RequestPriority.Heartbeat, allowsNonMe
 }
 
 /// <summary>Anti-entropy, step 1: compares the Merkle tree roots of some partitions with the receiver's.</summary>
-/// <param name="Roots">The sender's roots.</param>
 internal sealed record CompareRoots(ImmutableArray<PartitionRoot> Roots) : PeerRequest(readsStoredData: true);
 
 /// <summary>Anti-entropy, step 2: compares the records in some leaves of a partition's Merkle tree, within a key range.</summary>
-/// <param name="Partition">The partition.</param>
 /// <param name="Leaves">A bit mask that selects among the <see cref="HashTree.LeafCount"/> leaves.</param>
 /// <param name="After">The exclusive start of the range; null for the start of the partition.</param>
 /// <param name="UpTo">The inclusive end of the range; null for the end of the partition.</param>
@@ -87,7 +81,6 @@ internal sealed record CompareKeys(int Partition, ulong Leaves, Key? After, Key?
 /// Reaping, phase 1: asks the receiver whether each tombstone may be purged (<see cref="TombstoneVerdict"/>). The receiver also starts to
 /// block older versions of those keys, so that they cannot return while the tombstones are reaped.
 /// </summary>
-/// <param name="Tombstones">The tombstones.</param>
 internal sealed record ConfirmTombstones(ImmutableArray<Tombstone> Tombstones)
     : PeerRequest(maxEpochLag: 0, readsStoredData: true);
 
@@ -95,7 +88,6 @@ internal sealed record ConfirmTombstones(ImmutableArray<Tombstone> Tombstones)
 /// Reaping, phase 2: all members have agreed that the tombstones may be purged. The receiver removes each one unless its record has
 /// changed.
 /// </summary>
-/// <param name="Tombstones">The tombstones.</param>
 internal sealed record ReapTombstones(ImmutableArray<Tombstone> Tombstones) : PeerRequest(readsStoredData: true)
 {
     /// <summary>
@@ -147,7 +139,6 @@ internal sealed record BeginRebalance : PeerRequest
 }
 
 /// <summary>Requests one page of the records of a partition that the sender is copying.</summary>
-/// <param name="Partition">The partition.</param>
 /// <param name="After">The last key of the previous page; null for the first page.</param>
 internal sealed record PullRecords(int Partition, Key? After) : PeerRequest(maxEpochLag: 0, readsStoredData: true)
 {
@@ -159,7 +150,6 @@ internal sealed record PullRecords(int Partition, Key? After) : PeerRequest(maxE
 }
 
 /// <summary>Lists the receiver's keys that have a value in some partitions, in the order of their bytes.</summary>
-/// <param name="Partitions">The partitions.</param>
 /// <param name="Prefix">The keys' prefix; null for all keys.</param>
 /// <param name="After">Only keys after this one; null for the first.</param>
 /// <param name="Limit">The maximum number of keys, from 1 to 500.</param>
@@ -217,22 +207,17 @@ internal enum MergeCause
 }
 
 /// <summary>The root of one partition's hash tree.</summary>
-/// <param name="Partition">The partition.</param>
-/// <param name="Root">The root.</param>
 internal readonly record struct PartitionRoot(int Partition, ulong Root);
 
 /// <summary>The leaves of one partition's hash tree.</summary>
-/// <param name="Partition">The partition.</param>
 /// <param name="Leaves">The leaves, <see cref="HashTree.LeafCount"/> of them.</param>
 internal readonly record struct PartitionLeaves(int Partition, ImmutableArray<ulong> Leaves);
 
 /// <summary>The digest of a node's record of one key.</summary>
-/// <param name="Key">The key.</param>
 /// <param name="Digest">See <see cref="RecordDigest"/>.</param>
 public readonly record struct KeyDigest(Key Key, ulong Digest);
 
 /// <summary>A key whose values are all deleted or expired.</summary>
-/// <param name="Key">The key.</param>
 /// <param name="Versions">The key's causal context and its expired siblings, without their values.</param>
 public readonly record struct Tombstone(Key Key, DottedVersionVectorSet Versions);
 

@@ -44,9 +44,7 @@ internal sealed record AcceptorResponse(bool IsGranted, Ballot Promised) : PeerR
     /// </summary>
     public bool HasCompletePartitionCopy { get; init; }
 
-    /// <summary>
-    /// The receipts (stored outcomes of idempotent writes) that the acceptor has for <see cref="PrepareRequest.RequestIds"/>.
-    /// </summary>
+    /// <summary>The receipts that the acceptor has for <see cref="PrepareRequest.RequestIds"/>.</summary>
     public ImmutableArray<Receipt> Receipts { get; init; } = [];
 
     /// <summary>
@@ -75,7 +73,6 @@ internal sealed record HintsCounted(long Count) : PeerResponse
 }
 
 /// <summary>The response to <see cref="CoordinateOperation"/>.</summary>
-/// <param name="Result">The operation's result.</param>
 internal sealed record OperationCoordinated(OperationResult Result) : PeerResponse;
 
 /// <summary>The response to <see cref="RequestBundle"/>.</summary>
@@ -158,15 +155,11 @@ internal sealed record RecordsPulled(ImmutableArray<KeyValuePair<Key, DottedVers
     /// </summary>
     public ulong HighestDroppedBallotNumber { get; init; }
 
-    /// <summary>
-    /// Whether the partition has receipts (stored outcomes of idempotent writes), which the requester must pull next. Set on the last page
-    /// only.
-    /// </summary>
+    /// <summary>Whether the partition has receipts, which the requester must pull next. Set on the last page only.</summary>
     public bool HasReceipts { get; init; }
 }
 
 /// <summary>The response to <see cref="ListKeys"/>.</summary>
-/// <param name="Keys">The keys.</param>
 /// <param name="ScannedUpTo">
 /// If the scan stopped before the limit and before the end of the partitions, the key up to which the list is complete. Otherwise null.
 /// </param>

@@ -30,10 +30,8 @@ internal sealed record BeginAttempt(Key Key) : TransactionStep(Key);
 internal sealed record RenewAttempt(Key Key, ulong AttemptId) : TransactionStep(Key);
 
 /// <summary>A step that evaluates the transaction's operations on its key.</summary>
-/// <param name="Key">The key.</param>
 /// <param name="AttemptId">The attempt; 0 if the step locks nothing.</param>
 /// <param name="StartOrder">See <see cref="Intent.StartOrder"/>.</param>
-/// <param name="Operations">The operations.</param>
 internal abstract record EvaluatingStep(Key Key, ulong AttemptId, ulong StartOrder, ImmutableArray<TransactionOperation> Operations)
     : TransactionStep(Key)
 {
@@ -70,13 +68,10 @@ internal sealed record Decide(Key Key, ulong AttemptId, ulong StartOrder, Immuta
 /// </summary>
 /// <param name="Key">The anchor.</param>
 /// <param name="AttemptId">The intent's attempt.</param>
-/// <param name="IntentId">The intent.</param>
 /// <param name="IsByOlder">Whether the intent blocks a transaction that is at least as old.</param>
 internal sealed record AskOutcome(Key Key, ulong AttemptId, ulong IntentId, bool IsByOlder) : TransactionStep(Key);
 
 /// <summary>Commits an attempt's intent or decision, or removes its intent. After a commit, a majority stores the write.</summary>
-/// <param name="Key">The key.</param>
-/// <param name="AttemptId">The attempt.</param>
 /// <param name="IntentId">The intent; 0 for the decision, or to abort any intent of the attempt.</param>
 /// <param name="IsCommitted">Whether the proposal takes effect.</param>
 internal sealed record Resolve(Key Key, ulong AttemptId, ulong IntentId, bool IsCommitted) : TransactionStep(Key)

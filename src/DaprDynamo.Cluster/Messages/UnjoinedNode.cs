@@ -3,7 +3,6 @@ using DaprDynamo.Cluster.Messages.Wire;
 namespace DaprDynamo.Cluster.Messages;
 
 /// <summary>Describes a node that has not joined a cluster yet, as exchanged during bootstrap.</summary>
-/// <param name="NodeId">Its ID.</param>
 /// <param name="Address">Where peers reach it.</param>
 /// <param name="Session">A random ID chosen at startup. It lets a node recognize itself behind any seed address.</param>
 /// <param name="IsFirstSeed">

@@ -12,7 +12,6 @@ internal static class CoordinatorRules
     /// because its sidecar restarted, may already receive requests again while it cannot send any.
     /// </summary>
     /// <param name="view">The cluster.</param>
-    /// <param name="operation">The operation.</param>
     /// <param name="isSloppy">Whether fallbacks count towards a write quorum.</param>
     /// <param name="isReachable">Whether the coordinator reaches a member; true for itself.</param>
     internal static bool ReachesQuorum(ClusterView view, KeyOperation operation, bool isSloppy, Func<string, bool> isReachable)

@@ -10,7 +10,6 @@ namespace DaprDynamo.Cluster.Operations;
 /// Computes what a client's quorum write does to the coordinator's record. It has no side effects, because the store may run the
 /// computation more than once.
 /// </summary>
-/// <param name="write">The write.</param>
 /// <param name="read">The result of the quorum read that checked its condition; null if it has no condition.</param>
 /// <param name="seen">The causal context of the values that the write replaces.</param>
 /// <param name="now">The cluster time, which determines the expired values.</param>

@@ -31,7 +31,6 @@ internal sealed class AcceptPhase(AcceptorClient acceptors)
     }
 
     /// <summary>Proposes a change of <see cref="PaxosSession.MergedRecord"/>.</summary>
-    /// <param name="session">The session.</param>
     /// <param name="change">See <see cref="Proposal.NewRecord"/>.</param>
     /// <param name="receipts">The outcomes of the idempotent requests that the proposal decides.</param>
     /// <param name="role">The proposal's part in a transaction, which makes it a <see cref="HeldProposal"/>; null for none.</param>

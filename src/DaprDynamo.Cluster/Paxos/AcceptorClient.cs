@@ -20,7 +20,6 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
 
     /// <summary>Starts phase 1, or a plain read if the request has no ballot.</summary>
     /// <param name="context">The key and the deadline.</param>
-    /// <param name="request">The request.</param>
     /// <param name="asksAll">Whether to ask all acceptors. Otherwise further ones are asked only if a majority needs them.</param>
     internal AcceptorRound Prepare(RoundContext context, PrepareRequest request, bool asksAll = false)
     {
@@ -65,7 +64,6 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
 
     /// <summary>Starts to commit a chosen proposal on all replicas.</summary>
     /// <param name="context">The key and the deadline.</param>
-    /// <param name="proposal">The proposal.</param>
     /// <param name="isAwaited">Whether a client is expected to wait for the commit. If not, it may wait to share a message.</param>
     internal AcceptorRound Commit(RoundContext context, Proposal proposal, bool isAwaited) =>
         CreateRound(context, PaxosPhase.Commit, nodeId => nodeId == node.SelfId
@@ -178,7 +176,6 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
 
 /// <summary>The parameters shared by all Paxos rounds (read, prepare, accept and commit) of one attempt to execute a batch.</summary>
 /// <param name="View">The ring view that the batch uses.</param>
-/// <param name="Key">The key.</param>
 /// <param name="StartedAt">A timestamp from before the attempt read anything; see <see cref="ClockEcho"/>.</param>
 /// <param name="Deadline">When to stop waiting.</param>
 /// <param name="Traces">The traces of those operations of the batch whose calls are recorded.</param>

@@ -49,7 +49,6 @@ internal sealed class AcceptorRound
     /// <param name="node">The proposing node.</param>
     /// <param name="detector">Reports which replicas are suspected of being down.</param>
     /// <param name="view">The proposer's view of the cluster.</param>
-    /// <param name="key">The key.</param>
     /// <param name="isVote">Whether the acceptors are asked to promise or accept, so that <see cref="VoteTimeout"/> applies.</param>
     /// <param name="send">Sends the request to one acceptor.</param>
     internal AcceptorRound(NodeContext node, FailureDetector detector, ClusterView view, Key key, bool isVote, AcceptorCall send)

@@ -8,8 +8,8 @@ namespace DaprDynamo.Cluster.Paxos;
 
 /// <summary>
 /// Takes one batch of a key's reads and writes through the steps that <see cref="Proposer"/> lists. The batch is planned again after each
-/// step that may have learned a newer record, or the stored outcome (receipt) of one of its writes. No write is applied twice across
-/// attempts: an attempt first checks whether an earlier one was chosen after all (<see cref="QueuedOperation.ProposedWrites"/>).
+/// step that may have learned a newer record, or the receipt of one of its writes. No write is applied twice across attempts: an attempt
+/// first checks whether an earlier one was chosen after all (<see cref="QueuedOperation.ProposedWrites"/>).
 /// </summary>
 internal sealed class BatchExecution(
     NodeContext node, PaxosPhases phases, ActorEpochAllocator counters, PaxosSession session, BatchResponder responder, Random random,

@@ -18,8 +18,6 @@ internal sealed class CommitPhase(NodeContext node, AcceptorClient acceptors)
     private static readonly TimeSpan MinTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Sends a chosen proposal to the key's replicas, and waits until a majority has committed it.</summary>
-    /// <param name="session">The batch's session.</param>
-    /// <param name="proposal">The proposal.</param>
     /// <param name="isAwaited">Whether a client is expected to wait for the commit.</param>
     /// <returns>The round with the replicas' responses; null if too few have committed the proposal.</returns>
     internal async Task<AcceptorRound?> RunAsync(PaxosSession session, Proposal proposal, bool isAwaited = true)

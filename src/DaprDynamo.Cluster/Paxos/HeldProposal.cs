@@ -6,7 +6,6 @@ namespace DaprDynamo.Cluster.Paxos;
 /// <summary>
 /// A transaction's proposal that is chosen under this proposer's ballot, and locks the key until it is committed or aborted.
 /// </summary>
-/// <param name="proposal">The proposal.</param>
 /// <param name="readAt">A timestamp from before its content was read. Replicas reject its commit once that is too long ago.</param>
 internal sealed class HeldProposal(Proposal proposal, long readAt)
 {

@@ -11,12 +11,10 @@ internal sealed class KnownReceipts
 {
     private readonly Dictionary<ulong, Receipt> _receipts = [];
 
-    /// <summary>
-    /// The IDs of the idempotent requests whose stored outcomes (receipts) are looked up. Receipts of other requests are ignored.
-    /// </summary>
+    /// <summary>The IDs of the idempotent requests whose receipts are looked up. Receipts of other requests are ignored.</summary>
     internal ImmutableArray<ulong> RequestIdsToLookUp { get; set; } = [];
 
-    /// <summary>Returns the stored outcome (receipt) of an idempotent request; null if none was found.</summary>
+    /// <summary>Returns the receipt of an idempotent request; null if none was found.</summary>
     internal Receipt? Find(ulong requestId) => _receipts.TryGetValue(requestId, out var receipt) ? receipt : null;
 
     internal void Add(ImmutableArray<Receipt> receipts)

@@ -5,7 +5,6 @@ namespace DaprDynamo.Cluster.Paxos;
 
 /// <summary>A ballot that a majority has promised. While it lasts, proposals skip phase 1.</summary>
 /// <param name="RingEpoch">The epoch of the ring whose replicas promised the ballot.</param>
-/// <param name="Ballot">The ballot.</param>
 /// <param name="PreparedAt">The timestamp at which phase 1 completed.</param>
 internal sealed record Leadership(ulong RingEpoch, Ballot Ballot, long PreparedAt)
 {

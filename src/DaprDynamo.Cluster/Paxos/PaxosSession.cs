@@ -12,9 +12,8 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Cluster.Paxos;
 
 /// <summary>
-/// What a proposer has learned from the acceptors while it executes one batch: the key's record, and the stored outcomes (receipts) of the
-/// batch's idempotent requests. The <see cref="PaxosPhases"/> fill it in. State that outlives a batch, such as the ballot, is in
-/// <see cref="ProposerState"/>.
+/// What a proposer has learned from the acceptors while it executes one batch: the key's record, and the receipts of the batch's idempotent
+/// requests. The <see cref="PaxosPhases"/> fill it in. State that outlives a batch, such as the ballot, is in <see cref="ProposerState"/>.
 /// </summary>
 internal sealed class PaxosSession(
     NodeContext node, LocalReplica local, LocalRecords records, ClusterView view, Key key, ProposerState state)
@@ -34,9 +33,7 @@ internal sealed class PaxosSession(
 
     internal KnownReceipts Receipts { get; } = new();
 
-    /// <summary>
-    /// Whether the stored outcomes (receipts) of the batch's idempotent requests have been looked up, so that retries can be recognized.
-    /// </summary>
+    /// <summary>Whether the receipts of the batch's idempotent requests have been looked up, so that retries can be recognized.</summary>
     internal bool HasLookedUpReceipts { get; set; }
 
     /// <summary>The key's record, merged from all replicas that were read in this attempt.</summary>

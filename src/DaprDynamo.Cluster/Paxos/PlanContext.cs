@@ -9,7 +9,7 @@ namespace DaprDynamo.Cluster.Paxos;
 /// <param name="MergedRecord">The key's record, merged from all replicas that were read.</param>
 /// <param name="Now">The cluster time.</param>
 /// <param name="Actor">The writer identity to use in the dots (version IDs) of the batch's writes.</param>
-/// <param name="FindReceipt">Returns the stored outcome (receipt) of the idempotent request with a given ID; null if there is none.</param>
+/// <param name="FindReceipt">Returns the receipt of the idempotent request with a given ID; null if there is none.</param>
 internal sealed record PlanContext(DottedVersionVectorSet MergedRecord, TimeReading Now, Actor Actor, Func<ulong, Receipt?> FindReceipt)
 {
     /// <summary>

@@ -254,8 +254,8 @@ internal sealed class ProposalPlan
         receipt, NewRecord.Siblings.Concat(BaseRecord.Siblings), write.ExpiresAtMs, _context.Now.IsKnown ? _context.Now.UnixTimeMs : null);
 
     /// <summary>
-    /// Finds the stored outcome (receipt) of an idempotent request; null if there is none. This plan's new receipts are searched first,
-    /// because a request and its retry can be in the same batch.
+    /// Finds the receipt of an idempotent request; null if there is none. This plan's new receipts are searched first, because a request
+    /// and its retry can be in the same batch.
     /// </summary>
     private Receipt? FindReceipt(ulong requestId)
     {

@@ -23,7 +23,6 @@ internal enum EnqueueResult
 }
 
 /// <summary>The linearizable operations that wait for one key. Any thread may enqueue; at most one worker dequeues.</summary>
-/// <param name="key">The key.</param>
 /// <param name="limits">The limits of the queue and of a batch.</param>
 internal sealed class ProposalQueue(Key key, PaxosLimits limits)
 {

@@ -17,7 +17,7 @@ internal delegate Task TransactionBatchHandler(ProposalQueue queue, List<QueuedO
 /// are queued (<see cref="ProposalQueue"/>), and <see cref="BatchExecution"/> takes each batch through these steps:
 /// <list type="number">
 /// <item><see cref="ReadPhase"/>: a batch that writes nothing reads from a majority, and writes the result back if a majority lacks it. It
-/// continues only to record an expiry, a TTL extension or a receipt (the stored outcome of an idempotent write), or if another proposer may
+/// continues only to record an expiry, a TTL extension or a receipt, or if another proposer may
 /// still be active.</item>
 /// <item><see cref="PreparePhase"/>: a majority promises a ballot, and any proposal left in progress is completed. A ballot that this
 /// process has prepared before is only confirmed, which writes nothing.</item>

@@ -56,8 +56,8 @@ internal sealed class ProposerState
     internal void OnChosen(Proposal proposal, long readAt) => Held = proposal.Role is null ? null : new(proposal, readAt);
 
     /// <summary>
-    /// Records that a majority of the replicas has no stored outcome (receipt) of any idempotent write to the key. There is then no earlier
-    /// receipt that this node could have missed, so later lookups need only read the local store.
+    /// Records that a majority of the replicas has no receipt of any idempotent write to the key. There is then no earlier receipt that
+    /// this node could have missed, so later lookups need only read the local store.
     /// </summary>
     internal void OnNoReceiptsFound() => Leadership = Leadership is null ? null : Leadership with { MayLackReceipts = false };
 

@@ -7,7 +7,6 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Cluster.Paxos;
 
 /// <summary>A linearizable operation in its key's queue. It completes once: with its result, or at its deadline.</summary>
-/// <param name="operation">The operation.</param>
 /// <param name="isRecovery">Whether it only exists to complete an in-progress proposal, so that no client waits for it.</param>
 internal sealed class QueuedOperation(RunningOperation operation, bool isRecovery = false)
 {
@@ -113,6 +112,5 @@ internal sealed class QueuedOperation(RunningOperation operation, bool isRecover
 }
 
 /// <summary>The dot and the expiry that one proposal assigned to a write.</summary>
-/// <param name="Dot">Its dot.</param>
 /// <param name="ExpiresAtMs">Its expiry, in milliseconds since 1970; 0 for none.</param>
 internal readonly record struct ProposedWrite(Dot Dot, long ExpiresAtMs);

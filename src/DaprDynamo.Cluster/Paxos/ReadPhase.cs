@@ -86,11 +86,10 @@ internal sealed class ReadPhase(NodeContext node, RegisterStore registers, Accep
 
     /// <summary>
     /// Reads from the replicas what Paxos phase 1 would have returned, for a proposer that skips phase 1 by reusing its ballot. It fetches
-    /// the stored outcomes (receipts) of the batch's idempotent requests. If the batch has conditional operations, it also verifies that a
-    /// majority stores nothing newer than <see cref="PaxosSession.MergedRecord"/>. Acceptors check that in phase 2 as well, but too late to
-    /// fail a condition: once a single acceptor has accepted a proposal, a later proposer may complete it.
+    /// the receipts of the batch's idempotent requests. If the batch has conditional operations, it also verifies that a majority stores
+    /// nothing newer than <see cref="PaxosSession.MergedRecord"/>. Acceptors check that in phase 2 as well, but too late to fail a
+    /// condition: once a single acceptor has accepted a proposal, a later proposer may complete it.
     /// </summary>
-    /// <param name="session">The batch's session.</param>
     /// <param name="hasConditions">Whether any operation of the batch has a condition.</param>
     /// <returns>False if too few replicas responded, or this node's stored record was out of date.</returns>
     internal async Task<bool> ReadInPlaceOfPrepareAsync(PaxosSession session, bool hasConditions)

@@ -15,7 +15,6 @@ public interface IReplicaTransport
     /// <see cref="PeerFailure"/>, not thrown. The caller decides whether to retry.
     /// </summary>
     /// <param name="target">The peer.</param>
-    /// <param name="request">The request.</param>
     /// <param name="deadline">When to stop waiting. The peer receives it with the request.</param>
     /// <param name="cancellationToken">Cancels the wait. The request may still reach the peer.</param>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>

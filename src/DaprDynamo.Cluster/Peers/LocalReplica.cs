@@ -133,7 +133,6 @@ internal sealed class LocalReplica(
     }
 
     /// <summary>Returns the size of a key's stored values. A small record is loaded too, so that the cache can serve it next.</summary>
-    /// <param name="key">The key.</param>
     /// <param name="isForPaxos">Whether the register is needed next. Its uncommitted proposal then counts if it is larger.</param>
     internal async ValueTask<int> ReadSizeAsync(Key key, bool isForPaxos)
     {
@@ -212,7 +211,6 @@ internal sealed class LocalReplica(
 
     /// <summary>Merges a record into the local record or into a hint, and responds once the result is durable.</summary>
     /// <param name="ownerId">The replica that the hint is for; null to merge into the local record.</param>
-    /// <param name="key">The key.</param>
     /// <param name="versions">The record.</param>
     /// <param name="echo">Bounds the age of the record; see <see cref="ClockEcho"/>.</param>
     /// <param name="cause">Why the record was sent.</param>

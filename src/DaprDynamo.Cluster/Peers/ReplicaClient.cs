@@ -63,7 +63,6 @@ internal sealed class ReplicaClient(
     /// <summary>Sends a record to a replica.</summary>
     /// <param name="view">The cluster.</param>
     /// <param name="nodeId">The replica.</param>
-    /// <param name="key">The key.</param>
     /// <param name="versions">The record.</param>
     /// <param name="cause">Why the record is sent.</param>
     /// <param name="readStartedAt">A timestamp from before the record was read; see <see cref="ClockEcho"/>.</param>

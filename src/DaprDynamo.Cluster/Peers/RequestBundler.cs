@@ -14,7 +14,6 @@ namespace DaprDynamo.Cluster.Peers;
 /// bundled requests must therefore be safe to repeat.
 /// </para>
 /// </summary>
-/// <param name="node">This node.</param>
 /// <param name="detector">Receives the result of each message.</param>
 /// <param name="transport">Sends the messages.</param>
 /// <param name="buffersWhileSending">

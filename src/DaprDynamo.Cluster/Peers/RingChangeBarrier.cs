@@ -26,7 +26,6 @@ internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detect
     /// Returns whether this node and every member that is not down have finished their requests that use a ring view older than the given
     /// ring epoch. Those members must also be a majority, unless the ring change is forced.
     /// </summary>
-    /// <param name="view">This node's view.</param>
     /// <param name="epoch">The ring epoch.</param>
     internal bool HaveAllFinishedOlderRequests(ClusterView view, ulong epoch) => !CheckOlderRequestsFinished(view, epoch).IsDenied;
 

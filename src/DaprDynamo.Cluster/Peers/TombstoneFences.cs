@@ -103,7 +103,6 @@ internal sealed class TombstoneFences(NodeClock clock, TimeSpan messageLifetime,
     }
 
     /// <summary>Removes from an incoming record the values that were deleted by a tombstone that is being reaped.</summary>
-    /// <param name="key">The key.</param>
     /// <param name="incoming">The record.</param>
     /// <param name="readStartedAt">A reading of this node's clock from before the sender read the record.</param>
     /// <returns>The versions to store, which may be empty; null if the record is too old to accept.</returns>

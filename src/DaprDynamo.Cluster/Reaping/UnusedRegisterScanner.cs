@@ -30,7 +30,6 @@ internal sealed class UnusedRegisterScanner(NodeContext node, LocalRecords recor
     /// <param name="view">The current view of the cluster.</param>
     /// <param name="reapAsync">Deletes the Paxos state of a batch of keys from all replicas. Each key is passed as an empty
     /// tombstone.</param>
-    /// <param name="stopping">Cancels the operation.</param>
     internal async Task ScanDuePartitionsAsync(ClusterView view, Func<IReadOnlyList<Tombstone>, Task> reapAsync, CancellationToken stopping)
     {
         var count = view.Settings.Space.Count;

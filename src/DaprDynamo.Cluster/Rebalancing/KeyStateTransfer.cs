@@ -26,8 +26,6 @@ internal sealed class KeyStateTransfer(
     /// <summary>Merges a member's copy of a partition into this node's.</summary>
     /// <param name="view">The view that the transfer uses.</param>
     /// <param name="sourceId">The member to pull from.</param>
-    /// <param name="partition">The partition.</param>
-    /// <param name="stopping">Cancels the operation.</param>
     /// <param name="stopIfIncomplete">Whether to stop as soon as the member reports that its copy is incomplete.</param>
     internal Task<PullOutcome> PullAsync(
         ClusterView view, string sourceId, int partition, CancellationToken stopping, bool stopIfIncomplete = false) =>

@@ -19,8 +19,6 @@ internal sealed class PartitionCopier(
 
     /// <summary>Copies a partition's records, Paxos registers and receipts (outcomes of idempotent writes).</summary>
     /// <param name="view">The view that the transfer uses.</param>
-    /// <param name="partition">The partition.</param>
-    /// <param name="stopping">Cancels the operation.</param>
     /// <returns>The sources and size of the copy; null if the copy must be retried.</returns>
     internal async Task<CopiedPartition?> CopyAsync(ClusterView view, int partition, CancellationToken stopping)
     {
@@ -86,7 +84,6 @@ internal sealed class PartitionCopier(
 
     /// <summary>Returns whether the node has copied all of a partition's data that is currently obtainable.</summary>
     /// <param name="view">The view that the transfer uses.</param>
-    /// <param name="partition">The partition.</param>
     /// <param name="otherOwners">The partition's previous owners, excluding this node.</param>
     /// <param name="pulls">The result for each owner that was pulled from.</param>
     private bool IsCopied(ClusterView view, int partition, ImmutableArray<string> otherOwners, Dictionary<string, PullResult> pulls)

@@ -21,7 +21,6 @@ internal sealed class RecordHandoff(NodeContext node, LocalRecords records, Repl
 
     /// <summary>Pushes a partition's records to the owners that lack them, so that the local copies can be deleted.</summary>
     /// <param name="view">The view that the handoff uses.</param>
-    /// <param name="partition">The partition.</param>
     /// <param name="ownerIds">
     /// The owners that must hold the records. If this is empty, the handoff fails unless there are no records.
     /// </param>
@@ -29,7 +28,6 @@ internal sealed class RecordHandoff(NodeContext node, LocalRecords records, Repl
     /// Deletes the local copies of one page's records that all those owners have confirmed, and returns how many it deleted.
     /// </param>
     /// <param name="throttle">The calling loop's throttle.</param>
-    /// <param name="stopping">Cancels the operation.</param>
     internal async Task<HandoffResult> PushAsync(
         ClusterView view,
         int partition,

@@ -36,7 +36,6 @@ internal sealed class ChangeRecorder
     internal ExpiryLogger Expiries { get; }
 
     /// <summary>Logs a durable change of a key's stored record.</summary>
-    /// <param name="key">The key.</param>
     /// <param name="before">The record before the change; null for none.</param>
     /// <param name="after">The record after the change; null if it was removed.</param>
     /// <param name="cause">Why the record changed.</param>

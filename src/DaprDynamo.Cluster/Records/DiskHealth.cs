@@ -103,7 +103,6 @@ internal sealed class DiskHealth(TimeProvider time)
     }
 
     /// <summary>An error of the store.</summary>
-    /// <param name="Message">Its message.</param>
     /// <param name="At">When it occurred, as a timestamp.</param>
     internal sealed record Error(string Message, long At);
 }

@@ -19,7 +19,6 @@ public enum DueKind
 
 /// <summary>An entry of the index of keys that need background work.</summary>
 /// <param name="AtMs">The time that <see cref="DueKind"/> describes, in milliseconds since 1970.</param>
-/// <param name="Key">The key.</param>
 /// <param name="EndsRecord">Whether the record has no value from that time on.</param>
 public readonly record struct DueKey(long AtMs, Key Key, bool EndsRecord);
 

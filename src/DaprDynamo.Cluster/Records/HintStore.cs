@@ -4,7 +4,6 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Cluster.Records;
 
 /// <summary>The hints that this node stores as a fallback for unreachable replicas.</summary>
-/// <param name="store">The node's store.</param>
 /// <param name="maxHints">The maximum number of hints, for all owners together.</param>
 /// <param name="maxDropped">How many corrupt hints one read of a page drops before it fails.</param>
 /// <param name="recorder">Logs each hint for watches.</param>

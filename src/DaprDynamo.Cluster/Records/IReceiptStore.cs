@@ -56,7 +56,7 @@ public sealed record StoredReceipt(ulong Position, Receipt Receipt, long StoredA
     public override int GetHashCode() => Key.GetHashCode();
 }
 
-/// <summary>The result of looking up a key's receipts (stored outcomes of idempotent writes).</summary>
+/// <summary>The result of looking up a key's receipts.</summary>
 /// <param name="Matches">The receipts with the requested IDs.</param>
 /// <param name="KeyHasAnyReceipt">
 /// False only if the key has no receipt at all, requested or not. A store may answer true to avoid a disk read. That is safe: it only makes
@@ -78,7 +78,6 @@ public interface IReceiptStore
     /// <param name="after">The page starts after this key.</param>
     /// <param name="lastPosition">The last ring position to include.</param>
     /// <param name="limit">The page size, 1 or more. Only the last page is shorter.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
     ValueTask<IReadOnlyList<StoredReceipt>> ReadPageAsync(
         ReceiptKey after, ulong lastPosition, int limit, CancellationToken cancellationToken);
 
@@ -92,7 +91,6 @@ public interface IReceiptStore
     /// <param name="after">The page starts after this key.</param>
     /// <param name="limit">The page size, 1 or more.</param>
     /// <param name="retained">The first and last <see cref="StoredReceipt.StoredAtMs"/> to retain.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>The cursor for the next page; null after the last page.</returns>
     ValueTask<ReceiptKey?> DeleteExpiredAsync(
         ReceiptKey after, int limit, (long FromMs, long ToMs) retained, CancellationToken cancellationToken);

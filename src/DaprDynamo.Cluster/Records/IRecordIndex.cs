@@ -19,15 +19,12 @@ public interface IRecordIndex
 
     /// <summary>Sets the time by which a record must have expired to count in <see cref="PartitionSummary.ExpiredCount"/>.</summary>
     /// <param name="upToMs">The cluster time, in milliseconds since 1970.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
     ValueTask CountExpiredAsync(long upToMs, CancellationToken cancellationToken);
 
     /// <summary>Reads one page of the keys and digests in some leaves of a partition's hash tree, in key order.</summary>
-    /// <param name="partition">The partition.</param>
     /// <param name="leaves">A mask in which bit i selects leaf i.</param>
     /// <param name="after">The last key of the previous page; null for the first page.</param>
     /// <param name="limit">The page size, 1 or more. Only the last page is shorter.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
     ValueTask<IReadOnlyList<KeyDigest>> ReadDigestsAsync(
         int partition, ulong leaves, Key? after, int limit, CancellationToken cancellationToken);
 
@@ -35,10 +32,8 @@ public interface IRecordIndex
     ValueTask<DuePage> ReadDueKeysAsync(DueQuery query, CancellationToken cancellationToken);
 
     /// <summary>Checks one page of a partition's records, and compares the index with them. A difference starts a rebuild.</summary>
-    /// <param name="partition">The partition.</param>
     /// <param name="after">The previous page's <see cref="VerifiedPage.Next"/>; null for the first page.</param>
     /// <param name="onCorrupt">Receives the key of each corrupt record.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
     ValueTask<VerifiedPage> VerifyRecordsAsync(int partition, Key? after, Action<Key> onCorrupt, CancellationToken cancellationToken);
 
     /// <summary>Like <see cref="VerifyRecordsAsync"/>, but for the index that lists the keys of all partitions in order.</summary>

@@ -38,7 +38,7 @@ public interface IRecordStore : IAsyncDisposable
     /// </summary>
     ulong StorageGeneration { get; }
 
-    /// <summary>The stored outcomes (receipts) of idempotent writes, from which retries are answered.</summary>
+    /// <summary>The receipts of idempotent writes, from which retries are answered.</summary>
     IReceiptStore Receipts { get; }
 
     /// <summary>The hash trees and indexes that the store derives from its records.</summary>
@@ -61,7 +61,6 @@ public interface IRecordStore : IAsyncDisposable
     /// write then fails.
     /// </summary>
     /// <param name="generation">A random number from 1 to 2^63 - 1.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
     ValueTask SetStorageGenerationAsync(ulong generation, CancellationToken cancellationToken);
 
     /// <summary>Reads a key's durable record; null if there is none.</summary>
@@ -108,7 +107,6 @@ public interface IRecordStore : IAsyncDisposable
     /// <param name="partition">The partition, 0 to Q - 1.</param>
     /// <param name="after">The last key of the previous page; null for the first page.</param>
     /// <param name="limit">The maximum number of records, 1 or more; see also <see cref="MaxPageSizeBytes"/>.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
     /// <param name="onCorrupt">
     /// Receives the key of each corrupt record, which is then left out of the page. If null, a corrupt record fails the call.
     /// </param>
@@ -116,9 +114,7 @@ public interface IRecordStore : IAsyncDisposable
         int partition, Key? after, int limit, CancellationToken cancellationToken, Action<Key>? onCorrupt = null);
 
     /// <summary>Replaces a corrupt record. Does nothing if the key's record is intact or missing.</summary>
-    /// <param name="key">The key.</param>
     /// <param name="record">The replacement; null to remove the corrupt record.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>Whether the record was corrupt.</returns>
     ValueTask<bool> ReplaceCorruptAsync(Key key, StoredRecord? record, CancellationToken cancellationToken);
 
@@ -127,7 +123,6 @@ public interface IRecordStore : IAsyncDisposable
     /// depend on their size. The sizes and counts in the result are informational.
     /// </summary>
     /// <param name="query">The key range and the limits.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
     ValueTask<KeyScan> ScanKeysAsync(KeyScanQuery query, CancellationToken cancellationToken);
 
     /// <summary>
@@ -135,9 +130,7 @@ public interface IRecordStore : IAsyncDisposable
     /// replaced.
     /// </summary>
     /// <param name="ownerId">The replica for which the hint is stored.</param>
-    /// <param name="key">The key.</param>
     /// <param name="change">The change; returning null removes the hint.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
     ValueTask<StoredRecord?> ChangeHintAsync(string ownerId, Key key, RecordChange change, CancellationToken cancellationToken);
 
     /// <summary>Reads the hint for an owner and a key; null if there is none.</summary>
@@ -147,7 +140,6 @@ public interface IRecordStore : IAsyncDisposable
     /// <param name="ownerId">The replica for which the hints are stored.</param>
     /// <param name="afterSequence">The <see cref="Hint.Sequence"/> of the previous page's last hint; 0 for the first page.</param>
     /// <param name="limit">The maximum number of hints, 1 or more; see also <see cref="MaxPageSizeBytes"/>.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
     ValueTask<IReadOnlyList<Hint>> ReadHintsAsync(string ownerId, long afterSequence, int limit, CancellationToken cancellationToken);
 
     /// <summary>Returns the number of hints for each owner that has any.</summary>

@@ -125,7 +125,6 @@ internal sealed class LocalRecords(
     /// Updates a record atomically; see <see cref="IRecordStore.ChangeAsync"/>. The update cannot be cancelled, and must not remove the
     /// record. If it returns the record unchanged, watches are not notified.
     /// </summary>
-    /// <param name="key">The key.</param>
     /// <param name="change">Computes the new record from the stored one.</param>
     /// <param name="cause">The source of the update, which determines whether it is logged for watches.</param>
     internal ValueTask<StoredRecord?> UpdateRecordAsync(Key key, RecordChange change, MergeCause cause = MergeCause.Write) =>

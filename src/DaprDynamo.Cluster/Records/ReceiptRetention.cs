@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 namespace DaprDynamo.Cluster.Records;
 
 /// <summary>
-/// Timestamps receipts (the stored outcomes of idempotent writes), and deletes them after the retention period.
+/// Timestamps receipts, and deletes them after the retention period.
 /// <para>
 /// A wrong wall clock must not shorten that period, so timestamps advance with the monotonic clock. Timestamps from before a restart cannot
 /// be trusted, so those receipts are deleted only once this process has run for a whole retention period. Because a node may never stay up
@@ -90,7 +90,7 @@ internal sealed class ReceiptRetention(IReceiptStore store, PaxosLimits limits, 
         {
             var started = time.GetTimestamp();
 
-            // Compute the range of timestamps whose receipts (stored outcomes of idempotent writes) are kept. The upper bound removes
+            // Compute the range of timestamps whose receipts are kept. The upper bound removes
             // receipts that were stored before a restart, while the clock was wrongly ahead. It is a day in the future, so that receipts
             // added while this call waits for a stalled disk are not deleted.
             var oldestMs = NowMs - limits.ReceiptRetentionMs;

@@ -126,7 +126,6 @@ internal sealed class RegisterStore
     }
 
     /// <summary>Updates a key's Paxos state (register) but not its stored record, and completes when the update is durable.</summary>
-    /// <param name="key">The key.</param>
     /// <param name="decide">Computes the new Paxos state and a result. It runs inside the store's transaction, possibly more than
     /// once.</param>
     /// <exception cref="StoreCorruptException">The Paxos state or the record is corrupt.</exception>

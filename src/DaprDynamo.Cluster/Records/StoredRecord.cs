@@ -77,8 +77,6 @@ public readonly record struct StoredKey(StoredRecord? Record, StoredRegister? Re
 /// A record that a fallback stores for an unreachable replica, and delivers when that replica is back (Dynamo, section 4.6).
 /// </summary>
 /// <param name="Sequence">The position among its owner's hints. It is assigned in increasing order when a hint is first stored.</param>
-/// <param name="Key">The key.</param>
-/// <param name="Record">The record.</param>
 public sealed record Hint(long Sequence, Key Key, StoredRecord Record);
 
 /// <summary>The number and size of the items in a store.</summary>

@@ -29,7 +29,6 @@ internal sealed class KeyStateMerger(NodeContext node, RegisterStore registers, 
     /// <param name="view">The view that the transfer uses.</param>
     /// <param name="states">The state to merge.</param>
     /// <param name="readAt">A timestamp from before the state was requested, which bounds the age of its records.</param>
-    /// <param name="stopping">Cancels the operation.</param>
     /// <param name="replacesCorruptRegisters">Whether the registers were merged from all other replicas, and so replace lost votes.</param>
     /// <returns>True if everything is durable; false if the merge must be retried.</returns>
     internal async Task<bool> MergeAsync(
@@ -98,7 +97,6 @@ internal sealed class KeyStateMerger(NodeContext node, RegisterStore registers, 
     /// <summary>Merges entries in concurrent batches, and halves the batch size whenever the store is busy.</summary>
     /// <param name="entries">The entries to merge.</param>
     /// <param name="mergeAsync">Merges one entry.</param>
-    /// <param name="stopping">Cancels the operation.</param>
     /// <returns>False if the store stays busy, or a merge fails for another reason.</returns>
     private async Task<bool> MergeInBatchesAsync<T>(
         IEnumerable<KeyValuePair<Key, T>> entries, Func<Key, T, Task<MergeResult>> mergeAsync, CancellationToken stopping)

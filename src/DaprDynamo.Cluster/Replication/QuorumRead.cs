@@ -74,7 +74,6 @@ internal sealed class QuorumRead
 
     /// <summary>Completes when the quorum is reached or out of reach, the deadline has passed, or a record is too large.</summary>
     /// <param name="startRepair">Called before completion if responses are outstanding, or a replica needs read repair.</param>
-    /// <param name="cancellationToken">Cancels the read.</param>
     internal async Task<QuorumReadOutcome> RunAsync(Action<QuorumRead, RunningOperation> startRepair, CancellationToken cancellationToken)
     {
         // 1. Contact as many replicas as the quorum needs.

@@ -35,7 +35,6 @@ internal sealed class QuorumWrite
     /// <param name="node">The coordinator.</param>
     /// <param name="replicas">Sends the requests.</param>
     /// <param name="detector">Reports which replicas are suspected to be down.</param>
-    /// <param name="operation">The client's operation.</param>
     /// <param name="versions">The record to replicate, which is already durable on the coordinator.</param>
     /// <param name="servedId">The ID of the replica whose acknowledgement the coordinator's local copy counts as: the coordinator itself,
     /// or the replica for which it is a fallback.</param>

@@ -54,10 +54,8 @@ internal sealed class RecordRepair(
 
     /// <summary>Repairs a record.</summary>
     /// <param name="view">The cluster.</param>
-    /// <param name="key">The record's key.</param>
     /// <param name="deadline">When to stop waiting for other replicas.</param>
     /// <param name="trace">The trace of the operation that waits for the repair; null for a background repair.</param>
-    /// <param name="stopping">Cancels the operation.</param>
     /// <returns>Whether the record is readable now. False if another replica did not respond, or the store failed.</returns>
     internal async Task<bool> TryRepairAsync(
         ClusterView view, Key key, Deadline deadline, OperationTrace? trace, CancellationToken stopping)

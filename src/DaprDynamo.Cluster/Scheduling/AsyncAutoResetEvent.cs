@@ -25,9 +25,7 @@ internal sealed class AsyncAutoResetEvent
     }
 
     /// <summary>Completes when the signal has been raised since the previous wait, or the timeout has elapsed.</summary>
-    /// <param name="timeout">The timeout.</param>
     /// <param name="time">Provides the timer.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
     /// <returns>True if the signal was raised; false after a timeout.</returns>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     internal async Task<bool> WaitAsync(TimeSpan timeout, TimeProvider time, CancellationToken cancellationToken)

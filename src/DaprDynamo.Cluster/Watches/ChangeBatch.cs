@@ -21,7 +21,6 @@ public enum ChangeKind
 }
 
 /// <summary>An event of a stream.</summary>
-/// <param name="Key">The key.</param>
 /// <param name="Kind">How the key has changed.</param>
 /// <param name="Tag">The key's current ETag; null if it has no value.</param>
 public sealed record KeyChange(Key Key, ChangeKind Kind, RecordTag? Tag);

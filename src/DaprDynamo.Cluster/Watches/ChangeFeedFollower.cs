@@ -5,7 +5,6 @@ using Microsoft.Extensions.Logging;
 namespace DaprDynamo.Cluster.Watches;
 
 /// <summary>Long-polls every member's change log while this node has watches, so that they all share one request per member.</summary>
-/// <param name="node">This node.</param>
 /// <param name="logs">Reads the logs.</param>
 /// <param name="hub">Receives their entries.</param>
 /// <param name="isServing">Whether this node is a member that serves clients.</param>

@@ -7,7 +7,6 @@ using DaprDynamo.Cluster.Scheduling;
 namespace DaprDynamo.Cluster.Watches;
 
 /// <summary>Serves this node's log of changed keys to the watches on all members, including this node.</summary>
-/// <param name="node">This node.</param>
 /// <param name="log">This node's change log.</param>
 /// <param name="earlierFeeds">
 /// The log can include entries that were saved before a restart. This lists the last log position of each such earlier process run.

@@ -4,7 +4,6 @@ using DaprDynamo.Cluster.Records;
 namespace DaprDynamo.Cluster.Watches;
 
 /// <summary>Reports expired values to watches and to the store's key count, as cluster time passes.</summary>
-/// <param name="node">This node.</param>
 /// <param name="records">This node's stored records.</param>
 /// <param name="earlierUpToMs">The time up to which expiries were logged before the node restarted; see
 /// <see cref="ChangeLogStore.ExpiriesLoggedUpToMs"/>.</param>

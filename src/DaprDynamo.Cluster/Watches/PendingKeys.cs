@@ -63,7 +63,6 @@ internal sealed class PendingKeys
     /// Dequeues the next changed key whose state the stream must read. Afterwards, pass it to <see cref="Complete"/>, or to
     /// <see cref="Defer"/> to retry the read later.
     /// </summary>
-    /// <param name="now">The current timestamp.</param>
     /// <param name="mayRetry">Whether a deferred key whose retry is due may be returned.</param>
     /// <returns>Null if no key is due.</returns>
     internal PendingKey? TakeNextDue(long now, bool mayRetry)

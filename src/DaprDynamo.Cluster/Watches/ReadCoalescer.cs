@@ -9,7 +9,6 @@ namespace DaprDynamo.Cluster.Watches;
 /// </summary>
 /// <param name="readAsync">Performs a read, with its own timeout.</param>
 /// <param name="background">Runs the reads, because the first caller may cancel.</param>
-/// <param name="time">The clock.</param>
 /// <param name="logger">Logs failures.</param>
 internal sealed class ReadCoalescer<TKey, T>(Func<TKey, Task<T?>> readAsync, BackgroundWork background, TimeProvider time, ILogger logger)
     where TKey : notnull

@@ -35,7 +35,6 @@ internal sealed class StreamCursor
     /// entries.</param>
     /// <param name="writeQuorum">The write quorum W.</param>
     /// <param name="containsWholeReplicaSet">Returns whether a set of members contains all replicas of some partition.</param>
-    /// <param name="now">The current timestamp.</param>
     internal StreamCursor(
         ChangePosition? from, IReadOnlyDictionary<string, FeedState> feeds, int writeQuorum,
         Func<IReadOnlyCollection<string>, bool> containsWholeReplicaSet, long now)
@@ -85,7 +84,6 @@ internal sealed class StreamCursor
     /// </summary>
     /// <param name="feeds">For each member, how far the hub has read its change log.</param>
     /// <param name="hasOverflowed">Whether any log entries for this stream were dropped since the last call.</param>
-    /// <param name="now">The current timestamp.</param>
     internal void UpdateFromHubPositions(IReadOnlyDictionary<string, FeedState> feeds, bool hasOverflowed, long now)
     {
         // Return early if nothing has changed. That is the common case, because a stream is mostly woken by a completed key read, not by

@@ -61,7 +61,6 @@ internal sealed class WatchHub(NodeContext node)
     internal bool IsDisconnectedFromCluster => _isDisconnectedFromCluster;
 
     /// <summary>Registers a watch. Dispose the returned object to unregister it.</summary>
-    /// <param name="watch">The watch.</param>
     /// <param name="keyOrPrefix">The key or key prefix that it watches.</param>
     internal IDisposable Add(ChangeWatch watch, ReadOnlyMemory<byte> keyOrPrefix)
     {

@@ -47,7 +47,6 @@ public sealed class RingTransition
             && !ReadRing.PreferenceListOf(partition).ReplicaIds.Contains(nodeId);
 
     /// <summary>Computes the old ring, the ring that serves reads, and the new ring from the member records.</summary>
-    /// <param name="space">The partition space.</param>
     /// <param name="replicas">The replication factor, N.</param>
     /// <param name="records">All member records, each member once.</param>
     public static RingTransition Of(PartitionSpace space, int replicas, IReadOnlyCollection<MemberRecord> records)

@@ -16,7 +16,6 @@ public sealed class MutableHashTree(HashTree? start = null)
     public HashTree Snapshot => _snapshot ??= HashTree.FromLeaves([.. _leaves]);
 
     /// <summary>Applies a change of one key's record.</summary>
-    /// <param name="key">The key.</param>
     /// <param name="before">The digest of the old record; 0 if the key had none.</param>
     /// <param name="after">The digest of the new record; 0 if the record was removed.</param>
     public void ApplyRecordChange(Key key, ulong before, ulong after)

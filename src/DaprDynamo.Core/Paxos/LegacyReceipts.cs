@@ -47,7 +47,6 @@ public static class LegacyReceipts
     /// expired, because counting the TTL from the retry would tell a client that it holds a lock that it has lost.
     /// </summary>
     /// <param name="receipt">The receipt of a successful write.</param>
-    /// <param name="values">The key's values.</param>
     /// <param name="requestedMs">The expiry that the retry asks for; 0 for none.</param>
     /// <param name="nowMs">The cluster time; null if it is unknown.</param>
     public static long ExpiryOf(Receipt receipt, IEnumerable<Sibling> values, long requestedMs, long? nowMs) => IsLegacy(receipt)

@@ -4,7 +4,6 @@ namespace DaprDynamo.Core.Paxos;
 /// Identifies one proposal for a key. As in Multi-Paxos, a proposer makes a sequence of proposals with one ballot. Each builds on the state
 /// that the chosen proposals before it produced.
 /// </summary>
-/// <param name="Ballot">The ballot.</param>
 /// <param name="Step">Orders the proposals of one ballot. It starts above 0, and may skip numbers.</param>
 public readonly record struct ProposalId(Ballot Ballot, ulong Step) : IComparable<ProposalId>
 {

@@ -6,9 +6,9 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Core.Paxos;
 
 /// <summary>
-/// Serializes receipts (stored outcomes of idempotent writes), to store them on disk and to send them to peers. Layout: request ID (8
-/// bytes), request fingerprint (4 bytes), kind of outcome (1 byte), and for a successful write its dot and expiry, or for a rejected
-/// transaction the operation's number. The caller adds a checksum.
+/// Serializes receipts, to store them on disk and to send them to peers. Layout: request ID (8 bytes), request fingerprint (4 bytes), kind
+/// of outcome (1 byte), and for a successful write its dot and expiry, or for a rejected transaction the operation's number. The caller
+/// adds a checksum.
 /// </summary>
 public static class ReceiptCodec
 {
@@ -26,7 +26,7 @@ public static class ReceiptCodec
         return to.WrittenMemory;
     }
 
-    /// <summary>Deserializes one receipt (the stored outcome of an idempotent write).</summary>
+    /// <summary>Deserializes one receipt.</summary>
     /// <exception cref="InvalidDataException">The bytes are malformed.</exception>
     public static Receipt Decode(ReadOnlySpan<byte> bytes)
     {

@@ -24,9 +24,9 @@ public sealed record Register
     public Proposal? Accepted { get; init; }
 
     /// <summary>
-    /// The receipts (stored outcomes of idempotent writes) from the latest committed proposal that contained receipts. They are kept so
-    /// that the next proposer can propose them again if the commit reached only a minority. Older receipts are kept only in a separate
-    /// receipt store, so that a register does not grow with its key's history.
+    /// The receipts from the latest committed proposal that contained receipts. They are kept so that the next proposer can propose them
+    /// again if the commit reached only a minority. Older receipts are kept only in a separate receipt store, so that a register does not
+    /// grow with its key's history.
     /// </summary>
     public ImmutableArray<Receipt> Receipts { get; init; } = [];
 
@@ -110,9 +110,9 @@ public sealed record Register
         PromisedBallot.HasMaxProposerId ? this : this with { PromisedBallot = Ballot.HighestWithNumber(PromisedBallot.Number) };
 
     /// <summary>
-    /// Returns the receipts (stored outcomes of idempotent writes) that this Paxos state keeps after it applies a commit. It keeps only the
-    /// receipts of the newer commit: the given one, or the one that it already holds. Dropping the older receipts is safe, because a
-    /// proposer either includes them in its own proposal, or waits until a majority has stored them before promising any higher ballot.
+    /// Returns the receipts that this Paxos state keeps after it applies a commit. It keeps only the receipts of the newer commit: the
+    /// given one, or the one that it already holds. Dropping the older receipts is safe, because a proposer either includes them in its own
+    /// proposal, or waits until a majority has stored them before promising any higher ballot.
     /// </summary>
     private ImmutableArray<Receipt> ReceiptsAfterCommit(ProposalId id, ImmutableArray<Receipt> receipts) =>
         LegacyReceipts.Combine(Receipts, receipts, newer: id > LastCommittedProposalId ? receipts : Receipts);

@@ -3,13 +3,13 @@ using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Core.Paxos;
 
-/// <summary>Whether a request is new or a retry, judging by the receipts (stored outcomes) of earlier idempotent requests.</summary>
+/// <summary>Whether a request is new or a retry, judging by the receipts of earlier idempotent requests.</summary>
 public enum RetryKind
 {
     /// <summary>No outcome is stored for the request, so it is new and must be executed.</summary>
     FirstAttempt = 0,
 
-    /// <summary>The request was executed before. Its stored outcome (receipt) is returned, and it is not executed again.</summary>
+    /// <summary>The request was executed before. Its receipt is returned, and it is not executed again.</summary>
     Replay = 1,
 
     /// <summary>The request's idempotency key was used for a different write.</summary>
@@ -43,8 +43,7 @@ public readonly record struct RequestIdentity(ulong Id, uint Fingerprint, ulong 
     public bool IsIdempotent => Id != 0;
 
     /// <summary>
-    /// The request IDs whose stored outcomes (receipts) must be loaded before <see cref="ClassifyRetry"/> can tell whether this request is
-    /// a retry.
+    /// The request IDs whose receipts must be loaded before <see cref="ClassifyRetry"/> can tell whether this request is a retry.
     /// </summary>
     public ImmutableArray<ulong> ReceiptLookupIds
     {
@@ -65,7 +64,7 @@ public readonly record struct RequestIdentity(ulong Id, uint Fingerprint, ulong 
         }
     }
 
-    /// <summary>Decides whether this request is a retry, by looking for the stored outcome (receipt) of an earlier attempt.</summary>
+    /// <summary>Decides whether this request is a retry, by looking for the receipt of an earlier attempt.</summary>
     /// <param name="find">Returns the receipt with an ID; null if there is none.</param>
     /// <returns>The verdict, and for <see cref="RetryKind.Replay"/> the receipt.</returns>
     public (RetryKind Kind, Receipt Receipt) ClassifyRetry(Func<ulong, Receipt?> find)

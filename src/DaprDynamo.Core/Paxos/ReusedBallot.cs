@@ -12,7 +12,6 @@ public static class ReusedBallot
     /// Returns whether the proposer may continue with the ballot. Within one ballot, a proposal may follow a chosen one only after a
     /// majority has committed that; see <see cref="InProgressProposal"/>. If the key has unfinished work, it needs a higher ballot.
     /// </summary>
-    /// <param name="ballot">The ballot.</param>
     /// <param name="majority">The registers of a majority that has promised it.</param>
     public static bool MayContinue(Ballot ballot, ImmutableArray<Register> majority)
     {

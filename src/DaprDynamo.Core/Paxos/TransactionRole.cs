@@ -50,5 +50,4 @@ public sealed record Decision(ulong AttemptId, ImmutableArray<IntentReference> I
 
 /// <summary>Identifies an <see cref="Intent"/>.</summary>
 /// <param name="Key">The key that it locks.</param>
-/// <param name="Id">Its ID.</param>
 public readonly record struct IntentReference(Key Key, ulong Id);

@@ -4,7 +4,6 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Core.Paxos;
 
 /// <summary>A replica's vote for a new proposal of another node. The default value means no vote.</summary>
-/// <param name="Id">The proposal's ID.</param>
 /// <param name="PeerCount">The number of replicas besides the proposer.</param>
 public readonly record struct PeerVote(ProposalId Id, int PeerCount);
 

@@ -9,7 +9,6 @@ namespace DaprDynamo.Core.Ring;
 internal static class LeavePlan
 {
     /// <summary>Returns the remaining members, each with the tokens that it owns after the leave.</summary>
-    /// <param name="space">The partition space.</param>
     /// <param name="replicas">The replication factor, N.</param>
     /// <param name="members">All members, including the leaving one.</param>
     /// <param name="leaverId">The ID of the leaving member.</param>

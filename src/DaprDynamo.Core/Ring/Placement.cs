@@ -42,7 +42,6 @@ public sealed class Placement
     public string Digest => _cachedDigest ??= DigestOf(this);
 
     /// <summary>Computes the preference lists of all partitions.</summary>
-    /// <param name="space">The partition space.</param>
     /// <param name="replicas">The replication factor, N; at least 1.</param>
     /// <param name="members">The distinct members, in any order. Members without tokens come last in every preference list.</param>
     /// <exception cref="ArgumentException">A member is listed twice, or has a token outside the partition space.</exception>

@@ -3,7 +3,6 @@ using System.Collections.Immutable;
 namespace DaprDynamo.Core.Ring;
 
 /// <summary>A partition and a member that becomes its replica in a ring change. The member must copy the partition's data.</summary>
-/// <param name="Partition">The partition.</param>
 /// <param name="NodeId">The ID of the new replica.</param>
 public readonly record struct ReplicaGain(int Partition, string NodeId);
 

@@ -15,7 +15,6 @@ public static class Rebalance
     /// <summary>
     /// Finds the token move that improves the balance most. Each move strictly lowers the same cost function, so repeated calls terminate.
     /// </summary>
-    /// <param name="space">The partition space.</param>
     /// <param name="replicas">The replication factor, N.</param>
     /// <param name="members">All members.</param>
     /// <param name="maxBalance">The acceptable ratio of the highest load to the mean load; above 1.</param>

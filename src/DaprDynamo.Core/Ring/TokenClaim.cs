@@ -11,7 +11,6 @@ namespace DaprDynamo.Core.Ring;
 internal static class TokenClaim
 {
     /// <summary>Returns the tokens for a joining member. The first member gets the whole ring.</summary>
-    /// <param name="space">The partition space.</param>
     /// <param name="replicas">The replication factor, N.</param>
     /// <param name="existing">The current members, excluding the joining one.</param>
     /// <param name="nodeId">The ID of the joining member.</param>

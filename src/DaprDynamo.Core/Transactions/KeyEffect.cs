@@ -11,7 +11,6 @@ namespace DaprDynamo.Core.Transactions;
 public sealed record KeyEffect(DottedVersionVectorSet Record, Dot? Write, int RejectedNumber)
 {
     /// <summary>Applies the operations in order.</summary>
-    /// <param name="operations">The operations.</param>
     /// <param name="current">The key's record, without expired values.</param>
     /// <param name="dot">An unused dot.</param>
     /// <param name="fillsCounterGaps">Whether the new context may cover all lower counters of the dot's actor.</param>

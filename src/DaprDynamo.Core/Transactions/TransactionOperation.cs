@@ -20,7 +20,6 @@ public enum TransactionVerb
 }
 
 /// <summary>One operation of a transaction.</summary>
-/// <param name="Key">The key.</param>
 /// <param name="Verb">What the operation does.</param>
 /// <param name="Expected">The condition. It is evaluated after the transaction's earlier operations on the key.</param>
 public sealed record TransactionOperation(Key Key, TransactionVerb Verb, Condition Expected)

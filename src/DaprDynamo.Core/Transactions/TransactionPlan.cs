@@ -4,7 +4,6 @@ using DaprDynamo.Core.Ring;
 namespace DaprDynamo.Core.Transactions;
 
 /// <summary>A transaction's operations on one key, in their order.</summary>
-/// <param name="Key">The key.</param>
 /// <param name="Operations">At least one operation.</param>
 public sealed record KeyOperations(Key Key, ImmutableArray<TransactionOperation> Operations)
 {

@@ -9,7 +9,6 @@ namespace DaprDynamo.Core.Versioning;
 /// appear to supersede older writes that it never saw.
 /// </para>
 /// </summary>
-/// <param name="NodeId">The node's ID.</param>
 /// <param name="Generation">A random number, generated when the node's data directory is created.</param>
 /// <param name="Epoch">A number from 1 that the node allocates, unique within the generation; or <see cref="PaxosEpoch"/>.</param>
 public readonly record struct Actor(string NodeId, ulong Generation, ulong Epoch) : IComparable<Actor>

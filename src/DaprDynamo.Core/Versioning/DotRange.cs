@@ -1,7 +1,6 @@
 namespace DaprDynamo.Core.Versioning;
 
 /// <summary>A range of consecutive dots of one actor.</summary>
-/// <param name="Actor">The actor.</param>
 /// <param name="First">The first counter, at least 1.</param>
 /// <param name="Last">The last counter, inclusive.</param>
 public readonly record struct DotRange(Actor Actor, ulong First, ulong Last)

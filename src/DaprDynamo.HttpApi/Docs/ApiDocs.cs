@@ -25,9 +25,6 @@ public static class ApiDocs
     /// <summary>
     /// Registers the OpenAPI document. It describes the host's typed endpoints, its health endpoints and the given operations.
     /// </summary>
-    /// <param name="services">The host's services.</param>
-    /// <param name="title">The document's title.</param>
-    /// <param name="version">The product's version.</param>
     /// <param name="operations">The operations that ASP.NET Core cannot infer from endpoints.</param>
     public static IServiceCollection AddApiDocs(
         this IServiceCollection services, string title, string version, IEnumerable<ApiOperation> operations) =>

@@ -4,7 +4,6 @@ namespace DaprDynamo.HttpApi.Docs;
 /// Describes an operation for the OpenAPI document. ASP.NET Core cannot infer the description, because the operation's handler parses raw
 /// requests.
 /// </summary>
-/// <param name="Method">The HTTP method.</param>
 /// <param name="Path">The path template.</param>
 /// <param name="Id">The operation ID. Generated clients name their methods after it, so it must not change.</param>
 /// <param name="Tag">The heading under which the reference page lists the operation.</param>
@@ -37,14 +36,12 @@ public sealed record ApiOperation(HttpMethod Method, string Path, string Id, str
 }
 
 /// <summary>A parameter of an operation. It is required if the path template names it, and otherwise optional.</summary>
-/// <param name="Name">The name.</param>
 /// <param name="Text">The description.</param>
 /// <param name="IsNumber">Whether the value is an integer rather than a string.</param>
 /// <param name="IsHeader">Whether it is a header rather than a query parameter.</param>
 public sealed record ApiParameter(string Name, string Text, bool IsNumber = false, bool IsHeader = false);
 
 /// <summary>A possible response of an operation.</summary>
-/// <param name="Status">The HTTP status.</param>
 /// <param name="Text">The description.</param>
 /// <param name="Schema">The schema of the body, one of <see cref="ApiSchemas"/>; null if the response has no body.</param>
 /// <param name="HasETag">Whether the response can have an <c>ETag</c> header.</param>

@@ -7,7 +7,6 @@ namespace DaprDynamo.HttpApi.Docs;
 /// that record.
 /// </summary>
 /// <param name="Name">The name of the schema.</param>
-/// <param name="Type">The record's type.</param>
 /// <param name="Example">An example in JSON.</param>
 /// <param name="AlwaysPresent">The properties that this schema marks as required, although they are optional in the C# record because other
 /// responses omit them.</param>

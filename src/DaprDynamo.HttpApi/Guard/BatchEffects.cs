@@ -7,7 +7,6 @@ namespace DaprDynamo.HttpApi.Guard;
 /// <summary>A write or TTL renewal that one operation of a batch requests.</summary>
 /// <param name="Effect">A renewal or a write.</param>
 /// <param name="Verb"><c>renew</c>, <c>create</c>, <c>put</c> or <c>delete</c>.</param>
-/// <param name="Key">The key.</param>
 public sealed record BatchChange(RequestEffect Effect, string Verb, string Key);
 
 /// <summary>

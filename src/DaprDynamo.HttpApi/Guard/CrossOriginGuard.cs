@@ -38,7 +38,6 @@ public sealed class CrossOriginGuard
     private readonly bool _listensOnNonLoopbackAddress;
 
     /// <summary>Creates a guard.</summary>
-    /// <param name="configuration">The host's settings.</param>
     /// <param name="isOnNetwork">Whether the host listens on a non-loopback address. If so, private network names are allowed.</param>
     /// <param name="ownNames">The host's own names, which are allowed in addition to <c>localhost</c>.</param>
     public CrossOriginGuard(IConfiguration configuration, bool isOnNetwork, params IEnumerable<string> ownNames)

@@ -11,7 +11,6 @@ namespace DaprDynamo.HttpApi.Guard;
 public static class CrossOriginGuardExtensions
 {
     /// <summary>Registers the guard. The host must call it, before routing, for requests that no token protects.</summary>
-    /// <param name="services">The host's services.</param>
     /// <param name="ownNames">Returns the host's own names, which are allowed in the Host header.</param>
     public static IServiceCollection AddCrossOriginGuard(
         this IServiceCollection services, Func<IServiceProvider, IEnumerable<string>>? ownNames = null)

@@ -25,7 +25,6 @@ public static class RequestEffects
     /// Classifies whether a request reads or changes data, from its method and target only. A batch counts as a write, because only its
     /// body shows what it does.
     /// </summary>
-    /// <param name="method">The HTTP method.</param>
     /// <param name="target">The path and query as they were sent, in origin form or absolute form.</param>
     public static RequestEffect Of(string method, string target)
     {

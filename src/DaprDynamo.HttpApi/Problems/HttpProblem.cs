@@ -12,7 +12,6 @@ namespace DaprDynamo.HttpApi.Problems;
 /// An error response in the format of RFC 9457 (problem details), with a trace ID to look up in the logs. The node and the portal each
 /// derive a type that lists their errors.
 /// </summary>
-/// <param name="Status">The HTTP status.</param>
 /// <param name="Type">The stable identifier of the kind of error.</param>
 /// <param name="Detail">What went wrong, and what to do about it.</param>
 public abstract record HttpProblem(int Status, string Type, string Detail)

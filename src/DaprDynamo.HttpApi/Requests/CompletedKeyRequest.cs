@@ -6,7 +6,6 @@ using Microsoft.AspNetCore.Http;
 namespace DaprDynamo.HttpApi.Requests;
 
 /// <summary>A request to the key API and its result. It is valid only during <see cref="IKeyRequestObserver.OnCompleted"/>.</summary>
-/// <param name="Context">The request.</param>
 /// <param name="Operation">One of the names in <see cref="KeyOperationNames"/>.</param>
 /// <param name="Status">
 /// The HTTP status of the response, or 499 if the client disconnected first. If an error was sent to a browser as an event inside a 200

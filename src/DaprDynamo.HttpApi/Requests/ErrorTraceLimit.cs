@@ -20,7 +20,6 @@ public sealed class ErrorTraceLimit(TimeProvider time)
     public long UntracedCount => Interlocked.Read(ref _untracedCount);
 
     /// <summary>Counts an error response towards its limit.</summary>
-    /// <param name="status">The HTTP status.</param>
     /// <returns>False if the limit is reached. The response then counts as untraced.</returns>
     public bool TryAcquire(int status)
     {

@@ -12,7 +12,6 @@ public static class HttpRequestEvents
     private const int MaxErrorLength = 400;
 
     /// <summary>Creates the event of a completed request. It has no calls, and its status is unknown apart from the HTTP status.</summary>
-    /// <param name="request">The request.</param>
     /// <param name="hostId">The ID of the node or portal that responded.</param>
     /// <param name="now">When the request ended.</param>
     /// <param name="knownKey">A key that the request used, which saves decoding the URL of a single-key request; null if unknown.</param>

@@ -81,7 +81,6 @@ public static class KeyOperationNames
     }
 
     /// <summary>Names a request to <c>/v1/{key}</c>.</summary>
-    /// <param name="method">The HTTP method.</param>
     /// <param name="query">The encoded query string; null or empty for none.</param>
     /// <param name="isConditional">Whether the request has <c>If-Match</c> or <c>If-None-Match</c>.</param>
     public static string OfSingleKey(string method, string? query, bool isConditional) => method switch
@@ -96,7 +95,6 @@ public static class KeyOperationNames
     };
 
     /// <summary>Names a request to <c>/v1</c>.</summary>
-    /// <param name="method">The HTTP method.</param>
     /// <param name="isStream">Whether the request accepts <c>text/event-stream</c>.</param>
     public static string OfManyKeys(string method, bool isStream) => method switch
     {

@@ -1,7 +1,6 @@
 namespace DaprDynamo.HttpApi.Requests;
 
 /// <summary>A fixed-window rate limiter with a window of one second. It is exact, thread-safe and takes no lock.</summary>
-/// <param name="time">The clock.</param>
 /// <param name="permitsPerSecond">The number of permits in each window.</param>
 public sealed class PerSecondRateLimiter(TimeProvider time, int permitsPerSecond)
 {

@@ -17,7 +17,6 @@ internal sealed class RequestLog(Serilog.ILogger hostLogger)
     private readonly Serilog.ILogger _logger = hostLogger.ForContext(Serilog.Core.Constants.SourceContextPropertyName, SourceContext);
 
     /// <summary>Logs a request that has ended.</summary>
-    /// <param name="context">The request.</param>
     /// <param name="duration">How long it took.</param>
     /// <param name="failure">The exception that left the request pipeline; null for none.</param>
     internal void Write(HttpContext context, TimeSpan duration, Exception? failure)

@@ -156,7 +156,6 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
     /// <summary>Polls the member list until a change is complete.</summary>
     /// <param name="nodes">The nodes to poll. Each is used only if the nodes before it do not respond.</param>
     /// <param name="describe">Derives the status of the change from a member list.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
     private async Task PollUntilCompleteAsync(
         IReadOnlyList<NodeAddress> nodes, Func<MembersResponse, ChangeStatus> describe, CancellationToken cancellationToken)
     {

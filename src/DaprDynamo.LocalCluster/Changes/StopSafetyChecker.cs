@@ -17,7 +17,6 @@ internal sealed class StopSafetyChecker(ClusterClients cluster, string? nodeId, 
     /// <summary>Polls the node until it reports that the action is safe or the timeout expires, and returns its last response.</summary>
     /// <param name="timeout">How long to poll; zero to check once.</param>
     /// <param name="show">Displays why stopping the node or erasing its disk is not safe yet.</param>
-    /// <param name="cancellationToken">Cancels the wait.</param>
     /// <exception cref="ToolException">The node is not a member, or cannot be reached.</exception>
     /// <exception cref="DaprDynamoException">The cluster cannot be reached, or rejects the token.</exception>
     internal async Task<OkToStopResponse> RunAsync(TimeSpan timeout, Action<string> show, CancellationToken cancellationToken)

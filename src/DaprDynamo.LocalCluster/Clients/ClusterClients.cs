@@ -46,7 +46,6 @@ internal sealed class ClusterClients : IDisposable
     /// <summary>
     /// Returns a member's address. It includes the cluster ID, so that a node of another cluster at that address rejects the requests.
     /// </summary>
-    /// <param name="member">The member.</param>
     /// <param name="members">The response of <see cref="Node"/> that listed the member.</param>
     /// <exception cref="ToolException">
     /// The member advertises only a Dapr app ID. Used as a host name, that ID could resolve to an unrelated machine.

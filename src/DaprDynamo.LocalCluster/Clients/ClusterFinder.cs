@@ -9,7 +9,6 @@ internal static class ClusterFinder
     /// <summary>Creates the clients for the selected cluster.</summary>
     /// <param name="choice">The address and tokens.</param>
     /// <param name="localPort">The port of the local cluster's portal. It is used only if no address is selected.</param>
-    /// <param name="cancellationToken">Cancels the search.</param>
     /// <exception cref="ToolException">There is no local cluster, or none of its nodes is ready.</exception>
     internal static async Task<ClusterClients> ConnectAsync(
         ClusterConnectionSettings choice, int localPort, CancellationToken cancellationToken)

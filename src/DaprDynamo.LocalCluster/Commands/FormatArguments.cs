@@ -24,7 +24,6 @@ internal static class FormatArguments
     /// Creates an option whose text is parsed with the command line, so that a mistake sends no request. If the option is a list, it can
     /// be repeated.
     /// </summary>
-    /// <param name="name">The option's name.</param>
     /// <param name="description">The help text.</param>
     /// <param name="helpName">The name of the value in the help.</param>
     /// <param name="parse">Parses the text, or throws a <see cref="FormatException"/>.</param>

@@ -39,7 +39,6 @@ internal static class OptionRules
     /// Makes an option accept only printable ASCII without spaces. Use it for opaque values that the user copies from the tool's output,
     /// such as a vector clock.
     /// </summary>
-    /// <param name="option">The option.</param>
     /// <param name="source">The command that prints valid values.</param>
     internal static Option<string?> RequirePrintableAscii(this Option<string?> option, string source) => option.Require(
         text => !text.Trim().AsSpan().ContainsAnyExceptInRange('!', '~'),

@@ -4,7 +4,6 @@ using DaprDynamo.Client;
 namespace DaprDynamo.LocalCluster.Keys;
 
 /// <summary>A key's state, as <c>--json</c> prints it.</summary>
-/// <param name="Key">The key.</param>
 /// <param name="Values">The key's values: empty if it has none, and several if concurrent writes left siblings.</param>
 /// <param name="Clock">The value for <c>--clock</c>; null if the key has no value.</param>
 /// <param name="Etag">The value for <c>--if-match</c>; null if the key has no value.</param>

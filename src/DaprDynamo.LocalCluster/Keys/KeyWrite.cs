@@ -10,8 +10,6 @@ namespace DaprDynamo.LocalCluster.Keys;
 internal sealed record WriteOutcome(bool IsWritten, Versioned<JsonElement> Current);
 
 /// <summary>A write that the user requested, with one method for each mode of <c>put</c>.</summary>
-/// <param name="Key">The key.</param>
-/// <param name="Value">The value.</param>
 /// <param name="Quorum">The number of replicas that must acknowledge the write; null for the cluster's default.</param>
 /// <param name="Expiry">The requested expiry; null for the default of the mode.</param>
 internal sealed record KeyWrite(string Key, JsonElement Value, int? Quorum, ValueExpiry? Expiry)

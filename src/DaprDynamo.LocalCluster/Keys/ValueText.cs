@@ -32,7 +32,6 @@ internal static class ValueText
     }
 
     /// <summary>Formats a value for output.</summary>
-    /// <param name="value">The value.</param>
     /// <param name="isPlain">Whether to print a string without quotation marks.</param>
     /// <param name="isForTerminal">Whether to indent and escape the value for a terminal. Otherwise, it is printed as stored.</param>
     internal static string Format(JsonElement value, bool isPlain, bool isForTerminal)

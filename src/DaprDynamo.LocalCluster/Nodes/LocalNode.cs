@@ -54,7 +54,6 @@ internal sealed class LocalNode : IAsyncDisposable
     /// <param name="options">The options of the local cluster.</param>
     /// <param name="entry">The node's number and zone.</param>
     /// <param name="seeds">The nodes to contact for discovery. The first seed bootstraps the cluster if none exists.</param>
-    /// <param name="cancellationToken">Cancels the start.</param>
     /// <exception cref="StartupFailureException">Startup failed for a reason that the user can fix, such as a port in use.</exception>
     internal static async Task<LocalNode> StartAsync(
         LocalClusterOptions options, NodeEntry entry, IEnumerable<NodeEntry> seeds, CancellationToken cancellationToken)

@@ -34,7 +34,6 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
     /// <summary>Starts the nodes listed in the data folder, or those of a new cluster, and waits until they are ready.</summary>
     /// <param name="progress">Decides when to show progress, and when the start has stalled.</param>
     /// <param name="show">Displays a line of progress. It is called periodically during a slow start.</param>
-    /// <param name="cancellationToken">Cancels the start.</param>
     /// <exception cref="StartupFailureException">Startup failed for a reason that the user can fix, such as a port in use.</exception>
     internal async Task StartAsync(StartProgress progress, Action<string> show, CancellationToken cancellationToken)
     {

@@ -23,7 +23,6 @@ internal sealed class LocalStateStore : IAsyncDisposable
 
     /// <summary>Creates the socket and starts to serve it.</summary>
     /// <param name="isEphemeral">Whether the cluster keeps no data. The components' settings are then deleted at exit too.</param>
-    /// <param name="cancellationToken">Cancels the startup.</param>
     /// <exception cref="StartupFailureException">Startup failed for a reason that the user can fix, such as a socket in use.</exception>
     internal static async Task<LocalStateStore> StartAsync(bool isEphemeral, CancellationToken cancellationToken)
     {

@@ -3,7 +3,6 @@ using DaprDynamo.Contracts.Admin;
 namespace DaprDynamo.LocalCluster.Nodes;
 
 /// <summary>A node's status, derived from the member list that it returned.</summary>
-/// <param name="Node">The node.</param>
 /// <param name="Members">The node's view of the members; null if it did not respond.</param>
 internal sealed record NodeReport(LocalNode Node, MembersResponse? Members)
 {

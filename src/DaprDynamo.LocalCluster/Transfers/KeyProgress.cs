@@ -23,9 +23,7 @@ internal sealed class KeyProgress
     private KeyProgress(string activity) => _phase = new Phase(activity, TotalKeys: null, Stopwatch.GetTimestamp());
 
     /// <summary>Runs a transfer, and displays its progress on standard error.</summary>
-    /// <param name="terminal">The terminal.</param>
     /// <param name="activity">What the transfer does first, such as "Verifying".</param>
-    /// <param name="transfer">The transfer.</param>
     /// <param name="stopping">Cancelled by Ctrl-C. A transfer that does not stop shortly afterwards is abandoned.</param>
     internal static Task<T> ShowAsync<T>(
         Terminal terminal, string activity, Func<KeyProgress, Task<T>> transfer, CancellationToken stopping) =>

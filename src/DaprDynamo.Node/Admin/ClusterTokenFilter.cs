@@ -6,7 +6,6 @@ using DaprDynamo.ServiceDefaults.Credentials;
 namespace DaprDynamo.Node.Admin;
 
 /// <summary>Rejects requests that lack the cluster token, if one is configured.</summary>
-/// <param name="tokens">The node's tokens.</param>
 /// <param name="alsoAccepted">Further tokens that the filtered routes accept; null for none.</param>
 internal sealed class ClusterTokenFilter(NodeTokens tokens, TokenSet<object>? alsoAccepted = null) : IEndpointFilter
 {

@@ -64,7 +64,6 @@ internal sealed class RequestOperations(bool isSampled)
     internal void CountOmitted() => Interlocked.Increment(ref _executedCount);
 
     /// <summary>Adds an operation. If the collection is full, a failure replaces a success, and any other operation is omitted.</summary>
-    /// <param name="operation">The operation.</param>
     /// <param name="extraRowLimit">Limits the node's rows beyond <see cref="MaxRowsUnderLoad"/>; null to allow none.</param>
     internal void Add(RecordedOperation operation, PerSecondRateLimiter? extraRowLimit = null)
     {

@@ -83,7 +83,6 @@ internal sealed class RequestRecorder(
     }
 
     /// <summary>Publishes the event of an HTTP request as soon as its calls to replicas have ended.</summary>
-    /// <param name="request">The request.</param>
     /// <param name="isNotable">Whether the request failed, was rejected or was slow.</param>
     /// <returns>False if too many events are waiting.</returns>
     internal bool TryPublish(RecordedRequest request, bool isNotable)

@@ -44,7 +44,6 @@ internal sealed class RequestStatistics
     }
 
     /// <summary>Counts a request.</summary>
-    /// <param name="request">The request.</param>
     /// <param name="execution">The key operations to count in its place; null to count it by its response.</param>
     internal void Add(in CompletedKeyRequest request, RequestExecution? execution)
     {

@@ -16,7 +16,6 @@ internal sealed class OidcSignIn(
     private const string AuditAction = "sign in with single sign-on";
 
     /// <summary>Redirects the browser to the provider.</summary>
-    /// <param name="context">The request.</param>
     /// <param name="returnUrl">The page to open afterwards; null for the overview.</param>
     /// <param name="switchAccount">Whether the provider must ask for credentials even if the user is still signed in there.</param>
     internal async Task StartAsync(HttpContext context, string? returnUrl, bool switchAccount = false)

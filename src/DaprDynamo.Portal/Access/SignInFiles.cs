@@ -7,7 +7,6 @@ namespace DaprDynamo.Portal.Access;
 /// <see cref="SignInRegistry"/>, which every request consults, never holds its lock while a disk hangs. Thread-safe.
 /// </summary>
 /// <param name="folder">The directory of the files; null to persist nothing.</param>
-/// <param name="time">The clock.</param>
 /// <param name="logger">Logs the failures of the disk.</param>
 internal sealed class SignInFiles(string? folder, TimeProvider time, ILogger logger)
 {
@@ -28,7 +27,6 @@ internal sealed class SignInFiles(string? folder, TimeProvider time, ILogger log
     }
 
     /// <summary>Records a change for the next <see cref="SaveAsync"/>, without using the disk.</summary>
-    /// <param name="id">The sign-in's ID.</param>
     /// <param name="expiry">The new expiry; null if the sign-in has ended.</param>
     internal void Record(string id, DateTimeOffset? expiry)
     {

@@ -89,7 +89,6 @@ public sealed class PortalHistory : IDisposable
 
     /// <summary>Returns the retained incidents, oldest first.</summary>
     /// <param name="recent">The incidents of the current snapshot, which may be newer than their stored versions.</param>
-    /// <param name="cancellationToken">Cancels the read.</param>
     public Task<IReadOnlyList<Incident>> ReadIncidentsAsync(IReadOnlyList<Incident> recent, CancellationToken cancellationToken) =>
         _incidents.ReadAsync(_time.GetUtcNow() - Retention.Duration, recent, cancellationToken);
 

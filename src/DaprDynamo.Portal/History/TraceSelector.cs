@@ -55,7 +55,6 @@ internal sealed class TraceSelector
     }
 
     /// <summary>Empties the queue.</summary>
-    /// <param name="now">The current time.</param>
     /// <param name="isFinal">Whether to end the current interval early, because the portal is stopping.</param>
     /// <returns>The queued traces, and the number of traces since the previous call for which the queue had no space.</returns>
     internal (IReadOnlyCollection<SelectedTrace> Traces, int Dropped) Take(DateTimeOffset now, bool isFinal)

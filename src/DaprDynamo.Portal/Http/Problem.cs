@@ -6,7 +6,6 @@ using DaprDynamo.HttpApi.Problems;
 namespace DaprDynamo.Portal.Http;
 
 /// <summary>An error that the portal itself returns, as problem details (RFC 9457) in the same format as a node's.</summary>
-/// <param name="Status">The HTTP status.</param>
 /// <param name="Type">One of <see cref="ProblemTypes"/>.</param>
 /// <param name="Detail">What went wrong and what to do about it.</param>
 internal sealed record Problem(int Status, string Type, string Detail) : HttpProblem(Status, Type, Detail)

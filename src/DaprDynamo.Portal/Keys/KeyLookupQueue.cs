@@ -204,7 +204,6 @@ internal sealed class KeyLookupQueue(
     }
 
     /// <summary>Reports the queued keys that a page covers.</summary>
-    /// <param name="page">The page.</param>
     /// <param name="covers">Whether the page would contain a key if that key had a value.</param>
     /// <param name="sequence">The last sequence number before the page was requested. A key with a later event stays queued.</param>
     private void Report(KeysResponse page, Func<string, bool> covers, long sequence)

@@ -7,7 +7,6 @@ namespace DaprDynamo.Portal.Keys;
 
 /// <summary>A piece of code that reads and writes a key.</summary>
 /// <param name="Language">The language or tool, as it is shown to the user.</param>
-/// <param name="Code">The code.</param>
 /// <param name="IsThroughDapr">Whether the code calls the store through the application's Dapr sidecar.</param>
 public sealed record KeySnippet(string Language, string Code, bool IsThroughDapr = false);
 
@@ -17,7 +16,6 @@ public static class KeySnippets
     private const string TokenShellVariable = "$DAPRDYNAMO_TOKEN";
 
     /// <summary>Generates one snippet for each language and transport. A key that Dapr manages gets code for Dapr's APIs instead.</summary>
-    /// <param name="key">The key.</param>
     /// <param name="node">The URL at which the user's programs reach the store.</param>
     /// <param name="appId">The Dapr app id of a node.</param>
     /// <param name="needsToken">Whether the store requires a token.</param>
@@ -47,7 +45,6 @@ public static class KeySnippets
     }
 
     /// <summary>Returns a key's path and query. The key is encoded in base64url only if it could otherwise be altered in transit.</summary>
-    /// <param name="key">The key.</param>
     /// <param name="throughSidecar">Whether the request passes through a sidecar, which decodes and normalizes paths.</param>
     internal static string PathAndQueryOf(string key, bool throughSidecar)
     {

@@ -4,7 +4,6 @@ using DaprDynamo.Portal.Live;
 namespace DaprDynamo.Portal.Keys;
 
 /// <summary>A write or delete that appeared in the nodes' request events.</summary>
-/// <param name="Key">The key.</param>
 /// <param name="NodeId">The node that coordinated it.</param>
 /// <param name="At">When the request started.</param>
 /// <param name="Siblings">The number of values that the key had after the request; 0 if none remained.</param>

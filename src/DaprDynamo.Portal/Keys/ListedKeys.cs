@@ -125,7 +125,6 @@ public sealed record ListedKeys
     }
 
     /// <summary>Resolves the <see cref="PossiblyEmptyFolders"/> that a page covers, and removes those that it does not list.</summary>
-    /// <param name="page">The page.</param>
     /// <param name="after">The entry after which the page starts.</param>
     internal ListedKeys WithoutEmptyFolders(KeysResponse page, string after)
     {

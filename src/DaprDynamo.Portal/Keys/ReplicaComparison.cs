@@ -25,7 +25,6 @@ public enum ReplicaStatus
 }
 
 /// <summary>One node's copy of a key, and how it compares with the other copies.</summary>
-/// <param name="NodeId">The node.</param>
 /// <param name="PreferenceIndex">The node's zero-based index in the preference list; null if it is a fallback.</param>
 /// <param name="Replica">The node's response; null if it did not respond.</param>
 /// <param name="Status">The result of the comparison.</param>

@@ -4,7 +4,6 @@ using System.Text.Json.Nodes;
 namespace DaprDynamo.Portal.Keys;
 
 /// <summary>The result of merging siblings.</summary>
-/// <param name="Value">The value.</param>
 /// <param name="Conflicts">
 /// The paths, such as <c>$.price</c>, at which the siblings cannot be merged. The first sibling's version is used there.
 /// </param>

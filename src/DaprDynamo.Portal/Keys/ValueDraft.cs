@@ -4,7 +4,6 @@ using System.Text;
 namespace DaprDynamo.Portal.Keys;
 
 /// <summary>An unsaved edit of a key's value.</summary>
-/// <param name="Key">The key.</param>
 /// <param name="OriginalText">The text when editing started. Another client may have changed the key since.</param>
 /// <param name="Text">The edited text.</param>
 public sealed record ValueDraft(string Key, string OriginalText, string Text)

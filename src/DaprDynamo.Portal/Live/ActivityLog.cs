@@ -73,7 +73,6 @@ public sealed class ActivityLog : IChangeSource
     public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
 
     /// <summary>Records a sample of a node's statistics.</summary>
-    /// <param name="nodeId">The node's ID.</param>
     /// <param name="stats">The cumulative statistics since the node started.</param>
     /// <param name="at">When the statistics were received.</param>
     public void Add(string nodeId, StatsResponse stats, DateTimeOffset at)
@@ -85,7 +84,6 @@ public sealed class ActivityLog : IChangeSource
 
     /// <summary>Returns the time series of the last 15 minutes.</summary>
     /// <param name="nodeId">The node's ID, or <see cref="NodeStep.PortalId"/>; null for the whole cluster.</param>
-    /// <param name="now">The current time.</param>
     public ActivityWindow Read(string? nodeId, DateTimeOffset now)
     {
         lock (_lock)

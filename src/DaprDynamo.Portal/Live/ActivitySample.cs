@@ -7,7 +7,6 @@ namespace DaprDynamo.Portal.Live;
 /// <param name="UptimeSeconds">How long the node's process had run.</param>
 /// <param name="ProcessRunId">An ID that changes when the node restarts; null if the node's release counts only key operations.</param>
 /// <param name="SinceStart">The counters since the process started.</param>
-/// <param name="Gauges">The gauges.</param>
 /// <param name="Hot">The most used keys, prefixes and callers; null if the node's release does not report them.</param>
 internal sealed record ActivitySample(
     DateTimeOffset At, double UptimeSeconds, string? ProcessRunId, ActivityCounters SinceStart, ActivityGauges Gauges,

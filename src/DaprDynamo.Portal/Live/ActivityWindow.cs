@@ -91,7 +91,6 @@ public sealed record ActivityStep(DateTimeOffset At, IReadOnlyList<NodeStep> Nod
 }
 
 /// <summary>One node's activity in one step of a time series.</summary>
-/// <param name="NodeId">The node's ID.</param>
 /// <param name="CoveredSeconds">The duration that the samples cover, in seconds; greater than 0.</param>
 /// <param name="Counters">The increase of the node's counters.</param>
 /// <param name="Gauges">The node's gauges at the end of the step.</param>
@@ -119,7 +118,6 @@ public sealed record NodeStep(string NodeId, double CoveredSeconds, ActivityCoun
 }
 
 /// <summary>The latest statistics of a node.</summary>
-/// <param name="NodeId">The node's ID.</param>
 /// <param name="CountersSinceNodeStart">The cumulative counters since the node started.</param>
 /// <param name="Gauges">The gauges in the latest sample.</param>
 /// <param name="UptimeSeconds">The uptime in the latest sample.</param>

@@ -38,7 +38,6 @@ public sealed record ClusterSnapshot
 }
 
 /// <summary>The portal's view of one node.</summary>
-/// <param name="Address">The node's address.</param>
 /// <param name="Feed">The state of the portal's connection to the node.</param>
 /// <param name="FeedSince">When the connection entered that state.</param>
 public sealed record NodeSnapshot(NodeAddress Address, FeedState Feed, DateTimeOffset FeedSince)

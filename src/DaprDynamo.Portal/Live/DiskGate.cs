@@ -5,7 +5,6 @@ namespace DaprDynamo.Portal.Live;
 /// callers can stop waiting for it. A hanging disk therefore blocks one thread per gate at most. Thread-safe.
 /// </summary>
 /// <param name="subject">What the files hold, as the start of a sentence for the log, such as "History".</param>
-/// <param name="time">The clock.</param>
 /// <param name="logger">Logs when the disk starts and stops hanging.</param>
 #pragma warning disable CA1001 // The fields hold no timer or handle, and a hanging operation still needs them after the shutdown.
 internal sealed class DiskGate(string subject, TimeProvider time, ILogger logger) : IChangeSource
@@ -25,7 +24,6 @@ internal sealed class DiskGate(string subject, TimeProvider time, ILogger logger
     public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
 
     /// <summary>Runs an operation and waits for it, even if the disk hangs.</summary>
-    /// <param name="operation">The operation.</param>
     /// <param name="usesDisk">False if the operation cannot hang. It then runs without a change of thread.</param>
     /// <param name="cancellationToken">Cancels the operation if it has not started yet.</param>
     internal async Task<T> RunAsync<T>(Func<T> operation, bool usesDisk, CancellationToken cancellationToken = default)

@@ -9,7 +9,6 @@ internal static class MemberPresence
     internal static bool IsPresent(this MemberResponse member) => !member.IsRemoved && member.State != MemberState.Left;
 
     /// <summary>Returns whether a member responds both to the portal and to the node that supplied the member list.</summary>
-    /// <param name="member">The member.</param>
     /// <param name="node">The portal's view of the node; null if the portal does not poll it.</param>
     internal static bool IsResponsive(this MemberResponse member, NodeSnapshot? node) =>
         member.Health != MemberHealth.Suspect && node?.Feed != FeedState.Lost;

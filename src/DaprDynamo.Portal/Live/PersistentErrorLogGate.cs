@@ -5,7 +5,6 @@ namespace DaprDynamo.Portal.Live;
 /// still starting.
 /// </summary>
 /// <param name="gracePeriod">How long the error must persist before it is logged.</param>
-/// <param name="time">The clock.</param>
 internal sealed class PersistentErrorLogGate(TimeSpan gracePeriod, TimeProvider time)
 {
     private long? _firstErrorTimestamp;

@@ -20,7 +20,6 @@ internal sealed class PortalErrors
     /// <summary>Counts one error response.</summary>
     /// <param name="nodeId">The node whose response was relayed; null if the portal produced the error.</param>
     /// <param name="operation">The operation's name, from a fixed set.</param>
-    /// <param name="status">The HTTP status.</param>
     internal void Add(string? nodeId, string operation, int status)
     {
         var source = nodeId ?? NodeStep.PortalId;

@@ -86,7 +86,6 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault, int maxMer
 
     /// <summary>Records error responses that a node or the portal has left untraced.</summary>
     /// <param name="count">The number of responses since the previous report.</param>
-    /// <param name="now">The current time.</param>
     public void AddUntracedErrors(long count, DateTimeOffset now)
     {
         lock (_lock)

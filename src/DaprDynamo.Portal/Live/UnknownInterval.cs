@@ -4,7 +4,6 @@ namespace DaprDynamo.Portal.Live;
 /// A time in which a node may have served requests that the portal could not count, because the node stopped before it reported them,
 /// or was unreachable for more than 15 minutes.
 /// </summary>
-/// <param name="NodeId">The node's ID.</param>
 /// <param name="From">When the node last reported its statistics.</param>
 /// <param name="To">When the node had stopped or responded again, or the current time while the interval is open.</param>
 public sealed record UnknownInterval(string NodeId, DateTimeOffset From, DateTimeOffset To)

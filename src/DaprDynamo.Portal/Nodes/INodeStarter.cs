@@ -14,7 +14,6 @@ public interface INodeStarter
 
     /// <summary>Starts a new node, which joins the cluster automatically.</summary>
     /// <param name="zone">The node's failure domain; null for the default zone.</param>
-    /// <param name="cancellationToken">Cancels the operation.</param>
     /// <returns>The new node's ID.</returns>
     /// <exception cref="DaprDynamoException">The node could not be started.</exception>
     Task<string> StartAsync(string? zone, CancellationToken cancellationToken);

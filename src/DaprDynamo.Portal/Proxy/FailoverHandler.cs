@@ -19,7 +19,6 @@ namespace DaprDynamo.Portal.Proxy;
 /// the response is a <see cref="Problem"/>.
 /// </summary>
 /// <param name="inner">Sends a request to one node.</param>
-/// <param name="options">The portal's settings.</param>
 /// <param name="cluster">Provides the current nodes and ring.</param>
 /// <param name="logger">Logs requests that could not be forwarded.</param>
 /// <param name="local">The local cluster that the portal belongs to; null for none.</param>

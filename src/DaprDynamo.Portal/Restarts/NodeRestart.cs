@@ -1,7 +1,6 @@
 namespace DaprDynamo.Portal.Restarts;
 
 /// <summary>The progress of one node in a rolling restart.</summary>
-/// <param name="NodeId">The node's ID.</param>
 public sealed record NodeRestart(string NodeId)
 {
     /// <summary>The current stage.</summary>

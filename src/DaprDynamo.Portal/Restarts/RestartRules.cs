@@ -48,7 +48,6 @@ internal static class RestartRules
         cluster.Members?.Members.Any(member => member.NodeId == nodeId && !member.IsPresent()) == true;
 
     /// <summary>Decides whether a restarted node has caught up.</summary>
-    /// <param name="nodeId">The node's ID.</param>
     /// <param name="ownView">The member list that the node itself has just returned.</param>
     /// <param name="cluster">The portal's view, which includes the hints that the other nodes hold.</param>
     /// <returns>What the node still lacks; null if it has caught up.</returns>

@@ -6,7 +6,6 @@ namespace DaprDynamo.Portal.Transfers;
 
 /// <summary>An uploaded file, which is deleted when it is disposed.</summary>
 /// <param name="Name">The name that the browser reported. It is only displayed, and never used as a path.</param>
-/// <param name="Content">The content.</param>
 /// <param name="IsBackup">Whether the content starts like a backup.</param>
 /// <param name="Release">Returns the file's size to the store's quota.</param>
 internal sealed record UploadedFile(string Name, Stream Content, bool IsBackup, Action Release) : IAsyncDisposable
@@ -38,11 +37,9 @@ internal sealed class UploadStore(PortalOptions options)
     internal string Directory => options.EffectiveDataDirectory;
 
     /// <summary>Receives a file.</summary>
-    /// <param name="name">The file's name.</param>
     /// <param name="sizeBytes">The size that the browser has announced.</param>
     /// <param name="open">Opens the content, which must end after the announced size.</param>
     /// <param name="onProgress">Called with the number of bytes so far.</param>
-    /// <param name="cancellationToken">Cancels the upload.</param>
     /// <exception cref="IOException">The file is too large, the quota is used up, or the upload or the disk has failed.</exception>
     internal async Task<UploadedFile> ReceiveAsync(
         string name, long sizeBytes, Func<Stream> open, Action<long> onProgress, CancellationToken cancellationToken)

@@ -41,7 +41,6 @@ public static class RequestCaller
     }
 
     /// <summary>Writes the caller's name without allocating a string.</summary>
-    /// <param name="context">The request.</param>
     /// <param name="destination">A buffer of <see cref="MaxLength"/> characters.</param>
     /// <returns>The number of characters written; at least 1.</returns>
     public static int Write(HttpContext context, Span<char> destination)

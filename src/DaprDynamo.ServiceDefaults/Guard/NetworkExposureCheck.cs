@@ -8,7 +8,6 @@ namespace DaprDynamo.ServiceDefaults.Guard;
 public static class NetworkExposureCheck
 {
     /// <summary>Adds the check, and the <see cref="ListenAddresses"/>.</summary>
-    /// <param name="services">The host's services.</param>
     /// <param name="validate">
     /// Receives the first non-loopback address, and throws <see cref="Startup.StartupFailureException"/> to prevent the start.
     /// </param>

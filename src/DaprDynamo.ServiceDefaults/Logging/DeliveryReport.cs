@@ -4,7 +4,6 @@ namespace DaprDynamo.ServiceDefaults.Logging;
 /// Counts the events that a log destination drops, and reports drops and delivery failures, each at most once a minute. Thread-safe.
 /// </summary>
 /// <param name="destination">The destination's name in messages.</param>
-/// <param name="time">The clock.</param>
 /// <param name="console">Returns the logger that receives the reports.</param>
 internal sealed class DeliveryReport(string destination, TimeProvider time, Func<Serilog.ILogger> console) : IDisposable
 {

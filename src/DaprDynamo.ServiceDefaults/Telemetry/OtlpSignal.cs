@@ -9,7 +9,6 @@ namespace DaprDynamo.ServiceDefaults.Telemetry;
 /// Configures the OTLP exporter of one signal (traces, metrics or logs) from signal-specific variables, such as
 /// <c>OTEL_EXPORTER_OTLP_TRACES_ENDPOINT</c>. They override the general variables, which the exporter reads itself.
 /// </summary>
-/// <param name="configuration">The host's settings.</param>
 /// <param name="name">The signal's name in the variables: <c>TRACES</c>, <c>METRICS</c> or <c>LOGS</c>.</param>
 internal sealed class OtlpSignal(IConfiguration configuration, string name)
 {

@@ -44,7 +44,6 @@ internal sealed class PartitionTotals(MutableHashTree tree, long reapableCount)
     }
 
     /// <summary>Implements <see cref="IRecordIndex.CountExpiredAsync"/>, and reads only the expiries between the two times.</summary>
-    /// <param name="partition">This partition.</param>
     /// <param name="upToMs">The new time, which is the earlier one if the cluster time has jumped backward.</param>
     /// <param name="read">Queries the index, which must reflect exactly the changes that have been applied.</param>
     public void CountExpired(int partition, long upToMs, Func<DueQuery, DuePage> read)

@@ -9,7 +9,6 @@ namespace DaprDynamo.Storage.Database;
 /// copied without being verified or recomputed, so a corrupt row stays corrupt and is repaired from other replicas as usual.
 /// </summary>
 /// <param name="connection">The write connection, with an open transaction.</param>
-/// <param name="space">The partition space.</param>
 /// <param name="table">The table, whose primary key is the partition and the key.</param>
 /// <param name="valueColumn">The column that holds the values.</param>
 /// <param name="integerColumns">All other columns.</param>

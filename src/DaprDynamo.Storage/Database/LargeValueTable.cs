@@ -63,8 +63,6 @@ internal sealed class LargeValueTable(SqliteConnection connection, string table,
     /// flag is 1, it must leave a row unchanged whose bytes are empty.
     /// </param>
     /// <param name="scope">The value of the scope column.</param>
-    /// <param name="key">The key.</param>
-    /// <param name="value">The value.</param>
     /// <param name="otherColumns">The values of the row's other columns.</param>
     public void PutWithRow(
         SqliteStatement upsertRow, SqliteValue scope, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value,

@@ -7,8 +7,8 @@ using SQLitePCL;
 namespace DaprDynamo.Storage.Database;
 
 /// <summary>
-/// Accesses the table of receipts (stored outcomes of idempotent writes) through one connection. Not thread-safe. Reads detect corrupt
-/// primary keys as <see cref="PartitionedRows"/> does, and then throw <see cref="CorruptKeyException"/>.
+/// Accesses the table of receipts through one connection. Not thread-safe. Reads detect corrupt primary keys as
+/// <see cref="PartitionedRows"/> does, and then throw <see cref="CorruptKeyException"/>.
 /// </summary>
 internal sealed class ReceiptTable(SqliteConnection connection) : IDisposable
 {
@@ -58,7 +58,7 @@ internal sealed class ReceiptTable(SqliteConnection connection) : IDisposable
     }
 
     /// <summary>
-    /// Finds the last row of the page of <paramref name="limit"/> receipts (stored outcomes of idempotent writes) that starts after the
+    /// Finds the last row of the page of <paramref name="limit"/> receipts that starts after the
     /// given row.
     /// </summary>
     /// <returns>That row's primary key; null if fewer than <paramref name="limit"/> receipts remain.</returns>
@@ -83,9 +83,7 @@ internal sealed class ReceiptTable(SqliteConnection connection) : IDisposable
         return count;
     }
 
-    /// <summary>
-    /// Inserts a receipt (stored outcome of an idempotent write), or replaces the one with the same key hash and request ID.
-    /// </summary>
+    /// <summary>Inserts a receipt, or replaces the one with the same key hash and request ID.</summary>
     /// <returns>The size of the receipt, in bytes.</returns>
     public int Put(StoredReceipt stored)
     {
@@ -95,9 +93,7 @@ internal sealed class ReceiptTable(SqliteConnection connection) : IDisposable
         return bytes.Length;
     }
 
-    /// <summary>
-    /// Deletes the receipts (stored outcomes of idempotent writes) in a range of rows whose timestamps lie outside the retention period.
-    /// </summary>
+    /// <summary>Deletes the receipts in a range of rows whose timestamps lie outside the retention period.</summary>
     /// <returns>The number of deleted receipts.</returns>
     public int DeleteExpired(ReceiptKey after, ReceiptKey last, (long FromMs, long ToMs) retained)
     {

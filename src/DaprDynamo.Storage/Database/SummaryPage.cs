@@ -4,13 +4,11 @@ using DaprDynamo.Storage.Counts;
 namespace DaprDynamo.Storage.Database;
 
 /// <summary>A row of the records table, summarized.</summary>
-/// <param name="Key">The key.</param>
 /// <param name="Summary">The record's summary; null if the row is corrupt.</param>
 /// <param name="SizeBytes">The size of the key and the record.</param>
 internal readonly record struct SummarizedRow(Key Key, RecordSummary? Summary, int SizeBytes);
 
 /// <summary>As many summarized rows as one step of building or verifying the index may read.</summary>
-/// <param name="Rows">The rows.</param>
 /// <param name="Next">The key after which the scan continues; null if it has ended.</param>
 internal sealed record SummaryPage(List<SummarizedRow> Rows, Key? Next)
 {

@@ -241,7 +241,7 @@ internal sealed class WriteSession : IWriteSession
     }
 
     /// <summary>
-    /// Scans up to <paramref name="limit"/> receipts (stored outcomes of idempotent writes) after the cursor <paramref name="after"/>, and
+    /// Scans up to <paramref name="limit"/> receipts after the cursor <paramref name="after"/>, and
     /// deletes the expired ones. Implements <see cref="IReceiptStore.DeleteExpiredAsync"/>.
     /// </summary>
     /// <returns>The cursor for the next call; null after the last page.</returns>

@@ -28,8 +28,6 @@ internal static class KeyScanner
     public static bool HasPrefix(KeyScanQuery query, Key key) => query.Prefix is null || key.Utf8.Span.StartsWith(query.Prefix.Utf8.Span);
 
     /// <summary>Reads as much of a sequence as the query needs.</summary>
-    /// <param name="query">The query.</param>
-    /// <param name="space">The partition space.</param>
     /// <param name="candidates">The keys in byte order, from <see cref="FirstKeyOf"/> on. Keys without a value are skipped.</param>
     public static KeyScan Scan(KeyScanQuery query, PartitionSpace space, IEnumerable<ListedKey> candidates)
     {

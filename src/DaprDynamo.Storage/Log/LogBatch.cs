@@ -16,13 +16,12 @@ namespace DaprDynamo.Storage.Log;
 /// of live keys, conflicts and tombstones (8 each).</item>
 /// <item>Each record: key size (2), content size (4; 0 for a removal), actor epoch (8), time of change (8), key, content.</item>
 /// <item>Each Paxos register: the same layout, with the highest bit of the key size set, and 0 for epoch and time.</item>
-/// <item>Each receipt (stored outcome of an idempotent write): the same layout, with the second highest bit of the key size set, no key,
+/// <item>Each receipt: the same layout, with the second highest bit of the key size set, no key,
 /// and the key's hash in the epoch field.</item>
 /// <item>A record whose content is the end of the key's previous register in the same log, as when a proposal is committed, has the third
 /// highest bit of the key size set, and omits the content.</item>
 /// </list>
 /// </summary>
-/// <param name="Checksum">The batch's checksum.</param>
 /// <param name="PreviousChecksum">The checksum of the previous batch, which may be in the previous log; 0 for the first batch.</param>
 /// <param name="SizeBytes">The encoded size of the batch, in bytes.</param>
 /// <param name="Counts">The store's record counts after this batch.</param>
@@ -118,7 +117,6 @@ internal sealed record LogBatch(
     /// <param name="bytes">The rest of the log.</param>
     /// <param name="log">The number of the log.</param>
     /// <param name="registers">Each key's latest register in the log's earlier batches. This batch's are added.</param>
-    /// <param name="batch">The batch.</param>
     /// <exception cref="InvalidDataException">The checksum is correct, but the content is malformed.</exception>
     public static bool TryRead(
         ReadOnlySpan<byte> bytes, ulong log, Dictionary<Key, ReadOnlyMemory<byte>> registers, [NotNullWhen(true)] out LogBatch? batch)

@@ -7,7 +7,7 @@ namespace DaprDynamo.Storage.Log;
 
 /// <summary>Everything that one commit writes, atomically.</summary>
 /// <param name="Keys">The changed records and Paxos registers, by key.</param>
-/// <param name="Receipts">The new receipts (stored outcomes of idempotent writes).</param>
+/// <param name="Receipts">The new receipts.</param>
 /// <param name="Counts">The store's record counts after the commit.</param>
 internal readonly record struct LogChanges(
     IReadOnlyDictionary<Key, CachedKeyState> Keys, IReadOnlyList<StoredReceipt> Receipts, RecordCounts Counts)

@@ -48,7 +48,6 @@ internal sealed class WriteAheadLog
     /// <param name="recovered">The recovered batches; empty after a clean shutdown.</param>
     /// <param name="database">Writes to the database.</param>
     /// <param name="freeSpace">Checks that the database has space for a flush.</param>
-    /// <param name="space">The partition space.</param>
     /// <param name="time">Measures the pauses of a flush.</param>
     /// <param name="logger">Receives failures to flush the logs at shutdown.</param>
     public WriteAheadLog(

@@ -13,7 +13,6 @@ namespace DaprDynamo.Storage.Maintenance;
 /// </summary>
 /// <param name="start">The stored position; null if there is nothing to migrate.</param>
 /// <param name="readLiveKeyCount">Returns the number of keys, from which the progress is estimated.</param>
-/// <param name="space">The partition space.</param>
 /// <param name="file">The database.</param>
 /// <param name="runStepAsync">Runs a step on the database writer, and again after the repair of a corrupt key.</param>
 /// <param name="enableIndexAsync">Lets the store use the completed index.</param>

@@ -5,9 +5,7 @@ using DaprDynamo.Core.Paxos;
 
 namespace DaprDynamo.Storage.Memory;
 
-/// <summary>
-/// An in-memory table of receipts (stored outcomes of idempotent writes), ordered by key hash and request ID. Not thread-safe.
-/// </summary>
+/// <summary>An in-memory table of receipts, ordered by key hash and request ID. Not thread-safe.</summary>
 internal sealed class ReceiptIndex
 {
     private readonly OrderedTable<ReceiptKey, StoredReceipt> _table = new();
@@ -49,7 +47,7 @@ internal sealed class ReceiptIndex
     }
 
     /// <summary>
-    /// Finds the receipts (stored outcomes of idempotent writes) with the given request IDs, for the key whose hash is
+    /// Finds the receipts with the given request IDs, for the key whose hash is
     /// <paramref name="keyHash"/>. Implements <see cref="IReceiptStore.FindAsync"/>.
     /// </summary>
     public ReceiptLookup Find(ulong keyHash, ImmutableArray<ulong> requestIds)
@@ -64,8 +62,7 @@ internal sealed class ReceiptIndex
     }
 
     /// <summary>
-    /// Returns one page of receipts (stored outcomes of idempotent writes), ordered by key hash and request ID. Implements
-    /// <see cref="IReceiptStore.ReadPageAsync"/>.
+    /// Returns one page of receipts, ordered by key hash and request ID. Implements <see cref="IReceiptStore.ReadPageAsync"/>.
     /// </summary>
     public List<StoredReceipt> ReadPage(ReceiptKey after, ulong lastPosition, int limit) =>
         [.. _table.PageAfter(after, limit).Select(static pair => pair.Value).TakeWhile(receipt => receipt.Position <= lastPosition)];

@@ -11,7 +11,6 @@ namespace DaprDynamo.Transport.Carriers;
 /// adds overhead to each message. A flush completes only after its data is sent, so frames that are queued in the meantime are batched into
 /// the next flush.
 /// </summary>
-/// <param name="stream">The stream.</param>
 /// <param name="endAsync">Completes the stream; null on the server, where the stream ends with the call.</param>
 internal sealed class ChunkWriter(IAsyncStreamWriter<Chunk> stream, Func<Task>? endAsync) : PipeWriter, IDisposable
 {

@@ -78,7 +78,6 @@ public sealed class ConsulAgent : IDisposable
     }
 
     /// <summary>Writes a key with compare-and-swap.</summary>
-    /// <param name="key">The key.</param>
     /// <param name="value">Its new value.</param>
     /// <param name="modifyIndex">The expected index of the key's last change; 0 to require that the key does not exist.</param>
     /// <param name="cancellationToken">Cancels the operation. The write may still take effect.</param>
@@ -100,7 +99,6 @@ public sealed class ConsulAgent : IDisposable
 
     /// <summary>Registers a service with this agent.</summary>
     /// <param name="registration">The service definition, which is serialized as JSON.</param>
-    /// <param name="cancellationToken">Cancels the operation.</param>
     /// <exception cref="ConsulException">The request to Consul failed.</exception>
     public async Task RegisterAsync(object registration, CancellationToken cancellationToken)
     {

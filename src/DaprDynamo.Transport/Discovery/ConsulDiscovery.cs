@@ -175,7 +175,6 @@ public sealed class ConsulDiscovery(ConsulAgent agent, ConsulNode node, Func<ulo
         instance.Meta.GetValueOrDefault(ConsulNode.UriSchemeMetadataKey) == Uri.UriSchemeHttps ? Uri.UriSchemeHttps : Uri.UriSchemeHttp;
 
     /// <summary>The bootstrap node, stored as JSON in Consul. Properties may be added, but never renamed or removed.</summary>
-    /// <param name="NodeId">The node's ID.</param>
     /// <param name="IsDurable">Whether the node's data survives a restart.</param>
     /// <param name="Generation">The storage generation of the node's data directory; null if an earlier release wrote the entry.</param>
     private sealed record Founder(string? NodeId, bool IsDurable, string? Generation = null);

@@ -12,7 +12,6 @@ public sealed class ConsulException : Exception
 
     /// <summary>Creates the exception with its cause.</summary>
     /// <param name="message">The message for the operator.</param>
-    /// <param name="innerException">The cause.</param>
     public ConsulException(string message, Exception innerException)
         : base(message, innerException)
     {

@@ -8,7 +8,6 @@ public interface ILinkCarrier
     /// <summary>Opens a connection to a peer.</summary>
     /// <param name="peerId">The peer's node ID, or the seed's name if the ID is not known yet.</param>
     /// <param name="address">The peer's advertised address.</param>
-    /// <param name="cancellationToken">Cancels the operation.</param>
     /// <exception cref="LinkRejectedException">The connection was rejected for a known reason.</exception>
     /// <exception cref="IOException">The connection failed. Any other exception means the same.</exception>
     Task<ICarrierConnection> ConnectAsync(string peerId, Uri address, CancellationToken cancellationToken);

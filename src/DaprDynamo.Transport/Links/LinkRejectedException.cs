@@ -11,7 +11,6 @@ public sealed class LinkRejectedException : IOException
     /// The reason without the peer's name, so that equal rejections by several peers are logged once; null to use the failure's detail.
     /// </param>
     /// <param name="isUnexpectedPeer">See <see cref="IsUnexpectedPeer"/>.</param>
-    /// <param name="inner">The cause.</param>
     public LinkRejectedException(PeerFailure failure, string? reason = null, bool isUnexpectedPeer = false, Exception? inner = null)
         : base(reason ?? failure?.Detail, inner)
     {

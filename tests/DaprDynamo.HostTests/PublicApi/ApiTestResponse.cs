@@ -4,7 +4,6 @@ namespace DaprDynamo.HostTests.PublicApi;
 
 /// <summary>A buffered response of the public API, with accessors for the parts that tests check.</summary>
 /// <param name="Request">The request's method and path, for failure messages.</param>
-/// <param name="Status">The status code.</param>
 /// <param name="ContentType">The media type without parameters; null when there is no body.</param>
 /// <param name="Headers">All headers. Multiple values of one header are joined with commas.</param>
 /// <param name="Body">The body as text.</param>

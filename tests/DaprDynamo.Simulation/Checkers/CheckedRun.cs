@@ -10,7 +10,6 @@ namespace DaprDynamo.Simulation.Checkers;
 internal sealed record StoredHint(string OwnerId, Key Key, DottedVersionVectorSet Versions);
 
 /// <summary>The data that one node stores.</summary>
-/// <param name="NodeId">The node's ID.</param>
 /// <param name="Records">The records that it stores as a replica.</param>
 /// <param name="Hints">The hints that it stores for other members.</param>
 /// <param name="HashTreeRoots">The root hash of each partition, or null if the node has no tree for it. Empty if the node is down.</param>

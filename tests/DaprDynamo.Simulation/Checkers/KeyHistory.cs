@@ -29,7 +29,6 @@ internal sealed class KeyHistory
     internal bool MayBeRemoved => Deletes.Count > 0 || _newestFirst.Exists(static write => write.MayExpire);
 
     /// <summary>Whether a write's value may have been deleted or have expired.</summary>
-    /// <param name="write">The write.</param>
     /// <param name="nowMs">The time at which to evaluate expiry, in milliseconds since 1970.</param>
     internal bool IsDeleted(KnownWrite write, long nowMs = long.MaxValue) =>
         write.MayHaveExpiredBy(nowMs) || Deletes.Exists(delete => delete.Covers(write));

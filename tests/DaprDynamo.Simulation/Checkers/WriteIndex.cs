@@ -8,7 +8,6 @@ using DaprDynamo.Simulation.Clients;
 namespace DaprDynamo.Simulation.Checkers;
 
 /// <summary>A value that was observed in a response or on a disk.</summary>
-/// <param name="Key">The key.</param>
 /// <param name="Sibling">The value and its dot.</param>
 /// <param name="Where">Where and when it was observed, for violation messages.</param>
 internal sealed record ObservedSibling(Key Key, Sibling Sibling, string Where)

@@ -12,7 +12,6 @@ namespace DaprDynamo.Simulation.Clients;
 /// <param name="NodeId">The node that received the first attempt.</param>
 /// <param name="Operation">The requested operation.</param>
 /// <param name="InvokedAt">The time at which the client first sent it.</param>
-/// <param name="Timeout">The request's timeout.</param>
 internal sealed record HistoryEntry(int Number, string Client, string NodeId, KeyOperation Operation, TimeSpan InvokedAt, TimeSpan Timeout)
 {
     /// <summary>The time at which the response arrived; null if none did.</summary>

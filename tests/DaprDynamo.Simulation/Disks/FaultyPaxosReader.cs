@@ -11,8 +11,8 @@ internal sealed class FaultyPaxosReader(SimulatedDisk disk, InjectedBug bug)
     private const int MaxReceiptsPerKey = 20;
 
     /// <summary>
-    /// Looks up the receipts (stored outcomes of idempotent writes) of the given requests. With
-    /// <see cref="InjectedBug.ForgetsNewestReceipts"/>, it finds only the key's oldest receipts.
+    /// Looks up the receipts of the given requests. With <see cref="InjectedBug.ForgetsNewestReceipts"/>, it finds only the key's oldest
+    /// receipts.
     /// </summary>
     internal async ValueTask<ReceiptLookup> FindReceiptsAsync(Key key, ImmutableArray<ulong> requestIds)
     {

@@ -59,7 +59,6 @@ internal enum ProtocolStep
 }
 
 /// <summary>One occurrence of a protocol step.</summary>
-/// <param name="Step">The step.</param>
 /// <param name="LeaderId">The node that drives the protocol.</param>
 /// <param name="PeerIds">The other participants.</param>
 internal sealed record ReachedStep(ProtocolStep Step, string LeaderId, IReadOnlyList<string> PeerIds);

@@ -3,7 +3,6 @@ using System.Globalization;
 namespace DaprDynamo.Simulation.Faults;
 
 /// <summary>The faults that one protocol step triggers.</summary>
-/// <param name="Step">The step.</param>
 /// <param name="Kinds">The kinds of faults to pick from.</param>
 /// <param name="Probability">The probability of a fault at each occurrence of the step.</param>
 /// <param name="MaxDuration">The maximum duration of the fault.</param>

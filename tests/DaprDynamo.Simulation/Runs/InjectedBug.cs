@@ -165,10 +165,7 @@ internal enum InjectedBug
     /// </summary>
     IgnoresUnconditionalDeletes,
 
-    /// <summary>
-    /// Once a key has many receipts (stored outcomes of idempotent writes), a replica forgets the newest ones before their retention period
-    /// ends.
-    /// </summary>
+    /// <summary>Once a key has many receipts, a replica forgets the newest ones before their retention period ends.</summary>
     ForgetsNewestReceipts,
 
     /// <summary>A renewal extends the expiry even if its If-Match fails.</summary>

@@ -4,7 +4,6 @@ namespace DaprDynamo.Simulation.Scale;
 
 /// <summary>One measured value of a <see cref="ScaleRun"/>.</summary>
 /// <param name="Name">What was measured, with its unit.</param>
-/// <param name="Value">The value.</param>
 internal sealed record ScaleFigure(string Name, double Value)
 {
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Name,-68} {Value,14:#,0.##}");

@@ -34,7 +34,7 @@ public class IdempotencyTests
         scenario.Run(TimeSpan.FromSeconds(3));
 
         // Send an unrelated write, so that the new proposer runs Paxos phase 1 now. The retried write below then skips phase 1, and must
-        // still find the stored outcome (receipt) of its first attempt.
+        // still find the receipt of its first attempt.
         scenario.Execute(lagging, Write(5_002, Condition.None));
         var retry = scenario.Execute(lagging, swap);
         var retriedOverwrite = scenario.Execute(lagging, Write(1, Condition.None));

@@ -77,7 +77,6 @@ internal sealed class HandMadeRun
     /// <summary>Adds a linearizable write.</summary>
     /// <param name="expected">The write's condition.</param>
     /// <param name="before">The causal context when it was proposed.</param>
-    /// <param name="dot">The write's dot.</param>
     /// <param name="isAcknowledged">Whether the client received the acknowledgement.</param>
     internal HistoryEntry WriteLinearizably(Condition expected, VersionVector before, Dot dot, bool isAcknowledged = true)
     {

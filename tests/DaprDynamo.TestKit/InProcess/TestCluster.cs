@@ -113,7 +113,6 @@ public sealed class TestCluster : IAsyncDisposable
     }
 
     /// <summary>Restarts a stopped node at its old address, and returns when it listens. In-memory data does not survive.</summary>
-    /// <param name="nodeId">The node's ID.</param>
     /// <param name="withEmptyDisk">Whether to delete its data directory first.</param>
     /// <param name="settings">Settings that override its previous ones.</param>
     public Task<TestNode> RestartAsync(string nodeId, bool withEmptyDisk = false, IReadOnlyDictionary<string, string?>? settings = null)

@@ -52,7 +52,6 @@ public sealed class StateSidecar : IAsyncDisposable
     public Uri GrpcAddress { get; }
 
     /// <summary>Returns the text of a component file.</summary>
-    /// <param name="name">The component's name.</param>
     /// <param name="type">The type, such as <c>state.daprdynamo</c>.</param>
     /// <param name="metadata">The entries of <c>spec.metadata</c> in YAML's flow style, separated by commas.</param>
     public static string Component(string name, string type, string metadata) => $$"""

@@ -51,7 +51,6 @@ public sealed class WireConnection : IDisposable
 
     /// <summary>Reads the next response, skipping informational (1xx) ones.</summary>
     /// <param name="isHeadRequest">Whether the request was a HEAD, whose response has no body regardless of its headers.</param>
-    /// <param name="cancellation">Cancels the read.</param>
     /// <exception cref="EndOfStreamException">The server closed the connection before the response was complete.</exception>
     public async Task<WireReply> ReadAsync(bool isHeadRequest, CancellationToken cancellation)
     {

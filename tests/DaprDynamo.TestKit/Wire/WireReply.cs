@@ -3,7 +3,6 @@ using System.Text;
 namespace DaprDynamo.TestKit.Wire;
 
 /// <summary>A raw HTTP/1.1 response.</summary>
-/// <param name="Status">The status code.</param>
 /// <param name="Head">Status line and headers, as bytes.</param>
 /// <param name="Body">The body, with any chunked encoding removed.</param>
 public sealed record WireReply(int Status, ReadOnlyMemory<byte> Head, ReadOnlyMemory<byte> Body)

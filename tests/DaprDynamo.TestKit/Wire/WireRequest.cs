@@ -12,8 +12,6 @@ namespace DaprDynamo.TestKit.Wire;
 public static class WireRequest
 {
     /// <summary>Builds a request for one key.</summary>
-    /// <param name="method">The HTTP method.</param>
-    /// <param name="key">The key.</param>
     /// <param name="json">The body; null for none.</param>
     /// <param name="condition">A conditional header, such as <c>If-Match: "tag"</c>; null for none.</param>
     /// <param name="query">The query string, such as <c>?consistency=strong</c>.</param>

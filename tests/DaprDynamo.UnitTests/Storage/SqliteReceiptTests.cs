@@ -13,8 +13,8 @@ using static DaprDynamo.TestKit.Storage.StoreSamples;
 namespace DaprDynamo.UnitTests.Storage;
 
 /// <summary>
-/// Tests receipts (the stored outcomes of idempotent writes) that are in the write-ahead log, in the database, or in both. The tests close
-/// a store to move its receipts into the database.
+/// Tests receipts that are in the write-ahead log, in the database, or in both. The tests close a store to move its receipts into the
+/// database.
 /// </summary>
 public sealed class SqliteReceiptTests : IDisposable
 {

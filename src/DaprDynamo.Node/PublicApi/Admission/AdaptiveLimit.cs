@@ -33,7 +33,6 @@ internal sealed class AdaptiveLimit(int max, TimeSpan target)
     internal int DecreaseCount { get; private set; }
 
     /// <summary>Records the latency of a completed operation, and adjusts the limit.</summary>
-    /// <param name="latency">The operation's latency.</param>
     /// <param name="decreasesAtStart">The value of <see cref="DecreaseCount"/> when the operation was admitted.</param>
     /// <param name="inFlight">How many operations were in flight, including this one.</param>
     internal void RecordLatencyAndAdjustLimit(TimeSpan latency, int decreasesAtStart, int inFlight)

@@ -34,7 +34,6 @@ internal sealed class KeyPageReader(NodeOptions options, RunningNode running, Ti
     /// <param name="range">The range of keys.</param>
     /// <param name="limit">The maximum number of keys and folders.</param>
     /// <param name="effort">Whether the page may include keys that have been deleted.</param>
-    /// <param name="deadline">The request's deadline.</param>
     /// <param name="cancellationToken">Cancelled when the client disconnects.</param>
     /// <returns>Either the page or the problem.</returns>
     internal async Task<(ScannedPage? Page, Problem? Problem)> ReadAsync(

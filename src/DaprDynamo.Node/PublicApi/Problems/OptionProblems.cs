@@ -26,7 +26,6 @@ internal static class OptionProblems
     ];
 
     /// <summary>Creates the error for an option that was sent to the wrong endpoint, or in the wrong part of the request.</summary>
-    /// <param name="option">The option.</param>
     /// <param name="name">Its name as the client spelled it.</param>
     /// <param name="endpoint">The endpoint that received it.</param>
     /// <param name="location">The part of the request that carried it.</param>

@@ -5,7 +5,6 @@ using DaprDynamo.HttpApi.Problems;
 namespace DaprDynamo.Node.PublicApi.Problems;
 
 /// <summary>An error response of a node. The static members are the errors that do not depend on the request.</summary>
-/// <param name="Status">The HTTP status.</param>
 /// <param name="Type">One of <see cref="ProblemTypes"/>.</param>
 /// <param name="Detail">What went wrong, and what to do about it.</param>
 internal sealed record Problem(int Status, string Type, string Detail) : HttpProblem(Status, Type, Detail)

@@ -10,8 +10,6 @@ namespace DaprDynamo.Node.PublicApi.Requests;
 
 /// <summary>One parsed operation of a batch, before <see cref="OperationRules"/> has checked how its options combine.</summary>
 /// <param name="Method">The HTTP method of the equivalent single request.</param>
-/// <param name="Key">The key.</param>
-/// <param name="Options">The options.</param>
 /// <param name="Body">The value and the clock.</param>
 /// <param name="Problem">Why the operation is invalid, in which case the other members are meaningless; null if it is valid.</param>
 internal sealed record BatchItem(string Method, Key? Key, OperationOptions Options, WriteBody Body, Problem? Problem)

@@ -31,7 +31,6 @@ internal static class IdempotencyKey
     /// <param name="idempotencyKey">A valid idempotency key.</param>
     /// <param name="isShared">Whether the idempotency key covers a whole batch. The ID then depends on the write's content too, so
     /// different content counts as a different write rather than as a reuse of the idempotency key.</param>
-    /// <param name="method">The HTTP method.</param>
     /// <param name="write">The write, before its TTL is applied.</param>
     /// <param name="timeToLive">The <c>ttl</c> as the client sent it; null for none.</param>
     internal static RequestIdentity ComputeRequestIdentity(
@@ -64,7 +63,6 @@ internal static class IdempotencyKey
     /// in a transaction with another anchor does not replace this one's receipts.
     /// </summary>
     /// <param name="idempotencyKey">A valid idempotency key.</param>
-    /// <param name="operations">The operations.</param>
     /// <param name="timesToLive">The <c>ttl</c> of each operation, as the client sent it; null for none.</param>
     internal static RequestIdentity ComputeIdentityOfTransaction(
         string idempotencyKey, ImmutableArray<TransactionOperation> operations, IEnumerable<string?> timesToLive)

@@ -18,8 +18,6 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
     /// request body, so an invalid request fails before the body is uploaded.
     /// </summary>
     /// <param name="method">GET, POST, PUT or DELETE.</param>
-    /// <param name="key">The key.</param>
-    /// <param name="options">The request's options.</param>
     /// <param name="operation">The incomplete operation.</param>
     /// <param name="problem">Why the request is invalid.</param>
     /// <returns>False if the request's conditions contradict its method, so that it could never succeed.</returns>
@@ -59,7 +57,6 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
     /// <summary>Adds the value, causal context, idempotency identity and expiry to a write.</summary>
     /// <param name="method">POST, PUT or DELETE.</param>
     /// <param name="write">The result of <see cref="TryCreateOperation"/>.</param>
-    /// <param name="options">The request's options.</param>
     /// <param name="body">The value and the clock. A delete has no value.</param>
     /// <returns>Either the operation or the problem.</returns>
     internal (ParsedOperation? Asked, Problem? Problem) ApplyBodyAndOptionsToWrite(
@@ -116,7 +113,6 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
 
     /// <summary>Adds several values, their expiries and the idempotency identity to a linearizable PUT.</summary>
     /// <param name="write">The result of <see cref="TryCreateOperation"/>.</param>
-    /// <param name="options">The request's options.</param>
     /// <param name="siblings">The values, of which there is at least one.</param>
     /// <returns>Either the operation or the problem.</returns>
     internal (ParsedOperation? Asked, Problem? Problem) ApplySiblingsToWrite(

@@ -49,9 +49,7 @@ internal static class OptionValidator
     }
 
     /// <summary>Checks one property of a request body.</summary>
-    /// <param name="name">The property's name.</param>
     /// <param name="value">The first token of the property's value.</param>
-    /// <param name="endpoint">The endpoint.</param>
     /// <returns>The problem; null if the property is not a misplaced option.</returns>
     internal static Problem? CheckProperty(string name, JsonTokenType value, KeyEndpoint endpoint) =>
         KeyApiOptions.Find(name) is { } option && !IsUnset(option, value) && !option.IsAccepted(endpoint, OptionLocation.Property)

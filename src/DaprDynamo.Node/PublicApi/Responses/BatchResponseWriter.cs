@@ -18,7 +18,6 @@ internal sealed class BatchResponseWriter(NodeOptions options, KeyOutcomeMapper 
     internal static long ValuesSizeBytesOf(IReadOnlyList<OperationResult> results) => results.Sum(ReturnedValuesSizeBytes);
 
     /// <summary>Writes the response to a batch, with one result for each operation.</summary>
-    /// <param name="context">The request.</param>
     /// <param name="parts">All operations, including the invalid ones.</param>
     /// <param name="results">The results of the valid operations, in the same order.</param>
     internal Task WriteAsync(HttpContext context, IReadOnlyList<BatchPart> parts, IReadOnlyList<OperationResult> results) =>

@@ -15,7 +15,6 @@ internal sealed class KeyStateWriter(CausalContextCodec clocks)
 {
     /// <summary>Writes a key's values and their metadata.</summary>
     /// <param name="writer">A writer inside a JSON object.</param>
-    /// <param name="key">The key.</param>
     /// <param name="versions">The key's record.</param>
     /// <param name="seen">The causal context that the client gets as its clock.</param>
     internal void WriteMembers(Utf8JsonWriter writer, Key key, DottedVersionVectorSet versions, VersionVector seen)

@@ -11,8 +11,6 @@ internal static class QuorumFailureMessage
         "Only fallback nodes (temporary substitutes for replicas) responded, and they cannot confirm whether the key has a value.";
 
     /// <summary>Returns the error message for an operation that missed its quorum.</summary>
-    /// <param name="operation">The operation.</param>
-    /// <param name="result">Its result.</param>
     /// <param name="replicas">How many of the nodes that responded are replicas of the key. The others are fallback nodes.</param>
     internal static string Of(KeyOperation operation, OperationResult result, int replicas)
     {

@@ -29,7 +29,6 @@ internal static class TransactionProblems
     };
 
     /// <summary>Names the operation that has caused a problem.</summary>
-    /// <param name="problem">The problem.</param>
     /// <param name="index">The operation's position, from 0.</param>
     /// <param name="key">Its key; null if the operation could not be parsed.</param>
     internal static Problem AtOperation(Problem problem, int index, Key? key) => problem with

@@ -27,7 +27,6 @@ internal sealed class LongPollHandler(RunningNode running, WatchLimiter limiter,
         + $"It is valid only on reads, and cannot be combined with 'ttl'.");
 
     /// <summary>Parses the <c>wait</c> parameter.</summary>
-    /// <param name="request">The request.</param>
     /// <param name="wait">How long the request may wait; null if it is not a long poll.</param>
     /// <param name="problem">Why the parameter is invalid.</param>
     /// <returns>False if the parameter is invalid.</returns>
@@ -56,7 +55,6 @@ internal sealed class LongPollHandler(RunningNode running, WatchLimiter limiter,
     }
 
     /// <summary>Serves a long poll: reads a key until it differs from the version that the client has, or the wait times out.</summary>
-    /// <param name="context">The request.</param>
     /// <param name="read">The read operation.</param>
     /// <param name="known">The request's preconditions, which identify the version that the client has.</param>
     /// <param name="wait">How long the request may wait.</param>

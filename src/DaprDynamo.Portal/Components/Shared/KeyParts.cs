@@ -17,7 +17,6 @@ internal sealed record KeyParts(IReadOnlyList<KeyPart> Parts, IReadOnlyList<Text
     private const int PinnedLength = 4;
 
     /// <summary>Splits a key.</summary>
-    /// <param name="key">The key.</param>
     /// <param name="differences">The indexes of the characters to pin.</param>
     internal static KeyParts Of(string key, IReadOnlyList<int> differences)
     {

@@ -168,7 +168,6 @@ public sealed record DataSafety(SafetyLevel Level, string Headline, string Detai
 
     /// <summary>The inputs of the evaluation.</summary>
     /// <param name="Cluster">The snapshot, which has a member list.</param>
-    /// <param name="Ring">The snapshot's ring.</param>
     /// <param name="Availability">The copies that the portal sees as available.</param>
     /// <param name="ResponsiveIds">The present members that respond.</param>
     /// <param name="Verdicts">The verdicts of those members that are not outdated.</param>

@@ -12,7 +12,6 @@ internal static class ImpactRules
 
     /// <summary>Finds out whether too few members work for any read or write quorum, even with fallbacks.</summary>
     /// <param name="cluster">The snapshot.</param>
-    /// <param name="ring">The snapshot's ring.</param>
     /// <param name="members">The snapshot's member list.</param>
     /// <param name="hasFailures">
     /// Whether requests have failed recently. If not, a member counts as down only if both the portal and the reporting node miss it,

@@ -60,7 +60,6 @@ internal sealed class ErrorLedger : IDisposable
     }
 
     /// <summary>Waits until every running node has reported again, and the portal shows the errors received and no others.</summary>
-    /// <param name="portal">The portal.</param>
     /// <param name="maxMissing">How many of the errors received may be missing.</param>
     internal Task WaitUntilShownAsync(TestPortal portal, int maxMissing = 0)
     {

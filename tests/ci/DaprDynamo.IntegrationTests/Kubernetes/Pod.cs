@@ -13,7 +13,6 @@ internal sealed partial class Pod
     /// <summary>Creates a pod from the template of a StatefulSet, Deployment or Job.</summary>
     /// <param name="chart">The rendered chart, which provides the secrets that the pod refers to.</param>
     /// <param name="owner">The resource that the pod belongs to.</param>
-    /// <param name="name">The pod's name.</param>
     /// <param name="zone">The zone of the machine that runs the pod.</param>
     internal Pod(RenderedChart chart, JsonNode owner, string name, string zone = "")
     {

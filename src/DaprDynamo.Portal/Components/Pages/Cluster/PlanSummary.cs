@@ -30,7 +30,6 @@ internal static class PlanSummary
     }
 
     /// <summary>Describes the estimated duration.</summary>
-    /// <param name="plan">The plan.</param>
     /// <param name="speed">The speed of recent transfers; null if there were none.</param>
     internal static string DescribeDuration(PlanResponse plan, TransferSpeed? speed) => speed?.EstimateSeconds(plan) switch
     {

@@ -54,7 +54,6 @@ public sealed class RingChangeStarter(
 
     /// <summary>Cancels a join or replacement that is still pending. A new node that is already waiting is told to leave.</summary>
     /// <param name="user">The requesting user.</param>
-    /// <param name="change">The change.</param>
     /// <param name="tracked">The change's record; null if it was not started through this portal.</param>
     /// <exception cref="DaprDynamoException">The user is not authorized, or the new node did not accept the request.</exception>
     internal async Task CancelAsync(ClaimsPrincipal user, RingChange change, TrackedChange? tracked)

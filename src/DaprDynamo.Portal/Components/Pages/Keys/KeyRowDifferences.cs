@@ -11,7 +11,6 @@ internal static class KeyRowDifferences
 
     /// <summary>Returns the index at which a row's name first differs from each nearby name that may have the same visible end.</summary>
     /// <param name="rows">All rows, in the order of their paths.</param>
-    /// <param name="row">The row.</param>
     internal static IReadOnlyList<int> Find(IReadOnlyList<KeyRow> rows, KeyRow row)
     {
         var name = row.Name;

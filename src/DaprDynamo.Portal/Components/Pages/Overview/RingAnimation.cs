@@ -1,7 +1,6 @@
 namespace DaprDynamo.Portal.Components.Pages.Overview;
 
 /// <summary>The transfer of one partition replica between two nodes.</summary>
-/// <param name="Partition">The partition.</param>
 /// <param name="FromId">The previous owner, or the primary if the partition gains a replica without losing one.</param>
 /// <param name="ToId">The new owner.</param>
 public sealed record RingMove(int Partition, string FromId, string ToId);

@@ -11,7 +11,6 @@ public readonly record struct RingPoint(double X, double Y)
 
 /// <summary>A circular band of the ring diagram.</summary>
 /// <param name="Radius">The radius of the band's center line.</param>
-/// <param name="Width">The band's width.</param>
 public readonly record struct RingTrack(double Radius, double Width);
 
 /// <summary>
@@ -83,7 +82,6 @@ public static class RingGeometry
     }
 
     /// <summary>Returns the first and last hash of a partition, as the top 64 bits in hexadecimal.</summary>
-    /// <param name="partition">The partition.</param>
     /// <param name="partitions">The number of partitions (Q); at least 1.</param>
     public static (string First, string Last) HashRangeOf(int partition, int partitions)
     {

@@ -34,7 +34,6 @@ public static class RingHeat
     }
 
     /// <summary>Returns a key's partition, using the same hash as the nodes.</summary>
-    /// <param name="key">The key.</param>
     /// <param name="partitions">The number of partitions (Q), a power of two.</param>
     public static int PartitionOf(string key, int partitions)
     {

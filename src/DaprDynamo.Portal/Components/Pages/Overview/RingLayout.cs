@@ -1,7 +1,6 @@
 namespace DaprDynamo.Portal.Components.Pages.Overview;
 
 /// <summary>A node's arc in the ring diagram.</summary>
-/// <param name="NodeId">The node's ID.</param>
 /// <param name="Start">The start angle, as a fraction of a full circle.</param>
 /// <param name="Length">The angular length, as a fraction of a full circle.</param>
 /// <param name="PartitionCapacity">The number of partitions that fit in the arc, including those that the node is about to gain.</param>

@@ -6,7 +6,6 @@ using DaprDynamo.Portal.Live.Health;
 namespace DaprDynamo.Portal.Components.Pages.Overview;
 
 /// <summary>The view model of a node on the overview page.</summary>
-/// <param name="NodeId">The node's ID.</param>
 /// <param name="Tone">The severity with which the state is displayed.</param>
 /// <param name="State">The state's label.</param>
 /// <param name="IsUnresponsive">Whether the node is unresponsive.</param>

@@ -7,7 +7,6 @@ namespace DaprDynamo.Portal.Components.Pages.Traces;
 /// whole log twice per second for every open page would dominate the portal's CPU use. A trace stays in the list after the log has evicted
 /// it, so that heavy traffic does not push rare matches, such as failures, off the page.
 /// </summary>
-/// <param name="filter">The filter.</param>
 /// <param name="capacity">The maximum number of live traces, and also of traces from history. Each row counts as one more.</param>
 public sealed class FilteredTraceList(TraceFilter filter, int capacity = TraceLog.CapacityDefault)
 {

@@ -14,7 +14,6 @@ internal static class PlotRange
     /// </summary>
     /// <param name="filter">The filter of the list.</param>
     /// <param name="retention">How far history reaches back.</param>
-    /// <param name="now">The current time.</param>
     internal static TraceFilter FilterFor(TraceFilter filter, TimeSpan retention, DateTimeOffset now)
     {
         if (filter.To is not { } requestedTo)

@@ -16,12 +16,9 @@ internal static class TraceHistoryQueries
     private static readonly TimeSpan ClockTolerance = TimeSpan.FromHours(1);
 
     /// <summary>Returns the first <see cref="PageSize"/> traces in a sort order. The result itself is not sorted.</summary>
-    /// <param name="history">The history.</param>
     /// <param name="filter">Narrows the scan by time and by errors.</param>
     /// <param name="accepts">Selects the traces.</param>
     /// <param name="order">The sort order.</param>
-    /// <param name="now">The current time.</param>
-    /// <param name="cancellationToken">Cancels the query.</param>
     internal static async Task<IReadOnlyList<RequestTrace>> ReadPageAsync(
         this PortalHistory history,
         TraceFilter filter,

@@ -44,7 +44,6 @@ public sealed class TraceWaterfall
     public bool HasCallsLongAfterResponse => EndMs > ResponseSentAtMs * LongTailToResponseTimeRatio;
 
     /// <summary>Computes the layout of a trace.</summary>
-    /// <param name="trace">The trace.</param>
     /// <param name="untilResponse">Whether the axis ends shortly after the response, which cuts off later calls.</param>
     public static TraceWaterfall Of(RequestTrace trace, bool untilResponse = false)
     {

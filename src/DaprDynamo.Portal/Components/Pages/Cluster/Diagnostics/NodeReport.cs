@@ -4,7 +4,6 @@ using DaprDynamo.Portal.Live;
 namespace DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
 
 /// <summary>The result of the portal's latest request for a node's diagnostics.</summary>
-/// <param name="NodeId">The node's ID.</param>
 /// <param name="Diagnostics">The node's measurements; null if the request failed.</param>
 /// <param name="Failure">Why the request failed; null if it succeeded.</param>
 /// <param name="Error">The message of the failure; null if the request succeeded.</param>
