@@ -63,7 +63,8 @@ public sealed class DaprCrashTests(DaprStateFixture dapr, ITestOutputHelper outp
             {name: redisHost, value: '127.0.0.1:{{redisPort}}'}, {name: processingTimeout, value: 5s}, {name: redeliverInterval, value: 1s}
             """),
         StateSidecar.Component("outbox", "state.daprdynamo", $$"""
-            {name: nodes, value: '{{dapr.Cluster.Nodes[0].Address}}'}, {name: apiToken, value: {{DaprStateFixture.Token}}},
+            {name: nodes, value: '{{dapr.Cluster.Nodes[0].Address}}'}, {name: apiToken, value: {{DaprStateFixture.AppToken}}},
+              {name: outboxKeyPrefix, value: '{{StateSidecar.AppId}}||'},
               {name: outboxPublishPubsub, value: messages}, {name: outboxPublishTopic, value: orders}
             """),
 

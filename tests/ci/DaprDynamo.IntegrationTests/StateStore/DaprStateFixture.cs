@@ -12,6 +12,9 @@ public sealed class DaprStateFixture : IAsyncLifetime, IDisposable
 {
     internal const string Token = "state-token";
 
+    /// <summary>The token of applications. It grants only the keys that start with their app ID.</summary>
+    internal const string AppToken = "app-token";
+
     private const string TokenEntry = """
             - name: apiToken
               secretKeyRef: {name: STATE_TOKEN, key: STATE_TOKEN}
@@ -35,7 +38,14 @@ public sealed class DaprStateFixture : IAsyncLifetime, IDisposable
     {
         Needs.Daprd();
         Needs.Unix("Dapr's pluggable components use Unix sockets");
-        Cluster = await NodeCluster.StartAsync(new() { MoreArguments = [$"--Dynamo:ApiToken={Token}"] });
+        Cluster = await NodeCluster.StartAsync(new()
+        {
+            MoreArguments =
+            [
+                $"--Dynamo:ApiToken={Token}", $"--Dynamo:Clients:app:Tokens:0={AppToken}",
+                $"--Dynamo:Clients:app:Write:0={StateSidecar.AppId}||",
+            ],
+        });
         _stateStore = await StateStoreProcess.StartAsync(_sockets.Path);
         Sidecar = await StartSidecarAsync(Cluster.Nodes[0].Address, Token);
         Http.BaseAddress = Sidecar.HttpAddress;
@@ -51,7 +61,7 @@ public sealed class DaprStateFixture : IAsyncLifetime, IDisposable
     /// <summary>Starts an application with a sidecar of its own, which loads the repository's component file and the given ones.</summary>
     internal Task<DaprApplication> StartApplicationAsync(string[] command, string[]? moreComponents = null, bool hasServices = true)
     {
-        var component = $"{ShippedComponent(Cluster.Nodes[0].Address)}    - {{name: apiToken, value: {Token}}}";
+        var component = $"{ShippedComponent(Cluster.Nodes[0].Address)}    - {{name: apiToken, value: {AppToken}}}";
         return DaprApplication.StartAsync(command, _sockets.Path, [component, .. moreComponents ?? []], hasServices);
     }
 
