@@ -8,8 +8,8 @@ namespace DaprDynamo.HttpApi;
 public static class RequestReporting
 {
     /// <summary>
-    /// Adds the outermost middleware of a node or a portal: HEAD support, correlation IDs, request logging, and the reporting of requests to the
-    /// registered <see cref="IKeyRequestObserver"/> services.
+    /// Adds the outermost middleware of a node or a portal: HEAD support, correlation IDs, request logging, and the reporting of requests
+    /// to the registered <see cref="IKeyRequestObserver"/> services.
     /// </summary>
     public static IApplicationBuilder UseRequestReporting(this IApplicationBuilder app)
     {

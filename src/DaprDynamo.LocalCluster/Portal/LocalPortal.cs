@@ -20,6 +20,8 @@ namespace DaprDynamo.LocalCluster.Portal;
 /// <summary>Hosts the local cluster's portal and control API, which share one port.</summary>
 internal sealed class LocalPortal : IAsyncDisposable
 {
+    private const string SecretsPathKey = $"{PortalOptions.Section}:{nameof(PortalOptions.SecretsPath)}";
+
     private readonly WebApplication _host;
     private readonly DirectoryInfo? _temporaryFolder;
 
@@ -104,6 +106,8 @@ internal sealed class LocalPortal : IAsyncDisposable
             [$"{PortalOptions.Section}:{nameof(PortalOptions.RememberNodes)}"] = "false",
             [$"{PortalOptions.Section}:{nameof(PortalOptions.ClusterToken)}"] = environment[nameof(NodeOptions.ClusterToken)] ?? "",
             [$"{PortalOptions.Section}:{nameof(PortalOptions.ApiToken)}"] = environment[nameof(NodeOptions.ApiToken)] ?? "",
+            // Share the nodes' secret files by default, so that the portal's tokens can be rotated there too.
+            [SecretsPathKey] = configuration[SecretsPathKey] ?? environment[nameof(NodeOptions.SecretsPath)],
         };
         if (options.DataDirectory is null)
         {

@@ -47,6 +47,11 @@ internal sealed class NodeTokens : IHostTokens<NodeOptions>, IDisposable
     internal IEnumerable<string> Secrets =>
         Api.All.Select(static token => token.Secret).Concat(Cluster.All.Concat(Metrics.All).Select(static token => token.Secret));
 
+    public bool Reloads(string setting) => setting
+        is nameof(NodeOptions.ClusterToken) or nameof(NodeOptions.AcceptedClusterTokens) or nameof(NodeOptions.Clients)
+        or nameof(NodeOptions.ApiToken) or nameof(NodeOptions.AcceptedApiTokens)
+        or nameof(NodeOptions.MetricsToken) or nameof(NodeOptions.AcceptedMetricsTokens);
+
     public string? Apply(NodeOptions options)
     {
         // A file that was emptied by mistake must not open the node to everyone.

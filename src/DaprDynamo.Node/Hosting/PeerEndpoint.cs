@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Net;
-using System.Security.Cryptography.X509Certificates;
+using System.Net.Security;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.ServiceDefaults.Credentials;
@@ -29,13 +29,13 @@ internal sealed class PeerEndpoint
     private const string DefaultAddress = "http://localhost:5000";
 
     private ListenOptions? _listenOptions;
-    private Func<X509Certificate2?>? _readCertificate;
+    private Func<SslStreamCertificateContext?>? _readCertificate;
 
     /// <summary>The bound port; 0 before the server is configured.</summary>
     internal int Port => _listenOptions?.IPEndPoint?.Port ?? 0;
 
     /// <summary>The port's current certificate, once the server listens; null for a port without TLS.</summary>
-    internal X509Certificate2? Certificate => _readCertificate?.Invoke();
+    internal SslStreamCertificateContext? Certificate => _readCertificate?.Invoke();
 
     /// <summary>Adds the endpoint to a host.</summary>
     /// <exception cref="StartupFailureException">The peer port equals the client port.</exception>
@@ -140,7 +140,8 @@ internal sealed class PeerEndpoint
             var peerTls = _listenOptions.ApplicationServices.GetRequiredService<PeerTls>();
             var renewed = _listenOptions.ApplicationServices.GetRequiredService<RenewedCertificates>();
             var (section, initial) = (endpoint.ConfigSection.Path, endpoint.HttpsOptions.ServerCertificate);
-            _readCertificate = () => renewed.Find(initial, section)?.TargetCertificate ?? initial;
+            var fromStore = initial is null ? null : SslStreamCertificateContext.Create(initial, null, offline: true);
+            _readCertificate = () => renewed.Find(initial, section) ?? fromStore;
             endpoint.HttpsOptions.OnAuthenticate = (_, tls) =>
             {
                 tls.CertificateChainPolicy = peerTls.NewChainPolicy();

@@ -9,7 +9,7 @@ namespace DaprDynamo.Portal.Access;
 /// otherwise reject and throttle every request as a wrong guess. Without the header, the request is treated like any other from a browser:
 /// it needs a sign-in cookie, and <see cref="RequestGuard"/> checks its origin.
 /// </summary>
-internal sealed class ForeignBearerFilter(RequestDelegate next, PortalTokens tokens, INamedClients clients)
+internal sealed class ForeignBearerFilter(RequestDelegate next, PortalOptions options, PortalTokens tokens, INamedClients clients)
 {
     /// <summary>
     /// Shorter tokens are left to <see cref="BearerHandler"/>. This filter compares tokens without throttling, so it must not serve to
@@ -40,7 +40,8 @@ internal sealed class ForeignBearerFilter(RequestDelegate next, PortalTokens tok
         }
 
         // A page of another application may send a named client's token. The portal's own pages send the sign-in cookie.
-        var mayBeClientToken = clients.MayHaveSent(context) && !context.Request.Headers.ContainsKey(HeaderNames.Cookie);
+        var isSignedIn = options.RequiresSignIn && context.Request.Cookies.Keys.Any(SignInCookie.IsSignInCookieName);
+        var mayBeClientToken = !isSignedIn && clients.MayHaveSent(context);
         return !mayBeClientToken && (tokens.Users.Find(token) ?? tokens.Scrapers.Find(token)) is null;
     }
 }

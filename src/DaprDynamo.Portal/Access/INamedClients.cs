@@ -11,7 +11,7 @@ internal sealed record ClientLookup(bool IsAnswered, string? Name);
 /// </summary>
 internal interface INamedClients
 {
-    /// <summary>Whether the nodes have named clients and the request is for the key API. No other token is ever sent to a node.</summary>
+    /// <summary>Whether the nodes may have named clients and the request is for the key API. No other token is sent to a node.</summary>
     bool MayHaveSent(HttpContext context);
 
     Task<ClientLookup> IdentifyAsync(string token, CancellationToken cancellationToken);

@@ -16,6 +16,8 @@ internal static class SignInCookie
 {
     internal const string NamePrefix = "daprdynamo-portal-";
 
+    private const string FormsNamePrefix = NamePrefix + "forms-";
+
     /// <summary>The idle time after which a sign-in expires.</summary>
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromHours(12);
 
@@ -31,7 +33,7 @@ internal static class SignInCookie
                 : new InMemoryKeyRepository());
         services.AddOptions<AntiforgeryOptions>().Configure<IDataProtectionProvider, IKeyManager>(static (forms, protection, keys) =>
         {
-            forms.Cookie.Name = $"{NamePrefix}forms-{GetKeyRingId(protection, keys)}";
+            forms.Cookie.Name = FormsNamePrefix + GetKeyRingId(protection, keys);
             forms.Cookie.SecurePolicy = CookieSecurePolicy.SameAsRequest;
         });
         services.AddOptions<CookieAuthenticationOptions>(CookieAuthenticationDefaults.AuthenticationScheme)
@@ -53,6 +55,9 @@ internal static class SignInCookie
             cookie.Events.OnRedirectToAccessDenied = WithRelativeRedirect(cookie.Events.OnRedirectToAccessDenied);
         });
     }
+
+    internal static bool IsSignInCookieName(string name) =>
+        name.StartsWith(NamePrefix, StringComparison.Ordinal) && !name.StartsWith(FormsNamePrefix, StringComparison.Ordinal);
 
     /// <summary>
     /// Returns an ID of the data protection key ring, for use in cookie names. Cookies are not scoped by port, so two portals on one host

@@ -31,6 +31,9 @@ internal sealed class PortalTokens : IHostTokens<PortalOptions>
     /// <summary>The token for the nodes' admin API; empty for none.</summary>
     internal string ClusterToken => _current.ClusterToken;
 
+    public bool Reloads(string setting) =>
+        setting.EndsWith("Token", StringComparison.Ordinal) || setting.EndsWith("Tokens", StringComparison.Ordinal);
+
     public string? Apply(PortalOptions options)
     {
         // The portal's guards and pages are set up once, for the tokens that exist at startup.

@@ -8,6 +8,8 @@ namespace DaprDynamo.ServiceDefaults.Credentials;
 /// <summary>A TLS certificate that Kestrel's settings name by path, in PEM or PKCS #12 format.</summary>
 internal sealed class CertificateFile(IConfigurationSection settings, string contentRoot)
 {
+    private const string ServerAuthenticationOid = "1.3.6.1.5.5.7.3.1";
+
     private readonly string _path = Path.Combine(contentRoot, settings["Path"]!);
     private readonly string? _keyPath = settings["KeyPath"] is { Length: > 0 } keyPath ? Path.Combine(contentRoot, keyPath) : null;
     private readonly string? _password = settings["Password"];
@@ -27,11 +29,28 @@ internal sealed class CertificateFile(IConfigurationSection settings, string con
                 ? (SslStreamCertificateContext.Create(own, chain, offline: true), null)
                 : (null, $"'{_path}' has no private key");
         }
-        catch (Exception failure) when (failure is CryptographicException or ArgumentException or IOException or UnauthorizedAccessException)
+        catch (Exception failure)
+            when (failure is CryptographicException or ArgumentException or IOException or UnauthorizedAccessException)
         {
             return (null, $"'{_path}' cannot be used: {failure.Message}");
         }
     }
+
+    /// <summary>Reads the certificate to replace one that works. It rejects a certificate that every peer would reject.</summary>
+    /// <inheritdoc cref="Read" path="/returns"/>
+    internal (SslStreamCertificateContext? Certificate, string? Error) ReadRenewal()
+    {
+        var result = Read();
+        return result.Certificate?.TargetCertificate switch
+        {
+            { } own when own.NotAfter.ToUniversalTime() < DateTime.UtcNow => (null, $"'{_path}' has expired"),
+            { } own when !AllowsServers(own) => (null, $"'{_path}' does not allow server authentication"),
+            _ => result,
+        };
+    }
+
+    private static bool AllowsServers(X509Certificate2 certificate) => certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>()
+        .All(static extension => extension.EnhancedKeyUsages.Cast<Oid>().Any(static usage => usage.Value == ServerAuthenticationOid));
 
     private X509Certificate2Collection ReadPem()
     {

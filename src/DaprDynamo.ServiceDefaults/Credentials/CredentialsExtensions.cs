@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace DaprDynamo.ServiceDefaults.Credentials;
 
@@ -31,8 +32,12 @@ public static class CredentialsExtensions
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
         services.AddSingleton<TTokens>();
-        services.AddSingleton<IReloadable>(provider =>
-            new TokenReloader<TOptions>(section, [.. builder.Configuration.Sources], provider.GetRequiredService<TTokens>()));
+        services.AddSingleton<IReloadable>(provider => new TokenReloader<TOptions>(
+            section,
+            [.. builder.Configuration.Sources],
+            provider.GetRequiredService<TOptions>(),
+            provider.GetRequiredService<TTokens>(),
+            provider.GetRequiredService<ILogger<FileMonitor>>()));
         services.AddSingleton<RenewedCertificates>();
         services.AddSingleton<IReloadable>(static provider => provider.GetRequiredService<RenewedCertificates>());
         services.AddHostedService<FileMonitor>();

@@ -35,7 +35,7 @@ public sealed class RenewedCertificates : IReloadable
 
     /// <summary>Returns the current version of a certificate that Kestrel loaded at startup; null if it is not from a file.</summary>
     /// <param name="initial">Kestrel's certificate.</param>
-    /// <param name="endpointSection">The endpoint's settings. They are preferred if several files started with the same certificate.</param>
+    /// <param name="endpointSection">The endpoint's settings. They decide between files that started with one certificate.</param>
     public SslStreamCertificateContext? Find(X509Certificate? initial, string endpointSection) => _entries
         .Where(entry => initial is not null && entry.Initial.GetCertHashString() == initial.GetCertHashString())
         .MaxBy(entry => entry.File.SettingPath.StartsWith($"{endpointSection}:", StringComparison.OrdinalIgnoreCase))?.Current;
@@ -56,7 +56,7 @@ public sealed class RenewedCertificates : IReloadable
 
     string? IReloadable.Reload()
     {
-        var results = _entries.Select(static entry => (Entry: entry, Read: entry.File.Read())).ToList();
+        var results = _entries.Select(static entry => (Entry: entry, Read: entry.File.ReadRenewal())).ToList();
         _entries = [.. results.Select(static each => each.Entry with { Current = each.Read.Certificate ?? each.Entry.Current })];
         return results.Select(static each => each.Read.Error).FirstOrDefault(static error => error is not null);
     }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using DaprDynamo.ServiceDefaults.Options;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Options;
@@ -10,7 +11,7 @@ namespace DaprDynamo.ServiceDefaults.Credentials;
 /// every other file holds the one setting that it is named after, such as <c>Dynamo__ApiToken</c>. Error messages never quote a file's
 /// content.
 /// </summary>
-internal sealed class SecretFiles(string section, string path) : IConfigurationSource
+internal sealed partial class SecretFiles(string section, string path) : IConfigurationSource
 {
     // A wrong path must not make the host read a large file once a second.
     private const int MaxFileSizeBytes = 4 * 1024 * 1024;
@@ -20,9 +21,10 @@ internal sealed class SecretFiles(string section, string path) : IConfigurationS
 
     public IConfigurationProvider Build(IConfigurationBuilder builder) => new Provider(this);
 
-    /// <summary>Lists the files. Hidden ones are skipped, because editors and Kubernetes keep their own files beside the secrets.</summary>
+    /// <summary>Lists the files, except those of editors and Kubernetes. A backup copy can hold a revoked token.</summary>
     internal IEnumerable<string> List() => Directory.Exists(path)
-        ? Directory.EnumerateFiles(path).Where(static file => !Path.GetFileName(file).StartsWith('.')).Order(StringComparer.Ordinal)
+        ? Directory.EnumerateFiles(path).Where(static file => !HiddenOrBackup().IsMatch(Path.GetFileName(file)))
+            .Order(StringComparer.Ordinal)
         : [path];
 
     private Dictionary<string, string?> ReadSettings()
@@ -68,10 +70,17 @@ internal sealed class SecretFiles(string section, string path) : IConfigurationS
         }
 
         var key = Path.GetFileName(file).Replace("__", ConfigurationPath.KeyDelimiter, StringComparison.Ordinal);
+        if (!SettingKey().IsMatch(key))
+        {
+            throw Invalid($"'{file}' must end in .json, or be named after a setting, such as {section}__ApiToken");
+        }
+
+        // An empty file is more likely a failed command than a wish to turn authentication off.
         using var reader = new StreamReader(content);
-        return key.Contains(ConfigurationPath.KeyDelimiter, StringComparison.Ordinal)
-            ? [new(key, reader.ReadToEnd().TrimEnd('\r', '\n'))]
-            : throw Invalid($"'{file}' must end in .json, or be named after a setting, such as {section}__ApiToken");
+        var value = reader.ReadToEnd().TrimEnd('\r', '\n');
+        return value.Length > 0 && !value.AsSpan().ContainsAny('\r', '\n')
+            ? [new(key, value)]
+            : throw Invalid($"'{file}' must contain exactly one line; to unset the setting, delete the file");
     }
 
     private List<KeyValuePair<string, string?>> ReadJson(string file, Stream content)
@@ -94,12 +103,29 @@ internal sealed class SecretFiles(string section, string path) : IConfigurationS
         static string ToConfigurationKey(string name) => name.Replace("__", ConfigurationPath.KeyDelimiter, StringComparison.Ordinal);
     }
 
+    [GeneratedRegex(@"^[.#]|(~|\.(bak|old|orig|save|swp|tmp))\z", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex HiddenOrBackup();
+
+    // The last part is a name or an index. A suffix after an index would make a copy of a file another item of its list.
+    [GeneratedRegex(@":([A-Za-z]+|[0-9]+)\z")]
+    private static partial Regex SettingKey();
+
     private OptionsValidationException Invalid(string reason) =>
         new(section, typeof(SecretFiles), [$"'{section}:{Secrets.PathSetting}': {reason}"]);
 
     private sealed class Provider(SecretFiles source) : ConfigurationProvider
     {
         public override void Load() => Data = source.ReadSettings();
+
+        // .NET merges lists by index, so a longer list in the environment would keep tokens and rights that the files have removed.
+        public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath)
+        {
+            var own = base.GetChildKeys([], parentPath).ToList();
+            var isList = own.Count > 0 ? own.TrueForAll(IsIndex) : parentPath is not null && Data.ContainsKey(parentPath);
+            return own.Concat(earlierKeys.Where(key => !isList || !IsIndex(key))).Order(ConfigurationKeyComparer.Instance);
+        }
+
+        private static bool IsIndex(string key) => key.All(char.IsAsciiDigit);
     }
 
     /// <summary>Exposes what .NET's JSON provider has parsed. Enumerating it through a configuration takes quadratic time.</summary>

@@ -1,5 +1,7 @@
+using System.Text.Json;
 using DaprDynamo.ServiceDefaults.Options;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace DaprDynamo.ServiceDefaults.Credentials;
@@ -8,7 +10,10 @@ namespace DaprDynamo.ServiceDefaults.Credentials;
 /// <typeparam name="TOptions">The host's settings.</typeparam>
 public interface IHostTokens<in TOptions>
 {
-    /// <summary>Starts to use the tokens in valid settings. All other settings keep their values from startup.</summary>
+    /// <summary>Whether <see cref="Apply"/> takes the setting with this name. All others keep their values from startup.</summary>
+    bool Reloads(string setting);
+
+    /// <summary>Starts to use the tokens in valid settings.</summary>
     /// <returns>Why the change needs a restart, in which case nothing has changed; null on success.</returns>
     string? Apply(TOptions options);
 }
@@ -17,7 +22,8 @@ public interface IHostTokens<in TOptions>
 /// Binds and validates a host's settings again when a settings file changes. It builds a separate configuration, because the host's own
 /// one would publish an edit before it is validated.
 /// </summary>
-internal sealed class TokenReloader<TOptions>(string section, IReadOnlyList<IConfigurationSource> sources, IHostTokens<TOptions> tokens)
+internal sealed class TokenReloader<TOptions>(
+    string section, IReadOnlyList<IConfigurationSource> sources, TOptions initial, IHostTokens<TOptions> tokens, ILogger logger)
     : IReloadable
     where TOptions : class, new()
 {
@@ -39,7 +45,13 @@ internal sealed class TokenReloader<TOptions>(string section, IReadOnlyList<ICon
             var configuration = sources.Aggregate(new ConfigurationBuilder() as IConfigurationBuilder, static (all, one) => all.Add(one));
             var options = new TOptions();
             SectionBinding.Bind(configuration.Build().GetSection(section), options);
-            return new AnnotationValidation<TOptions>(section).Validate(name: null, options).FailureMessage ?? tokens.Apply(options);
+            var error = new AnnotationValidation<TOptions>(section).Validate(name: null, options).FailureMessage ?? tokens.Apply(options);
+            if (error is null)
+            {
+                WarnAboutOtherChanges(options);
+            }
+
+            return error;
         }
         catch (OptionsValidationException invalid)
         {
@@ -49,6 +61,16 @@ internal sealed class TokenReloader<TOptions>(string section, IReadOnlyList<ICon
         {
             // The message names the file. The inner exceptions can quote its content.
             return unreadable.Message;
+        }
+    }
+
+    private void WarnAboutOtherChanges(TOptions edited)
+    {
+        var changed = SettingShape.SettingsOf(typeof(TOptions)).Where(setting => !tokens.Reloads(setting.Name))
+            .Where(setting => JsonSerializer.Serialize(setting.GetValue(initial)) != JsonSerializer.Serialize(setting.GetValue(edited)));
+        foreach (var setting in changed)
+        {
+            logger.LogWarning("The change of {Setting} takes effect only after a restart", $"{section}:{setting.Name}");
         }
     }
 }

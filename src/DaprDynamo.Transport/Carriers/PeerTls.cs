@@ -13,8 +13,8 @@ public sealed record PeerTls
     /// <summary>The CAs that sign the nodes' certificates; null to use the machine's trust store.</summary>
     public X509Certificate2Collection? TrustedCertificateAuthorities { get; init; }
 
-    /// <summary>Returns the client certificate to present to peers that request one; null if the node has none yet.</summary>
-    public Func<X509Certificate2?> OwnCertificate { get; init; } = static () => null;
+    /// <summary>Returns the client certificate and its intermediates, for peers that request one; null if the node has none yet.</summary>
+    public Func<SslStreamCertificateContext?> OwnCertificate { get; init; } = static () => null;
 
     /// <summary>Whether to reject a peer whose port does not use TLS.</summary>
     public bool IsTlsRequired { get; init; }
@@ -53,6 +53,6 @@ public sealed record PeerTls
     {
         TargetHost = host,
         CertificateChainPolicy = NewChainPolicy(),
-        ClientCertificates = OwnCertificate() is { } own ? [own] : null,
+        ClientCertificateContext = OwnCertificate(),
     };
 }

@@ -19,10 +19,13 @@ public sealed class PeerTlsTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Fact]
-    public async Task Nodes_with_certificates_of_one_authority_form_a_cluster()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Nodes_with_certificates_of_one_authority_form_a_cluster(bool hasIntermediate)
     {
-        await using var cluster = await TestCluster.StartAsync(2, SettingsWith(new TestCertificateAuthority("cluster", _folder)));
+        var authority = new TestCertificateAuthority("cluster", _folder, hasIntermediate);
+        await using var cluster = await TestCluster.StartAsync(2, SettingsWith(authority));
 
         using var created = await cluster[1].Http.PostAsJsonAsync("/v1/key?quorum=2", new { value = 1 });
 
@@ -65,13 +68,15 @@ public sealed class PeerTlsTests : IDisposable
         await using var open = await ConnectAsync(ports[0]);
 
         await File.WriteAllTextAsync(files.NodeKey, "not a key");
-        await Poll.UntilAsync(() => node.Output(100).Contains("previous TLS certificates", StringComparison.Ordinal), () => node.Output(100));
+        await Poll.UntilAsync(() => node.Output(100).Contains("cannot be used", StringComparison.Ordinal), () => node.Output(100));
+        _ = new TestCertificateAuthority("cluster", _folder, isExpired: true);
+        await Poll.UntilAsync(() => node.Output(100).Contains("has expired", StringComparison.Ordinal), () => node.Output(100));
         Assert.Equal([first, first], await ReadServedAsync());
 
         _ = new TestCertificateAuthority("cluster", _folder);
         var renewed = ReadThumbprint();
         await Poll.ForValueAsync(ReadServedAsync, served => served.All(each => each == renewed), "The certificate is not renewed.");
-        Assert.Equal(renewed, peerEndpoint.Certificate!.GetCertHashString());
+        Assert.Equal(renewed, peerEndpoint.Certificate!.TargetCertificate.GetCertHashString());
         await open.WriteAsync("GET /healthz/live HTTP/1.1\r\nHost: localhost\r\n\r\n"u8.ToArray());
         using var response = new StreamReader(open);
         Assert.Equal("HTTP/1.1 200 OK", await response.ReadLineAsync());
@@ -116,7 +121,7 @@ public sealed class PeerTlsTests : IDisposable
     /// <summary>A certificate authority that issues one loopback certificate, which all nodes of a test share.</summary>
     private sealed class TestCertificateAuthority
     {
-        internal TestCertificateAuthority(string name, TempFolder folder)
+        internal TestCertificateAuthority(string name, TempFolder folder, bool hasIntermediate = false, bool isExpired = false)
         {
             string Write(string suffix, string pem)
             {
@@ -135,13 +140,24 @@ public sealed class PeerTlsTests : IDisposable
             using var authorityCertificate = authority.CreateSelfSigned(from, to);
             File = Write(".pem", authorityCertificate.ExportCertificatePem());
 
+            using var issuerKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+            var issuer = new CertificateRequest($"CN={name} issuer", issuerKey, HashAlgorithmName.SHA256);
+            issuer.CertificateExtensions.Add(authority.CertificateExtensions[0]);
+            using var issued = issuer.Create(authorityCertificate, from, to, RandomNumberGenerator.GetBytes(8));
+            using var intermediate = issued.CopyWithPrivateKey(issuerKey);
+
             using var nodeKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
             var node = new CertificateRequest("CN=node", nodeKey, HashAlgorithmName.SHA256);
             var names = new SubjectAlternativeNameBuilder();
             names.AddIpAddress(IPAddress.Loopback);
             node.CertificateExtensions.Add(names.Build());
-            using var nodeCertificate = node.Create(authorityCertificate, from, to, RandomNumberGenerator.GetBytes(8));
-            NodeCertificate = Write("-node.pem", nodeCertificate.ExportCertificatePem());
+            using var nodeCertificate = node.Create(
+                hasIntermediate ? intermediate : authorityCertificate,
+                from,
+                isExpired ? from.AddHours(1) : to,
+                RandomNumberGenerator.GetBytes(8));
+            var chain = hasIntermediate ? "\n" + intermediate.ExportCertificatePem() : "";
+            NodeCertificate = Write("-node.pem", nodeCertificate.ExportCertificatePem() + chain);
             NodeKey = Write("-node.key", nodeKey.ExportPkcs8PrivateKeyPem());
         }
 

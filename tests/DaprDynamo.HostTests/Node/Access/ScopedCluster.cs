@@ -3,7 +3,7 @@ using Xunit;
 
 namespace DaprDynamo.HostTests.Node.Access;
 
-/// <summary>A node with named clients, and a portal in front of it. The clients' rights are relative to the keys under <c>in/</c>.</summary>
+/// <summary>A node with named clients, and its portal. The clients differ in their rights to the keys under <c>in/</c>.</summary>
 public sealed class ScopedCluster : IAsyncLifetime
 {
     internal const string ApiToken = "secret-of-api";

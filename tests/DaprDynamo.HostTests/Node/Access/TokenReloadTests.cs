@@ -64,10 +64,11 @@ public sealed class TokenReloadTests : IDisposable
     }
 
     [Theory]
-    [InlineData("Dynamo__ApiToken", "", "anyone could use the key API")]
+    [InlineData("Dynamo__ApiToken", null, "anyone could use the key API")]
+    [InlineData("Dynamo__Zone", "west", "Dynamo:Zone takes effect only after a restart")]
     [InlineData("Dynamo__ClusterToken", "added", "needs a restart")]
     [InlineData("clients.json", """{"Dynamo": {"ApiToken": """, "not valid JSON")]
-    public async Task Invalid_edit_keeps_the_old_tokens_and_warns(string name, string content, string warning)
+    public async Task Invalid_edit_keeps_the_old_tokens_and_warns(string name, string? content, string warning)
     {
         _secrets.Write(("Dynamo__ApiToken", "old"));
         await using var node = await StartAsync();

@@ -27,11 +27,16 @@ public sealed class TokenSettingsTests
         """{"Dynamo":{"Clients":{"a":{"Tokens":["top-secret-value"]},"b":{"Tokens":["top-secret-value"]}}}}""",
         "must differ from Clients:a:Tokens:0")]
     [InlineData(
-        "a.json", """{"Dynamo":{"ClusterToken":"top-secret-value","Clients":{"a":{"Tokens":["top-secret-value"]}}}}""", "from ClusterToken")]
+        "a.json",
+        """{"Dynamo":{"ClusterToken":"top-secret-value","Clients":{"a":{"Tokens":["top-secret-value"]}}}}""",
+        "from ClusterToken")]
     [InlineData("a.json", """{"Clients":{"a":{"Read":["*"]}}}""", "outside the sections")]
     [InlineData("a.json", "{\n\"Dynamo\":{\"ApiToken\":top-secret-value}}", "not valid JSON, see line 2")]
     [InlineData("Dynamo__AcceptedApiTokens__0", Secret, "no effect without ApiToken")]
     [InlineData("Dynamo__Clients__a__Tokens__0", " ", "the value is blank")]
+    [InlineData("Dynamo__ApiToken", "", "exactly one line")]
+    [InlineData("Dynamo__ApiToken", "first\nsecond", "exactly one line")]
+    [InlineData("Dynamo__Clients__a__Tokens__0.copy", Secret, "named after a setting")]
     [InlineData("api-token", Secret, "named after a setting")]
     public async Task Invalid_secret_file_fails_the_start_without_quoting_a_token(string name, string content, string expected)
     {
@@ -46,6 +51,29 @@ public sealed class TokenSettingsTests
         Assert.Equal(StartupFailure.ExitCodeBadOptions, exitCode);
         Assert.Contains(expected, error.ToString(), StringComparison.Ordinal);
         Assert.DoesNotContain(Secret, error.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Files_replace_lists_of_other_sources_and_backup_copies_are_skipped()
+    {
+        using var secrets = new SecretsFolder(
+            ("a.json", """{"Dynamo":{"Clients":{"a":{"Read":["a/"]},"b":{"Tokens":[]}}}}"""),
+            ("Dynamo__Clients__a__Tokens__0", "file"), ("Dynamo__Clients__a__Tokens__0.bak", "backup"), ("a.json~", "{"));
+        await using var node = await TestNode.StartAsync(new Dictionary<string, string?>
+        {
+            ["Dynamo:SecretsPath"] = secrets.Path,
+            ["Dynamo:Clients:a:Tokens:1"] = "second",
+            ["Dynamo:Clients:a:Read:1"] = "b/",
+            ["Dynamo:Clients:b:Tokens:0"] = "emptied",
+            ["Dynamo:Clients:c:Tokens:0"] = "untouched",
+        });
+        await node.WaitUntilReadyAsync();
+
+        string[] tokens = ["file", "backup", "second", "emptied", "untouched"];
+        var replies = await Task.WhenAll(
+            tokens.Select(token => node.Http.CallAsync("GET /v1/b/1", null, $"Authorization: Bearer {token}")));
+
+        Assert.Equal([403, 401, 401, 401, 403], replies.Select(reply => reply.Status));
     }
 
     [Fact]

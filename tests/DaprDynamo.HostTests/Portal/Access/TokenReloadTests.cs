@@ -1,7 +1,10 @@
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.HostTests.Node.Contract;
+using DaprDynamo.Portal.Access;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.TestKit.Wire;
+using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Portal.Access;
@@ -50,13 +53,13 @@ public sealed class TokenReloadTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Emptied_operator_token_does_not_open_the_portal()
+    public async Task Deleted_operator_token_does_not_open_the_portal()
     {
         _secrets.Write(("Portal__Token", "old"));
         var portal = await StartPortalAsync();
         using var old = As("old");
 
-        _secrets.Write(("Portal__Token", ""));
+        _secrets.Write(("Portal__Token", null));
 
         await Poll.UntilAsync(() => portal.Output(100).Contains("needs a restart", StringComparison.Ordinal), () => portal.Output(100));
         Assert.Equal(404, (await old.CallAsync("GET /v1/key")).Status);
@@ -77,8 +80,52 @@ public sealed class TokenReloadTests : IAsyncLifetime, IDisposable
         Assert.Equal(status, (await http.CallAsync("POST /v1/key", """{"value":1}""", header)).Status);
     }
 
-    private HttpClient As(string token) =>
-        new() { BaseAddress = _portal!.Address, Timeout = TestTimeout.Max, DefaultRequestHeaders = { Authorization = new("Bearer", token) } };
+    [Theory]
+    [InlineData("--Portal:ReadOnly=false")]
+    [InlineData("--Portal:Token=operator")]
+    public async Task Token_of_a_client_in_a_browser_with_an_unrelated_cookie_is_kept(string setting)
+    {
+        var token = new string('x', 32);
+        _secrets.Write(("Dynamo__Clients__other__Tokens__0", token));
+        await StartPortalAsync(setting);
+        using var http = As(token);
+
+        await Poll.ForValueAsync(
+            () => _node.Http.CallAsync("GET /nodes", null, $"Authorization: Bearer {token}"), reply => reply.Status == 200, "No reload.");
+        var reply = await http.CallAsync("GET /v1/key", null, "User-Agent: Gecko", "Sec-Fetch-Site: cross-site", "Cookie: balancer=1");
+
+        Assert.Equal(ProblemTypes.MissingRight, reply["type"]);
+    }
+
+    [Fact]
+    public async Task Discovery_request_of_a_client_is_not_a_wrong_guess()
+    {
+        var portal = await StartPortalAsync("--Portal:Token=operator");
+        using var http = As("cart");
+
+        for (var i = 0; i < 6; i++)
+        {
+            Assert.Equal(404, (await http.CallAsync("GET /nodes")).Status);
+        }
+
+        Assert.Equal(TimeSpan.Zero, portal.Host.Services.GetRequiredService<SignInThrottle>().GetDelay("127.0.0.1"));
+    }
+
+    [Fact]
+    public async Task Client_is_told_to_retry_if_the_portal_has_not_reached_a_node_yet()
+    {
+        _portal = await TestPortal.StartAsync([$"--Portal:SecretsPath={_secrets.Path}", "--Portal:Token=operator"]);
+        using var http = As("cart");
+
+        Assert.Equal(503, (await http.CallAsync("GET /v1/key")).Status);
+    }
+
+    private HttpClient As(string token) => new()
+    {
+        BaseAddress = _portal!.Address,
+        Timeout = TestTimeout.Max,
+        DefaultRequestHeaders = { Authorization = new("Bearer", token) },
+    };
 
     private async Task<TestPortal> StartPortalAsync(params string[] settings)
     {

@@ -50,7 +50,8 @@ internal sealed class RotationLoad : IAsyncDisposable
     {
         await SendAsync(HttpMethod.Put, new(writeAt, $"/v1/{key}?overwrite=true"), readToken(), new { value = 0 });
         var read = JsonNode.Parse(await SendAsync(HttpMethod.Get, new(readAt, $"/v1/{key}?quorum=3"), readToken()))!;
-        await SendAsync(HttpMethod.Put, new(writeAt, $"/v1/{key}?quorum=3"), readToken(), new { value = 1, clock = (string?)read["clock"] });
+        var clock = (string?)read["clock"];
+        await SendAsync(HttpMethod.Put, new(writeAt, $"/v1/{key}?quorum=3"), readToken(), new { value = 1, clock });
     }
 
     /// <summary>Waits until every caller has completed an action that started after this call, or one has failed.</summary>
@@ -58,7 +59,8 @@ internal sealed class RotationLoad : IAsyncDisposable
     {
         var before = _successes.ToDictionary();
         return Poll.UntilAsync(
-            () => !Failures.IsEmpty || before.All(caller => _successes[caller.Key] > caller.Value + 1), () => string.Join(", ", _successes));
+            () => !Failures.IsEmpty || before.All(caller => _successes[caller.Key] > caller.Value + 1),
+            () => string.Join(", ", _successes));
     }
 
     public async ValueTask DisposeAsync()

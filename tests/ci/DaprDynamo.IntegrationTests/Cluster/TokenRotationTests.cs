@@ -124,7 +124,8 @@ public sealed partial class TokenRotationTests : IDisposable
     private async Task RunStepAsync(int index)
     {
         var commands = MarkdownPage.At(Manual).Blocks.Where(block => block.Heading == "Rotate a token").ElementAt(index).Code;
-        var script = string.Concat(_lists.Select(row => $"TOKEN={row.Key} LIST={row.Value} NEW={New(row.Key)}\n{commands}\n"));
+        var script = string.Concat(
+            _lists.Select(row => $"TOKEN={row.Key} LIST={row.Value} OLD={Old(row.Key)} NEW={New(row.Key)}\n{commands}\n"));
         await using var shell = ChildProcess.StartProgram("sh", "/bin/sh", ["-eu", "-c", script], _secrets.Path);
         Assert.True(await shell.WaitForExitAsync() == 0, shell.Output.ToString());
     }

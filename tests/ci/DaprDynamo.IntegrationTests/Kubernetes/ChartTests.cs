@@ -152,7 +152,8 @@ public sealed class ChartTests
             var mount = pod["containers"]![0]!["volumeMounts"]!.AsArray()
                 .Single(each => (string?)each!["mountPath"] == variables[$"{section}__SecretsPath"])!;
             var volume = pod["volumes"]!.AsArray().Single(each => (string?)each!["name"] == (string?)mount["name"])!;
-            return new(volume["projected"]!["sources"]!.AsArray().SelectMany(source => source!["secret"]!["items"]!.AsArray()).Select(item =>
+            var items = volume["projected"]!["sources"]!.AsArray().SelectMany(source => source!["secret"]!["items"]!.AsArray());
+            return new(items.Select(item =>
                 ((string)item!["path"]!, (string?)item["key"] is "clients.json" ? Clients : (string?)item["key"])));
         }
 

@@ -47,13 +47,13 @@ public sealed class DaprStateFixture : IAsyncLifetime, IDisposable
             ],
         });
         _stateStore = await StateStoreProcess.StartAsync(_sockets.Path);
-        Sidecar = await StartSidecarAsync(Cluster.Nodes[0].Address, Token);
+        Sidecar = await StartSidecarAsync(Cluster.Nodes[0].Address);
         Http.BaseAddress = Sidecar.HttpAddress;
         Dapr = new DaprClientBuilder().UseGrpcEndpoint(Sidecar.GrpcAddress.ToString()).Build();
     }
 
     /// <summary>Starts a sidecar whose component names the given node and the cluster's second node.</summary>
-    internal Task<StateSidecar> StartSidecarAsync(Uri node, string token = Token) => StateSidecar.StartAsync(
+    internal Task<StateSidecar> StartSidecarAsync(Uri node, string token = AppToken) => StateSidecar.StartAsync(
         _sockets.Path,
         [StateSidecar.Component("secrets", "secretstores.local.env", ""), ShippedComponent(node) + TokenEntry],
         new() { ["STATE_TOKEN"] = token });
