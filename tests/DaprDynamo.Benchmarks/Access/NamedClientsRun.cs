@@ -7,14 +7,17 @@ using DaprDynamo.TestKit.Wire;
 
 namespace DaprDynamo.Benchmarks.Access;
 
-/// <summary>Compares the nodes' CPU time for a get with the API token, and with one of 1,000 named clients' tokens.</summary>
+/// <summary>
+/// Compares the nodes' CPU time for a get with the API token, and with one of 1,000 named clients' tokens. Two clusters differ by more
+/// than that even with equal settings, so the limit applies within one cluster. A cluster without clients is measured beside it.
+/// </summary>
 internal static class NamedClientsRun
 {
     private const int Clients = 1000;
     private const int Connections = 32;
     private const int GetsPerTurn = 4 * Clients;
-    private const int TurnsPerRound = 20;
-    private const int Rounds = 7;
+    private const int TurnsPerRound = 6;
+    private const int Rounds = 9;
     private const double MaxRatio = 1.03;
 
     internal static Command CreateCommand()
@@ -29,36 +32,52 @@ internal static class NamedClientsRun
         var clients = Enumerable.Range(0, Clients).ToDictionary(
             static number => $"team-{number}",
             static number => new Dictionary<string, string[]> { ["Tokens"] = [TokenOf(number)], ["Write"] = [$"team-{number}/"] });
-        using var secrets = new SecretsFolder(("clients.json", JsonSerializer.Serialize(new { Dynamo = new { Clients = clients } })));
-        await using var shared = await NodeCluster.StartAsync(new() { MoreArguments = [$"--Dynamo:ApiToken={TokenOf(0)}"] });
+        var apiToken = TokenOf(Clients);
+        var settings = new { Dynamo = new { ApiToken = apiToken, Clients = clients } };
+        using var secrets = new SecretsFolder(("clients.json", JsonSerializer.Serialize(settings)));
+        await using var shared = await NodeCluster.StartAsync(new() { MoreArguments = [$"--Dynamo:ApiToken={apiToken}"] });
         await using var named = await NodeCluster.StartAsync(new() { MoreArguments = [$"--Dynamo:SecretsPath={secrets.Path}"] });
-        Side[] sides = [new(shared, static _ => TokenOf(0)), new(named, TokenOf)];
-        await Task.WhenAll(sides.Select(static side => side.CreateKeysAsync()));
-        await JitWarmUp.RunAsync(() => MeasureRatioAsync(sides), () => sides[0].ProcessorTime + sides[1].ProcessorTime);
+        Side[] sides = [new(shared, _ => apiToken), new(named, _ => apiToken), new(named, TokenOf)];
+        await Task.WhenAll(sides[0].CreateKeysAsync(), sides[1].CreateKeysAsync());
+        await JitWarmUp.RunAsync(() => MeasureAsync(sides), () => sides[0].ProcessorTime + sides[1].ProcessorTime);
 
-        var ratios = new List<double>();
+        var rounds = new List<TimeSpan[]>();
         for (var round = 0; round < Rounds; round++)
         {
-            ratios.Add(await MeasureRatioAsync(sides));
+            rounds.Add(await MeasureAsync(sides));
         }
 
-        ratios.Sort();
-        Console.WriteLine(string.Create(
-            CultureInfo.InvariantCulture,
-            $"CPU per get, named clients to API token: {ratios[Rounds / 2]:0.000} ({ratios[0]:0.000} to {ratios[^1]:0.000})"));
-        return ratios[Rounds / 2] <= MaxRatio ? 0 : 1;
+        Report("a client's token to the API token on a cluster without clients", rounds.Select(static times => times[2] / times[0]));
+        var ratio = Report("a client's token to the API token on the same cluster", rounds.Select(static times => times[2] / times[1]));
+        return ratio <= MaxRatio ? 0 : 1;
     }
 
-    // The turns are short, for the reason that InterleavedLoad gives. Both sides serve the same number of gets.
-    private static async Task<double> MeasureRatioAsync(Side[] sides)
+    /// <summary>Prints the median and the range of the ratios, and returns the median.</summary>
+    private static double Report(string what, IEnumerable<double> ratios)
     {
-        var before = Array.ConvertAll(sides, static side => side.ProcessorTime);
-        for (var turn = 0; turn < 2 * TurnsPerRound; turn++)
+        var sorted = ratios.Order().ToList();
+        var median = sorted[sorted.Count / 2];
+        Console.WriteLine(
+            string.Create(CultureInfo.InvariantCulture, $"CPU per get, {what}: {median:0.000} ({sorted[0]:0.000} to {sorted[^1]:0.000})"));
+        return median;
+    }
+
+    // The turns are short, for the reason that InterleavedLoad gives. Their order alternates, because a turn that follows one on the same
+    // cluster finds warm caches. All sides serve the same number of gets.
+    private static async Task<TimeSpan[]> MeasureAsync(Side[] sides)
+    {
+        var times = new TimeSpan[sides.Length];
+        for (var turn = 0; turn < TurnsPerRound; turn++)
         {
-            await sides[turn % 2].GetAsync();
+            foreach (var (index, side) in turn % 2 == 0 ? sides.Index() : sides.Index().Reverse())
+            {
+                var before = side.ProcessorTime;
+                await side.GetAsync();
+                times[index] += side.ProcessorTime - before;
+            }
         }
 
-        return (sides[1].ProcessorTime - before[1]) / (sides[0].ProcessorTime - before[0]);
+        return times;
     }
 
     private static string TokenOf(int client) => client.ToString("x32", CultureInfo.InvariantCulture);
