@@ -97,6 +97,9 @@ public sealed class ExtraKeys
             : throw new BackupFileException($"The backup has only the keys with the prefix '{savedPrefix}'.");
     }
 
+    // A restore skips a key whose saved values have expired, so its saved state is to have no value.
+    private static bool HasUnexpiredValue(Entry saved) => saved.Values.Any(static value => !(value.ExpiresAt <= DateTimeOffset.UtcNow));
+
     /// <summary>Compares keys as the store does. The order of UTF-16 strings differs for characters beyond U+FFFF.</summary>
     private static int Compare(string first, string second) =>
         Encoding.UTF8.GetBytes(first).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(second));
@@ -123,7 +126,7 @@ public sealed class ExtraKeys
                 hasSavedKey = await saved.MoveNextAsync();
             }
 
-            var isSaved = hasSavedKey && saved.Current.Key == live.Key;
+            var isSaved = hasSavedKey && saved.Current.Key == live.Key && HasUnexpiredValue(saved.Current);
             if (!isSaved && _filter.Includes(live.Key))
             {
                 yield return live;

@@ -39,7 +39,8 @@ internal sealed class CsvHeader
         _line = row.Line;
         _options = options;
         _mayBeExport = row.Cells.Contains(ExportColumns.Key);
-        IsForSpreadsheet = !_mayBeExport && row.Cells.Contains(ConversionGuard.KeyHeader);
+        IsForSpreadsheet = !_mayBeExport && options.KeyField is null or ExportColumns.Key
+            && row.Cells.Contains(ConversionGuard.KeyHeader);
         Names = [.. row.Cells.Select(cell => RemoveGuards(cell).TrimStart('\uFEFF').Trim())];
         KeyIndex = IndexOf(options.KeyField ?? ExportColumns.Key, options.Names.Key);
         IsEntry = options.KeyField is null && options.Columns.Count == 0

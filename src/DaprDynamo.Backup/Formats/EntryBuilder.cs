@@ -117,9 +117,18 @@ internal sealed class EntryBuilder
 
     private (DateTimeOffset? Time, string? Problem) ReadExpiry(JsonElement record)
     {
-        if (_options.ExpiryField is not { } field || JsonPath.Find(record, field) is not { } found)
+        if (_options.ExpiryField is not { } field)
         {
             return (null, null);
+        }
+
+        if (JsonPath.Find(record, field) is not { } found)
+        {
+            // Ignoring another spelling would store a value that never expires.
+            var similar = record.ValueKind == JsonValueKind.Object
+                ? record.EnumerateObject().Select(static each => each.Name).FirstOrDefault(name => FieldNames.AreSimilar(field, name))
+                : null;
+            return (null, similar is null ? null : $"The record has {ImportMessage.Quote(similar)}, not {ImportMessage.Quote(field)}.");
         }
 
         _hasExpiryField = true;

@@ -7,6 +7,15 @@ namespace DaprDynamo.LocalCluster.Backups;
 /// <summary>Writes a backup. It calls its argument once, to open the output.</summary>
 internal delegate Task<BackupInfo> BackupWriter(Func<BackupOrigin, Task<Stream>> openOutput);
 
+/// <summary>The locations of the backups that pruning has deleted, or has kept although <c>--keep</c> does not include them.</summary>
+/// <param name="Deleted">The obsolete backups.</param>
+/// <param name="Spared">Complete backups that no later one can replace.</param>
+/// <param name="DatedAhead">Backups whose date is in the future.</param>
+internal sealed record PruneResult(IReadOnlyList<string> Deleted, IReadOnlyList<string> Spared, IReadOnlyList<string> DatedAhead)
+{
+    internal static PruneResult None { get; } = new([], [], []);
+}
+
 /// <summary>Adds dated backups to a store, verifies them, and prunes older ones.</summary>
 internal sealed class BackupArchive(IBackupStore store)
 {
@@ -34,26 +43,21 @@ internal sealed class BackupArchive(IBackupStore store)
     }
 
     /// <summary>
-    /// Deletes the oldest backups of a new backup's series, and what killed backups have left. The newest complete backup always stays.
+    /// Deletes the oldest backups of a new backup's series, and what killed backups have left. It never deletes a backup that began after
+    /// the new one, because two concurrent jobs would then delete each other's.
     /// </summary>
-    /// <param name="added">The name of the new backup, which has been verified. It stays even if a wrong clock has dated it back.</param>
+    /// <param name="added">The name of the new backup, which has been verified.</param>
     /// <param name="backup">The new backup.</param>
     /// <param name="keep">The number of backups to keep, including the new one.</param>
-    /// <param name="cancellationToken">Cancels the pruning.</param>
-    /// <returns>The locations of the deleted backups.</returns>
     /// <exception cref="ToolException">A file could not be listed, read or deleted.</exception>
-    internal async Task<List<string>> PruneAsync(BackupName added, BackupInfo backup, int keep, CancellationToken cancellationToken)
+    internal async Task<PruneResult> PruneAsync(BackupName added, BackupInfo backup, int keep, CancellationToken cancellationToken)
     {
         try
         {
-            var all = BackupName.ParseAll(await store.ListAsync(cancellationToken));
-            var others = all.FindAll(name => name.Series == added.Series && name != added);
-            var obsolete = others.Skip(keep - 1).ToList();
-            if (obsolete.Count > 0 && !CanReplaceOthers(backup) && await FindNewestCompleteAsync(others, cancellationToken) is { } complete)
-            {
-                obsolete.Remove(complete);
-            }
-
+            var series = BackupName.ParseAll(await store.ListAsync(cancellationToken)).FindAll(name => name.Series == added.Series);
+            var older = series.FindAll(name => name.StartedAt < added.StartedAt);
+            var spared = await FindIrreplaceableAsync(backup, older, keep - 1, cancellationToken);
+            var obsolete = older.Skip(keep - 1).Except(spared).ToList();
             foreach (var name in obsolete)
             {
                 await store.DeleteAsync(name.ToString(), cancellationToken);
@@ -62,7 +66,7 @@ internal sealed class BackupArchive(IBackupStore store)
             await store.DeleteUnfinishedAsync(
                 text => BackupName.Parse(text) is { } name && name.Series == added.Series && name.StartedAt < added.StartedAt,
                 cancellationToken);
-            return obsolete.ConvertAll(name => store.LocationOf(name.ToString()));
+            return new(LocationsOf(obsolete), LocationsOf(spared), LocationsOf(series.FindAll(static name => name.IsDatedAhead)));
         }
         catch (Exception failure) when (DataFiles.IsStorageFailure(failure))
         {
@@ -71,8 +75,10 @@ internal sealed class BackupArchive(IBackupStore store)
         }
     }
 
-    /// <summary>An empty backup does not count, so that deleting all keys by mistake cannot prune their last copy.</summary>
-    private static bool CanReplaceOthers(BackupInfo backup) => backup is { IsDegraded: false, KeyCount: > 0 };
+    /// <summary>Returns the number of keys that a backup is known to restore completely; 0 if it is damaged or degraded.</summary>
+    private static long CompleteKeyCountOf(BackupInfo? backup) => backup is { IsDegraded: false, OversizedKeys: [] } ? backup.KeyCount : 0;
+
+    private List<string> LocationsOf(List<BackupName> names) => names.ConvertAll(name => store.LocationOf(name.ToString()));
 
     private async Task<(BackupName Name, BackupInfo Backup)> WriteAsync(BackupWriter write, CancellationToken cancellationToken)
     {
@@ -99,20 +105,35 @@ internal sealed class BackupArchive(IBackupStore store)
         }
     }
 
-    private async Task<BackupName?> FindNewestCompleteAsync(List<BackupName> newestFirst, CancellationToken cancellationToken)
+    /// <summary>Finds the complete backups beyond the retained ones that have far more keys than any later complete backup.</summary>
+    private async Task<List<BackupName>> FindIrreplaceableAsync(
+        BackupInfo added, List<BackupName> olderNewestFirst, int retainedCount, CancellationToken cancellationToken)
     {
-        foreach (var name in newestFirst)
+        var irreplaceable = new List<BackupName>();
+        var unreadRetained = new Queue<BackupName>(olderNewestFirst.Take(retainedCount));
+        var laterKeyCount = CompleteKeyCountOf(added);
+        foreach (var name in olderNewestFirst.Skip(retainedCount))
         {
-            if (await ReadIfIntactAsync(name, cancellationToken) is { } backup && CanReplaceOthers(backup))
+            var keyCount = CompleteKeyCountOf(await ReadIfIntactAsync(name, cancellationToken));
+
+            // Read the retained backups only as far as needed, because each is a download.
+            while (Shrinkage.IsSuspicious(keyCount, laterKeyCount) && unreadRetained.Count > 0)
             {
-                return name;
+                var retained = await ReadIfIntactAsync(unreadRetained.Dequeue(), cancellationToken);
+                laterKeyCount = Math.Max(laterKeyCount, CompleteKeyCountOf(retained));
+            }
+
+            if (Shrinkage.IsSuspicious(keyCount, laterKeyCount))
+            {
+                irreplaceable.Add(name);
+                laterKeyCount = keyCount;
             }
         }
 
-        return null;
+        return irreplaceable;
     }
 
-    /// <returns>Null if the file is damaged.</returns>
+    /// <returns>Null if the file is damaged, or a concurrent job has pruned it.</returns>
     private async Task<BackupInfo?> ReadIfIntactAsync(BackupName name, CancellationToken cancellationToken)
     {
         try
@@ -120,7 +141,7 @@ internal sealed class BackupArchive(IBackupStore store)
             await using var file = await store.OpenAsync(name.ToString(), cancellationToken);
             return await new BackupFileReader(file).VerifyAsync(cancellationToken);
         }
-        catch (BackupFileException)
+        catch (Exception failure) when (failure is BackupFileException or FileNotFoundException)
         {
             return null;
         }

@@ -15,6 +15,12 @@ internal sealed record BackupName(DateTime StartedAt, string Series)
     private const string TimeFormat = "yyyyMMdd'T'HHmmss.fff'Z'";
     private const int SeriesLength = 12;
 
+    // Allows for the difference between the clocks of the machines that write and read backups.
+    private static readonly TimeSpan ClockTolerance = TimeSpan.FromMinutes(10);
+
+    /// <summary>Whether a wrong clock has dated the backup in the future. It would count as the newest until then.</summary>
+    internal bool IsDatedAhead => StartedAt > DateTime.UtcNow + ClockTolerance;
+
     internal static BackupName Of(BackupOrigin origin)
     {
         var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{origin.ClusterId}\n{origin.Prefix}"));

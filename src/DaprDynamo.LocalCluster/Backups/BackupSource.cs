@@ -7,6 +7,7 @@ namespace DaprDynamo.LocalCluster.Backups;
 internal sealed class BackupSource : IAsyncDisposable
 {
     private const int MaxListedSeries = 20;
+    private const int MaxComparedBackups = 100;
 
     private IBackupStore? _store;
 
@@ -84,8 +85,36 @@ internal sealed class BackupSource : IAsyncDisposable
             throw new ToolException("Name one backup. 'daprdynamo verify' shows what it contains.", ExitCodes.BadArguments);
         }
 
+        if (await FindDoubtAsync(store, all, cancellationToken) is { } doubt)
+        {
+            throw new ToolException($"{doubt} Name one backup. 'daprdynamo verify' shows what it contains.", ExitCodes.BadArguments);
+        }
+
         Location = store.LocationOf(newest[0]);
         await terminal.WriteMessageAsync($"Using the newest backup, {Location}.");
         return await store.OpenAsync(newest[0], cancellationToken);
+    }
+
+    /// <returns>Why the first of the backups may not be the one that the user wants; null if there is no such reason.</returns>
+    private static async Task<string?> FindDoubtAsync(IBackupStore store, List<BackupName> newestFirst, CancellationToken cancellationToken)
+    {
+        var newest = store.LocationOf(newestFirst[0].ToString());
+        if (newestFirst is [{ IsDatedAhead: true }, _, ..])
+        {
+            return $"'{newest}' is dated in the future, so it may not be the newest backup.";
+        }
+
+        long? newestSizeBytes = null;
+        foreach (var name in newestFirst.Take(MaxComparedBackups).Select(static name => name.ToString()))
+        {
+            await using var file = await store.OpenAsync(name, cancellationToken);
+            newestSizeBytes ??= file.Length;
+            if (Shrinkage.IsSuspicious(file.Length, newestSizeBytes.Value))
+            {
+                return $"The newest backup, '{newest}', has less than half the size of '{store.LocationOf(name)}'.";
+            }
+        }
+
+        return null;
     }
 }

@@ -28,7 +28,7 @@ internal sealed class FolderStore(string folder) : IBackupStore
     {
         foreach (var name in ListAll().Where(name => IsPartial(name) && isSelected(name[..^Partial.Length])))
         {
-            File.Delete(LocationOf(name));
+            DeleteUnlessInUse(LocationOf(name));
         }
 
         return Task.CompletedTask;
@@ -36,6 +36,18 @@ internal sealed class FolderStore(string folder) : IBackupStore
 
     public void Dispose()
     {
+    }
+
+    private static void DeleteUnlessInUse(string path)
+    {
+        try
+        {
+            File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.None, FileOptions.DeleteOnClose).Dispose();
+        }
+        catch (IOException)
+        {
+            // A slower job is still writing the file, or has just finished it.
+        }
     }
 
     private static bool IsPartial(string name) => name.EndsWith(Partial, StringComparison.Ordinal);

@@ -43,9 +43,7 @@ internal static class PreviousBackup
         var isUnreadable = false;
         try
         {
-            // Only its end shows whether the file is complete, and that matters only if the new backup is degraded.
-            var entries = previous.ReadAsync(cancellationToken);
-            await (next.IsDegraded ? entries : entries.Take(1)).LongCountAsync(cancellationToken);
+            await previous.VerifyAsync(cancellationToken);
         }
         catch (BackupFileException)
         {
@@ -62,20 +60,21 @@ internal static class PreviousBackup
         {
             (true, _) => "it is damaged or has a newer format",
             (false, 0) => null,
-            _ => FindUncoveredPart(previous.Origin!, previous.Info is { IsDegraded: true }, next),
+            _ => FindUncoveredPart(previous.Info!, next),
         };
         var startedAt = previous.Origin?.StartedAt ?? File.GetLastWriteTimeUtc(file.SafeFileHandle);
         return reason is null ? null : new KeptBackup(FindUnusedPath(path, startedAt), reason);
     }
 
-    /// <summary>Returns why an earlier backup may hold keys that a new one lacks, although no client has deleted them.</summary>
+    /// <summary>Returns why an earlier backup may hold keys that a new one should have, but lacks.</summary>
     /// <returns>A clause; null if the new backup covers the earlier one.</returns>
-    internal static string? FindUncoveredPart(BackupOrigin previous, bool isPreviousDegraded, BackupInfo next) => previous switch
+    private static string? FindUncoveredPart(BackupInfo previous, BackupInfo next) => previous switch
     {
         { ClusterId: null } when next.ClusterId is not null => "it does not record which cluster it is of",
         _ when previous.ClusterId != next.ClusterId => "it is of another cluster",
         _ when !previous.Prefix.StartsWith(next.Prefix, StringComparison.Ordinal) => "it has keys outside the new backup's prefix",
-        _ when next.IsDegraded && !isPreviousDegraded => "it is complete and the new backup is degraded",
+        _ when next.IsDegraded && !previous.IsDegraded => "it is complete and the new backup is degraded",
+        _ when Shrinkage.IsSuspicious(previous.KeyCount, next.KeyCount) => "it has more than twice as many keys",
         _ => null,
     };
 

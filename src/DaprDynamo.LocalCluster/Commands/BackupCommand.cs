@@ -97,6 +97,16 @@ internal static class BackupCommand
             await run.Terminal.WriteMessageAsync($"Warning: the previous backup was kept as '{kept.Path}', because {kept.Reason}.");
         }
 
+        foreach (var spared in outcome.Pruned.Spared)
+        {
+            await run.Terminal.WriteMessageAsync($"Warning: '{spared}' was kept, because no later complete backup has half as many keys.");
+        }
+
+        foreach (var datedAhead in outcome.Pruned.DatedAhead)
+        {
+            await run.Terminal.WriteMessageAsync($"Warning: '{datedAhead}' is dated in the future. Check the clocks, and delete it.");
+        }
+
         if (backup.IsDegraded)
         {
             await run.Terminal.WriteMessageAsync(
@@ -126,9 +136,9 @@ internal static class BackupCommand
             oversizedKeys = backup.OversizedKeys.Select(static oversized => oversized.Key),
             backup.ClusterId,
             kept = outcome.Kept?.Path,
-            outcome.Pruned,
+            pruned = outcome.Pruned.Deleted,
         };
-        var pruned = outcome.Pruned.Count > 0 ? $" Deleted {CountText.Of(outcome.Pruned.Count, "older backup")}." : "";
+        var pruned = outcome.Pruned.Deleted.Count is > 0 and var count ? $" Deleted {CountText.Of(count, "older backup")}." : "";
         await run.PrintAsync(json, $"Backed up {keys} to {path}.{pruned}");
     }
 }

@@ -18,8 +18,7 @@ internal sealed record BackupOutcome(string Location, BackupInfo Backup)
     /// <summary>The file that was kept instead of being replaced; null if there is none.</summary>
     internal KeptBackup? Kept { get; init; }
 
-    /// <summary>The locations of the backups that were deleted.</summary>
-    internal IReadOnlyList<string> Pruned { get; init; } = [];
+    internal PruneResult Pruned { get; init; } = PruneResult.None;
 }
 
 /// <summary>Runs the steps of <c>backup</c> with a progress display.</summary>
@@ -54,7 +53,7 @@ internal sealed class BackupSteps(Invocation run, TransferArguments transfer, Cl
         var archive = new BackupArchive(store);
         var (name, backup) = await archive.AddAsync(WriteAsync, run.Stopping);
         await ReportIfCompleteAsync(backup);
-        var pruned = keep is { } count ? await archive.PruneAsync(name, backup, count, run.Stopping) : [];
+        var pruned = keep is { } count ? await archive.PruneAsync(name, backup, count, run.Stopping) : PruneResult.None;
         return new BackupOutcome(store.LocationOf(name.ToString()), backup) { Pruned = pruned };
     }
 

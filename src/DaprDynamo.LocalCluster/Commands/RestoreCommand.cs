@@ -50,9 +50,9 @@ internal static class RestoreCommand
                 throw new ToolException("--yes applies only to --delete-extra.", ExitCodes.BadArguments);
             }
 
+            var filter = CreateFilter(run.ValueOf(prefix) ?? "", run.ValueOf(exclude)!);
             await using var source = await s3.OpenBackupAsync(run, run.ValueOf(file));
             using var cluster = await run.ConnectAsync();
-            var filter = new KeyFilter(run.ValueOf(prefix) ?? "") { ExcludedPrefixes = [.. run.ValueOf(exclude)!.Select(KeyText.Parse)] };
             var restore = new RestoreSteps(run, transfer, cluster.Keys, source.Content, filter)
             {
                 Overwrites = run.ValueOf(overwrite) || run.ValueOf(deleteExtra),
@@ -66,6 +66,21 @@ internal static class RestoreCommand
             await PrintAsync(run, outcome);
             return outcome.Result is { Damage: null, Report.Rejected: 0 } ? ExitCodes.Success : ExitCodes.Failed;
         });
+    }
+
+    /// <summary>Rejects an exclusion that would protect nothing, because the restore would then change the intended keys.</summary>
+    private static KeyFilter CreateFilter(string prefix, string[] exclusions)
+    {
+        if (Array.Exists(exclusions, static text => text.EndsWith('\r')))
+        {
+            throw new ToolException("--exclude ends in a carriage return, as a line of a Windows file does.", ExitCodes.BadArguments);
+        }
+
+        var excluded = Array.ConvertAll(exclusions, KeyText.Parse);
+        return Array.Find(excluded, each => !each.StartsWith(prefix, StringComparison.Ordinal)) is { } outside
+            ? throw new ToolException(
+                $"--exclude '{KeyText.Format(outside)}' must start with the --prefix, '{KeyText.Format(prefix)}'.", ExitCodes.BadArguments)
+            : new(prefix) { ExcludedPrefixes = excluded };
     }
 
     private static async Task WarnAsync(Terminal terminal, RestoreOutcome outcome, string? prefix)

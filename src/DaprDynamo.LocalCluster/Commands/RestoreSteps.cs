@@ -4,6 +4,7 @@ using DaprDynamo.Backup.Files;
 using DaprDynamo.Backup.Text;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.LocalCluster.Keys;
 using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.LocalCluster.Transfers;
@@ -140,6 +141,11 @@ internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, D
             progress.Begin("Deleting", extra.Found.Count);
             await extra.DeleteAsync(progress.Report, run.Stopping);
             return extra.Deleted;
+        }
+        catch (DaprDynamoException denied) when (denied.ProblemType == ProblemTypes.MissingRight)
+        {
+            throw new ToolException(
+                $"Stopped after deleting at least {CountText.OfKeys(extra.Deleted.Count)}. {denied.Message}", ExitCodes.Unauthorized);
         }
         catch (Exception failure) when (failure is DaprDynamoException or DegradedClusterException or BackupFileException)
         {

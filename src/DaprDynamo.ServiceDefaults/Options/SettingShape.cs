@@ -1,4 +1,5 @@
 using System.Collections;
+using System.ComponentModel;
 using System.Reflection;
 
 namespace DaprDynamo.ServiceDefaults.Options;
@@ -16,5 +17,6 @@ internal static class SettingShape
     internal static bool IsList(Type type) =>
         type != typeof(string) && type.IsAssignableTo(typeof(IEnumerable)) && NamedSectionTypeOf(type) is null;
 
-    internal static bool IsSection(Type type) => type.IsClass && !type.IsAssignableTo(typeof(IEnumerable));
+    internal static bool IsSection(Type type) =>
+        type.IsClass && !type.IsAssignableTo(typeof(IEnumerable)) && !TypeDescriptor.GetConverter(type).CanConvertFrom(typeof(string));
 }

@@ -12,12 +12,15 @@ public sealed class BackupArchiveTests : IDisposable
 {
     private readonly ToolRun _tool = new();
 
-    /// <summary>Each letter is the backup of one day: complete, degraded, empty, of another cluster, or of a prefix.</summary>
+    /// <summary>Each letter is the backup of one day: complete, large, degraded, empty, of another cluster, or of a prefix.</summary>
     [Theory]
     [InlineData("cccc", 2, "..cc")]
     [InlineData("ccddd", 2, ".c.dd")]
     [InlineData("cddc", 1, "...c")]
     [InlineData("cee", 1, "c.e")]
+    [InlineData("lccc", 2, "l.cc")]
+    [InlineData("llc", 2, ".lc")]
+    [InlineData("lecl", 1, "...l")]
     [InlineData("ddd", 1, "..d")]
     [InlineData("ccooo", 1, ".c..o")]
     [InlineData("cpp", 1, "c.p")]
@@ -56,7 +59,7 @@ public sealed class BackupArchiveTests : IDisposable
 
         var added = await AddAsync(day: 1, 'c', keep: 1);
 
-        Assert.Equal(others.Append(added).Order(), Directory.GetFiles(_tool.Folder).Order());
+        Assert.Equal(others.Append(added).Append(datedAhead).Order(), Directory.GetFiles(_tool.Folder).Order());
     }
 
     [Fact]
@@ -84,6 +87,33 @@ public sealed class BackupArchiveTests : IDisposable
         Assert.All([newest, replacement], path => Assert.Contains(path, ambiguous.Messages, StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task Job_that_finishes_last_prunes_neither_a_later_backup_nor_a_running_one()
+    {
+        var later = await AddAsync(day: 2, 'c', keep: 1);
+        using var store = new FolderStore(_tool.Folder);
+        var name = BackupName.Of(new(DateTimeOffset.UnixEpoch, "", "first"));
+        await using var running = await store.CreateAsync(name.ToString(), CancellationToken.None);
+
+        await AddAsync(day: 1, 'c', keep: 1);
+
+        await running.CommitAsync();
+        Assert.True(File.Exists(later));
+    }
+
+    [Theory]
+    [InlineData('l', 1, 'c', "less than half")]
+    [InlineData('c', 100_000, 'c', "in the future")]
+    public async Task Folder_does_not_select_a_doubtful_newest_backup(char first, int secondDay, char second, string doubt)
+    {
+        await AddAsync(day: 0, first, keep: 9);
+        await AddAsync(secondDay, second, keep: 9);
+
+        var stopped = (await _tool.RunAsync("verify", _tool.Folder)).ShouldEndWith(ExitCodes.BadArguments);
+
+        Assert.Contains(doubt, stopped.Messages, StringComparison.Ordinal);
+    }
+
     public void Dispose() => _tool.Dispose();
 
     private async Task<string> AddAsync(int day, char kind, int keep, bool losesEnd = false)
@@ -96,7 +126,11 @@ public sealed class BackupArchiveTests : IDisposable
             {
                 var output = await open(origin);
                 await using var writer = new BackupFileWriter(output, origin.StartedAt, origin.Prefix, origin.ClusterId);
-                await (kind == 'e' ? ValueTask.CompletedTask : writer.WriteAsync(EntryOf("k", Value("1"))));
+                foreach (var number in Enumerable.Range(1000, kind switch { 'e' => 0, 'l' => 500, _ => 1 }))
+                {
+                    await writer.WriteAsync(EntryOf($"k{number}", Value("1")));
+                }
+
                 var written = await writer.CompleteAsync(kind == 'd' ? ["A node is down."] : []);
                 output.SetLength(output.Length - (losesEnd ? 30 : 0));
                 return written;

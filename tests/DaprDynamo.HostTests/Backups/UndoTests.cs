@@ -1,4 +1,5 @@
 using DaprDynamo.Backup.Entries;
+using DaprDynamo.Backup.Files;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.HostTests.Tool;
 using DaprDynamo.LocalCluster.Clients;
@@ -47,7 +48,7 @@ public sealed class UndoTests(InterruptionTests.OneNode node) : IClassFixture<In
         var predicted = (await _tool.RunAsync("restore", FilePath, "--overwrite", "--dry-run")).ShouldSucceed();
         Assert.Contains($"1 key with a TTL, such as '{_prefix}locks/job'", predicted.Messages, StringComparison.Ordinal);
         var restored = await _tool.RunAsync(
-            "restore", FilePath, "--overwrite", "--exclude", $"{_prefix}locks/", "--exclude", $"{_prefix}other");
+            "restore", FilePath, "--overwrite", "--prefix", _prefix, "--exclude", $"{_prefix}locks/", "--exclude", $"{_prefix}other");
 
         Assert.Equal("Restored 1 key.", restored.ShouldSucceed().Output.TrimEnd());
         Assert.DoesNotContain("TTL", restored.Messages, StringComparison.Ordinal);
@@ -121,6 +122,47 @@ public sealed class UndoTests(InterruptionTests.OneNode node) : IClassFixture<In
 
         Assert.Equal((2, 3), (first.GetProperty("written").GetInt32(), second.GetProperty("existing").GetInt32()));
         Assert.Equal(expected, await ReadClusterAsync(node.Client, _prefix));
+    }
+
+    [Fact]
+    public async Task Delete_extra_deletes_a_key_whose_saved_value_has_expired()
+    {
+        await using (var file = File.Create(FilePath))
+        await using (var writer = new BackupFileWriter(file, DateTimeOffset.UnixEpoch, _prefix, clusterId: null))
+        {
+            await writer.WriteAsync(Key("hold", Value("1", DateTimeOffset.UnixEpoch.AddDays(1))));
+            await writer.CompleteAsync([]);
+        }
+
+        await WriteAsync(Key("hold", Value("2")));
+
+        (await _tool.RunAsync("restore", FilePath, "--delete-extra", "--yes")).ShouldSucceed();
+
+        Assert.Empty(await ReadETagsAsync());
+    }
+
+    [Theory]
+    [InlineData("locks/")]
+    [InlineData("orders/locks/\r")]
+    public async Task Exclusion_that_protects_nothing_is_rejected(string exclusion)
+    {
+        await BackUpAsync(Key("a", Value("1")));
+
+        var result = await _tool.RunAsync("restore", FilePath, "--prefix", "orders/", "--exclude", exclusion);
+
+        Assert.Contains("--exclude", result.ShouldEndWith(ExitCodes.BadArguments).Messages, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Backup_with_far_fewer_keys_keeps_the_previous_file()
+    {
+        await BackUpAsync(Key("a", Value("1")), Key("b", Value("1")), Key("c", Value("1")));
+        await node.Client.DeleteAsync($"{_prefix}b");
+        await node.Client.DeleteAsync($"{_prefix}c");
+
+        await BackUpAsync();
+
+        Assert.Single(Directory.GetFiles(_tool.Folder, "a.backup.*Z"));
     }
 
     public void Dispose() => _tool.Dispose();

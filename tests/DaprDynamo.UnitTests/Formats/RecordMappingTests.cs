@@ -26,6 +26,7 @@ public sealed class RecordMappingTests
         { """{"id":1}""", ById with { ValueField = "v" }, "Line 1: The record has no property 'v'. It has 'id'." },
         { """{"id":1}""", new() { KeyField = "id,n" }, "Line 1: The record has no property 'n'." },
         { """{"id":1,"ttl":null}""", ById with { ExpiryField = "tll" }, "--expiry names 'tll', but no record has that property." },
+        { """[{"id":1,"TTL":1900000000},{"id":2,"ttl":null}]""", ById with { ExpiryField = "ttl" }, "Line 1 (item 1): The record has" },
         { "id,a\n1,2", ById with { ExpiryField = "b" }, "Line 1: --expiry names 'b', but the columns are 'id', 'a'." },
         { "id,a\n1,2", ById with { ValueField = "a", Columns = ["id"] }, "Line 1: --value names 'a', but --columns omits it." },
         { "key,value\n1,2", new() { ValueField = "value" }, "--value also needs --key." },
@@ -38,6 +39,10 @@ public sealed class RecordMappingTests
         { """{"Item":{"id":{"S":"a"},"n":{"N":"x"}}}""", ById, "Line 1: The DynamoDB type 'N' cannot be '\"x\"'." },
         { """{"Item":{"id":{"S":"a"},"n":1}}""", ById, "Line 1: '1' is not a DynamoDB attribute" },
     };
+
+    [Fact]
+    public async Task Table_with_another_key_column_is_not_taken_for_a_spreadsheet_export() =>
+        Assert.Contains("'007", Assert.Single((await ImportRun.OfAsync("'key,id\n'007,1", ById)).Lines), StringComparison.Ordinal);
 
     [Theory]
     [MemberData(nameof(Mistakes), DisableDiscoveryEnumeration = true)]

@@ -58,7 +58,8 @@ internal static partial class CommandSpecs
         },
         new CommandForm(t => [t.WriteBackup()], IsRestored) { Always = ["--delete-extra", "--yes"], Rejects = ["--salvage", "--fast"] })
     {
-        Exclusive = [["--fast", "--overwrite"]],
+        // This exclusion lies outside this prefix. UndoTests combines the two options.
+        Exclusive = [["--fast", "--overwrite"], ["--prefix", "--exclude"]],
         NeedServer = ["--s3-endpoint"],
     };
 
