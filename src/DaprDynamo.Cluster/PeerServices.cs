@@ -16,7 +16,10 @@ internal sealed record PeerServices(ReplicaClient Client, FailureDetector Detect
     internal static PeerServices Create(NodeContext node, LocalReplica local, IReplicaTransport transport)
     {
         var detector = new FailureDetector(
-            node.Time, TimeSpan.FromMilliseconds(node.Options.MinHedgeDelayMs), TimeSpan.FromMilliseconds(node.Options.MaxHedgeDelayMs));
+            node.SelfId,
+            node.Time,
+            TimeSpan.FromMilliseconds(node.Options.MinHedgeDelayMs),
+            TimeSpan.FromMilliseconds(node.Options.MaxHedgeDelayMs));
         var statuses = new PeerStatusTable(node.Time);
         var client = new ReplicaClient(node, local, transport, detector, statuses);
         return new PeerServices(client, detector, statuses, new RoundTripTable(node.Time));

@@ -12,7 +12,7 @@ internal sealed class CoordinatorSelector(NodeContext node, FailureDetector dete
 
     internal void OnStoreFull(string nodeId) => _fullDisks.Add(nodeId);
 
-    internal bool IsReachable(string nodeId) => nodeId == node.SelfId || !detector.IsSuspect(nodeId);
+    internal bool IsReachable(string nodeId) => !detector.IsSuspect(nodeId);
 
     private bool HasFaultyDisk(string nodeId) => nodeId == node.SelfId
         ? node.Disk.IsFaulty

@@ -95,7 +95,7 @@ internal sealed class AcceptorRound
         : [.. ReplicaSets.SelectMany(static group => group).Distinct(StringComparer.Ordinal)];
 
     /// <summary>The number of acceptors that are suspected to be down.</summary>
-    internal int SuspectCount => AcceptorIds.Count(IsSuspect);
+    internal int SuspectCount => AcceptorIds.Count(_detector.IsSuspect);
 
     /// <summary>Sends the request to all acceptors concurrently. Call it or <see cref="SendToMajority"/> once, before waiting.</summary>
     internal AcceptorRound SendToAll()
@@ -243,8 +243,6 @@ internal sealed class AcceptorRound
         Send(nodeId, isHedge);
     }
 
-    private bool IsSuspect(string nodeId) => nodeId != _node.SelfId && _detector.IsSuspect(nodeId);
-
     private bool IsQuorumPossible(int needed) =>
         Majority.IsReachedBy(ReplicaSets, this, static (round, nodeId) => round.MayGrant(nodeId), needed);
 
@@ -297,7 +295,7 @@ internal sealed class AcceptorRound
                 AddResponse(nodeId, await response);
                 _pending.RemoveAt(i);
             }
-            else if (isLate && IsSuspect(nodeId))
+            else if (isLate && _detector.IsSuspect(nodeId))
             {
                 _pending.RemoveAt(i);
             }

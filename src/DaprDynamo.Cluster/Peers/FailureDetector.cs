@@ -11,7 +11,7 @@ namespace DaprDynamo.Cluster.Peers;
 /// suspicion. Requests avoid suspects, but heartbeats continue, so a peer is used again as soon as it responds to one.
 /// </para>
 /// </summary>
-internal sealed class FailureDetector(TimeProvider time, TimeSpan minHedgeDelay, TimeSpan maxHedgeDelay)
+internal sealed class FailureDetector(string selfId, TimeProvider time, TimeSpan minHedgeDelay, TimeSpan maxHedgeDelay)
 {
     /// <summary>How often a caller that waits for a peer checks whether the peer has become suspect.</summary>
     internal static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
@@ -27,8 +27,8 @@ internal sealed class FailureDetector(TimeProvider time, TimeSpan minHedgeDelay,
     /// <summary>The longest time to wait for a slow peer before a hedged request is sent to another one.</summary>
     internal TimeSpan MaxHedgeDelay => maxHedgeDelay;
 
-    /// <summary>Whether the peer is probably down, so that requests should avoid it.</summary>
-    internal bool IsSuspect(string nodeId) => StateOf(nodeId).Suspicion >= MaxSuspicion;
+    /// <summary>Whether a member is probably down, so that requests should avoid it. A node never suspects itself.</summary>
+    internal bool IsSuspect(string nodeId) => nodeId != selfId && StateOf(nodeId).Suspicion >= MaxSuspicion;
 
     /// <summary>Whether the peer has responded to no request, including heartbeats, for this long.</summary>
     internal bool IsSilentFor(string nodeId, TimeSpan duration) =>

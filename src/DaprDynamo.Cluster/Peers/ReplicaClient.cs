@@ -261,8 +261,7 @@ internal sealed class ReplicaClient(
 
     private bool IsHealthyAndFast(string nodeId) => !IsSuspect(nodeId) && GetReadLatencyMs(nodeId) <= ReplicaOrder.LatencyToleranceMs;
 
-    /// <summary>Whether a replica is probably down. This node never suspects itself.</summary>
-    internal bool IsSuspect(string nodeId) => nodeId != node.SelfId && detector.IsSuspect(nodeId);
+    internal bool IsSuspect(string nodeId) => detector.IsSuspect(nodeId);
 
     private double GetReadLatencyMs(string nodeId) =>
         nodeId == node.SelfId ? node.ClientLatency.AverageReadMs : detector.GetReadLatencyMs(nodeId);

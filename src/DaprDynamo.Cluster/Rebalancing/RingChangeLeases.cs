@@ -126,7 +126,7 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
             || replaced.State is MemberState.New or MemberState.Pending
             || (replaced.IsInCluster && IsAlive(replacedId)));
 
-    private bool IsAlive(string nodeId) => nodeId == table.SelfId || !detector.IsSuspect(nodeId);
+    private bool IsAlive(string nodeId) => !detector.IsSuspect(nodeId);
 
     private Approval GrantLease(string proposerId)
     {

@@ -7,10 +7,9 @@ namespace DaprDynamo.Cluster.Replication;
 /// Supplies the fallback nodes that stand in for a key's unreachable replicas during one request: in ring order, each at most once, and
 /// skipping those suspected to be down.
 /// </summary>
-internal sealed class FallbackReplicas(PreferenceList list, FailureDetector detector, string selfId, bool sloppy)
+internal sealed class FallbackReplicas(PreferenceList list, FailureDetector detector, bool sloppy)
 {
-    private readonly Queue<string> _remaining =
-        new(sloppy ? list.FallbackIds.Where(nodeId => nodeId == selfId || !detector.IsSuspect(nodeId)) : []);
+    private readonly Queue<string> _remaining = new(sloppy ? list.FallbackIds.Where(nodeId => !detector.IsSuspect(nodeId)) : []);
 
     internal bool HasRemaining => _remaining.Count > 0;
 

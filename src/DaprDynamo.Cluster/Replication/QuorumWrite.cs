@@ -58,7 +58,7 @@ internal sealed class QuorumWrite
         _versions = versions;
         _replicaIdOfLocalCopy = servedId;
         _readStartedAt = readStartedAt;
-        _fallbacks = new FallbackReplicas(operation.PreferenceList, detector, node.SelfId, node.Options.SloppyQuorum);
+        _fallbacks = new FallbackReplicas(operation.PreferenceList, detector, node.Options.SloppyQuorum);
         _fallbacks.Exclude(node.SelfId);
         _responseSignal = new(node.TimeoutTimer);
         Progress = InitialProgress(operation, servedId, node.SelfId);
@@ -286,7 +286,7 @@ internal sealed class QuorumWrite
     }
 
     private bool IsUnresponsive(Attempt attempt) =>
-        attempt.TargetNodeId != _node.SelfId && attempt.HedgeDeadline.HasPassed(_node.Time) && _detector.IsSuspect(attempt.TargetNodeId);
+        attempt.HedgeDeadline.HasPassed(_node.Time) && _detector.IsSuspect(attempt.TargetNodeId);
 
     private Deadline NextCheckDeadline()
     {

@@ -37,7 +37,7 @@ internal sealed class ChangeLogClient(NodeContext node, ReplicaClient replicas, 
     internal async Task<IReadOnlyDictionary<string, FeedPosition>> ReadTailsAsync(CancellationToken cancellationToken)
     {
         var requests = node.Members.Current.MemberIds
-            .Where(nodeId => nodeId == node.SelfId || !detector.IsSuspect(nodeId))
+            .Where(nodeId => !detector.IsSuspect(nodeId))
             .Select(nodeId => (NodeId: nodeId, End: ReadTailAsync(nodeId, cancellationToken)))
             .ToList();
         var tails = new SortedDictionary<string, FeedPosition>(StringComparer.Ordinal);

@@ -92,7 +92,7 @@ internal sealed class KeyStateReader(
         var isReserved = true;
         while (isReserved && !deadline.HasPassed(node.Time))
         {
-            var reads = candidates.Where(nodeId => nodeId == node.SelfId || !detector.IsSuspect(nodeId)).Take(primaries.Length)
+            var reads = candidates.Where(nodeId => !detector.IsSuspect(nodeId)).Take(primaries.Length)
                 .ToDictionary(static nodeId => nodeId, nodeId => replicas.ReadUpToAsync(view, nodeId, key, maxSizeBytes, deadline));
             var responses = await CollectResponsesAsync(reads, Deadline.After(MaxWaitForAllReplicas, node.Time), IsTooLarge);
             if (!IsDecided(responses))

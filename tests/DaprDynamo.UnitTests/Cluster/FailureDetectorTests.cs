@@ -15,7 +15,7 @@ public class FailureDetectorTests
     private readonly ManualTime _time = new();
     private readonly FailureDetector _detector;
 
-    public FailureDetectorTests() => _detector = new(_time, TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(500));
+    public FailureDetectorTests() => _detector = new("self", _time, TimeSpan.FromMilliseconds(10), TimeSpan.FromMilliseconds(500));
 
     [Fact]
     public void Refused_connection_makes_a_member_suspect()
@@ -24,6 +24,14 @@ public class FailureDetectorTests
 
         Assert.True(_detector.IsSuspect("peer"));
         Assert.False(_detector.IsSuspect("other"));
+    }
+
+    [Fact]
+    public void Node_never_suspects_itself()
+    {
+        _detector.Observe("self", ConnectionRefused, _time.GetTimestamp());
+
+        Assert.False(_detector.IsSuspect("self"));
     }
 
     [Fact]
