@@ -22,7 +22,7 @@ internal interface IReloadable
 /// Reloads credentials when their files change. It compares the files' content once a second. Change notifications would miss the symbolic
 /// links through which Kubernetes mounts secrets, and would use one of the few inotify instances that Linux allows per user.
 /// </summary>
-internal sealed class FileMonitor(IEnumerable<IReloadable> credentials, ILogger<FileMonitor> logger) : BackgroundService
+internal sealed class FileMonitor(IEnumerable<IReloadable> credentials, TimeProvider time, ILogger<FileMonitor> logger) : BackgroundService
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
@@ -30,7 +30,7 @@ internal sealed class FileMonitor(IEnumerable<IReloadable> credentials, ILogger<
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(PollInterval);
+        using var timer = new PeriodicTimer(PollInterval, time);
         do
         {
             Array.ForEach(_monitored, Check);

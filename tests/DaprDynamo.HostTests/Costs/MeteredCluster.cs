@@ -26,7 +26,7 @@ internal sealed class MeteredCluster
 
     private const int ClientTimeoutMs = 600_000;
 
-    private static readonly TimeSpan StartupTime = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan StartupTime = TimeSpan.FromSeconds(100);
 
     private readonly CostMeter _meter;
     private readonly TestCluster _cluster;
@@ -37,6 +37,8 @@ internal sealed class MeteredCluster
         var starting = TestCluster.FormRingAsync(NodeCount, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" }, AddMeters);
         meter.Complete(starting);
         _cluster = starting.Result;
+
+        // Let the work that follows a start and a ring change end first: the catch-up, the first scrub, and a round of anti-entropy.
         meter.Advance(StartupTime);
         Assert.All(Engines, engine => Assert.Null(engine.NotReadyReason));
         Client = CreateClient(1, isRingAware: true);

@@ -40,9 +40,9 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
 
     internal IEnumerable<CostRow> Measure()
     {
-        // Let the work that follows a start and a ring change end first: the first scrub, and a round of anti-entropy.
-        meter.Advance(TimeSpan.FromSeconds(90));
-        yield return new("Idle cluster, one minute", meter.Measure(() => meter.Advance(TimeSpan.FromMinutes(1))));
+        // Take several samples, because the last work that follows a start can fall into the first one.
+        var idleCost = Cost.TypicalOf(sampleCount: 3, () => meter.Measure(() => meter.Advance(TimeSpan.FromMinutes(1))));
+        yield return new("Idle cluster, one minute", idleCost);
 
         meter.Complete(WarmUpAsync());
         yield return Row("Get", PrepareGetAsync);
