@@ -1,3 +1,4 @@
+using System.Net.ServerSentEvents;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
@@ -40,7 +41,7 @@ internal sealed class WatchReader(KeyConnection store, DaprDynamoClientOptions o
                 var events = ReadStreamEventsAsync("", from: null, failure => lastFailure = failure, deadline.Token);
                 await foreach (var received in events.ConfigureAwait(false))
                 {
-                    if (received.Id is { } id)
+                    if (received.EventId is { } id)
                     {
                         return id;
                     }
@@ -68,7 +69,7 @@ internal sealed class WatchReader(KeyConnection store, DaprDynamoClientOptions o
             await foreach (var received in ReadStreamEventsAsync(prefix, position, store.Log.WarnRetryingWatch, cancellationToken)
                 .ConfigureAwait(false))
             {
-                position = received.Id ?? position;
+                position = received.EventId ?? position;
                 tries = time.GetElapsedTime(startedAt) >= MinStreamDurationToResetBackoff ? 0 : tries;
                 if (Parse(received) is { } change)
                 {
@@ -84,14 +85,14 @@ internal sealed class WatchReader(KeyConnection store, DaprDynamoClientOptions o
         }
     }
 
-    private static ChangedKey? Parse(StreamEvent received)
+    private static ChangedKey? Parse(SseItem<string> received)
     {
-        if (received.Data.Length == 0)
+        if (string.IsNullOrWhiteSpace(received.Data))
         {
             return null;
         }
 
-        return received.Name switch
+        return received.EventType switch
         {
             WatchEventNames.Created => Changed(KeyChangeKind.Created),
             WatchEventNames.Updated => Changed(KeyChangeKind.Updated),
@@ -116,6 +117,14 @@ internal sealed class WatchReader(KeyConnection store, DaprDynamoClientOptions o
                 ProblemType = ProblemTypes.ChangesForgotten,
                 Outcome = OperationOutcome.NotApplied,
             };
+    }
+
+    // The parser skips an event without data, but nodes of release 0.2.0 send the position in such events. So each event gets an empty data
+    // line here, instead of the parser reading the response itself.
+    private static SseItem<string> ParseEvent(string fields)
+    {
+        using var bytes = new MemoryStream(Encoding.UTF8.GetBytes($"{fields}data:\n\n"));
+        return SseParser.Create(bytes).Enumerate().Single();
     }
 
     /// <summary>Opens a stream.</summary>
@@ -161,7 +170,7 @@ internal sealed class WatchReader(KeyConnection store, DaprDynamoClientOptions o
     }
 
     /// <summary>Returns the events of one stream until it ends or is disconnected.</summary>
-    private async IAsyncEnumerable<StreamEvent> ReadStreamEventsAsync(
+    private async IAsyncEnumerable<SseItem<string>> ReadStreamEventsAsync(
         string prefix, string? from, Action<DaprDynamoException> onTransient, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         if (await ConnectAsync(prefix, from, onTransient, cancellationToken).ConfigureAwait(false) is not { } opened)
@@ -173,26 +182,17 @@ internal sealed class WatchReader(KeyConnection store, DaprDynamoClientOptions o
         using var idleTimeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         using var lines =
             new StreamReader(await response.Content.ReadAsStreamAsync(idleTimeout.Token).ConfigureAwait(false), Encoding.UTF8);
-        var next = new StreamEvent("", "", null);
+        var fields = new StringBuilder();
         while (await ReadLineAsync(lines, idleTimeout, cancellationToken).ConfigureAwait(false) is { } line)
         {
-            if (line.Length == 0)
+            if (line.Length > 0)
             {
-                yield return next;
-                next = new StreamEvent("", "", null);
+                fields.Append(line).Append('\n');
                 continue;
             }
 
-            var field = line.Split(':', 2);
-            var value = field.Length == 2 ? field[1] : "";
-            value = value.StartsWith(' ') ? value[1..] : value;
-            next = field[0] switch
-            {
-                "event" => next with { Name = value },
-                "data" => next with { Data = next.Data.Length == 0 ? value : $"{next.Data}\n{value}" },
-                "id" => next with { Id = value },
-                _ => next,
-            };
+            yield return ParseEvent(fields.ToString());
+            fields.Clear();
         }
 
         store.StreamRouting.RecordStreamEnded(opened.Node);
@@ -227,10 +227,4 @@ internal sealed class WatchReader(KeyConnection store, DaprDynamoClientOptions o
             return null;
         }
     }
-
-    /// <summary>One server-sent event of a watch.</summary>
-    /// <param name="Name">The event type.</param>
-    /// <param name="Data">The data; empty in the keep-alives of release 0.2.0.</param>
-    /// <param name="Id">The position to resume from; null if the event has none.</param>
-    private sealed record StreamEvent(string Name, string Data, string? Id);
 }

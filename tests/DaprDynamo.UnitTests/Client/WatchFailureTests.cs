@@ -69,7 +69,30 @@ public sealed class WatchFailureTests
             () => Client(nodes, timeoutMs: 100).GetWatchPositionAsync().WithTimeoutAsync(() => "The timeout is ignored."));
     }
 
-    private static HttpResponseMessage Stream() => ScriptedNodes.CreateResponse(HttpStatusCode.OK, Events, "text/event-stream");
+    [Theory]
+    [InlineData(":\n\nid: p\n\n")] // Release 0.2.0.
+    [InlineData("id: p\nevent: position\ndata: {}\n\n")]
+    [InlineData("\uFEFFid:p\r\n\r\n")]
+    public async Task Keep_alive_gives_the_position_with_or_without_data(string events) =>
+        Assert.Equal("p", await Client(new StubHandler(_ => Stream(events))).GetWatchPositionAsync().WithTimeoutAsync(() => "No ID."));
+
+    [Fact]
+    public async Task Watch_resumes_after_the_last_complete_event()
+    {
+        var streams = new Queue<string>(["id: complete\n\nid: truncated\nevent: created\ndata: {\"key\":\"lost\"}\n", Events]);
+        string? resumedFrom = null;
+        var client = Client(new StubHandler(request =>
+        {
+            resumedFrom = request.Headers.TryGetValues(KeyApi.LastEventIdHeader, out var ids) ? ids.Single() : null;
+            return Stream(streams.Dequeue());
+        }));
+
+        Assert.Equal("a", (await client.WatchAsync().FirstAsync()).Key);
+        Assert.Equal("complete", resumedFrom);
+    }
+
+    private static HttpResponseMessage Stream(string events = Events) =>
+        ScriptedNodes.CreateResponse(HttpStatusCode.OK, events, "text/event-stream");
 
     private DaprDynamoClient Client(HttpMessageHandler handler, int timeoutMs = 600_000) =>
         new(new HttpClient(handler), new() { BaseAddress = new Uri("http://store"), TimeoutMs = timeoutMs }, time: null, _logger);
