@@ -242,11 +242,7 @@ internal sealed class ProposalPlan
             _ => OperationStatus.Written,
         };
 
-        // Leave the dots of the other siblings out of the causal context that the client receives. The client has not read those values,
-        // so its next write must not overwrite them.
-        var unread = ImmutableArray.CreateRange(NewRecord.Siblings, static sibling => sibling.Dot).Remove(written.Dot);
-        var known = NewRecord.Context.With(written.Dot);
-        var seen = unread.IsEmpty ? known : known.Without(unread);
+        var seen = NewRecord.ContextForWriter(written.Dot);
         _results.Add(new(queued, status, CreateRecordAfterWrite(seen, write, written), retry));
     }
 

@@ -50,10 +50,8 @@ public sealed record KeyEffect(DottedVersionVectorSet Record, Dot? Write, int Re
             return DottedVersionVectorSet.Empty;
         }
 
-        // The client has not read the later values, so its context must not cover them.
-        var unread = ImmutableArray.CreateRange(current.Siblings, static sibling => sibling.Dot).Remove(dot);
         Sibling written = new(dot, Value: default) { ExpiresAtMs = receipt.ExpiresAtMs };
-        return DottedVersionVectorSet.FromParts(current.Context.With(dot).Without(unread), [written]);
+        return DottedVersionVectorSet.FromParts(current.ContextForWriter(dot), [written]);
     }
 
     /// <summary>Creates the receipt that stores this effect; null if the transaction has no identity.</summary>

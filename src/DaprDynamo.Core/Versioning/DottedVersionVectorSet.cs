@@ -229,6 +229,14 @@ public sealed class DottedVersionVectorSet : IEquatable<DottedVersionVectorSet>
     }
 
     /// <summary>
+    /// Returns the causal context for the client that made a write: all known writes except the other siblings. The client has not read
+    /// those values, so its next write must not replace them.
+    /// </summary>
+    /// <param name="written">The dot of the write, whose value may have been replaced since.</param>
+    public VersionVector ContextForWriter(Dot written) =>
+        WithoutUnread(Context.With(written), Siblings.RemoveAll(sibling => sibling.Dot == written));
+
+    /// <summary>
     /// Returns the record without the siblings that the deleting client has read. Siblings that were written concurrently survive.
     /// </summary>
     /// <param name="seen">The causal context that the deleting client read.</param>
@@ -278,6 +286,9 @@ public sealed class DottedVersionVectorSet : IEquatable<DottedVersionVectorSet>
     private static Sibling MergeSibling(Sibling one, Sibling other) =>
         one with { ExpiresAtMs = Sibling.LaterExpiry(one.ExpiresAtMs, other.ExpiresAtMs) };
 
+    private static VersionVector WithoutUnread(VersionVector known, ImmutableArray<Sibling> unread) =>
+        unread.IsEmpty ? known : known.Without(unread.Select(static sibling => sibling.Dot));
+
     private static IEnumerable<Sibling> SiblingsSurvivingMerge(DottedVersionVectorSet own, DottedVersionVectorSet other) =>
         own.Siblings.Where(sibling => other.KeepsSiblingOnMerge(sibling.Dot));
 
@@ -316,7 +327,7 @@ public sealed class DottedVersionVectorSet : IEquatable<DottedVersionVectorSet>
         var others = kept.RemoveAll(written.IsRetryOf);
         var isRepeat = others.Length < kept.Length;
         var context = isRepeat ? Context.Merge(seen) : Context.Merge(seen).With(written.Dot);
-        writerContext = others.IsEmpty ? context : context.Without(others.Select(sibling => sibling.Dot));
+        writerContext = WithoutUnread(context, others);
         return new(context, isRepeat ? kept : [.. kept.Append(written).OrderBy(sibling => sibling.Dot)]);
     }
 
