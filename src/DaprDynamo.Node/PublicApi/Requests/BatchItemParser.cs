@@ -129,23 +129,17 @@ internal sealed class BatchItemParser
             return Problem.BadRequest($"Unknown property {OptionProblems.Quote(name)}.{suggestion}");
         }
 
-        // An explicit false is valid on any operation, and must override the batch's default.
-        if (name == KeyApi.OverwriteParameter && reader.TokenType == JsonTokenType.False)
-        {
-            _options = _options with { OverwritesAllSiblings = false };
-            return null;
-        }
-
         // Treat null as "not set" except for the value, the clock and the conditions. A null clock or condition is usually a variable that
         // was never set, and ignoring it could delete values that the client has not seen.
         var canBeUnset = name is not (KeyApiOptions.Value or KeyApi.ClockParameter or KeyApiOptions.IfMatch or KeyApiOptions.IfNoneMatch);
-        if (canBeUnset && OptionValidator.IsUnset(option, reader.TokenType))
+        var isUnset = canBeUnset && OptionValidator.IsUnset(option, reader.TokenType);
+        if (!isUnset)
         {
-            return null;
+            _specifiedOptions.Add(option);
         }
 
-        _specifiedOptions.Add(option);
-        return ReadOption(name, ref reader);
+        // False is valid on any operation, but is still read, because it overrides the batch's default.
+        return isUnset && reader.TokenType == JsonTokenType.Null ? null : ReadOption(name, ref reader);
     }
 
     private Problem? ReadOption(string name, ref Utf8JsonReader reader)
@@ -178,7 +172,7 @@ internal sealed class BatchItemParser
                     : Problem.BadRequest($"'{name}' must be a string of 1 to 255 visible ASCII characters, without spaces.");
             case KeyApi.OverwriteParameter:
                 _options = _options with { OverwritesAllSiblings = reader.TokenType == JsonTokenType.True };
-                return _options.OverwritesAllSiblings is true ? null : Problem.BadOverwrite;
+                return reader.TokenType is JsonTokenType.True or JsonTokenType.False ? null : Problem.BadOverwrite;
             case KeyApi.ConsistencyParameter:
                 _options = _options with { IsStrong = text == KeyApi.StrongConsistency };
                 return _options.IsStrong ? null : Problem.BadConsistency;
