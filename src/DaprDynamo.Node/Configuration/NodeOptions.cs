@@ -284,28 +284,6 @@ public sealed record NodeOptions : IValidatableObject
 
     internal bool RequiresApiToken => ApiToken.Length > 0 || Clients.Count > 0;
 
-    /// <summary>The settings that the engine uses.</summary>
-    internal StorageNodeOptions EngineOptions => new()
-    {
-        RenewGeneration = RenewGeneration,
-        SloppyQuorum = SloppyQuorum,
-        MinHedgeDelayMs = MinHedgeDelayMs,
-        MaxHedgeDelayMs = MaxHedgeDelayMs,
-        HeartbeatIntervalMs = HeartbeatIntervalMs,
-        HeartbeatTimeoutMs = HeartbeatTimeoutMs,
-        MaxHints = MaxHints,
-        MaxHintAgeMs = MaxHintAgeSeconds * 1000L,
-        MaxHandoffInFlight = MaxHandoffInFlight,
-        ExchangeIntervalMs = ExchangeIntervalMs,
-        ScrubIntervalMs = ScrubIntervalHours * 3_600_000L,
-        TombstoneGraceMs = TombstoneGraceSeconds * 1000L,
-        Paxos = new() { ReceiptRetentionMs = IdempotencyWindowSeconds * 1000L },
-        DownAfterMs = DownAfterSeconds * 1000,
-        MaxTransfers = MaxTransfers,
-        Capacity = MemoryPlan.OfProcess.CreateCapacityLimits(MaxConcurrentRequests),
-        Watches = MemoryPlan.OfProcess.CreateWatchLimits(),
-    };
-
     /// <summary>The configured data directory, or its default.</summary>
     internal string EffectiveDataDirectory => DataDirectory.Length > 0 ? DataDirectory : Path.Combine("data", NodeId);
 

@@ -83,7 +83,7 @@ internal sealed class RunningNode(
         // The engine's only source of randomness. A cryptographic seed keeps nodes that start simultaneously from sharing a sequence.
         var random = new Random(RandomNumberGenerator.GetInt32(int.MaxValue));
         var ports = new NodePorts(_store, peers, time, random, loggers.CreateLogger<StorageNode>(), observer);
-        _node = await StorageNode.StartAsync(options.EngineOptions, membership, ports, cancellationToken);
+        _node = await StorageNode.StartAsync(EngineOptions.From(options), membership, ports, cancellationToken);
         _logger.LogInformation(
             "{NodeId} of cluster {Cluster} opened its {Storage} store in {TookMs:0} ms",
             options.NodeId, membership.Settings.HandshakeIdentity, options.Storage, Stopwatch.GetElapsedTime(started).TotalMilliseconds);

@@ -70,7 +70,7 @@ public class NodeOptionsTests
         var offered = typeof(StorageNodeOptions).GetProperties().Where(setting => settings.Contains(WithoutUnit(setting.Name))).ToList();
         Assert.True(offered.Count > 10);
         Assert.All(
-            offered, setting => Assert.NotEqual(setting.GetValue(new StorageNodeOptions()), setting.GetValue(options.EngineOptions)));
+            offered, setting => Assert.NotEqual(setting.GetValue(new StorageNodeOptions()), setting.GetValue(EngineOptions.From(options))));
 
         static string WithoutUnit(string name) => Regex.Replace(name, "(Ms|Seconds|Hours)$", "");
     }

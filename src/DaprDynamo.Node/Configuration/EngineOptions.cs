@@ -1,0 +1,28 @@
+using DaprDynamo.Cluster.Configuration;
+
+namespace DaprDynamo.Node.Configuration;
+
+/// <summary>Converts a node's settings to the engine's units, and sizes the engine's limits for the process's memory.</summary>
+internal static class EngineOptions
+{
+    internal static StorageNodeOptions From(NodeOptions options) => new()
+    {
+        RenewGeneration = options.RenewGeneration,
+        SloppyQuorum = options.SloppyQuorum,
+        MinHedgeDelayMs = options.MinHedgeDelayMs,
+        MaxHedgeDelayMs = options.MaxHedgeDelayMs,
+        HeartbeatIntervalMs = options.HeartbeatIntervalMs,
+        HeartbeatTimeoutMs = options.HeartbeatTimeoutMs,
+        MaxHints = options.MaxHints,
+        MaxHintAgeMs = options.MaxHintAgeSeconds * 1000L,
+        MaxHandoffInFlight = options.MaxHandoffInFlight,
+        ExchangeIntervalMs = options.ExchangeIntervalMs,
+        ScrubIntervalMs = options.ScrubIntervalHours * 3_600_000L,
+        TombstoneGraceMs = options.TombstoneGraceSeconds * 1000L,
+        Paxos = new() { ReceiptRetentionMs = options.IdempotencyWindowSeconds * 1000L },
+        DownAfterMs = options.DownAfterSeconds * 1000,
+        MaxTransfers = options.MaxTransfers,
+        Capacity = MemoryPlan.OfProcess.CreateCapacityLimits(options.MaxConcurrentRequests),
+        Watches = MemoryPlan.OfProcess.CreateWatchLimits(),
+    };
+}
