@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
-using System.Text;
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Client;
+using DaprDynamo.Client.Keys;
 
 namespace DaprDynamo.Backup;
 
@@ -97,22 +97,23 @@ public sealed class ExtraKeys
             : throw new BackupFileException($"The backup has only the keys with the prefix '{savedPrefix}'.");
     }
 
-    // A restore skips a key whose saved values have expired, so its saved state is to have no value.
-    private static bool HasUnexpiredValue(Entry saved) => saved.Values.Any(static value => !(value.ExpiresAt <= DateTimeOffset.UtcNow));
-
-    /// <summary>Compares keys as the store does. The order of UTF-16 strings differs for characters beyond U+FFFF.</summary>
-    private static int Compare(string first, string second) =>
-        Encoding.UTF8.GetBytes(first).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(second));
-
     /// <summary>Reads the whole file. In a file that another program has written, a misplaced key would be deleted.</summary>
     private static async Task RequireAscendingKeysAsync(BackupSelection saved, CancellationToken cancellationToken)
     {
         var previous = "";
         await foreach (var entry in saved.ReadAsync(cancellationToken))
         {
-            previous = Compare(previous, entry.Key) < 0 ? entry.Key : throw new BackupFileException("The backup's keys are not in order.");
+            if (KeyOrder.Instance.Compare(previous, entry.Key) >= 0)
+            {
+                throw new BackupFileException("The backup's keys are not in order.");
+            }
+
+            previous = entry.Key;
         }
     }
+
+    // A restore skips a key whose saved values have expired, so its saved state is to have no value.
+    private bool HasUnexpiredValue(Entry saved) => saved.Values.Any(value => !(value.ExpiresAt <= _options.Time.GetUtcNow()));
 
     private async IAsyncEnumerable<Entry> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -121,7 +122,7 @@ public sealed class ExtraKeys
         var hasSavedKey = await saved.MoveNextAsync();
         await foreach (var live in source.ReadAsync(cancellationToken))
         {
-            while (hasSavedKey && Compare(saved.Current.Key, live.Key) < 0)
+            while (hasSavedKey && KeyOrder.Instance.Compare(saved.Current.Key, live.Key) < 0)
             {
                 hasSavedKey = await saved.MoveNextAsync();
             }

@@ -1,6 +1,6 @@
 namespace DaprDynamo.Backup.Formats;
 
-/// <summary>What some records of a file show about the meaning of the others. All passes over the file share it.</summary>
+/// <summary>Evidence from some records of a file that decides how the others are read. All passes over the file share it.</summary>
 internal sealed class FileEvidence
 {
     internal DecimalMarkEvidence DecimalMarks { get; } = new();

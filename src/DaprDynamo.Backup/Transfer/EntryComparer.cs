@@ -96,7 +96,7 @@ internal sealed class EntryComparer(IDaprDynamoClient client, WriteOptions optio
         pending.Outcome = options.IsDryRun ? pending.OutcomeIfOverwritten : null;
     }
 
-    /// <summary>What a read has found. It omits the values, which can be far larger than those of the batch.</summary>
+    /// <summary>The result of reading a key. It omits the values, which can be far larger than those of the batch.</summary>
     private readonly record struct CurrentKey(bool Exists, bool HasSameValues, DateTimeOffset? ExpiresAt)
     {
         internal static CurrentKey Of(Versioned<RawJson> current, List<EntryValue> values) =>

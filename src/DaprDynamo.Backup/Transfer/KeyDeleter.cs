@@ -1,3 +1,4 @@
+using System.Net.Http.Headers;
 using DaprDynamo.Client;
 
 namespace DaprDynamo.Backup.Transfer;
@@ -5,8 +6,6 @@ namespace DaprDynamo.Backup.Transfer;
 /// <summary>Deletes keys in batches. The deletes are linearizable, so they are ordered with the conditional writes of locks.</summary>
 internal sealed class KeyDeleter(IDaprDynamoClient client, TransferOptions options)
 {
-    private const string AnyETag = "*";
-
     /// <exception cref="DaprDynamoException">A delete failed permanently, or kept failing until the retry timeout.</exception>
     internal async Task DeleteAsync(IReadOnlyList<string> keys, CancellationToken cancellationToken)
     {
@@ -36,7 +35,7 @@ internal sealed class KeyDeleter(IDaprDynamoClient client, TransferOptions optio
         IReadOnlyList<string> keys, CancellationToken cancellationToken)
     {
         var batch = new KeyBatch { RetriesRejectedOperations = true };
-        var deletes = keys.Select(key => (Key: key, Operation: batch.TryDelete(key, AnyETag))).ToList();
+        var deletes = keys.Select(key => (Key: key, Operation: batch.TryDelete(key, EntityTagHeaderValue.Any.Tag))).ToList();
         DaprDynamoException? batchFailure = null;
         try
         {

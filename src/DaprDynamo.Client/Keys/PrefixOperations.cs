@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
-using System.Text;
 using System.Text.Json;
 using DaprDynamo.Contracts.PublicApi;
 
@@ -15,8 +14,6 @@ internal sealed class PrefixOperations(KeyConnection store)
     // The page size of a listing with values. It is smaller than for keys alone, because the caller gets the first entry only after the
     // node has read the whole page.
     private const int ValuesPerPage = 100;
-
-    private static readonly Comparer<byte[]> ByteOrder = Comparer<byte[]>.Create(static (x, y) => x.AsSpan().SequenceCompareTo(y));
 
     internal async IAsyncEnumerable<string> ReadKeysAsync(
         string prefix, string after, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -49,7 +46,7 @@ internal sealed class PrefixOperations(KeyConnection store)
             };
             var entries = page.Keys.Select(static key => new FolderEntry(key, IsFolder: false))
                 .Concat(folders.Select(static folder => new FolderEntry(folder, IsFolder: true)));
-            foreach (var entry in entries.OrderBy(static entry => Encoding.UTF8.GetBytes(entry.Name), ByteOrder))
+            foreach (var entry in entries.OrderBy(static entry => entry.Name, KeyOrder.Instance))
             {
                 yield return entry;
             }

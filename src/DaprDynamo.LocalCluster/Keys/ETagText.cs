@@ -1,3 +1,4 @@
+using System.Net.Http.Headers;
 using System.Text.RegularExpressions;
 
 namespace DaprDynamo.LocalCluster.Keys;
@@ -6,7 +7,7 @@ namespace DaprDynamo.LocalCluster.Keys;
 internal static partial class ETagText
 {
     /// <summary>The <c>If-Match</c> value that matches any existing value.</summary>
-    internal const string Any = "*";
+    internal static string Any => EntityTagHeaderValue.Any.Tag;
 
     // Matches an ETag with or without quotation marks. A weak-validator prefix ("W/") is accepted and dropped, because it would make
     // If-Match fail. The store issues only strong ETags, so the prefix can only come from a compressing proxy.

@@ -1,4 +1,5 @@
 using DaprDynamo.Client;
+using DaprDynamo.Client.Keys;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Live;
 
@@ -283,13 +284,13 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
 
     private static int CountBefore(IReadOnlyList<ListedKeyResponse> keys, string next)
     {
-        var index = KeyOrder.IndexOf(keys, next);
+        var index = SortedKeys.IndexOf(keys, next);
         return index >= 0 ? index : ~index;
     }
 
     private static int CountUpTo(IReadOnlyList<ListedKeyResponse> keys, string last)
     {
-        var index = KeyOrder.IndexOf(keys, last);
+        var index = SortedKeys.IndexOf(keys, last);
         return index >= 0 ? index + 1 : ~index;
     }
 }

@@ -1,4 +1,5 @@
 using DaprDynamo.Client;
+using DaprDynamo.Client.Keys;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Live;
 

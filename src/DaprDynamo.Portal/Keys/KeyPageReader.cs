@@ -1,5 +1,6 @@
 using System.Text;
 using DaprDynamo.Client;
+using DaprDynamo.Client.Keys;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Portal.Live;

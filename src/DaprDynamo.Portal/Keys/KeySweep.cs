@@ -1,3 +1,5 @@
+using DaprDynamo.Client.Keys;
+
 namespace DaprDynamo.Portal.Keys;
 
 /// <summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using DaprDynamo.Client.Keys;
 using DaprDynamo.Contracts.Admin;
 
 namespace DaprDynamo.Portal.Keys;
@@ -68,7 +69,7 @@ public sealed record ListedKeys
         }
 
         var folder = Query.FolderOf(key);
-        var isListed = KeyOrder.IndexOf(Keys, folder ?? key) >= 0;
+        var isListed = SortedKeys.IndexOf(Keys, folder ?? key) >= 0;
 
         // Ignore writes in a folder that is known to exist, because each would cost a lookup.
         var changesListedEntry = folder is null || !hasValue || PossiblyEmptyFolders.Contains(folder);
@@ -89,7 +90,7 @@ public sealed record ListedKeys
         {
             var folder = scope.FolderOf(key);
             var keys = changed ?? Keys;
-            var index = KeyOrder.IndexOf(keys, folder ?? key);
+            var index = SortedKeys.IndexOf(keys, folder ?? key);
             if (folder is not null && details is null)
             {
                 possiblyEmpty = index >= 0 ? possiblyEmpty.Add(folder) : possiblyEmpty;

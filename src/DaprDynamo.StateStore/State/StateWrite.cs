@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Headers;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.StateStore.Protocol;
@@ -11,8 +12,6 @@ namespace DaprDynamo.StateStore.State;
 /// </summary>
 internal sealed class StateWrite
 {
-    private const string AnyETag = "*";
-
     // Null for a delete.
     private readonly RawJson? _value;
     private readonly string? _etag;
@@ -69,7 +68,7 @@ internal sealed class StateWrite
 
     internal BatchOperation AddTo(KeyBatch batch) => (_value, _etag) switch
     {
-        (null, _) => batch.TryDelete(Key, _etag ?? AnyETag),
+        (null, _) => batch.TryDelete(Key, _etag ?? EntityTagHeaderValue.Any.Tag),
         ({ } value, { } etag) => batch.TryReplace(Key, value, etag, _expiry),
         ({ } value, null) => _isFirstWrite ? batch.TryCreate(Key, value, _expiry) : batch.Overwrite(Key, value, _expiry),
     };

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Web;
+using DaprDynamo.Client.Keys;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Tests.Components;

@@ -1,3 +1,4 @@
+using DaprDynamo.Client.Keys;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Keys;
 

@@ -19,7 +19,7 @@ internal static class KeyRowDifferences
             return [];
         }
 
-        var found = KeyOrder.IndexOf(rows, other => other.Path, row.Path);
+        var found = SortedKeys.IndexOf(rows, other => other.Path, row.Path);
         var index = found >= 0 ? found : ~found;
         var differences = new SortedSet<int>();
         for (var near = Math.Max(0, index - ComparedRowsPerSide); near < Math.Min(rows.Count, index + ComparedRowsPerSide + 1); near++)

@@ -1,8 +1,8 @@
 using System.Text;
-using DaprDynamo.Portal.Keys;
+using DaprDynamo.Client.Keys;
 using Xunit;
 
-namespace DaprDynamo.Portal.Tests.Keys;
+namespace DaprDynamo.UnitTests.Client;
 
 public sealed class KeyOrderTests
 {
