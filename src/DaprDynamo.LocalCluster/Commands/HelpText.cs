@@ -6,7 +6,7 @@ using DaprDynamo.LocalCluster.Output;
 
 namespace DaprDynamo.LocalCluster.Commands;
 
-/// <summary>Prints System.CommandLine's help with the tool's command name, followed by the command's notes or the exit codes.</summary>
+/// <summary>Prints System.CommandLine's help with the tool's command name, followed by notes, the JSON result or the exit codes.</summary>
 /// <param name="defaultHelp">The library's help action.</param>
 internal sealed class HelpText(HelpAction defaultHelp) : SynchronousCommandLineAction
 {
@@ -30,6 +30,11 @@ internal sealed class HelpText(HelpAction defaultHelp) : SynchronousCommandLineA
         if (parseResult.CommandResult.Command is CommandWithHelpFooter noted)
         {
             to.WriteLine($"\n{noted.Footer}");
+        }
+
+        if (JsonResults.Describe(parseResult.CommandResult.Command.Name) is { } result)
+        {
+            to.WriteLine($"\n{result}");
         }
 
         if (parseResult.CommandResult.Command is RootCommand)

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json;
 using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Portal.Configuration;
@@ -131,6 +132,15 @@ public sealed class EveryOptionTests(RecordingNode node) : IClassFixture<Recordi
 
     private static string[] Words(string command) => command.Split(' ', StringSplitOptions.RemoveEmptyEntries);
 
+    private static async Task ShouldDescribeInHelpAsync(string command, JsonElement result)
+    {
+        using var tool = new ToolRun();
+        var help = (await tool.RunAsync([.. Words(command), "--help"])).Output;
+        JsonElement[] items = result.ValueKind == JsonValueKind.Array ? [.. result.EnumerateArray()] : [result];
+        var properties = items.Where(item => item.ValueKind == JsonValueKind.Object).SelectMany(item => item.EnumerateObject());
+        Assert.All(properties, property => Assert.Contains($"\"{property.Name}\"", help, StringComparison.Ordinal));
+    }
+
     private static async Task ShouldRejectAsync(Trial trial, string[] arguments, string expectedText)
     {
         await trial.RunAsync(arguments);
@@ -163,6 +173,11 @@ public sealed class EveryOptionTests(RecordingNode node) : IClassFixture<Recordi
         var description = $"{string.Join(' ', arguments)}: {trial.Result}";
         Assert.True(trial.Result.ExitCode is ExitCodes.Success or ExitCodes.Unsafe && form.IsDone(trial), $"Failed: {description}");
         Assert.All(options, name => Assert.True(spec.Options[name].IsObeyed(trial), $"{name} was ignored: {description}"));
+        if (options.Contains("--json"))
+        {
+            await ShouldDescribeInHelpAsync(command, trial.Result.Json);
+        }
+
         return options;
     }
 

@@ -1,0 +1,57 @@
+namespace DaprDynamo.LocalCluster.Output;
+
+/// <summary>Describes the result that each command prints with <c>--json</c>, for the command's help.</summary>
+internal static class JsonResults
+{
+    private const string KeyState = """{"key","values":[...],"clock","etag","expiresAt"}""";
+
+    private const string Notes = "A property that is unknown or does not apply is null. Later releases may add properties.";
+
+    /// <param name="command">The command's name, without the name of its parent.</param>
+    /// <returns>Null if the command has no <c>--json</c> option.</returns>
+    internal static string? Describe(string command) =>
+        ShapeOf(command) is { } shape ? $"Result with --json:\n  {shape.ReplaceLineEndings("\n  ")}\n  {Notes}" : null;
+
+    private static string? ShapeOf(string command) => command switch
+    {
+        "get" => $"{KeyState}\n'values' is empty if the key has no value, and has several entries if there are siblings.",
+        "put" => $"{KeyState}, which is the key's current state, plus \"written\".",
+        "delete" => """{"key","deleted"}, plus "wouldDelete" with --dry-run. With --prefix: {"prefix","count","deleted"}""",
+        "list" => $$"""
+            ["key",...]
+            With --values: [{{KeyState}},...]
+            With --delimiter: [{"name":"cart/","isFolder":true},...]
+            """,
+        "watch" => """One line per change: {"key","change","etag","position"}. 'change' is created, updated, deleted or expired.""",
+        "backup" => """{"file","keys","prefix","startedAt","degraded","warnings","oversizedKeys","clusterId","kept","pruned"}""",
+        "verify" => """
+            {"file","state","startedAt","clusterId","prefix","keys","warnings","damage"}
+            'state' is complete, degraded or damaged.
+            """,
+        "restore" => """
+            {"written","replaced","existing","expired","rejected","dryRun","damage","backup":{"keys","prefix","startedAt","warnings"},
+            "unchanged","deleted","changedWithTtl"}
+            Only a dry run counts 'replaced'.
+            """,
+        "export" => """{"file","keys","prefix","format","oversizedKeys"}""",
+        "import" => """
+            {"written","replaced","existing","expired","rejected","invalid","dryRun","format","problems":[{"line","item","text"}],"notes"}
+            'problems' has the first 100.
+            """,
+        "members" => """[{"node","state","answers","zone","address","removed","ready","disk"},...]""",
+        "ok-to-stop" => """
+            {"nodeId","stop":{"verdict","partitionsAtRisk","reasons","needsMoreNodes"},"loseDisk":{...}}
+            'verdict' is Safe, Unsafe or Unknown.
+            """,
+        "join" or "leave" or "remove" or "rebalance" => """{"change","node","address"}""",
+        "tokens" => """[{"setting","fingerprint","nodes","idleSeconds","lastCaller","openConnections"},...]""",
+        "lost-records" => """[{"nodeId","total","unacknowledged","keys"},...], as they were before any acknowledgement.""",
+        "recover" => """{"lost","survivors","partitions","partitionsAtRisk","partitionsLost"}""",
+        "bench" => """
+            {"seconds","connections","reads":{"count","failed","perSecond","p50Ms","p90Ms","p99Ms","p999Ms","maxMs"},"writes":{...},
+            "firstFailure"}
+            """,
+        "config" or "set" or "unset" => """{"file","address","hasApiToken","hasClusterToken"}""",
+        _ => null,
+    };
+}
