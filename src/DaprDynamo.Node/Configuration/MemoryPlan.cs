@@ -6,7 +6,7 @@ namespace DaprDynamo.Node.Configuration;
 
 /// <summary>
 /// Divides the managed heap among everything in a node that grows with the load, so that a node in a small container rejects work instead
-/// of running out of memory. The manual's section on memory repeats the main shares.
+/// of running out of memory.
 /// </summary>
 /// <param name="heapSizeBytes">The limit of the managed heap.</param>
 internal sealed class MemoryPlan(long heapSizeBytes)

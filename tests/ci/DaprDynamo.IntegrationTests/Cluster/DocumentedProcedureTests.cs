@@ -11,7 +11,7 @@ public sealed class DocumentedProcedureTests
     [Theory]
     [InlineData("Recover from the loss of a majority")]
     [InlineData("Restart a node")]
-    [InlineData("Upgrade from a release before 0.3.0")]
+    [InlineData("Upgrade a node without a stop check")]
     [InlineData("Replace a volume")]
     [InlineData("Restore data directories")]
     [InlineData("Scale down")]

@@ -30,7 +30,7 @@ public sealed class ProcedureTests(ITestOutputHelper output)
     }
 
     [Theory]
-    [InlineData("0.2.0", "Upgrade from a release before 0.3.0")]
+    [InlineData("0.2.0", "Upgrade a node without a stop check")]
     [InlineData("0.3.0", "Restart a node")]
     public async Task Rolling_upgrade_from_an_earlier_release_loses_no_write(string version, string heading)
     {

@@ -55,6 +55,7 @@ public sealed class RedisRecipeTests(DaprStateFixture dapr) : IClassFixture<Dapr
         var script = $$"""
             redis-cli() { '{{Needs.Program("redis-cli")}}' -p {{redisPort}} "$@"; }
             daprdynamo() { "${DOTNET_HOST_PATH:-dotnet}" '{{tool}}' "$@" --address {{dapr.Cluster.Nodes[0].Address}}; }
+            ln -s '{{Programs.RepositoryRoot}}/dapr' dapr
             {{recipe.Code}}
             """;
         var environment = new Dictionary<string, string>
