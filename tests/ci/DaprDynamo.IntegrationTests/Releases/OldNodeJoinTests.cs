@@ -6,34 +6,38 @@ using Xunit;
 
 namespace DaprDynamo.IntegrationTests.Releases;
 
-/// <summary>Starts new nodes of an earlier release beside a cluster that is already upgraded, as an outdated deployment would.</summary>
+/// <summary>Starts new nodes of an earlier release beside an upgraded cluster, as an outdated deployment would.</summary>
 [Trait("Check", "Release")]
 public sealed class OldNodeJoinTests
 {
-    [Theory]
-    [InlineData("0.3.0")]
-    public async Task Old_node_that_supports_every_feature_joins_and_serves_a_strong_list(string version)
+    [Fact]
+    public async Task Old_node_joins_while_a_member_runs_its_release_and_serves_a_strong_list()
     {
-        var oldProgram = await ReleasedNode.GetAsync(Release.Of(version));
+        var oldProgram = await ReleasedNode.GetAsync(Release.Of("0.3.0"));
         await using var cluster = await NodeCluster.StartAsync(
-            new NodeClusterOptions { Nodes = 1, MoreArguments = [NodeClusterOptions.LongRequestTimeout] });
-        var address = cluster.Nodes[0].Address;
-        using var created = await cluster.Http.PostAsJsonAsync(new Uri(address, "/v1/key"), new { value = 7 });
-        var oldNode = cluster.Add("node-2");
+            new NodeClusterOptions { Nodes = 2, Program = oldProgram, MoreArguments = [NodeClusterOptions.LongRequestTimeout] });
+        var upgraded = cluster.Nodes[0];
+        await upgraded.StopAsync();
+        upgraded.Program = NodeClusterOptions.CurrentNodeProgram;
+        upgraded.Start();
+        await upgraded.WaitUntilReadyAsync();
+        using var created = await cluster.Http.PostAsJsonAsync(new Uri(upgraded.Address, "/v1/key"), new { value = 7 });
+        var oldNode = cluster.Add("node-3");
         oldNode.Program = oldProgram;
 
         oldNode.Start();
         await oldNode.WaitUntilReadyAsync();
         await cluster.WaitForStableRingAsync();
 
-        Assert.Equal([MemberState.Ready, MemberState.Ready], await StatesAsync(cluster));
-        var list = await cluster.Http.GetStringAsync(new Uri(address, "/v1?values=true&quorum=2&consistency=strong"));
+        Assert.Equal(Enumerable.Repeat(MemberState.Ready, 3), await StatesAsync(cluster));
+        var list = await cluster.Http.GetStringAsync(new Uri(upgraded.Address, "/v1?values=true&quorum=3&consistency=strong"));
         Assert.Contains("\"value\":[7]", list, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("0.1.0")]
     [InlineData("0.2.0")]
+    [InlineData("0.3.0")]
     public async Task Old_nodes_wait_without_blocking_other_joins_and_join_once_they_are_upgraded(string version)
     {
         var oldProgram = await ReleasedNode.GetAsync(Release.Of(version));
