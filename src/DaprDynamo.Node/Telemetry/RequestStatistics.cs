@@ -39,7 +39,7 @@ internal sealed class RequestStatistics
     internal RequestStatistics(Meter meter)
     {
         _durations = meter.CreateHistogram(
-            "dynamo.request.duration", "s", "Duration of client requests to the key API.", tags: null, DurationBuckets);
+            "dynamo.request.duration", "s", "Duration of single-key operations, including those in batches.", tags: null, DurationBuckets);
         meter.CreateObservableCounter("dynamo.requests", MeasureRequests, "{request}", "Requests to the key API, and whether they failed.");
     }
 
