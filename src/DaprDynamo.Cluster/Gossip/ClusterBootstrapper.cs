@@ -308,7 +308,7 @@ internal sealed class ClusterBootstrapper(
     private static string SummarizeFailures(List<string> failures, string? mostUseful) =>
         failures.Count < 2
             ? string.Concat(failures)
-            : $"{mostUseful ?? failures[0]} This is one of {failures.Count} reasons why this node has not joined or created a cluster.";
+            : $"{failures.Count} problems keep this node from joining or creating a cluster, such as: {mostUseful ?? failures[0]}";
 
     /// <summary>
     /// Logs what the node is waiting for during a normal cluster startup, and returns a blocked result with that message.

@@ -51,7 +51,7 @@ internal sealed class IncompleteCopyRepair(NodeContext node, TransferLedger ledg
                 AlertName,
                 $"{node.SelfId} may be missing older writes in {incompleteCount} partitions, "
                 + "because some replicas were down when it copied those "
-                + $"partitions. The node is waiting for {awaited} to return. Remove any member that is permanently lost.");
+                + $"partitions. The node is waiting for {awaited} to return. Replace or remove any member that is permanently lost.");
         }
         else
         {
