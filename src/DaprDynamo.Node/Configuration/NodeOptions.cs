@@ -95,6 +95,7 @@ public sealed record NodeOptions : IValidatableObject
 
     /// <summary>
     /// ID of a dead member that this new node replaces. The new node takes over that member's positions on the ring (its tokens).
+    /// If that member has already been removed, the node joins as an additional one.
     /// </summary>
     public string Replaces { get; init; } = "";
 
