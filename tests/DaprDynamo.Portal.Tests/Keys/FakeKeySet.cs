@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Web;
 using DaprDynamo.Client.Keys;
 using DaprDynamo.Contracts.Admin;
-using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Tests.Components;
 
 namespace DaprDynamo.Portal.Tests.Keys;
