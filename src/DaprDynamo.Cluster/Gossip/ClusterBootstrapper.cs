@@ -308,7 +308,7 @@ internal sealed class ClusterBootstrapper(
     private static string SummarizeFailures(List<string> failures, string? mostUseful) =>
         failures.Count < 2
             ? string.Concat(failures)
-            : $"{failures.Count} problems keep this node from joining or creating a cluster, such as: {mostUseful ?? failures[0]}";
+            : $"{(mostUseful ?? failures[0]).TrimEnd('.')}. This is one of {failures.Count} reasons why this node has no cluster yet.";
 
     /// <summary>
     /// Logs what the node is waiting for during a normal cluster startup, and returns a blocked result with that message.
