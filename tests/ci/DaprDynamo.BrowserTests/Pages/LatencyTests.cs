@@ -30,6 +30,18 @@ public sealed class LatencyTests(PortalFixture portal) : IAsyncLifetime, IAsyncD
     private Tab? _tab;
 
     [Fact]
+    public async Task Button_pressed_right_after_loading_gets_the_focus_back_from_its_dialog()
+    {
+        var tab = await OpenAsync("/keys");
+        await tab.Button("New key").PressAsync("Enter");
+        await Expect(tab.Field("Key")).ToBeFocusedAsync();
+
+        await tab.Page.Keyboard.PressAsync("Escape");
+
+        await Expect(tab.Button("New key")).ToBeFocusedAsync();
+    }
+
+    [Fact]
     public async Task Value_editor_keeps_text_and_caret_and_saves_what_was_typed()
     {
         Needs.Chromium();
