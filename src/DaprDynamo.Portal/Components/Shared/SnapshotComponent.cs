@@ -16,7 +16,9 @@ public abstract class SnapshotComponent : ComponentBase, IAsyncDisposable
     private readonly List<IDisposable> _subscriptions = [];
     private Task? _refreshLoop;
     private ITimer? _scheduledRefresh;
-    private object? _renderedState;
+
+    // Unknown until the first live update. Initialization reads other sources before it could select a state, which may then be newer.
+    private object? _renderedState = UnknownState;
     private int _isRenderRequested;
 
     /// <summary>The portal's clock.</summary>
@@ -63,7 +65,6 @@ public abstract class SnapshotComponent : ComponentBase, IAsyncDisposable
         Snapshot = Publisher.Current;
         _refreshLoop = Task.CompletedTask;
         var initialization = base.SetParametersAsync(parameters);
-        _renderedState = SelectState(Snapshot);
         _refreshLoop = RefreshOnChangeAsync();
         return initialization;
     }

@@ -63,6 +63,14 @@ public sealed class SnapshotComponentTests : PortalTestContext
         page.WaitForState(() => page.Markup == "matches");
     }
 
+    [Fact]
+    public void Change_of_another_source_during_initialization_is_rendered()
+    {
+        var page = Render<TextThatChangesAfterTheFirstRead>();
+
+        page.WaitForState(() => page.Markup == "second");
+    }
+
     private void SetError(string error) => Cluster.Update(cluster => cluster with { Error = error });
 
     private sealed class ErrorComparison : SnapshotComponent
@@ -73,6 +81,27 @@ public sealed class SnapshotComponentTests : PortalTestContext
         protected override object SelectState(PortalSnapshot snapshot) => snapshot.Cluster.Error == Error ? "matches" : "differs";
 
         protected override void BuildRenderTree(RenderTreeBuilder builder) => builder.AddContent(0, SelectState(Snapshot));
+    }
+
+    private sealed class TextThatChangesAfterTheFirstRead : SnapshotComponent
+    {
+        private readonly ChangeNotifier _source = new();
+        private string _current = "first";
+        private string? _displayed;
+
+        protected override object SelectState(PortalSnapshot snapshot) => _current;
+
+        protected override void OnInitialized()
+        {
+            SubscribeTo(_source);
+            OnChanged();
+            _current = "second";
+            _source.Notify();
+        }
+
+        protected override void OnChanged() => _displayed = _current;
+
+        protected override void BuildRenderTree(RenderTreeBuilder builder) => builder.AddContent(0, _displayed);
     }
 
     private sealed class ErrorText : SnapshotComponent
