@@ -118,8 +118,6 @@
         if ([...document.querySelectorAll(dialogFields)].some(field => edited.has(field) && field.value !== "")) event.preventDefault();
     });
 
-    let isFirstPage = true;
-
     // An element that was removed before its function is called arrives as null.
     window.daprDynamoInputs = {
         // Compare-and-swap: text that was typed after the server decided wins. Either way the server then learns what the field holds.
@@ -147,11 +145,9 @@
             else focusUnlessTyping(field ?? dialog.querySelector("[data-dismisses]"));
         },
 
-        focusHeading() {
+        focusHeading(isFirstPage) {
             // On the first page, a focused control is the user's choice. On later ones, it is the link that led there.
-            const hasUserChosen = isFirstPage && document.activeElement !== document.body;
-            isFirstPage = false;
-            if (hasUserChosen) return;
+            if (isFirstPage && document.activeElement !== document.body) return;
             const heading = document.querySelector("h1");
             heading?.setAttribute("tabindex", "-1");
             focusUnlessTyping(heading, true);

@@ -17,8 +17,8 @@ internal static class InputScript
     internal static Task FocusUnlessTypingAsync(this IJSRuntime js, ElementReference element, bool preventScroll = false) =>
         CallAsync(js, "focusUnlessTyping", element, preventScroll);
 
-    /// <summary>Focuses the page's heading, unless an input has the focus.</summary>
-    internal static Task FocusHeadingAsync(this IJSRuntime js) => CallAsync(js, "focusHeading");
+    /// <summary>Focuses the page's heading, unless an input or, on the first page, any control has the focus.</summary>
+    internal static Task FocusHeadingAsync(this IJSRuntime js, bool isFirstPage) => CallAsync(js, "focusHeading", isFirstPage);
 
     /// <summary>Moves the focus into the dialog that contains an element, unless the user is already typing there.</summary>
     internal static Task FocusInDialogAsync(this IJSRuntime js, ElementReference element) => CallAsync(js, "focusInDialog", element);
