@@ -55,7 +55,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
 
         // Create the components for membership, ring changes and replica maintenance.
         var backupCheck = new RestoredBackupCheck(
-            node, local.Ledger, local.Records, local.Registers, local.Hints, replicas, forGossip);
+            node, local.Ledger, local.Records, local.Registers, local.Hints, replicas, peers.Detector, forGossip);
         var bootstrapper = new ClusterBootstrapper(node, local.Ledger, local.Records, peers.Statuses, transport, forGossip);
         var sync = new MemberSync(node, local.Ledger, replicas, backupCheck);
         var reapingGate = new ReapingGate(node.Time, TimeSpan.FromMilliseconds(node.Options.Capacity.MaxReapingWaitMs));

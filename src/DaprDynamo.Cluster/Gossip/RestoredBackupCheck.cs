@@ -28,13 +28,14 @@ internal sealed class RestoredBackupCheck(
     RegisterStore registers,
     HintStore hints,
     ReplicaClient replicas,
+    FailureDetector detector,
     Random random)
 {
     private const string AlertName = "older copy";
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
-    private readonly RestoredDataPurger _purger = new(node, records, registers, hints, replicas);
+    private readonly RestoredDataPurger _purger = new(node, records, registers, hints, replicas, detector);
     private readonly RollbackProbe _probe = new(node, replicas);
     private readonly AsyncPulse _checkCompletedSignal = new(node.Time);
     private volatile MemberRecord? _newerOwnRecordFromPeers;

@@ -28,7 +28,7 @@ internal sealed record PurgeResult(StepResult Progress, ImmutableDictionary<stri
 /// <see cref="RestoreRules"/> allows. All other stale data is harmless: the refill merges newer versions into it.
 /// </summary>
 internal sealed class RestoredDataPurger(
-    NodeContext node, LocalRecords records, RegisterStore registers, HintStore hints, ReplicaClient replicas)
+    NodeContext node, LocalRecords records, RegisterStore registers, HintStore hints, ReplicaClient replicas, FailureDetector detector)
 {
     /// <summary>The number of keys that are compared concurrently. It is low because each response can hold a large value.</summary>
     private const int PageSize = 16;
@@ -177,14 +177,14 @@ internal sealed class RestoredDataPurger(
     private async Task<PurgeEvidence> CollectEvidenceAsync(CancellationToken stopping)
     {
         var view = node.Members.Current;
-        var askedIds = view.MemberIds.RemoveAll(nodeId => nodeId == node.SelfId || replicas.IsSuspect(nodeId));
+        var askedIds = view.MemberIds.RemoveAll(nodeId => nodeId == node.SelfId || detector.IsSuspect(nodeId));
         var responses = await Task.WhenAll(askedIds.Select(nodeId => RequestAsync(nodeId, Ping.Instance, stopping)));
         var pongs = askedIds.Zip(responses).Where(static pair => pair.Second is Pong)
             .ToImmutableDictionary(static pair => pair.First, static pair => (Pong)pair.Second);
         var watermarks = node.Members.DiskWatermarks;
         return new(node.SelfId, view, _viewInCopy, pongs, watermarks.Witnesses, watermarks.WatermarkAtStart)
         {
-            AwaitableIds = [.. view.MemberIds.Where(nodeId => RingChangeBarrier.MayStillRespond(view, nodeId, replicas.IsSuspect))],
+            AwaitableIds = [.. view.MemberIds.Where(nodeId => RingChangeBarrier.MayStillRespond(view, nodeId, detector.IsSuspect))],
         };
     }
 

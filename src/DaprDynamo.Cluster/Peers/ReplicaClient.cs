@@ -254,14 +254,13 @@ internal sealed class ReplicaClient(
         }
 
         // Ask the detector only once per replica, because a verdict that changed in between would drop the replica or list it twice.
-        var suspects = preferred.FindAll(IsSuspect);
+        var suspects = preferred.FindAll(detector.IsSuspect);
         var latencies = preferred.Except(suspects).Select(nodeId => new ReplicaLatency(nodeId, GetReadLatencyMs(nodeId)));
         return [.. ReplicaOrder.MoveSlowToEnd([.. latencies]), .. suspects];
     }
 
-    private bool IsHealthyAndFast(string nodeId) => !IsSuspect(nodeId) && GetReadLatencyMs(nodeId) <= ReplicaOrder.LatencyToleranceMs;
-
-    internal bool IsSuspect(string nodeId) => detector.IsSuspect(nodeId);
+    private bool IsHealthyAndFast(string nodeId) =>
+        !detector.IsSuspect(nodeId) && GetReadLatencyMs(nodeId) <= ReplicaOrder.LatencyToleranceMs;
 
     private double GetReadLatencyMs(string nodeId) =>
         nodeId == node.SelfId ? node.ClientLatency.AverageReadMs : detector.GetReadLatencyMs(nodeId);

@@ -52,7 +52,7 @@ internal sealed class QuorumRead
         Progress = ReadProgress.Start(_preferenceList.ReplicaIds.Length, operation.ReadQuorum);
         foreach (var nodeId in _preferenceList.ReplicaIds)
         {
-            if (_replicas.IsSuspect(nodeId))
+            if (_detector.IsSuspect(nodeId))
             {
                 AddFallback();
             }
@@ -184,7 +184,7 @@ internal sealed class QuorumRead
     {
         if (Fallbacks.TakeNext() is { } fallback)
         {
-            var firstSuspect = _candidates.FindIndex(_replicas.IsSuspect);
+            var firstSuspect = _candidates.FindIndex(_detector.IsSuspect);
             _candidates.Insert(firstSuspect < 0 ? _candidates.Count : firstSuspect, fallback);
             Progress = Progress.WithFallbackCandidateAdded();
         }
@@ -247,7 +247,7 @@ internal sealed class QuorumRead
         }
 
         var unresponsive = _pending.FindIndex(pending =>
-            _replicas.IsSuspect(pending.NodeId) && _node.Time.GetElapsedTime(pending.SentAt) >= _detector.MaxHedgeDelay);
+            _detector.IsSuspect(pending.NodeId) && _node.Time.GetElapsedTime(pending.SentAt) >= _detector.MaxHedgeDelay);
         if (unresponsive < 0)
         {
             return null;
