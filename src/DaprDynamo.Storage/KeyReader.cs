@@ -23,6 +23,11 @@ internal sealed class KeyReader(StoreComponents parts, RepairingReader reader, F
             ? ValueTask.FromResult(SizedRecord.Of(known.Record, maxSizeBytes))
             : ReadFromDiskAsync(key, maxSizeBytes, writeCount, cancellationToken);
 
+    public ValueTask<bool> HasRecordAsync(Key key, CancellationToken cancellationToken) =>
+        FindRecordInMemory(key, out _) is { } known && MayRespond(cancellationToken)
+            ? ValueTask.FromResult(known.Record is not null)
+            : parts.Readers.ReadAsync(session => HasRecord(session, key), cancellationToken);
+
     public ValueTask<StoredRegister?> ReadRegisterAsync(Key key, CancellationToken cancellationToken)
     {
         var state = parts.Cache.Find(key, out var writeCount);
@@ -70,6 +75,10 @@ internal sealed class KeyReader(StoreComponents parts, RepairingReader reader, F
             ? stored
             : SizedRecord.Of(parts.Cache.Offer(key, CachedKeyState.Of(stored.Record), writeCount).Record, maxSizeBytes);
     }
+
+    private bool HasRecord(ReadSession session, Key key) => parts.Log.Find(key) is { IsRecordCached: true } logged
+        ? logged.Record is not null
+        : session.Records.SiblingCountOf(key) is not null;
 
     private StoredRegister? ReadRegister(ReadSession session, Key key, long writeCount)
     {

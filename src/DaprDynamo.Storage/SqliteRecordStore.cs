@@ -115,11 +115,7 @@ public sealed class SqliteRecordStore : IRecordStore
     public ValueTask<bool> HasRecordAsync(Key key, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return _components.Readers.ReadAsync(
-            session => _components.Log.Find(key) is { IsRecordCached: true } logged
-                ? logged.Record is not null
-                : session.Records.SiblingCountOf(key) is not null,
-            cancellationToken);
+        return _keyReader.HasRecordAsync(key, cancellationToken);
     }
 
     /// <inheritdoc/>
