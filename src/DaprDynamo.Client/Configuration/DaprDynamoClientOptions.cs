@@ -144,14 +144,8 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
             return null;
         }
 
-        // Reject an advertised address whose host is just the node's Dapr app ID, with the default HTTP port. Nodes advertise such
-        // addresses if they communicate through Dapr. This client has no sidecar, so it would treat the app ID as a host name and call an
-        // unrelated host.
-        const int HttpPort = 80;
-        var isAppId = uri.Port == HttpPort && uri.Host.Equals(nodeId, StringComparison.OrdinalIgnoreCase)
-            && !ConfiguredNodes.Any(static node => node.Uri.Port == HttpPort);
         var allowsHttp = !ConfiguredNodes.All(static node => node.Uri.Scheme == Uri.UriSchemeHttps);
         var isAllowed = uri.Scheme == Uri.UriSchemeHttps || (uri.Scheme == Uri.UriSchemeHttp && allowsHttp);
-        return isAllowed && !isAppId ? uri : null;
+        return isAllowed && !NodeNames.AdvertisesOnlyAppId(nodeId, uri, ConfiguredNodes) ? uri : null;
     }
 }

@@ -1,4 +1,5 @@
 using DaprDynamo.Client;
+using DaprDynamo.Client.Configuration;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.LocalCluster.Output;
@@ -57,10 +58,8 @@ internal sealed class ClusterClients : IDisposable
             return Node;
         }
 
-        const int HttpPort = 80;
         var address = new Uri(member.Address);
-        var isAppId = address.Port == HttpPort && address.Host.Equals(member.NodeId, StringComparison.OrdinalIgnoreCase);
-        if (isAppId && Node.Uri.Port != HttpPort)
+        if (NodeNames.AdvertisesOnlyAppId(member.NodeId, address, [Node]))
         {
             throw new ToolException(
                 $"{member.NodeId} advertises only its Dapr app ID. Pass that node's own URL with --address.", ExitCodes.BadArguments);
