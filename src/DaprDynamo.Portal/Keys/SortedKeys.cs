@@ -9,7 +9,7 @@ internal static class SortedKeys
     /// <returns>The key's index or, if it is not listed, the bitwise complement of the index at which it belongs.</returns>
     internal static int IndexOf(IReadOnlyList<ListedKeyResponse> keys, string key) => IndexOf(keys, listed => listed.Key, key);
 
-    /// <returns>The item's index or, if there is none, the bitwise complement of the index at which it belongs.</returns>
+    /// <returns>The item's index if it is found; otherwise, the bitwise complement of the index at which it belongs.</returns>
     internal static int IndexOf<T>(IReadOnlyList<T> items, Func<T, string> keyOf, string key)
     {
         var low = 0;
