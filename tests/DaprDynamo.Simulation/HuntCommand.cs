@@ -12,7 +12,11 @@ internal static class HuntCommand
 {
     internal static Command Create()
     {
-        var bug = new Option<InjectedBug?>("--mistake") { Description = "The bug to inject. The default is each bug in turn." };
+        var bug = new Option<InjectedBug?>("--mistake")
+        {
+            Description = $"The bug to inject, a member of {nameof(InjectedBug)}. The default is each bug in turn.",
+            HelpName = "bug",
+        };
         var first = new Option<long>("--first") { Description = "The first seed.", DefaultValueFactory = _ => 1 };
         var seeds = new Option<int>("--seeds") { Description = "The number of seeds to run for each bug.", DefaultValueFactory = _ => 20 };
         var threads = new Option<int>("--threads")

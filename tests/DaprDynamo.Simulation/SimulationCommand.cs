@@ -26,7 +26,8 @@ internal static class SimulationCommand
         var trace = new Option<bool>("--trace") { Description = "With --seed: print every event." };
         var bug = new Option<InjectedBug>("--mistake")
         {
-            Description = "Inject this bug into the nodes, and run the workload that is tuned to reveal it.",
+            Description = $"Inject this member of {nameof(InjectedBug)} into the nodes, and run the workload that is tuned to reveal it.",
+            HelpName = "bug",
         };
         var focus = new Option<PairFocus?>("--focus") { Description = "Make every seed a run with pairs of faults in these protocols." };
         seeds.Validators.Add(result => RequireAtLeast(result, seeds, 1));
