@@ -26,7 +26,7 @@ internal abstract record TransactionStep : KeyOperation
 /// <summary>Begins an attempt at the anchor. The proposer chooses its ID, so that a duplicate of this step cannot revive it.</summary>
 internal sealed record BeginAttempt(Key Key) : TransactionStep(Key);
 
-/// <summary>Tells the anchor that a large transaction is making progress.</summary>
+/// <summary>Tells the anchor that the coordinator of a large or slow transaction is still at work.</summary>
 internal sealed record RenewAttempt(Key Key, ulong AttemptId) : TransactionStep(Key);
 
 /// <summary>A step that evaluates the transaction's operations on its key.</summary>

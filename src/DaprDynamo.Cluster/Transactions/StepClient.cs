@@ -16,8 +16,8 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
     private const int MaxStalledRounds = 3;
     private static readonly TimeSpan BusyRetryDelay = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>The number of keys that a coordinator handles between two renewals of its attempt.</summary>
-    internal int KeysPerRenewal => node.Options.Capacity.ConcurrentBatchOperations;
+    /// <summary>The number of keys whose steps a coordinator sends at once.</summary>
+    internal int KeysPerRound => node.Options.Capacity.ConcurrentBatchOperations;
 
     /// <summary>Returns a client that records its steps in a transaction's trace.</summary>
     internal StepClient TracedIn(TracedCalls calls) => new(node, router, batches, calls);
@@ -80,9 +80,9 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
     internal async Task<bool> CommitIntentsAsync(Key anchor, Decision decision, Deadline deadline)
     {
         var areCommitted = true;
-        foreach (var intents in decision.Intents.Chunk(KeysPerRenewal))
+        foreach (var intents in decision.Intents.Chunk(KeysPerRound))
         {
-            if (decision.Intents.Length > KeysPerRenewal)
+            if (decision.Intents.Length > KeysPerRound)
             {
                 // A failed renewal only makes the anchor repeat this work.
                 await SendAsync(new RenewAttempt(anchor, decision.AttemptId), deadline);

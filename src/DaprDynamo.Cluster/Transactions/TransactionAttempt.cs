@@ -32,6 +32,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
 {
     private const int MaxDecideRequests = 3;
     private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RenewalInterval = OpenAttempts.MaxSilence / 4;
 
     private readonly List<IntentReference> _intents = [];
     private readonly List<Key> _possiblyLockedKeys = [];
@@ -39,6 +40,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         ImmutableDictionary.CreateBuilder<Key, DottedVersionVectorSet>();
 
     private ulong _id;
+    private Deadline _renewalDueAt;
     private long _readSizeBytes;
     private bool _hasIntentThatNeedsCommit;
 
@@ -81,20 +83,17 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     /// <returns>The result of the first step that prevents the commit; null if all intents are written.</returns>
     private async Task<OperationResult?> WriteIntentsAsync()
     {
-        foreach (var (index, keys) in run.Plan.Others.Chunk(steps.KeysPerRenewal).Index())
+        _renewalDueAt = Deadline.After(RenewalInterval, node.Time);
+        foreach (var keys in run.Plan.Others.Chunk(steps.KeysPerRound))
         {
-            var renewed = index == 0 ? null : await steps.SendAsync(new RenewAttempt(Anchor.Key, _id), run.Deadline);
-            if (renewed is { Step: not { Outcome: StepOutcome.Running } })
-            {
-                return renewed;
-            }
-
             var writes = keys.Select(key => new WriteIntent(key.Key, _id, run.StartOrder, key.Operations, Anchor.Key)
             {
                 Identity = run.Identity,
                 MayRespondEarly = run.MayRespondEarly,
             });
-            var results = await steps.SendAllAsync(writes, run.Deadline, run.Transaction.MaxReadSizeBytes, run.Response);
+            var writing = steps.SendAllAsync(writes, run.Deadline, run.Transaction.MaxReadSizeBytes, run.Response);
+            var failedRenewal = await RenewDuringAsync(writing);
+            var results = await writing;
             OperationResult? obstacle = null;
             foreach (var (key, result) in keys.Zip(results))
             {
@@ -102,12 +101,35 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
                 obstacle ??= obstacleOfKey;
             }
 
+            obstacle ??= failedRenewal;
             obstacle ??= await ReserveResponseAsync();
             if (obstacle is not null)
             {
                 return obstacle;
             }
         }
+
+        return null;
+    }
+
+    /// <summary>Renews the attempt until the work has ended, because the anchor cannot tell a slow coordinator from a dead one.</summary>
+    /// <returns>The result of a renewal that failed or found the attempt aborted; null if there is none.</returns>
+    private async Task<OperationResult?> RenewDuringAsync(Task work)
+    {
+        do
+        {
+            await ResponseSignal.WaitForAsync(work, _renewalDueAt, node.TimeoutTimer);
+            if (_renewalDueAt.HasPassed(node.Time))
+            {
+                _renewalDueAt = Deadline.After(RenewalInterval, node.Time);
+                var renewed = await steps.SendAsync(new RenewAttempt(Anchor.Key, _id), run.Deadline);
+                if (renewed.Step?.Outcome != StepOutcome.Running)
+                {
+                    return renewed;
+                }
+            }
+        }
+        while (!work.IsCompleted);
 
         return null;
     }

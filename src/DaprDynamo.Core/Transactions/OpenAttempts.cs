@@ -19,7 +19,7 @@ public enum AttemptState
 /// </summary>
 public sealed class OpenAttempts
 {
-    /// <summary>After this long without progress, anyone may abort an attempt.</summary>
+    /// <summary>After this long without a renewal, anyone may abort an attempt.</summary>
     public static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(2);
 
     /// <summary>How long a silent attempt is remembered, so that its coordinator learns that it had no effect.</summary>

@@ -5,6 +5,7 @@ using DaprDynamo.Cluster.Transactions;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Transactions;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Nodes;
@@ -88,6 +89,33 @@ public sealed class TransactionLimitTests
             new([.. keys.Select(key => Put(key, "1"))]), response: null, Deadline.After(TimeSpan.FromMinutes(1), node.Clock!)));
 
         Assert.Equal((OperationStatus.Written, keys.Count), (result.Outcome.Status, proposals.Count));
+    }
+
+    [Fact]
+    public void Recovery_leaves_a_transaction_alone_while_one_of_its_keys_is_slow()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var keys = scenario.SpreadKeys(3);
+        var (olderAnchor, slowKey) = (Scenario.SomeKey, keys[2]);
+        var olderId = scenario.Step(new BeginAttempt(olderAnchor)).Id;
+        scenario.Lock(slowKey, "older", olderAnchor, olderId);
+        var attemptIds = new HashSet<ulong>();
+        scenario.Cluster.Network.OnRequestSending += (_, _, request) => attemptIds.UnionWith(
+            request.Unbundle().OfType<AcceptRequest>().Select(accept => accept.Proposal.Role?.AttemptId).OfType<ulong>());
+
+        var running =
+            scenario.Invoke(scenario.AnyNode(), node => Task.FromResult(TransactAsync(node, new([.. keys.Select(key => Put(key, "1"))]))));
+        for (var i = 0; i < 4; i++)
+        {
+            scenario.Run(OpenAttempts.MaxSilence / 2);
+            scenario.Step(new RenewAttempt(olderAnchor, olderId));
+        }
+
+        scenario.Step(new Resolve(slowKey, olderId, IntentId: 0, IsCommitted: false));
+        scenario.RunUntil(() => running.IsCompleted, "the transaction ends");
+
+        Assert.Single(attemptIds, id => id != olderId);
+        Assert.Equal(["1", "1", "1"], scenario.ReadAll(keys));
     }
 
     [Fact]
