@@ -64,7 +64,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         }
 
         _id = begun.Step.Id;
-        var obstacle = await WriteIntentsAsync();
+        var obstacle = await WriteIntentsAsync(begun.Coordinator);
         if (obstacle is null)
         {
             return await DecideAsync(rejection: null);
@@ -80,8 +80,9 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         };
     }
 
+    /// <param name="proposerId">The anchor's proposer, which has begun the attempt.</param>
     /// <returns>The result of the first step that prevents the commit; null if all intents are written.</returns>
-    private async Task<OperationResult?> WriteIntentsAsync()
+    private async Task<OperationResult?> WriteIntentsAsync(string proposerId)
     {
         _renewalDueAt = Deadline.After(RenewalInterval, node.Time);
         foreach (var keys in run.Plan.Others.Chunk(steps.KeysPerRound))
@@ -92,7 +93,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
                 MayRespondEarly = run.MayRespondEarly,
             });
             var writing = steps.SendAllAsync(writes, run.Deadline, run.Transaction.MaxReadSizeBytes, run.Response);
-            var failedRenewal = await RenewDuringAsync(writing);
+            var abort = await RenewDuringAsync(writing, proposerId);
             var results = await writing;
             OperationResult? obstacle = null;
             foreach (var (key, result) in keys.Zip(results))
@@ -101,7 +102,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
                 obstacle ??= obstacleOfKey;
             }
 
-            obstacle ??= failedRenewal;
+            obstacle ??= abort;
             obstacle ??= await ReserveResponseAsync();
             if (obstacle is not null)
             {
@@ -113,8 +114,8 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     }
 
     /// <summary>Renews the attempt until the work has ended, because the anchor cannot tell a slow coordinator from a dead one.</summary>
-    /// <returns>The result of a renewal that failed or found the attempt aborted; null if there is none.</returns>
-    private async Task<OperationResult?> RenewDuringAsync(Task work)
+    /// <returns>The result of a renewal that found the attempt aborted; null if there is none.</returns>
+    private async Task<OperationResult?> RenewDuringAsync(Task work, string proposerId)
     {
         do
         {
@@ -123,13 +124,15 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
             {
                 _renewalDueAt = Deadline.After(RenewalInterval, node.Time);
                 var renewed = await steps.SendAsync(new RenewAttempt(Anchor.Key, _id), run.Deadline);
-                if (renewed.Step?.Outcome != StepOutcome.Running)
+
+                // After a failover, another proposer responds "aborted" only because it does not know the attempt.
+                if (renewed.Step?.Outcome == StepOutcome.Aborted && renewed.Coordinator == proposerId)
                 {
                     return renewed;
                 }
             }
         }
-        while (!work.IsCompleted);
+        while (!work.IsCompleted && !run.Deadline.HasPassed(node.Time));
 
         return null;
     }

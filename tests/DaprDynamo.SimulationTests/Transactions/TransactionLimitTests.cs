@@ -91,8 +91,10 @@ public sealed class TransactionLimitTests
         Assert.Equal((OperationStatus.Written, keys.Count), (result.Outcome.Status, proposals.Count));
     }
 
-    [Fact]
-    public void Recovery_leaves_a_transaction_alone_while_one_of_its_keys_is_slow()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Transaction_is_not_aborted_while_one_of_its_keys_is_slow(bool doesRenewalFailOver)
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var keys = scenario.SpreadKeys(3);
@@ -102,12 +104,18 @@ public sealed class TransactionLimitTests
         var attemptIds = new HashSet<ulong>();
         scenario.Cluster.Network.OnRequestSending += (_, _, request) => attemptIds.UnionWith(
             request.Unbundle().OfType<AcceptRequest>().Select(accept => accept.Proposal.Role?.AttemptId).OfType<ulong>());
+        var (anchorProposer, coordinator) = (scenario.ReplicasOf(keys[0])[0], scenario.ReplicasOf(keys[0])[1]);
+        var heal = scenario.Cluster.Network.Conditions.Block(
+            (_, to, request) => doesRenewalFailOver && to == anchorProposer.NodeId
+                && request is CoordinateOperation { Operation: RenewAttempt },
+            isUnreachable: true);
 
         var running =
-            scenario.Invoke(scenario.AnyNode(), node => Task.FromResult(TransactAsync(node, new([.. keys.Select(key => Put(key, "1"))]))));
-        for (var i = 0; i < 4; i++)
+            scenario.Invoke(coordinator, node => Task.FromResult(TransactAsync(node, new([.. keys.Select(key => Put(key, "1"))]))));
+        for (var i = 0; i < 5; i++)
         {
-            scenario.Run(OpenAttempts.MaxSilence / 2);
+            scenario.Run(OpenAttempts.MaxSilence * 0.4);
+            heal();
             scenario.Step(new RenewAttempt(olderAnchor, olderId));
         }
 
