@@ -26,7 +26,7 @@ internal sealed class KeyReader(StoreComponents parts, RepairingReader reader, F
     public ValueTask<bool> HasRecordAsync(Key key, CancellationToken cancellationToken) =>
         FindRecordInMemory(key, out _) is { } known && MayRespond(cancellationToken)
             ? ValueTask.FromResult(known.Record is not null)
-            : parts.Readers.ReadAsync(session => HasRecord(session, key), cancellationToken);
+            : HasRecordOnDiskAsync(key, cancellationToken);
 
     public ValueTask<StoredRegister?> ReadRegisterAsync(Key key, CancellationToken cancellationToken)
     {
@@ -56,12 +56,15 @@ internal sealed class KeyReader(StoreComponents parts, RepairingReader reader, F
         return state.IsRecordCached || !parts.File.Filters.Records.MayContain(key.RingPosition) ? state : null;
     }
 
-    // These three are methods of their own, so that a read from memory allocates no closure.
+    // These four are methods of their own, so that a read from memory allocates no closure.
     private ValueTask<StoredRecord?> ReadFromDiskAsync(Key key, long writeCount, CancellationToken cancellationToken) =>
         reader.ReadAsync(session => ReadRecord(session, key, int.MaxValue, writeCount).Record, cancellationToken);
 
     private ValueTask<SizedRecord> ReadFromDiskAsync(Key key, int maxSizeBytes, long writeCount, CancellationToken cancellationToken) =>
         reader.ReadAsync(session => ReadRecord(session, key, maxSizeBytes, writeCount), cancellationToken);
+
+    private ValueTask<bool> HasRecordOnDiskAsync(Key key, CancellationToken cancellationToken) =>
+        parts.Readers.ReadAsync(session => HasRecord(session, key), cancellationToken);
 
     private ValueTask<StoredRegister?> ReadRegisterFromDiskAsync(Key key, long writeCount, CancellationToken cancellationToken) =>
         reader.ReadAsync(session => ReadRegister(session, key, writeCount), cancellationToken);
