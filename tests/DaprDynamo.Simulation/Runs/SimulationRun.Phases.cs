@@ -202,32 +202,47 @@ internal sealed partial class SimulationRun
 
     private bool AuditTransactions()
     {
-        _transactions?.Clients.StartAudit();
-        var hasEnded = _simulator.RunUntil(() => _transactions?.Clients.RequestsInFlight is null or 0, MaxStartTime, _options.MaxEvents);
+        if (_transactions?.Clients is not { } clients)
+        {
+            return true;
+        }
+
+        // The preceding reads of all keys may still occupy the few background tasks that a seed allows, and a busy node rejects requests.
+        var busyIds = TrackBusyNodes();
+        _simulator.RunUntil(() => busyIds.Count == 0, IdleTime, _options.MaxEvents);
+        clients.StartAudit();
+        var hasEnded = _simulator.RunUntil(() => clients.RequestsInFlight == 0, MaxStartTime, _options.MaxEvents);
         return Require(hasEnded, "The read of the transactions' keys did not complete.");
     }
 
     /// <summary>Runs the simulation until the nodes should be idle, and records any work that they still have pending.</summary>
     private bool WaitUntilIdle()
     {
-        var idle = _cluster.Nodes.ToDictionary(node => node.NodeId, _ => false);
+        var busyIds = TrackBusyNodes();
+        _simulator.RunFor(IdleTime, _options.MaxEvents);
+        _idleNodes =
+        [
+            .. _cluster.Nodes.Select(
+                node => new IdleNode(node.NodeId, node.Process?.PendingEvents ?? 0, HasBackgroundWork: busyIds.Contains(node.NodeId))),
+        ];
+        return !_simulator.HasFailed;
+    }
+
+    /// <summary>Returns a set of all node IDs, from which each node is removed once its background work has ended.</summary>
+    private HashSet<string> TrackBusyNodes()
+    {
+        var busyIds = _cluster.Nodes.Select(node => node.NodeId).ToHashSet();
         foreach (var node in _cluster.Nodes)
         {
             _simulator.Schedule(TimeSpan.Zero, node.Process, () => _ = WaitUntilIdleAsync(node));
         }
 
-        _simulator.RunFor(IdleTime, _options.MaxEvents);
-        _idleNodes =
-        [
-            .. _cluster.Nodes.Select(
-                node => new IdleNode(node.NodeId, node.Process?.PendingEvents ?? 0, HasBackgroundWork: !idle[node.NodeId])),
-        ];
-        return !_simulator.HasFailed;
+        return busyIds;
 
         async Task WaitUntilIdleAsync(SimulatedNode node)
         {
             await node.Engine!.WhenIdleAsync();
-            idle[node.NodeId] = true;
+            busyIds.Remove(node.NodeId);
         }
     }
 
