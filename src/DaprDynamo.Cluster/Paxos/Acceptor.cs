@@ -120,7 +120,10 @@ internal sealed class Acceptor(
         // Load the record that is checked for writes and deletes that the proposer missed. Merge in the key's in-memory tombstone from
         // TombstoneFences, because a tombstone that is being purged may already be gone from the store.
         var stored = (record?.Versions ?? DottedVersionVectorSet.Empty).Merge(fences.TombstoneOf(request.Key));
-        if (request.Basis is { } basis && basis.HasMissedWritesIn(stored))
+
+        // A duplicate must not retract the vote. Its rejection would let the proposer abandon a proposal that readers already trust.
+        var isDuplicate = register.Accepted?.Id == request.Proposal.Id;
+        if (!isDuplicate && request.Basis is { } basis && basis.HasMissedWritesIn(stored))
         {
             return new(register, CreateVote(replica, isGranted: false, register.PromisedBallot) with { Versions = stored });
         }

@@ -234,6 +234,23 @@ public sealed class PendingWriteTests
         scenario.PreferenceList[0], WriteKey.Linearizable(Scenario.SomeKey, quorum, "pending"u8.ToArray(), Condition.None));
 
     /// <summary>Crashes all nodes after a write's response, while it is only in their registers.</summary>
+    [Fact]
+    public void Duplicate_of_an_accepted_proposal_is_not_rejected_after_an_unconditional_write()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var (proposer, peer) = (scenario.PreferenceList[0], scenario.PreferenceList[1]);
+        AcceptRequest? accept = null;
+        scenario.Cluster.Network.OnRequestSending += (_, to, request) => accept ??= to == peer.NodeId ? request as AcceptRequest : null;
+        scenario.Cluster.Network.Conditions.Block((_, _, request) => request.IsCommit());
+        Assert.True(WriteLinearizable(scenario, proposer, Scenario.SomeKey, "accepted", Condition.None).HasWritten);
+        Assert.Equal(OperationStatus.Written, scenario.Put(peer, "concurrent", VersionVector.Empty, quorum: 1).Status);
+        Assert.Equal(accept!.Proposal.Id, RegisterAt(peer, Scenario.SomeKey)!.Accepted?.Id);
+
+        var response = scenario.Invoke(peer, node => node.Engine!.HandleAsync(accept, Deadline.Never, CancellationToken.None));
+
+        Assert.True(Assert.IsType<AcceptorResponse>(response).IsGranted);
+    }
+
     private static void AcknowledgeAndLosePower(Scenario scenario)
     {
         var proposer = scenario.PreferenceList[0];
