@@ -30,7 +30,7 @@ internal static class TransactionStepFields
                     MayRespondEarly = f.Flag(6, m?.MayRespondEarly),
                 })
             ?? Variant(ref f, 9, m as AskOutcome, (ref f, m) =>
-                new(key, f.Fixed64(1, m?.AttemptId), f.Fixed64(2, m?.IntentId), f.Flag(3, m?.IsByOlder)))
+                new(key, f.Fixed64(1, m?.AttemptId), f.Fixed64(2, m?.IntentId), f.EnumValue(3, m?.Challenger)))
             ?? Variant(ref f, 10, m as Resolve, (ref f, m) =>
                 new(key, f.Fixed64(1, m?.AttemptId), f.Fixed64(2, m?.IntentId), f.Flag(3, m?.IsCommitted)))
             ?? Variant(ref f, 11, m as ConfirmWrite, (ref f, m) => new(key))

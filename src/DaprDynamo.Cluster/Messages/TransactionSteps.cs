@@ -26,7 +26,7 @@ internal abstract record TransactionStep : KeyOperation
 /// <summary>Begins an attempt at the anchor. The proposer chooses its ID, so that a duplicate of this step cannot revive it.</summary>
 internal sealed record BeginAttempt(Key Key) : TransactionStep(Key);
 
-/// <summary>Tells the anchor that the coordinator of a large or slow transaction is still at work.</summary>
+/// <summary>Tells the anchor that a large transaction is making progress.</summary>
 internal sealed record RenewAttempt(Key Key, ulong AttemptId) : TransactionStep(Key);
 
 /// <summary>A step that evaluates the transaction's operations on its key.</summary>
@@ -68,8 +68,7 @@ internal sealed record Decide(Key Key, ulong AttemptId, ulong StartOrder, Immuta
 /// </summary>
 /// <param name="Key">The anchor.</param>
 /// <param name="AttemptId">The intent's attempt.</param>
-/// <param name="IsByOlder">Whether the intent blocks a transaction that is at least as old.</param>
-internal sealed record AskOutcome(Key Key, ulong AttemptId, ulong IntentId, bool IsByOlder) : TransactionStep(Key);
+internal sealed record AskOutcome(Key Key, ulong AttemptId, ulong IntentId, Challenger Challenger) : TransactionStep(Key);
 
 /// <summary>Commits an attempt's intent or decision, or removes its intent. After a commit, a majority stores the write.</summary>
 /// <param name="IntentId">The intent; 0 for the decision, or to abort any intent of the attempt.</param>

@@ -120,11 +120,16 @@ internal sealed class Acceptor(
         // Load the record that is checked for writes and deletes that the proposer missed. Merge in the key's in-memory tombstone from
         // TombstoneFences, because a tombstone that is being purged may already be gone from the store.
         var stored = (record?.Versions ?? DottedVersionVectorSet.Empty).Merge(fences.TombstoneOf(request.Key));
-
-        // A duplicate must not retract the vote. Its rejection would let the proposer abandon a proposal that readers already trust.
-        var isDuplicate = register.Accepted?.Id == request.Proposal.Id;
-        if (!isDuplicate && request.Basis is { } basis && basis.HasMissedWritesIn(stored))
+        if (request.Basis is { } basis && basis.HasMissedWritesIn(stored))
         {
+            // A rejection lets the proposer abandon the proposal, and a vote lets readers trust it. So duplicates of a request must never
+            // get both, in either order.
+            if (register.Accepted?.Id == request.Proposal.Id)
+            {
+                return new(register, StaleProposalFailure);
+            }
+
+            fences.Prolong(request.Key);
             return new(register, CreateVote(replica, isGranted: false, register.PromisedBallot) with { Versions = stored });
         }
 

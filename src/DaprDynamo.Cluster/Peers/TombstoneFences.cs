@@ -102,6 +102,15 @@ internal sealed class TombstoneFences(NodeClock clock, TimeSpan messageLifetime,
         }
     }
 
+    /// <summary>Restarts the lifetime of a key's fence, if it has one. Messages sent so far then meet the fence, or are too old.</summary>
+    internal void Prolong(Key key)
+    {
+        if (_fences.TryGetValue(key.RingPosition, out var fence))
+        {
+            _fences.TryUpdate(key.RingPosition, fence with { RaisedAtMs = clock.Now.ClockMs }, fence);
+        }
+    }
+
     /// <summary>Removes from an incoming record the values that were deleted by a tombstone that is being reaped.</summary>
     /// <param name="incoming">The record.</param>
     /// <param name="readStartedAt">A reading of this node's clock from before the sender read the record.</param>

@@ -5,6 +5,7 @@ using DaprDynamo.Cluster.Replication;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Transactions;
 
 namespace DaprDynamo.Cluster.Transactions;
 
@@ -85,7 +86,8 @@ internal sealed class BlockerResolver(NodeContext node, Proposer proposer, StepC
 
     private async Task<Resolve?> AskAnchorAsync(Key key, Intent intent, bool isByOlder)
     {
-        var question = new AskOutcome(intent.Anchor, intent.AttemptId, intent.Id, isByOlder);
+        var challenger = isByOlder ? Challenger.OlderTransaction : Challenger.BlockedOperation;
+        var question = new AskOutcome(intent.Anchor, intent.AttemptId, intent.Id, challenger);
         var result = await steps.SendAsync(question, Deadline.After(InquiryTimeout, node.Time));
         return result.Step is { Outcome: not StepOutcome.Running and var outcome }
             ? new(key, intent.AttemptId, intent.Id, IsCommitted: outcome == StepOutcome.Committed)

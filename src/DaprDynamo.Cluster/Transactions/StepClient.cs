@@ -6,6 +6,7 @@ using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Transactions;
 
 namespace DaprDynamo.Cluster.Transactions;
 
@@ -16,8 +17,8 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
     private const int MaxStalledRounds = 3;
     private static readonly TimeSpan BusyRetryDelay = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>The number of keys whose steps a coordinator sends at once.</summary>
-    internal int KeysPerRound => node.Options.Capacity.ConcurrentBatchOperations;
+    /// <summary>The number of keys that a coordinator handles between two renewals of its attempt.</summary>
+    internal int KeysPerRenewal => node.Options.Capacity.ConcurrentBatchOperations;
 
     /// <summary>Returns a client that records its steps in a transaction's trace.</summary>
     internal StepClient TracedIn(TracedCalls calls) => new(node, router, batches, calls);
@@ -80,9 +81,9 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
     internal async Task<bool> CommitIntentsAsync(Key anchor, Decision decision, Deadline deadline)
     {
         var areCommitted = true;
-        foreach (var intents in decision.Intents.Chunk(KeysPerRound))
+        foreach (var intents in decision.Intents.Chunk(KeysPerRenewal))
         {
-            if (decision.Intents.Length > KeysPerRound)
+            if (decision.Intents.Length > KeysPerRenewal)
             {
                 // A failed renewal only makes the anchor repeat this work.
                 await SendAsync(new RenewAttempt(anchor, decision.AttemptId), deadline);
@@ -99,7 +100,7 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
     /// <inheritdoc/>
     public async Task<bool> HasEndedAsync(Intent intent, Deadline deadline)
     {
-        var result = await SendAsync(new AskOutcome(intent.Anchor, intent.AttemptId, intent.Id, IsByOlder: false), deadline);
+        var result = await SendAsync(new AskOutcome(intent.Anchor, intent.AttemptId, intent.Id, Challenger.Recovery), deadline);
         return result.Step?.Outcome switch
         {
             StepOutcome.Aborted or StepOutcome.Ended => true,

@@ -70,7 +70,7 @@ internal sealed class StepExecution(NodeContext node, StepServices services, Pax
                 State.Attempts?.Renew(renewal.AttemptId, Now);
                 return ResultOf(renewal.AttemptId) ?? new(StepOutcome.Aborted);
             case AskOutcome ask:
-                State.Attempts?.Challenge(ask.AttemptId, ask.IsByOlder, Now);
+                State.Attempts?.Challenge(ask.AttemptId, ask.Challenger, Now);
                 return ResultOf(ask.AttemptId);
             case Decide decide when State.Attempts?.StateOf(decide.AttemptId) == AttemptState.Aborted:
                 return new(StepOutcome.Aborted);

@@ -32,7 +32,6 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
 {
     private const int MaxDecideRequests = 3;
     private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan RenewalInterval = OpenAttempts.MaxSilence / 4;
 
     private readonly List<IntentReference> _intents = [];
     private readonly List<Key> _possiblyLockedKeys = [];
@@ -40,7 +39,6 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         ImmutableDictionary.CreateBuilder<Key, DottedVersionVectorSet>();
 
     private ulong _id;
-    private Deadline _renewalDueAt;
     private long _readSizeBytes;
     private bool _hasIntentThatNeedsCommit;
 
@@ -84,17 +82,24 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     /// <returns>The result of the first step that prevents the commit; null if all intents are written.</returns>
     private async Task<OperationResult?> WriteIntentsAsync(string proposerId)
     {
-        _renewalDueAt = Deadline.After(RenewalInterval, node.Time);
-        foreach (var keys in run.Plan.Others.Chunk(steps.KeysPerRound))
+        foreach (var (index, keys) in run.Plan.Others.Chunk(steps.KeysPerRenewal).Index())
         {
+            // Only progress renews the attempt. A timer would keep its locks while it waits for the memory of those whom it blocks.
+            var renewed = index == 0 ? null : await steps.SendAsync(new RenewAttempt(Anchor.Key, _id), run.Deadline);
+
+            // After a failover, another proposer responds "aborted" only because it does not know the attempt.
+            var isInconclusive = renewed?.Step is not null && renewed.Coordinator != proposerId;
+            if (!isInconclusive && renewed is { Step: not { Outcome: StepOutcome.Running } })
+            {
+                return renewed;
+            }
+
             var writes = keys.Select(key => new WriteIntent(key.Key, _id, run.StartOrder, key.Operations, Anchor.Key)
             {
                 Identity = run.Identity,
                 MayRespondEarly = run.MayRespondEarly,
             });
-            var writing = steps.SendAllAsync(writes, run.Deadline, run.Transaction.MaxReadSizeBytes, run.Response);
-            var abort = await RenewDuringAsync(writing, proposerId);
-            var results = await writing;
+            var results = await steps.SendAllAsync(writes, run.Deadline, run.Transaction.MaxReadSizeBytes, run.Response);
             OperationResult? obstacle = null;
             foreach (var (key, result) in keys.Zip(results))
             {
@@ -102,37 +107,12 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
                 obstacle ??= obstacleOfKey;
             }
 
-            obstacle ??= abort;
             obstacle ??= await ReserveResponseAsync();
             if (obstacle is not null)
             {
                 return obstacle;
             }
         }
-
-        return null;
-    }
-
-    /// <summary>Renews the attempt until the work has ended, because the anchor cannot tell a slow coordinator from a dead one.</summary>
-    /// <returns>The result of a renewal that found the attempt aborted; null if there is none.</returns>
-    private async Task<OperationResult?> RenewDuringAsync(Task work, string proposerId)
-    {
-        do
-        {
-            await ResponseSignal.WaitForAsync(work, _renewalDueAt, node.TimeoutTimer);
-            if (_renewalDueAt.HasPassed(node.Time))
-            {
-                _renewalDueAt = Deadline.After(RenewalInterval, node.Time);
-                var renewed = await steps.SendAsync(new RenewAttempt(Anchor.Key, _id), run.Deadline);
-
-                // After a failover, another proposer responds "aborted" only because it does not know the attempt.
-                if (renewed.Step?.Outcome == StepOutcome.Aborted && renewed.Coordinator == proposerId)
-                {
-                    return renewed;
-                }
-            }
-        }
-        while (!work.IsCompleted && !run.Deadline.HasPassed(node.Time));
 
         return null;
     }

@@ -49,7 +49,8 @@ internal sealed class EmittedStates(int minKeys)
     internal bool MustReadChangedKey(Key key, PendingChange change) => change.Reason switch
     {
         ChangeReason.Renewal => false,
-        ChangeReason.Expiry => Find(key) is not { Coverage: ReplicaCoverage.All } last || !last.IncludesExpiryAt(change.ExpiredAtMs),
+        ChangeReason.Expiry =>
+            Find(key) is not { Tag: null, Coverage: ReplicaCoverage.All } last || last.Record.ExpiresAtMs != change.ExpiredAtMs,
         _ => change.RecordDigest == 0 || Find(key)?.Digest != change.RecordDigest,
     };
 

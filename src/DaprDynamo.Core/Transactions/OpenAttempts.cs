@@ -13,14 +13,30 @@ public enum AttemptState
     Aborted,
 }
 
+/// <summary>Who asks for the outcome of an attempt, which decides how long the attempt may have been silent.</summary>
+public enum Challenger
+{
+    /// <summary>An operation that the attempt blocks.</summary>
+    BlockedOperation,
+
+    /// <summary>A blocked transaction that is at least as old.</summary>
+    OlderTransaction,
+
+    /// <summary>The background recovery of proposals, for which no client waits.</summary>
+    Recovery,
+}
+
 /// <summary>
 /// The attempts that began under one ballot of their anchor. Only a running one can be decided, so an abort needs no write, and losing the
 /// ballot or this object aborts them all. Time affects only how long others wait. Not thread-safe.
 /// </summary>
 public sealed class OpenAttempts
 {
-    /// <summary>After this long without a renewal, anyone may abort an attempt.</summary>
+    /// <summary>After this long without progress, any operation that an attempt blocks may abort it.</summary>
     public static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(2);
+
+    /// <summary>The limit for an attempt that blocks nobody. It outlasts a request's default timeout, so a slow one can finish.</summary>
+    public static readonly TimeSpan MaxSilenceWithoutWaiters = TimeSpan.FromSeconds(6);
 
     /// <summary>How long a silent attempt is remembered, so that its coordinator learns that it had no effect.</summary>
     public static readonly TimeSpan Retention = TimeSpan.FromSeconds(10);
@@ -55,13 +71,19 @@ public sealed class OpenAttempts
     }
 
     /// <summary>
-    /// Aborts a running attempt that blocks an operation, if that belongs to an older transaction or the attempt is silent. Transactions
-    /// therefore wait only for older ones, which rules out deadlocks (wound-wait; Rosenkrantz, Stearns and Lewis, 1978).
+    /// Aborts a running attempt if it is silent, or blocks an older transaction. Transactions therefore wait only for older ones, which
+    /// rules out deadlocks (wound-wait; Rosenkrantz, Stearns and Lewis, 1978).
     /// </summary>
-    public void Challenge(ulong attemptId, bool isByOlder, TimeSpan now)
+    public void Challenge(ulong attemptId, Challenger challenger, TimeSpan now)
     {
+        var maxSilence = challenger switch
+        {
+            Challenger.OlderTransaction => TimeSpan.Zero,
+            Challenger.Recovery => MaxSilenceWithoutWaiters,
+            _ => MaxSilence,
+        };
         var entry = _entries.GetValueOrDefault(attemptId);
-        if (entry.State == AttemptState.Running && (isByOlder || now - entry.ProgressAt >= MaxSilence))
+        if (entry.State == AttemptState.Running && now - entry.ProgressAt >= maxSilence)
         {
             _entries[attemptId] = new(AttemptState.Aborted, now);
         }

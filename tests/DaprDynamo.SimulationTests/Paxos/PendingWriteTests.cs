@@ -230,10 +230,6 @@ public sealed class PendingWriteTests
         Assert.True(ballots[^1] > ballots[0]);
     }
 
-    private static OperationResult Overwrite(Scenario scenario, int? quorum = null) => scenario.Execute(
-        scenario.PreferenceList[0], WriteKey.Linearizable(Scenario.SomeKey, quorum, "pending"u8.ToArray(), Condition.None));
-
-    /// <summary>Crashes all nodes after a write's response, while it is only in their registers.</summary>
     [Fact]
     public void Duplicate_of_an_accepted_proposal_is_not_rejected_after_an_unconditional_write()
     {
@@ -248,9 +244,35 @@ public sealed class PendingWriteTests
 
         var response = scenario.Invoke(peer, node => node.Engine!.HandleAsync(accept, Deadline.Never, CancellationToken.None));
 
-        Assert.True(Assert.IsType<AcceptorResponse>(response).IsGranted);
+        Assert.False(response is AcceptorResponse { IsGranted: false });
     }
 
+    [Fact]
+    public void Duplicate_of_a_rejected_proposal_is_not_accepted_after_the_tombstone_fence_expires()
+    {
+        using var scenario = Scenario.Start(Engine with { TombstoneGraceMs = 2_000 }, nodes: 3);
+        var (proposer, peer) = (scenario.PreferenceList[0], scenario.PreferenceList[1]);
+        scenario.Put(proposer, "deleted", VersionVector.Empty, quorum: 3);
+        scenario.Delete(proposer);
+        scenario.RunUntil(() => scenario.Cluster.Nodes.All(node => Scenario.StoredAt(node).IsEmpty), "the tombstone is reaped");
+        scenario.Run(TimeSpan.FromSeconds(30));
+        var proposal = ProposalOf(new Ballot(1_000, 1), "value");
+        var clock = Assert.IsType<Pong>(Send(Ping.Instance)).Clock;
+        var accept = new AcceptRequest(Scenario.SomeKey, proposal, ProposalBasis.Of(DottedVersionVectorSet.Empty), clock);
+        Assert.False(Assert.IsType<AcceptorResponse>(Send(accept)).IsGranted);
+
+        scenario.Run(TimeSpan.FromSeconds(15));
+
+        Assert.False(Send(accept) is AcceptorResponse { IsGranted: true });
+
+        PeerResponse Send(PeerRequest request) => scenario.Invoke(peer, node => node.Engine!.HandleAsync(
+            request with { RingEpoch = scenario.Cluster.View.RingEpoch }, Deadline.Never, CancellationToken.None));
+    }
+
+    private static OperationResult Overwrite(Scenario scenario, int? quorum = null) => scenario.Execute(
+        scenario.PreferenceList[0], WriteKey.Linearizable(Scenario.SomeKey, quorum, "pending"u8.ToArray(), Condition.None));
+
+    /// <summary>Crashes all nodes after a write's response, while it is only in their registers.</summary>
     private static void AcknowledgeAndLosePower(Scenario scenario)
     {
         var proposer = scenario.PreferenceList[0];

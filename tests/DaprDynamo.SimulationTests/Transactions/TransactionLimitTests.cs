@@ -91,31 +91,21 @@ public sealed class TransactionLimitTests
         Assert.Equal((OperationStatus.Written, keys.Count), (result.Outcome.Status, proposals.Count));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Transaction_is_not_aborted_while_one_of_its_keys_is_slow(bool doesRenewalFailOver)
+    [Fact]
+    public void Recovery_leaves_a_transaction_alone_while_one_of_its_keys_is_slow()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var keys = scenario.SpreadKeys(3);
         var (olderAnchor, slowKey) = (Scenario.SomeKey, keys[2]);
         var olderId = scenario.Step(new BeginAttempt(olderAnchor)).Id;
         scenario.Lock(slowKey, "older", olderAnchor, olderId);
-        var attemptIds = new HashSet<ulong>();
-        scenario.Cluster.Network.OnRequestSending += (_, _, request) => attemptIds.UnionWith(
-            request.Unbundle().OfType<AcceptRequest>().Select(accept => accept.Proposal.Role?.AttemptId).OfType<ulong>());
-        var (anchorProposer, coordinator) = (scenario.ReplicasOf(keys[0])[0], scenario.ReplicasOf(keys[0])[1]);
-        var heal = scenario.Cluster.Network.Conditions.Block(
-            (_, to, request) => doesRenewalFailOver && to == anchorProposer.NodeId
-                && request is CoordinateOperation { Operation: RenewAttempt },
-            isUnreachable: true);
+        var attemptIds = RecordAttemptIds(scenario);
 
         var running =
-            scenario.Invoke(coordinator, node => Task.FromResult(TransactAsync(node, new([.. keys.Select(key => Put(key, "1"))]))));
-        for (var i = 0; i < 5; i++)
+            scenario.Invoke(scenario.AnyNode(), node => Task.FromResult(TransactAsync(node, new([.. keys.Select(key => Put(key, "1"))]))));
+        for (var i = 0; i < 4; i++)
         {
-            scenario.Run(OpenAttempts.MaxSilence * 0.4);
-            heal();
+            scenario.Run(OpenAttempts.MaxSilence / 2);
             scenario.Step(new RenewAttempt(olderAnchor, olderId));
         }
 
@@ -124,6 +114,57 @@ public sealed class TransactionLimitTests
 
         Assert.Single(attemptIds, id => id != olderId);
         Assert.Equal(["1", "1", "1"], scenario.ReadAll(keys));
+    }
+
+    [Fact]
+    public void Renewal_that_fails_over_does_not_abort_the_attempt()
+    {
+        using var scenario = Scenario.Start(Engine with { Capacity = new() { ConcurrentBatchOperations = 1 } }, nodes: 3);
+        var keys = scenario.SpreadKeys(3);
+        var replicas = scenario.ReplicasOf(keys[0]);
+        scenario.Cluster.Network.Conditions.Block(
+            (_, to, request) => to == replicas[0].NodeId && request is CoordinateOperation { Operation: RenewAttempt });
+        var attemptIds = RecordAttemptIds(scenario);
+
+        var result = scenario.Transact(replicas[1], new([.. keys.Select(key => Put(key, "1"))]));
+
+        Assert.Equal((OperationStatus.Written, 1), (result.Outcome.Status, attemptIds.Count));
+    }
+
+    [Fact]
+    public void Transaction_that_waits_for_the_response_memory_of_its_blocked_readers_succeeds()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var at = scenario.AnyNode();
+        var keys = scenario.SpreadKeys(3);
+        var large = new string('x', 1_000_000);
+        scenario.Transact(Put(keys[0], "small"), Put(keys[1], large), Put(keys[2], large));
+        scenario.Run(TimeSpan.FromSeconds(1));
+        var budget = scenario.Invoke(at, node => Task.FromResult(new MemoryBudget(8 << 20, 128 << 10, node.Clock!)));
+        for (var i = 0; i < 20; i++)
+        {
+            _ = scenario.Invoke(at, node => Task.FromResult(ReadRepeatedlyAsync(node)));
+        }
+
+        scenario.Run(TimeSpan.FromMilliseconds(200));
+        using var response = budget.CreateLease();
+        var transaction = new Transaction([Put(keys[0], "1"), Put(keys[1], "1"), Delete(keys[2])]) { MaxReadSizeBytes = 4 << 20 };
+
+        var result =
+            scenario.Invoke(at, node => node.Engine!.Keys.TransactAsync(transaction, response, Deadline.After(ClientTimeout, node.Clock!)));
+
+        Assert.Equal(OperationStatus.Written, result.Outcome.Status);
+
+        async Task ReadRepeatedlyAsync(SimulatedNode node)
+        {
+            var read = new ReadKey(keys[1], Quorum: null) { IsLinearizable = true };
+            while (true)
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(1), node.Clock!);
+                using var lease = budget.CreateLease();
+                await node.Engine!.Keys.ExecuteAsync(read, lease, Deadline.After(ClientTimeout, node.Clock!), default);
+            }
+        }
     }
 
     [Fact]
@@ -173,5 +214,14 @@ public sealed class TransactionLimitTests
         var outcome = scenario.Transact([.. scenario.SpreadKeys(2).Select(key => Put(key, "1"))]).Outcome;
 
         Assert.Equal((OperationStatus.QuorumNotReached, false), (outcome.Status, outcome.HadNoEffect));
+    }
+
+    /// <summary>Returns a set that receives the ID of each attempt that proposes an intent or a decision.</summary>
+    private static HashSet<ulong> RecordAttemptIds(Scenario scenario)
+    {
+        var attemptIds = new HashSet<ulong>();
+        scenario.Cluster.Network.OnRequestSending += (_, _, request) => attemptIds.UnionWith(
+            request.Unbundle().OfType<AcceptRequest>().Select(accept => accept.Proposal.Role?.AttemptId).OfType<ulong>());
+        return attemptIds;
     }
 }

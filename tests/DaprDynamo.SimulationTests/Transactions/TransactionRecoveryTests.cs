@@ -80,7 +80,7 @@ public sealed class TransactionRecoveryTests
         var attemptId = scenario.Step(new BeginAttempt(keys[0])).Id;
         var intentId = scenario.Lock(keys[1], "1", keys[0], attemptId);
         var heal = scenario.Cluster.Network.Conditions.Block((_, to, _) => to == first.NodeId, isUnreachable: true);
-        Assert.Equal(StepOutcome.Ended, scenario.Step(new AskOutcome(keys[0], attemptId, intentId, IsByOlder: false), second).Outcome);
+        Assert.Equal(StepOutcome.Ended, scenario.Step(new AskOutcome(keys[0], attemptId, intentId, Challenger.Recovery), second).Outcome);
         heal();
 
         var decided = scenario.Step(new Decide(keys[0], attemptId, 1, [Put(keys[0], "1")]) { Intents = [new(keys[1], intentId)] }, first);

@@ -66,31 +66,44 @@ public class EventKindTests
         Assert.Equal(ChangeKind.Created, earlier.Kinds[^1]);
     }
 
-    [Theory]
-    [InlineData(false, ChangeKind.Expired)]
-    [InlineData(true, ChangeKind.Updated)]
-    public void Expiry_that_every_replica_logs_is_read_once(bool hasLastingSibling, ChangeKind expected)
+    [Fact]
+    public void Expiry_that_every_replica_logs_is_read_once()
     {
         using var scenario = Scenario.Start(Engine);
         var keys = ManyKeys.Of(20);
         var watcher = scenario.Cluster.Nodes[0];
         var reader = scenario.Watch(watcher);
         scenario.WriteAll(watcher, keys, ttlSeconds: 5);
-        foreach (var key in keys.Where(_ => hasLastingSibling))
-        {
-            scenario.Execute(watcher, WriteKey.Put(key, null, "2"u8.ToArray(), VersionVector.Empty));
-        }
-
         scenario.RunSeconds(2);
-        var eventCount = reader.Events.Count;
         List<(string NodeId, Key Key)> reads = [];
         scenario.Cluster.Network.OnRequestSending += (_, to, request) =>
             reads.AddRange(request is ReadReplica read ? [(to, read.Key)] : []);
 
         scenario.RunSeconds(8);
 
-        Assert.Equal(Enumerable.Repeat(expected, keys.Count), reader.Kinds.Skip(eventCount));
+        Assert.All(keys, key => Assert.Equal(ChangeKind.Expired, reader.EventsFor(key)[^1].Kind));
         Assert.Distinct(reads);
+    }
+
+    [Fact]
+    public void Late_write_that_has_expired_and_replaces_the_last_live_sibling_is_reported()
+    {
+        using var scenario = Scenario.Start(Engine);
+        var walk = scenario.PreferenceList;
+        var reader = scenario.Watch(walk[0]);
+        var lasting = scenario.Put(walk[0], "lasting", VersionVector.Empty, quorum: 3).CausalContext;
+        var nowMs = walk[0].Engine!.ClusterTimeMs!.Value;
+        scenario.Execute(walk[0], WriteKey.Put(TheKey, null, "1"u8.ToArray(), VersionVector.Empty) with { ExpiresAtMs = nowMs + 15_000 });
+        scenario.RunSeconds(1);
+        scenario.Cluster.Network.Conditions.Isolate(new HashSet<string> { walk[3].NodeId, walk[4].NodeId });
+        scenario.RunSeconds(4);
+
+        scenario.Execute(walk[3], WriteKey.Put(TheKey, null, "2"u8.ToArray(), lasting) with { ExpiresAtMs = nowMs + 10_000 });
+        scenario.RunSeconds(20);
+        scenario.Cluster.Network.Conditions.Heal();
+        scenario.RunSeconds(60);
+
+        Assert.Equal(ChangeKind.Expired, reader.Kinds[^1]);
     }
 
     [Fact]

@@ -47,16 +47,18 @@ public class TransactionRuleTests
     }
 
     [Theory]
-    [InlineData(false, 2_999, AttemptState.Running)]
-    [InlineData(false, 3_000, AttemptState.Aborted)]
-    [InlineData(true, 1_000, AttemptState.Aborted)]
-    public void Attempt_is_aborted_by_an_older_transaction_or_after_silence(bool isByOlder, int atMs, AttemptState expected)
+    [InlineData(Challenger.BlockedOperation, 2_999, AttemptState.Running)]
+    [InlineData(Challenger.BlockedOperation, 3_000, AttemptState.Aborted)]
+    [InlineData(Challenger.Recovery, 6_999, AttemptState.Running)]
+    [InlineData(Challenger.Recovery, 7_000, AttemptState.Aborted)]
+    [InlineData(Challenger.OlderTransaction, 1_000, AttemptState.Aborted)]
+    public void Attempt_is_aborted_by_an_older_transaction_or_after_silence(Challenger challenger, int atMs, AttemptState expected)
     {
         var attempts = new OpenAttempts();
         attempts.Begin(1, TimeSpan.Zero);
         attempts.Renew(1, TimeSpan.FromSeconds(1));
 
-        attempts.Challenge(1, isByOlder, TimeSpan.FromMilliseconds(atMs));
+        attempts.Challenge(1, challenger, TimeSpan.FromMilliseconds(atMs));
         attempts.Renew(1, TimeSpan.FromMilliseconds(atMs));
 
         Assert.Equal(expected, attempts.StateOf(1));
@@ -71,7 +73,7 @@ public class TransactionRuleTests
         attempts.Close(2);
 
         attempts.Renew(1, OpenAttempts.Retention);
-        attempts.Challenge(2, isByOlder: true, OpenAttempts.Retention);
+        attempts.Challenge(2, Challenger.OlderTransaction, OpenAttempts.Retention);
 
         Assert.Equal((AttemptState.Unknown, AttemptState.Unknown, 0), (attempts.StateOf(1), attempts.StateOf(2), attempts.Count));
     }

@@ -181,7 +181,7 @@ internal sealed class MessageGenerator(ulong seed)
             RejectedNumber = Small(),
             MayRespondEarly = true,
         },
-        new AskOutcome(key, Number(), Number(), Flag()),
+        new AskOutcome(key, Number(), Number(), PickOne(Enum.GetValues<Challenger>())),
         new Resolve(key, Number(), Number(), Flag()),
         new ConfirmWrite(key),
     ];
