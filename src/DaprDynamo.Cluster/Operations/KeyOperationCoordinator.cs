@@ -98,7 +98,12 @@ internal sealed class KeyOperationCoordinator(
         }
 
         var outcome = await writes.WriteAsync(operation, (current, _) => new(current.Merge(renewed), found.CausalContext));
-        return ResultOf(outcome, OperationStatus.Found, found.CausalContext, renewed);
+        var result = ResultOf(outcome, OperationStatus.Found, found.CausalContext, renewed);
+
+        // The values come from the read, so a fallback that served it must not disappear from the result.
+        return result.Status == OperationStatus.Found
+            ? result with { Responders = [.. result.Responders.Union(found.Responders)] }
+            : result;
     }
 
     private async Task<OperationResult> ReportStoreFailuresAsync(RunningOperation operation, Func<Task<OperationResult>> change)

@@ -16,6 +16,23 @@ public class TimeToLiveTests
     private static readonly TimeSpan Years = TimeSpan.FromDays(1_000);
 
     [Fact]
+    public void Renewal_names_the_fallback_that_served_its_read()
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 5);
+        var walk = scenario.PreferenceList;
+        var nowMs = walk[0].Engine!.ClusterTimeMs!.Value;
+        var put = WriteKey.Put(Scenario.SomeKey, quorum: 3, "1"u8.ToArray(), VersionVector.Empty) with { ExpiresAtMs = nowMs + 60_000 };
+        scenario.Execute(walk[0], put);
+        scenario.Cluster.Network.Conditions.Block(
+            (_, to, request) => request is ReadReplica && (to == walk[1].NodeId || to == walk[2].NodeId), isUnreachable: true);
+
+        var renewed = scenario.Execute(walk[0], new ReadKey(Scenario.SomeKey, Quorum: null) { ExtendExpiryToMs = nowMs + 120_000 });
+
+        Assert.Equal(OperationStatus.Found, renewed.Status);
+        Assert.Contains(walk[3].NodeId, renewed.Responders);
+    }
+
+    [Fact]
     public void Value_is_not_found_on_any_node_after_its_TTL()
     {
         using var cluster = Scenario.Start(new StorageNodeOptions());
