@@ -248,7 +248,7 @@ public sealed class PendingWriteTests
     }
 
     [Fact]
-    public void Duplicate_of_a_rejected_proposal_is_not_accepted_after_the_tombstone_fence_expires()
+    public void Duplicate_of_a_rejected_proposal_is_not_accepted_after_the_fence_expires()
     {
         using var scenario = Scenario.Start(Engine with { TombstoneGraceMs = 2_000 }, nodes: 3);
         var (proposer, peer) = (scenario.PreferenceList[0], scenario.PreferenceList[1]);
