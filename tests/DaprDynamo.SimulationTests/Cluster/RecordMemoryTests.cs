@@ -262,9 +262,15 @@ public class RecordMemoryTests
     {
         var cluster = await LinkedCluster.StartAsync(
             nodes, nodeId => meterOf(nodeId).Wrap(new MemoryRecordStore(new PartitionSpace(16))), Options);
+        var engines = cluster.Stores.Keys.Select(nodeId => cluster[nodeId]).ToList();
+
+        // The meter cannot tell a test's requests from repairs, so let the first anti-entropy exchanges and the read repairs end.
+        await Poll.UntilAsync(
+            () => engines.TrueForAll(node => node.Admin.LatestExchanges.Count == nodes - 1), () => "The first exchanges did not end.");
         var large = new byte[ValueSizeBytes];
         var created = await ExecuteAsync(cluster, ForEachKey(key => WriteKey.Create(key, quorum: 3, large)), TestTimeout.Max);
         Assert.All(created, result => Assert.Equal(OperationStatus.Created, result.Status));
+        await Task.WhenAll(engines.Select(node => node.WhenIdleAsync())).WithTimeoutAsync();
         return cluster;
     }
 
