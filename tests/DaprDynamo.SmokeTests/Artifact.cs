@@ -61,7 +61,9 @@ internal static class Artifact
         await keys.Button("Create").ClickAsync();
 
         await Assertions.Expect(keys.Page.GetByRole(AriaRole.Region, new() { Name = "Value", Exact = true })).ToContainTextAsync("milk");
-        await Assertions.Expect(traces.Page.Locator(".trace-row").Filter(new() { HasText = "Created" })).ToContainTextAsync(key);
+
+        // On a busy machine, the portal hedges the write, and each request has a trace.
+        await Assertions.Expect(traces.Page.Locator(".trace-row").Filter(new() { HasText = "Created" }).First).ToContainTextAsync(key);
         keys.AssertNoErrors();
         traces.AssertNoErrors();
         return key;
