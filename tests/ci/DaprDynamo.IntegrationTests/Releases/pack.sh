@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Usage: pack.sh COMMIT [BUILDS]. Runs the programs of that commit, and stores the files that they write:
 # - the data folders of three nodes in COMMIT.tar.gz next to this script, for ReleasedFolderTests;
-# - the portal's history and the state store's settings in the test kit, for ReleasedHistoryTests and ReleasedSettingsTests.
-# BUILDS is a folder with existing builds of the commit: node, portal and state-store. The script needs curl and sqlite3.
+# - in the test kit: the portal's history, the state store's settings, a folder of backups, and data folders with unfinished transactions.
+# BUILDS is a folder with existing builds of the commit: node, portal, state-store and tool. The script needs curl and sqlite3.
 set -euo pipefail
 commit=$(git rev-parse --short=7 "$1")
 target=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)/$commit.tar.gz
@@ -22,13 +22,15 @@ if [ $# -lt 2 ]; then
         build DaprDynamo.Portal portal
         build DaprDynamo.StateStore state-store
     fi
+    if since d17789a; then build DaprDynamo.LocalCluster tool; fi
 fi
 
 port=17410
+data=$work/data
 start() { # ID NUMBER ZONE
     # With two replicas and three nodes, the third node stores hints for a replica that is down.
     dotnet "$builds/node/DaprDynamo.Node.dll" --urls "http://127.0.0.1:$((port + $2))" \
-        --Dynamo:NodeId="$1" --Dynamo:Zone="$3" --Dynamo:DataDirectory="$work/data/$1" \
+        --Dynamo:NodeId="$1" --Dynamo:Zone="$3" --Dynamo:DataDirectory="$data/$1" \
         --Dynamo:Partitions=16 --Dynamo:Replicas=2 --Dynamo:Seeds:0="http://127.0.0.1:$((port + 1))" >"$work/$1.log" 2>&1 &
     nodes[$1]=$!
     until curl -fs -o "$work/answer" "http://127.0.0.1:$((port + $2))/healthz/ready"; do kill -0 "${nodes[$1]}"; sleep 0.2; done
@@ -56,6 +58,7 @@ pack_history() {
     curl -sS -X DELETE "http://127.0.0.1:$((port + 1))/v1/rejected" -H 'Sec-Fetch-Site: cross-site'
     curl -sS "http://127.0.0.1:$((port + 1))/v1/plain/[0-4]?consistency=strong"
     for kind in {1..11}; do wait_for_history "$kind"; done
+    if since d17789a; then wait_for_history 12; fi
     kill -TERM "$portal"
     wait "$portal"
     tar -C "$work/history" -cf - history.db | gzip -9 >"$fixtures/history.tar.gz"
@@ -73,9 +76,39 @@ init_component() { # NAME FRAME
     printf %b "$2" | curl -fsS --http2-prior-knowledge --unix-socket "$work/sockets/daprdynamo.sock" --data-binary @- -o "$work/answer" \
         -H 'Content-Type: application/grpc' -H "x-component-instance: $1" http://localhost/dapr.proto.components.v1.StateStore/Init
 }
-start node-1 1 east
-start node-2 2 west
-start node-3 3 north
+pack_backups() {
+    local address=http://127.0.0.1:$((port + 1))
+    local tool=(dotnet "$builds/tool/DaprDynamo.LocalCluster.dll" backup "$work/backups" --keep 2 --address "$address")
+    mkdir "$work/backups"
+    "${tool[@]}" --prefix plain/
+    "${tool[@]}"
+    tar -C "$work/backups" -cf - . | gzip -9 >"$fixtures/backups.tar.gz"
+}
+transact() { # PREFIX COUNT
+    local operations
+    operations=$(for i in $(seq 0 $(($2 - 1))); do printf '{"create":"%s/%d","value":%d},' "$1" "$i" "$i"; done)
+    curl -s "http://127.0.0.1:$((port + 1))/v1" -H 'Content-Type: application/json' -H "Idempotency-Key: $1" \
+        -d "{\"atomic\":true,\"operations\":[${operations%,}]}" -o "$work/$1.answer" || true
+}
+pack_transactions() {
+    data=$work/transactions
+    start_all
+    # The first visible key shows that the decision is chosen. The frozen node then stalls the commits of its keys.
+    transact decided 500 &
+    until curl -fs -o "$work/answer" "http://127.0.0.1:$((port + 1))/v1/decided/1"; do kill -0 $!; done
+    kill -STOP "${nodes[node-3]}"
+    # These transactions cannot lock the keys of the frozen node. Those whose first key is on the other nodes lock the rest.
+    for number in {0..7}; do transact "undecided/$number" 20 & done
+    sleep 0.4
+    kill -9 "${nodes[@]}"
+    tar -C "$data" --exclude='*-shm' -cf - . | gzip -9 >"$fixtures/transactions.tar.gz"
+}
+start_all() {
+    start node-1 1 east
+    start node-2 2 west
+    start node-3 3 north
+}
+start_all
 
 for i in {0..19}; do call POST "plain/$i" "{\"value\":$i}"; done
 for i in {0..4}; do call POST "deleted/$i" "{\"value\":$i}"; call DELETE "deleted/$i"; done
@@ -101,11 +134,16 @@ if since 8ed23d1; then
     wait_for_history 8
 fi
 
+# Folders of backups, the portal's incidents and transactions exist since 0.4.0.
+if since d17789a; then pack_backups; fi
+
 kill -TERM "${nodes[node-3]}"
 wait "${nodes[node-3]}" || true
 if since 8ed23d1; then pack_history; fi
 for i in {0..19}; do call POST "hinted/$i" "{\"value\":$i}"; done
 # Kill the nodes, so that their write-ahead logs still contain records.
 kill -9 "${nodes[node-1]}" "${nodes[node-2]}"
-tar -C "$work/data" --exclude='*-shm' -cf - . | gzip -9 >"$target"
+tar -C "$data" --exclude='*-shm' -cf - . | gzip -9 >"$target"
+wait "${nodes[node-1]}" "${nodes[node-2]}" || true
+if since d17789a; then pack_transactions; fi
 ls -l "$target"
