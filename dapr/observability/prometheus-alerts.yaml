@@ -20,14 +20,10 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has not been ready for ten minutes. Its /healthz/ready gives the reason."
-      # The second operand covers nodes before release 0.4.0, which export only the histogram of key operations.
       - alert: DynamoRequestsFail
         expr: |
           sum by (job, namespace) (rate(dynamo_requests_total{dynamo_failed="true"}[5m]))
             / sum by (job, namespace) (rate(dynamo_requests_total[5m])) > 0.01
-          or sum by (job, namespace) (
-            rate(dynamo_request_duration_seconds_count{dynamo_outcome=~"QuorumNotReached|Overloaded|StoreFull|Failed|NotSupportedYet"}[5m])
-          ) / sum by (job, namespace) (rate(dynamo_request_duration_seconds_count[5m])) > 0.01
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -69,10 +65,9 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The p99 request latency is above 0.5 seconds.
-      # The second operand covers nodes before release 0.4.0, which export only the counter.
       - alert: DynamoRecordsLost
         expr: |
-          sum by (job, namespace) (dynamo_records_lost_unacknowledged or increase(dynamo_records_lost_total[10m])) > 0
+          sum by (job, namespace) (dynamo_records_lost_unacknowledged) > 0
         labels: {severity: critical}
         annotations:
           summary: A corrupt record could not be restored from any replica. Run 'daprdynamo lost-records'.

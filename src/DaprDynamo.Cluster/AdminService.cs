@@ -126,7 +126,7 @@ public sealed class AdminService
         return IsSuspect(nodeId) ? null : _statuses[nodeId];
     }
 
-    /// <summary>Returns a member's latest health report; null if it does not respond, or runs a release before 0.3.0.</summary>
+    /// <summary>Returns a member's latest health report; null if it does not respond.</summary>
     public NodeHealth? GetHealth(string nodeId)
     {
         if (nodeId == _node.SelfId)

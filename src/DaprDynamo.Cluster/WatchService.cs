@@ -5,7 +5,6 @@ using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Cluster.Watches;
-using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster;
@@ -48,9 +47,6 @@ public sealed class WatchService
         async Task<OperationResult?> ReadAsync(ReadKey read) =>
             await router.ExecuteAsync(read, Deadline.After(ReadTimeout, node.Time), CancellationToken.None);
     }
-
-    /// <summary>Whether all members run a release that supports watches.</summary>
-    public bool CanWatch => _node.Members.Current.AllMembersSupport(Feature.ManyKeys);
 
     /// <summary>Serves this node's change log.</summary>
     internal ChangeLogServer ChangeLogServer { get; }

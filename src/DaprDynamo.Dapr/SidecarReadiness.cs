@@ -60,7 +60,9 @@ public sealed class SidecarReadiness(
         }
     }
 
-    private async Task WaitUntilReadyAsync(CancellationToken stoppingToken)
+    /// <summary>Probes the sidecar until it is ready. A host can call this to send requests before its services have started.</summary>
+    /// <param name="stoppingToken">Cancels the wait.</param>
+    public async Task WaitUntilReadyAsync(CancellationToken stoppingToken)
     {
         long? loggedAt = null;
         while (true)

@@ -146,6 +146,7 @@ public static class NodeHost
         services.AddSingleton(provider => CreateClusterSettings(provider.GetRequiredService<NodeOptions>()));
         services.AddPeerTransport();
         services.AddSingleton<RecordStoreFactory>();
+        services.AddSingleton<UpgradePreflight>();
         services.AddSingleton<BoundAddress>();
         services.AddSingleton<RunningNode>();
         services.AddHostedService(provider => provider.GetRequiredService<RunningNode>());

@@ -97,6 +97,14 @@ public sealed class SqliteRecordStore : IRecordStore
         return Task.Run(() => SqliteStoreFactory.Open(options, space, time, logger), cancellationToken);
     }
 
+    /// <summary>Reads metadata from a data directory of any release, without opening the store or changing its data.</summary>
+    /// <param name="options">The store's location.</param>
+    /// <param name="name">The metadata's name.</param>
+    /// <param name="cancellationToken">Cancels the read before it begins.</param>
+    /// <returns>Null if there is no such value, or the database is unreadable. <see cref="OpenAsync"/> then reports the cause.</returns>
+    public static Task<byte[]?> PeekMetadataAsync(SqliteStoreOptions options, string name, CancellationToken cancellationToken) =>
+        Task.Run(() => SqliteStoreFactory.PeekMetadata(options, name), cancellationToken);
+
     /// <inheritdoc/>
     public ValueTask<StoredRecord?> ReadAsync(Key key, CancellationToken cancellationToken)
     {
@@ -236,6 +244,10 @@ public sealed class SqliteRecordStore : IRecordStore
         Volatile.Write(ref _generation, generation);
         return new(_components.DatabaseWriter.WriteAsync(session => session.WriteGeneration(generation), cancellationToken));
     }
+
+    /// <inheritdoc/>
+    public ValueTask FinalizeUpgradeAsync(CancellationToken cancellationToken) =>
+        new(_components.DatabaseWriter.WriteAsync(static session => session.FinalizeUpgrade(), cancellationToken));
 
     /// <inheritdoc/>
     public ValueTask<bool> IsFullAsync(CancellationToken cancellationToken) =>

@@ -107,6 +107,26 @@ internal static class SqliteStoreFactory
         }
     }
 
+    public static byte[]? PeekMetadata(SqliteStoreOptions options, string name)
+    {
+        var file = new SqliteFile(options);
+        if (!file.Exists)
+        {
+            return null;
+        }
+
+        try
+        {
+            using var connection = file.OpenReader();
+            using var metadata = new MetadataTable(connection, file.ExceptionFactory);
+            return metadata.Find(name);
+        }
+        catch (Exception unreadable) when (unreadable is SqliteException or StoreException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>
     /// Syncs the database files and their directory before anything is read, because a killed process may have left writes in the page
     /// cache only. The write-ahead log files are synced separately, during recovery.

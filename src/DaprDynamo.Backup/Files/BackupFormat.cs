@@ -6,7 +6,7 @@ namespace DaprDynamo.Backup.Files;
 /// <summary>
 /// The format of a backup file, which every later release must be able to read. The file is JSON Lines, compressed with gzip:
 /// <code>
-/// {"format":"daprdynamo-backup","version":1,"startedAt":"2030-01-31T12:00:00+00:00","prefix":"","release":"0.4.0","clusterId":"..."}
+/// {"format":"daprdynamo-backup","version":1,"startedAt":"2030-01-31T12:00:00+00:00","prefix":"","release":"0.5.0","clusterId":"..."}
 /// {"sha256":"..."}
 /// {"key":"a","value":1}
 /// {"key":"b","value":2}

@@ -43,7 +43,7 @@ internal sealed class ClusterBootstrapper(
         _seedsToContact = [.. SelectWithoutCluster(responses), .. discovered.Seeds.Skip(responses.Count)];
         if (responses.Select(pair => pair.Response).OfType<MembersSynced>().FirstOrDefault() is { } found)
         {
-            return await JoinAsync(found);
+            return await JoinAsync(found, stopping);
         }
 
         var seeds = responses[..discovered.Seeds.Count];
@@ -225,16 +225,26 @@ internal sealed class ClusterBootstrapper(
     /// <summary>Creates a cluster with this node as its only member.</summary>
     internal async Task CreateClusterAsync()
     {
-        var bootstrapRecord = node.Members.CreateNewMemberRecord(node.Members.Current) with { Replaces = null };
+        var bootstrapRecord = node.Members.CreateNewMemberRecord(node.Members.Current) with
+        {
+            Replaces = null,
+            NewestSupportedFeature = node.Members.Options.HoldsUpgrade ? Feature.Release5Held : Feature.Release5,
+        };
         var settings = node.Members.Options.Settings;
         var clusterId = $"{node.SelfId}-{random.NextInt64():x16}";
         await node.Members.AdoptClusterAsync(clusterId, [RingPlans.Bootstrap(settings.Space, settings.Quorum.Replicas, bootstrapRecord)]);
         node.Logger.LogInformation("{NodeId} created the cluster {Cluster}", node.SelfId, node.Members.Options.Settings.Name);
     }
 
-    private async Task<StepResult> JoinAsync(MembersSynced found)
+    private async Task<StepResult> JoinAsync(MembersSynced found, CancellationToken stopping)
     {
         var view = new ClusterView(node.Members.Options.Settings, found.Records);
+        var releases = await new ReleaseCheck(node.Members.Options, transport, node.Time).CheckAsync(view, stopping);
+        if (releases.IsDenied)
+        {
+            return WarnAndReportJoinBlocked(releases.Reason);
+        }
+
         var earlier = view.Members.GetValueOrDefault(node.SelfId);
         if (earlier is { IsInCluster: true } && earlier.Address != node.Members.Address && statuses[node.SelfId] is null)
         {
@@ -290,7 +300,7 @@ internal sealed class ClusterBootstrapper(
         {
             Address = node.Members.Address,
             Incarnation = RingPlans.IncarnationForRejoin(view.Members.Values, earlier),
-            NewestSupportedFeature = MemberRecord.NewestFeatureOfThisRelease,
+            NewestSupportedFeature = node.Members.FeatureToAnnounce(view),
         },
         { State: MemberState.Pending } earlier =>
             node.Members.CreateNewMemberRecord(view) with { RingChangeStepCount = earlier.RingChangeStepCount + 1 },

@@ -27,16 +27,15 @@ internal sealed class DiskWatermarkUpdater(
     internal Pong ExchangeWatermarks(Ping ping, Pong pong)
     {
         Watermarks.Observe(ping);
-        var remembered = Watermarks.GetRemembered(ping.SenderId);
 
         // Read this before the version, which must be later than the removal of the last hint, and than the loss of a corrupt record.
         var isUnsettled = Volatile.Read(ref _hintChangeCountWhenEmpty) != hints.ChangeCount || records.CorruptKeys.Count > 0;
         var version = Watermarks.GetVersionToReport(ping.SenderId, node.Members.OwnRecord);
         return pong with
         {
-            Status = pong.Status with { DiskWatermark = version.Watermark, RequesterDiskWatermark = remembered.Latest },
+            Status = pong.Status with { DiskWatermark = version.Watermark },
             DiskHistoryId = version.HistoryId,
-            Remembered = remembered,
+            Remembered = Watermarks.GetRemembered(ping.SenderId),
             StorageGeneration = node.Members.IsBackupCheckPending ? 0 : records.StorageGeneration,
             HasUnsettledWrites = isUnsettled,
             MayBeRolledBack =
@@ -84,11 +83,9 @@ internal sealed class DiskWatermarkUpdater(
         var lowest = ulong.MaxValue;
         foreach (var nodeId in node.Members.Current.MemberIds)
         {
-            // A member of an older release never reports what it has received.
-            var pong = statuses.LatestOf(nodeId);
-            if (nodeId != node.SelfId && pong is not { Remembered: null })
+            if (nodeId != node.SelfId)
             {
-                lowest = Math.Min(lowest, pong?.Remembered?.LatestReceived ?? 0);
+                lowest = Math.Min(lowest, statuses.LatestOf(nodeId)?.Remembered.LatestReceived ?? 0);
             }
         }
 

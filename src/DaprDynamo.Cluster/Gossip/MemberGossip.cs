@@ -27,6 +27,7 @@ internal sealed class MemberGossip(
 
     private static readonly TimeSpan TransportPollInterval = TimeSpan.FromMilliseconds(100);
 
+    private readonly UpgradeFinalizer _upgrade = new(node, statuses, detector);
     private long _initialSyncStartedAt = node.Time.GetTimestamp();
 
     /// <summary>Asks the seed nodes for the new addresses of members whose addresses have changed.</summary>
@@ -149,6 +150,7 @@ internal sealed class MemberGossip(
         try
         {
             await node.Members.FlushAsync();
+            await _upgrade.FinalizeIfDueAsync();
         }
         catch (StoreException)
         {
@@ -234,7 +236,11 @@ internal sealed class MemberGossip(
         // Compute the cluster time now. A node that has just created its cluster needs it for its first request, which may come before the
         // next heartbeat round.
         node.UpdateClusterTime();
-        var synced = view.MemberIds.Where(nodeId => nodeId == node.SelfId || sync.HasSyncedWith(nodeId)).ToList();
+
+        // After all nodes were stopped for an upgrade, a member is of no use until it has announced its new release.
+        var synced = view.MemberIds
+            .Where(nodeId => nodeId == node.SelfId || (sync.HasSyncedWith(nodeId) && view.Upgrade.IsCompatible(view.Members[nodeId])))
+            .ToList();
         var isKnownToPeers = own.State != MemberState.New || view.MemberIds.Except(synced).All(detector.IsSuspect);
         HasCompletedInitialSync = synced.Count * 2 > view.MemberIds.Length && isKnownToPeers;
         if (!HasCompletedInitialSync

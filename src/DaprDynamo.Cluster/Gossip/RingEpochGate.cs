@@ -19,6 +19,7 @@ namespace DaprDynamo.Cluster.Gossip;
 /// <item>A sender that has left the cluster, unless it is just finishing a client's request. It could resurrect values that were deleted
 /// after it left.</item>
 /// <item>An unknown sender. It may belong to a different cluster.</item>
+/// <item>A sender whose release is incompatible. It may still gossip, because that is how it announces its upgrade.</item>
 /// <item>A request for stored records while the <see cref="RestoredBackupCheck"/> is pending.</item>
 /// </list>
 /// </summary>
@@ -37,6 +38,11 @@ internal sealed class RingEpochGate(IMembership membership, RingEpochTracker epo
         if (needsMembership && sender is not { IsInCluster: true } && !IsFinalRequestOfDepartedNode(sender, request, view))
         {
             return new PeerFailure(PeerFailureKind.StaleView, $"{membership.SelfId} does not recognize {request.SenderId} as a member.");
+        }
+
+        if (needsMembership && !view.Upgrade.IsCompatible(sender!))
+        {
+            return new PeerFailure(PeerFailureKind.Refused, IncompatibleRelease.Describe(sender!));
         }
 
         if (backupCheck.Check(request) is { } rejection)

@@ -28,7 +28,7 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
     /// null if the peer did not answer.
     /// </summary>
     internal static PeerSafety EvaluatePeer(ClusterView view, string nodeId, Pong? response) =>
-        EvaluateHealth(view, nodeId, response) with { SuspectIds = response?.Health?.SuspectIds };
+        EvaluateHealth(view, nodeId, response) with { SuspectIds = response?.Health.SuspectIds };
 
     /// <summary>
     /// Decides from this node's membership state alone whether the node can safely be stopped. Returns null if that state is not enough to
@@ -80,8 +80,6 @@ internal sealed class StopRules(ClusterView view, string selfId, IReadOnlyDictio
     private static PeerSafety EvaluateHealth(ClusterView view, string nodeId, Pong? response) => response switch
     {
         null => new(Safety.Unsafe, $"{nodeId} is not responding."),
-        { Health: null } => new(
-            Safety.Unknown, $"{nodeId} runs a release older than 0.3.0, so it cannot report whether its data is complete."),
         { Health.Disk: DiskState.Full } => new(Safety.Unsafe, $"The disk of {nodeId} is full."),
         { Health.IsDiskFaulty: true } => new(Safety.Unsafe, $"The disk of {nodeId} is stalled or failing."),
         { Health.IsRefilling: true } => new(Safety.Unsafe, $"{nodeId} lost its data and is still copying it from the other replicas."),

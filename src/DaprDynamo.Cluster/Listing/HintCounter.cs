@@ -3,7 +3,6 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
-using DaprDynamo.Core.Membership;
 
 namespace DaprDynamo.Cluster.Listing;
 
@@ -19,15 +18,13 @@ internal sealed class HintCounter(
     internal async Task<PendingHintCount> CountInClusterAsync(Deadline deadline, CancellationToken cancellationToken)
     {
         var view = node.Members.Current;
-        var asked = view.MemberIds.RemoveAll(nodeId => view.Members[nodeId].NewestSupportedFeature < Feature.Backups);
-        var responses = await Task.WhenAll(asked.Select(nodeId => nodeId == node.SelfId
+        var responses = await Task.WhenAll(view.MemberIds.Select(nodeId => nodeId == node.SelfId
             ? CountLocallyAsync()
             : replicas.WaitUntilSuspectAsync(
                 nodeId, replicas.RequestAsync(view, nodeId, new CountHints(), deadline, cancellationToken), detector.MaxHedgeDelay)));
         return new PendingHintCount(
             responses.OfType<HintsCounted>().Sum(static response => response.Count),
-            [.. asked.Where((_, index) => responses[index] is not HintsCounted)],
-            [.. view.MemberIds.Except(asked, StringComparer.Ordinal)])
+            [.. view.MemberIds.Where((_, index) => responses[index] is not HintsCounted)])
         {
             LostRecords = responses.OfType<HintsCounted>().Sum(static response => response.LostRecords),
         };

@@ -24,8 +24,7 @@ public sealed class ClusterView
         ChangingMembers = [.. Members.Values.Where(member => member.RingChangePhase != ChangePhase.None)];
         RingEpoch = Members.Values.Aggregate(0UL, (sum, member) => sum + member.RingChangeStepCount);
         MembershipDigest = ComputeDigest(Members.Values);
-        NewestCommonFeature =
-            MemberIds.Min(nodeId => (Feature?)Members[nodeId].NewestSupportedFeature) ?? MemberRecord.NewestFeatureOfThisRelease;
+        Upgrade = UpgradeState.Of([.. Members.Values]);
         _writeGroups = [.. Enumerable.Range(0, settings.Space.Count).Select(ComputeWriteGroups)];
     }
 
@@ -58,6 +57,9 @@ public sealed class ClusterView
     /// differ.
     /// </summary>
     public ulong MembershipDigest { get; }
+
+    /// <summary>How far the upgrade from the previous release has come.</summary>
+    public UpgradeState Upgrade { get; }
 
     /// <summary>Returns a key's replicas, primary first, and the fallback members that replace unreachable replicas.</summary>
     public PreferenceList PreferenceListOf(Key key) => ReadPlacement.PreferenceListOf(Settings.Space.PartitionOf(key));
@@ -97,22 +99,7 @@ public sealed class ClusterView
     /// Returns whether every member supports a feature, including members that are down. A node may store or send data that needs the
     /// feature only if this is true.
     /// </summary>
-    public bool AllMembersSupport(Feature feature) => NewestCommonFeature >= feature;
-
-    /// <summary>The newest feature for which <see cref="AllMembersSupport"/> is true.</summary>
-    internal Feature NewestCommonFeature { get; }
-
-    /// <summary>
-    /// Returns whether a joining node runs an older release than every member of the ring, so that it might be unable to read their data.
-    /// Other nodes that wait to join do not count. Otherwise two old nodes that start together would admit each other.
-    /// </summary>
-    internal bool IsReleaseTooOldToJoin(MemberRecord joiner)
-    {
-        var newestFeatureOfRing = Members.Values
-            .Where(member => member is { IsInCluster: true, State: not MemberState.New } && member.NodeId != joiner.NodeId)
-            .Min(member => (Feature?)member.NewestSupportedFeature);
-        return joiner.NewestSupportedFeature < newestFeatureOfRing;
-    }
+    public bool AllMembersSupport(Feature feature) => Upgrade.CommonFeature >= feature;
 
     /// <summary>Returns whether both views route all reads and writes to the same members.</summary>
     internal bool HasSameRingAs(ClusterView other) => ReferenceEquals(Ring, other.Ring)

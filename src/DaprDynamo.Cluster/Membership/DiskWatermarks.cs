@@ -128,7 +128,7 @@ internal sealed class DiskWatermarks
     internal void Observe(string nodeId, Pong pong, MemberRecord? self)
     {
         var reported = pong.Status.DiskWatermark;
-        var remembered = pong.Remembered ?? new(pong.Status.RequesterDiskWatermark, []);
+        var remembered = pong.Remembered;
         lock (_lock)
         {
             var peer = GetRemembered(nodeId);

@@ -153,7 +153,7 @@ internal sealed class MemberTable : IMembership
         var newcomer = new MemberRecord(SelfId, Address, Options.Zone, MemberState.New, Incarnation: 1, Version: 0, [])
         {
             Replaces = Options.ReplacedNodeId,
-            NewestSupportedFeature = MemberRecord.NewestFeatureOfThisRelease,
+            NewestSupportedFeature = FeatureToAnnounce(view),
         };
         return view.Members.GetValueOrDefault(SelfId) is not { } earlier ? newcomer.WithNextVersion() : newcomer with
         {
@@ -162,6 +162,8 @@ internal sealed class MemberTable : IMembership
             RingChangeStepCount = earlier.RingChangeStepCount,
         };
     }
+
+    internal Feature FeatureToAnnounce(ClusterView view) => view.Upgrade.FeatureToAnnounce(Options.HoldsUpgrade);
 
     /// <summary>Merges records received from peers. They take effect even if they cannot be persisted yet.</summary>
     /// <returns>Whether the view changed.</returns>
@@ -192,9 +194,7 @@ internal sealed class MemberTable : IMembership
         {
             await _updateLock.RunAsync(async () =>
             {
-                var view = _current;
-                await SavedMembership.WriteAsync(_store, SelfId, ClusterId!, view.Members.Values, MayRejoin);
-                _persistedView = view;
+                await PersistAsync(_current, ClusterId!);
                 return true;
             });
         }
@@ -216,8 +216,8 @@ internal sealed class MemberTable : IMembership
         // Publish this node's current address and supported features in its member record. Leave the zone unchanged, because replica
         // placement depends on it. To change its zone, a member must leave and rejoin.
         await UpdateMembersAsync(view => view.Members.GetValueOrDefault(SelfId) is { IsRemoved: false } own
-            && (IsRestart || own.Address != Address || own.NewestSupportedFeature != MemberRecord.NewestFeatureOfThisRelease)
-            ? [own.WithNextVersion() with { Address = Address, NewestSupportedFeature = MemberRecord.NewestFeatureOfThisRelease }]
+            && (IsRestart || own.Address != Address || own.NewestSupportedFeature != FeatureToAnnounce(view))
+            ? [own.WithNextVersion() with { Address = Address, NewestSupportedFeature = FeatureToAnnounce(view) }]
             : []);
         await UpdateMembersAsync(view => view.Members.GetValueOrDefault(SelfId) is { State: MemberState.New } newcomer
             && newcomer.Replaces != Options.ReplacedNodeId
@@ -240,8 +240,7 @@ internal sealed class MemberTable : IMembership
                 "The member list cannot be changed before the node has joined a cluster.");
             try
             {
-                await SavedMembership.WriteAsync(_store, SelfId, effectiveClusterId, view.Members.Values, MayRejoin);
-                _persistedView = view;
+                await PersistAsync(view, effectiveClusterId);
             }
             catch (StoreException failure) when (!mustPersist)
             {
@@ -259,6 +258,20 @@ internal sealed class MemberTable : IMembership
 
         return isChanged;
     }
+
+    private async Task PersistAsync(ClusterView view, string clusterId)
+    {
+        // Mark the store first, because peers send new formats as soon as this node's record allows it.
+        if (HasFinalUpgrade(view) && !HasFinalUpgrade(_persistedView))
+        {
+            await _store.FinalizeUpgradeAsync(CancellationToken.None);
+        }
+
+        await SavedMembership.WriteAsync(_store, SelfId, clusterId, view.Members.Values, MayRejoin);
+        _persistedView = view;
+    }
+
+    private bool HasFinalUpgrade(ClusterView view) => view.Members.GetValueOrDefault(SelfId)?.NewestSupportedFeature >= Feature.Release5;
 
     /// <summary>
     /// Ensures that the ring epoch never decreases, and that it increases whenever the ring changes, because requests and transfers detect

@@ -23,6 +23,9 @@ public sealed record MembershipOptions
     /// <summary>The ID of the dead member whose tokens this node takes over when it joins; null for an ordinary join.</summary>
     public string? ReplacedNodeId { get; init; }
 
+    /// <summary>Whether the node keeps the upgrade from becoming final; see <see cref="UpgradeState"/>.</summary>
+    public bool HoldsUpgrade { get; init; }
+
     /// <summary>
     /// The members of a predefined cluster, which a node with an empty store adopts instead of using discovery; null to use discovery.
     /// </summary>

@@ -12,7 +12,7 @@ namespace DaprDynamo.Cluster.Membership;
 /// </param>
 internal sealed record SavedMembership(string SelfId, string ClusterId, IReadOnlyList<MemberRecord> Members, bool MayRejoin)
 {
-    private const string MetadataName = "membership";
+    internal const string MetadataName = "membership";
 
     /// <summary>Reads the membership state that the node saved before it last stopped.</summary>
     /// <param name="selfId">This node's ID. The old format does not record which node saved the state, so this ID is assumed for
@@ -20,11 +20,12 @@ internal sealed record SavedMembership(string SelfId, string ClusterId, IReadOnl
     /// <returns>The state; null if none was saved.</returns>
     internal static async Task<SavedMembership?> ReadAsync(IRecordStore store, string selfId, CancellationToken cancellationToken)
     {
-        if (await store.ReadMetadataAsync(MetadataName, cancellationToken) is not { } saved)
-        {
-            return null;
-        }
+        var saved = await store.ReadMetadataAsync(MetadataName, cancellationToken);
+        return saved is null ? null : Decode(saved, selfId);
+    }
 
+    internal static SavedMembership Decode(byte[] saved, string selfId)
+    {
         using var reader = new BinaryReader(new MemoryStream(saved), Encoding.UTF8);
         var ownerId = UsesCurrentFormat(saved) ? reader.ReadString() : selfId;
         var clusterId = reader.ReadString();

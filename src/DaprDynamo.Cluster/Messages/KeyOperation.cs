@@ -15,9 +15,6 @@ public abstract record KeyOperation(Key Key, int? Quorum)
     /// </summary>
     public bool IsLinearizable { get; init; }
 
-    /// <summary>Whether the operation sets or extends an expiry. That requires all members to support expiry.</summary>
-    public bool SetsExpiry => this is WriteKey { ExpiresAtMs: not 0 } or ReadKey { ExtendExpiryToMs: not 0 };
-
     /// <summary>Whether the operation is read-only. A read that extends an expiry is not.</summary>
     public bool IsRead => this is ReadKey { ExtendExpiryToMs: 0 };
 
@@ -76,10 +73,7 @@ public sealed record WriteKey(Key Key, int? Quorum, ReadOnlyMemory<byte>? Value,
     /// <summary>Whether the new value inherits the expiry of the values that it replaces. The key must then have a value.</summary>
     public bool KeepsExpiry { get; init; }
 
-    /// <summary>
-    /// The values that a linearizable write stores in addition to <see cref="Value"/>, as its siblings. All members must support
-    /// <see cref="Core.Membership.Feature.Backups"/>, because an older release would store only the first value.
-    /// </summary>
+    /// <summary>The values that a linearizable write stores in addition to <see cref="Value"/>, as its siblings.</summary>
     public ImmutableArray<FurtherSibling> FurtherSiblings { get; init; } = [];
 
     /// <summary>Writes the key's first value.</summary>

@@ -16,19 +16,14 @@ public sealed record MemberStatus(
     ulong ViewDigest, ulong OldestActiveEpoch, ulong LastTransferredRingEpoch, ulong PersistedEpoch, TransferProgress Transfer)
 {
     /// <summary>
-    /// A counter that the node increments and persists while its data changes; 0 from older releases. If it is lower than the value that a
-    /// peer remembers, the node's data directory was restored from a backup.
+    /// A counter that the node increments and persists while its data changes. If it is lower than the value that a peer remembers,
+    /// the node's data directory was restored from a backup.
     /// </summary>
     public ulong DiskWatermark { get; init; }
 
     /// <summary>
-    /// The highest rollback-detection counter (<see cref="DiskWatermark"/>) that the responder has received from the requester; 0 for none.
-    /// </summary>
-    public ulong RequesterDiskWatermark { get; init; }
-
-    /// <summary>
     /// The number of the node's partitions that may lack committed writes, because it has copied them from too few of their previous
-    /// owners. Older releases always report 0.
+    /// owners.
     /// </summary>
     public int IncompletePartitionCount { get; init; }
 

@@ -10,10 +10,14 @@ namespace DaprDynamo.Cluster.Messages;
 /// <param name="HasHintsForSender">Whether it stores hints for the node that sent the heartbeat.</param>
 public sealed record NodeHealth(DiskState Disk, bool IsReady, bool IsCatchingUp, bool IsRefilling, bool HasHintsForSender)
 {
+    /// <summary>The health that is assumed for a response without a report.</summary>
+    internal static readonly NodeHealth NotReady =
+        new(DiskState.Healthy, IsReady: false, IsCatchingUp: false, IsRefilling: false, HasHintsForSender: false);
+
     /// <summary>The members that do not respond to the node. They let a third node find a broken link between two others.</summary>
     public ImmutableArray<string> SuspectIds { get; init; } = [];
 
-    /// <summary>What the node's join or other ring change is waiting for; null if it is not waiting, or runs release 0.3.0.</summary>
+    /// <summary>What the node's join or other ring change is waiting for; null if it is not waiting.</summary>
     public string? RingChangeWaitReason { get; init; }
 
     /// <summary>Whether the disk is stalled or failing, so that other replicas should coordinate the node's keys.</summary>

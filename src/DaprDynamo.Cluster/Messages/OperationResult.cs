@@ -97,7 +97,7 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator)
 
     /// <summary>
     /// Whether the status is <see cref="OperationStatus.NotServing"/> because the result depends on whether a value has expired, and the
-    /// coordinator does not know the cluster time. It is a flag because release 0.2.0 could not handle a new status.
+    /// coordinator does not know the cluster time.
     /// </summary>
     public bool IsClusterTimeUnknown { get; init; }
 

@@ -3,10 +3,7 @@ using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Messages;
 
-/// <summary>
-/// What a change log entry says about its key. The numbers are sent between nodes and must not change. The value 2 is reserved: release
-/// 0.2.0 sets it on entries caused by repairs, which lets its streams skip them.
-/// </summary>
+/// <summary>What a change log entry says about its key. The numbers are sent between nodes and must not change; 2 is retired.</summary>
 [Flags]
 internal enum ChangeTraits
 {
@@ -19,10 +16,10 @@ internal enum ChangeTraits
     /// <summary>A value has expired.</summary>
     IsExpiry = 4,
 
-    /// <summary>The key has a value after the change. Release 0.2.0 never sets this flag.</summary>
+    /// <summary>The key has a value after the change.</summary>
     HasValue = 8,
 
-    /// <summary>The change only extended a TTL. Release 0.2.0 never sets this flag.</summary>
+    /// <summary>The change only extended a TTL.</summary>
     IsRenewal = 16,
 }
 

@@ -23,7 +23,7 @@ internal sealed record PrepareRequest(Key Key, Ballot Ballot)
 
     /// <summary>
     /// For a read without a ballot: a summary of the record that the proposer already has. The acceptor returns its own record only if that
-    /// contains a write or delete that the summary lacks. If null, the record is always returned, as in release 0.2.0.
+    /// contains a write or delete that the summary lacks. If null, the record is always returned.
     /// </summary>
     public ProposalBasis? ProposerRecordSummary { get; init; }
 }
@@ -69,7 +69,7 @@ internal sealed record PullReceipts(int Partition, ulong AfterPosition, ulong Af
 
 /// <summary>
 /// Asks a replica to merge the Paxos state of a <see cref="KeyStates"/>, whose records it has already confirmed. The response is
-/// <see cref="ReplicaMerged"/>. Release 0.3.0 stores only the receipts.
+/// <see cref="ReplicaMerged"/>.
 /// </summary>
 /// <param name="States">The state. Its records are not sent.</param>
 internal sealed record PushPaxosState(KeyStates States) : PeerRequest(maxEpochLag: 0, readsStoredData: true);

@@ -5,16 +5,10 @@ namespace DaprDynamo.Cluster.Messages;
 /// <param name="Detail">A message for the log.</param>
 public sealed record PeerFailure(PeerFailureKind Kind, string Detail) : PeerResponse
 {
-    /// <summary>
-    /// Whether the requested record is corrupt on the peer's disk. Always false if the peer runs an older release that does not report
-    /// this.
-    /// </summary>
+    /// <summary>Whether the requested record is corrupt on the peer's disk.</summary>
     public bool IsCorrupt { get; init; }
 
-    /// <summary>
-    /// Whether the corrupt data is the key's Paxos state rather than its stored values. Always false if the peer runs a release before
-    /// 0.3.0.
-    /// </summary>
+    /// <summary>Whether the corrupt data is the key's Paxos state rather than its stored values.</summary>
     public bool IsRegisterCorrupt { get; init; }
 
     /// <summary>

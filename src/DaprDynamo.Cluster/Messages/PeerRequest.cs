@@ -41,7 +41,6 @@ public abstract record PeerRequest
     /// <summary>
     /// The size of the largest record for which the sender has memory; 0 if it states none. If the key's record is larger, the receiver of
     /// a read, a prepare or a forwarded operation returns only its size. The receiver of any other request reserves this much memory first.
-    /// Releases before 0.4.0 skip the field and never send it, so each request negotiates this by itself.
     /// </summary>
     internal int MaxRecordSizeBytes { get; init; }
 
@@ -148,9 +147,6 @@ public abstract record PeerRequest
             })
             ?? VariantField(ref f, 22, m as CommitRequest, (ref f, m) => new(
                 f.Key(1, m?.Key), CoreTypeCodecs.Proposal(ref f, 2, m?.Proposal), f.PeerClockReading(3, m?.ReceiverClockReading)))
-
-            // Encode a forwarded linearizable operation as its own message kind. An older release then rejects it as unknown, instead of
-            // executing it as an ordinary quorum write.
             ?? VariantField(ref f, 23, m is CoordinateOperation { Operation: not TransactionStep } single ? single : null, (ref f, m) =>
                 new(
                     LinearizableOperationFields(ref f, m?.Operation),
@@ -251,13 +247,14 @@ public abstract record PeerRequest
         var isDelete = f.Flag(1, m is { Value: null });
         var value = f.Bytes(2, m?.Value);
         var expected = CoreTypeCodecs.Condition(ref f, m?.Expected);
-        var legacyId = f.Fixed64(6, m?.IdempotencyIdentity.LegacyId);
+        var id = f.Fixed64(6, m?.IdempotencyIdentity.Id);
         var expiresAtMs = f.Number(7, m?.ExpiresAtMs);
         var keepsExpiry = f.Flag(8, m?.KeepsExpiry);
 
-        // A message without the current ID has only the legacy one; see LegacyReceipts.
-        var id = f.Fixed64(9, m?.IdempotencyIdentity.Id == legacyId ? 0 : m?.IdempotencyIdentity.Id);
-        var request = new RequestIdentity(id == 0 ? legacyId : id, (uint)f.Number(10, (ulong?)m?.IdempotencyIdentity.Fingerprint), legacyId)
+        // Release 0.4.0 sends the ID in field 9, and another one in field 6. It takes field 6 as the ID if field 9 is absent.
+        var idOfRelease4 = f.Fixed64(9, 0);
+        var fingerprint = (uint)f.Number(10, (ulong?)m?.IdempotencyIdentity.Fingerprint);
+        var request = new RequestIdentity(idOfRelease4 == 0 ? id : idOfRelease4, fingerprint)
         {
             IdenticalOperationsGroupId = f.Fixed64(11, m?.IdempotencyIdentity.IdenticalOperationsGroupId),
             AlternateRequestId = f.Fixed64(12, m?.IdempotencyIdentity.AlternateRequestId),

@@ -62,7 +62,7 @@ public sealed record Ping() : PeerRequest(RequestPriority.Heartbeat, allowsNonMe
     /// <summary>A heartbeat without watermarks.</summary>
     public static readonly Ping Instance = new();
 
-    /// <summary>What the sender remembers of the receiver's disk; null from releases before 0.4.0.</summary>
+    /// <summary>What the sender remembers of the receiver's disk; null if the sender has not started as a member.</summary>
     internal RememberedWatermarks? Remembered { get; init; }
 }
 
@@ -143,8 +143,8 @@ internal sealed record BeginRebalance : PeerRequest
 internal sealed record PullRecords(int Partition, Key? After) : PeerRequest(maxEpochLag: 0, readsStoredData: true)
 {
     /// <summary>
-    /// Whether the receiver should skip corrupt records, and mark its response as incomplete. If false, and in older releases, a corrupt
-    /// record fails the request.
+    /// Whether the receiver should skip corrupt records, and mark its response as incomplete. If false, a corrupt record fails
+    /// the request.
     /// </summary>
     public bool SkipsCorrupt { get; init; }
 }
@@ -156,12 +156,10 @@ internal sealed record PullRecords(int Partition, Key? After) : PeerRequest(maxE
 internal sealed record ListKeys(ImmutableArray<int> Partitions, Key? Prefix, Key? After, int Limit)
     : PeerRequest(maxEpochLag: 1, readsStoredData: true);
 
-/// <summary>Asks how many hints the receiver stores. The receiver must support <see cref="Feature.Backups"/>.</summary>
+/// <summary>Asks how many hints the receiver stores.</summary>
 internal sealed record CountHints() : PeerRequest(readsStoredData: true);
 
-/// <summary>
-/// Several requests in one message, each handled as if it had arrived alone. The receiver must support <see cref="Feature.ManyKeys"/>.
-/// </summary>
+/// <summary>Several requests in one message, each handled as if it had arrived alone.</summary>
 /// <param name="Requests">The requests, none of them another bundle.</param>
 internal sealed record RequestBundle(ImmutableArray<PeerRequest> Requests) : PeerRequest(RequestPriority.Client, allowsNonMembers: true);
 

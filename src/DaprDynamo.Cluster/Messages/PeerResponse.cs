@@ -45,14 +45,15 @@ public abstract record PeerResponse
         ?? VariantField(ref f, 5, m as Pong, (ref f, m) => new(f.PeerClockReading(1, m?.Clock), MemberStatusFields(ref f, m?.Status))
         {
             WallClockUnixMs = f.Number(14, m?.WallClockUnixMs),
-            Health = f.LengthDelimitedField(15, m?.Health, NodeHealthFields),
-            Remembered = f.LengthDelimitedField(20, m?.Remembered, RememberedWatermarks.Fields),
+            Health = f.LengthDelimitedField(15, m?.Health, NodeHealthFields) ?? NodeHealth.NotReady,
+            Remembered = f.LengthDelimitedField(20, m?.Remembered, RememberedWatermarks.Fields) ?? RememberedWatermarks.None,
             StorageGeneration = f.Fixed64(21, m?.StorageGeneration),
             HasUnsettledWrites = f.Flag(22, m?.HasUnsettledWrites),
             UrgentWatermark = f.Number(23, m?.UrgentWatermark),
             DiskHistoryId = f.Fixed64(24, m?.DiskHistoryId),
             MayBeRolledBack = f.Flag(25, m?.MayBeRolledBack),
             BlocksRequesterRecords = f.Flag(26, m?.BlocksRequesterRecords),
+            IsUpgraded = f.Flag(27, m?.IsUpgraded),
         })
         ?? VariantField(ref f, 6, m as RootsCompared, (ref f, m) =>
             new(f.List(1, m?.Different, PartitionLeavesFields), f.PackedIntegers(2, m?.NotReady)))
@@ -139,6 +140,7 @@ public abstract record PeerResponse
     internal static KeyValuePair<Key, Register> KeyedRegisterFields(ref FieldCodec f, KeyValuePair<Key, Register> m) =>
         new(f.Key(1, m.Key), f.Register(2, m.Value));
 
+    // Field 11 is retired: it repeated a watermark of Pong.Remembered.
     private static MemberStatus MemberStatusFields(ref FieldCodec f, MemberStatus? m) => new(
         ViewDigest: f.Fixed64(2, m?.ViewDigest),
         OldestActiveEpoch: f.Number(3, m?.OldestActiveEpoch),
@@ -151,7 +153,6 @@ public abstract record PeerResponse
         PersistedEpoch: f.Number(9, m?.PersistedEpoch))
     {
         DiskWatermark = f.Number(10, m?.DiskWatermark),
-        RequesterDiskWatermark = f.Number(11, m?.RequesterDiskWatermark),
         IncompletePartitionCount = f.Number(12, m?.IncompletePartitionCount),
         PreviousOwnersToCopyFrom = f.List(13, m?.PreviousOwnersToCopyFrom, CoreTypeCodecs.Text),
     };

@@ -90,16 +90,19 @@ internal sealed record ResponseBundle(ImmutableArray<PeerResponse> Responses, Im
 /// <param name="Status">The responder's progress in ring changes.</param>
 internal sealed record Pong(ClockEcho Clock, MemberStatus Status) : PeerResponse
 {
-    /// <summary>The responder's wall-clock time, in milliseconds since 1970; 0 from older releases.</summary>
+    /// <summary>The responder's wall-clock time, in milliseconds since 1970.</summary>
     public long WallClockUnixMs { get; init; }
 
-    /// <summary>The responding node's own assessment of its health; null from releases before 0.3.0.</summary>
-    public NodeHealth? Health { get; init; }
+    /// <summary>The responding node's own assessment of its health.</summary>
+    public NodeHealth Health { get; init; } = NodeHealth.NotReady;
 
-    /// <summary>What the responder remembers of the requester's disk; null from releases before 0.4.0.</summary>
-    public RememberedWatermarks? Remembered { get; init; }
+    /// <summary>Whether the responder runs release 0.5.0 or later. Its member record shows that only once it has started.</summary>
+    public bool IsUpgraded { get; init; }
 
-    /// <summary>The generation in the dots that the responder issues; 0 while it is starting, and from releases before 0.4.0.</summary>
+    /// <summary>What the responder remembers of the requester's disk.</summary>
+    public RememberedWatermarks Remembered { get; init; } = RememberedWatermarks.None;
+
+    /// <summary>The generation in the dots that the responder issues; 0 while it is starting.</summary>
     public ulong StorageGeneration { get; init; }
 
     /// <summary>Whether the responder may hold writes that anti-entropy cannot copy: hints or corrupt records.</summary>
@@ -198,21 +201,10 @@ internal sealed record RootsCompared(ImmutableArray<PartitionLeaves> Different, 
 /// <param name="ComparedUpTo">If the list is truncated, the key up to which it is complete. Otherwise null.</param>
 internal sealed record KeysCompared(ImmutableArray<Key> Different, Key? ComparedUpTo = null) : PeerResponse
 {
-    /// <summary>
-    /// The maximum number of differing keys that a node of an older release returns in an anti-entropy comparison. Such a node truncates
-    /// its list at this length without reporting that, and never lists keys that only the requester has.
-    /// </summary>
-    private const int MaxDifferingKeysOfOldRelease = 512;
-
     /// <summary>Returns those of the requested keys for which this response shows that both nodes store the same record.</summary>
     /// <param name="requested">The keys of <see cref="CompareKeys.Digests"/>.</param>
     public IReadOnlySet<Key> SelectKeysInSync(IEnumerable<Key> requested)
     {
-        if (ComparedUpTo is null && Different.Length >= MaxDifferingKeysOfOldRelease)
-        {
-            return ImmutableHashSet<Key>.Empty;
-        }
-
         var same = requested.Where(key => ComparedUpTo is null || key <= ComparedUpTo).ToHashSet();
         same.ExceptWith(Different);
         return same;

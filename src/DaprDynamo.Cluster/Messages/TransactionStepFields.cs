@@ -35,7 +35,7 @@ internal static class TransactionStepFields
                 new(key, f.Fixed64(1, m?.AttemptId), f.Fixed64(2, m?.IntentId), f.Flag(3, m?.IsCommitted)))
             ?? Variant(ref f, 11, m as ConfirmWrite, (ref f, m) => new(key))
             ?? throw new InvalidDataException("Unknown step of a transaction from a peer.");
-        return m ?? step with { Quorum = quorum > 0 ? quorum : null, Identity = new(requestId, fingerprint, LegacyId: 0) };
+        return m ?? step with { Quorum = quorum > 0 ? quorum : null, Identity = new(requestId, fingerprint) };
     }
 
     internal static StepReply Result(ref FieldCodec f, StepReply? m) =>

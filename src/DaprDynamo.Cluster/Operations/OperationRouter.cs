@@ -219,11 +219,6 @@ internal sealed class OperationRouter(
             return Task.FromResult(new OperationResult(OperationStatus.NotServing, node.SelfId));
         }
 
-        if (operation.Operation.SetsExpiry && !view.AllMembersSupport(Feature.Expiry))
-        {
-            return Task.FromResult(new OperationResult(OperationStatus.NotSupportedYet, node.SelfId));
-        }
-
         if (operation.Operation.IsLinearizable)
         {
             return proposers.RouteAsync(operation, cancellationToken);

@@ -1,7 +1,6 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Replication;
-using DaprDynamo.Core.Membership;
 
 namespace DaprDynamo.Cluster.Operations;
 
@@ -11,19 +10,8 @@ namespace DaprDynamo.Cluster.Operations;
 /// </summary>
 internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selector, LocalCoordinator local, CoordinatorClient coordinators)
 {
-    internal Task<OperationResult> RouteAsync(RunningOperation operation, CancellationToken cancellationToken)
-    {
-        var feature = operation.Operation switch
-        {
-            TransactionStep => Feature.Transactions,
-            WriteKey { FurtherSiblings.IsEmpty: false } => Feature.Backups,
-            _ => Feature.DecidedOperations,
-        };
-        return operation.View.AllMembersSupport(feature)
-            ? TryProposersAsync(
-                operation, selector.RankProposers(operation), CoordinatorRules.MayHedge(operation.Operation), cancellationToken)
-            : Task.FromResult(new OperationResult(OperationStatus.NotSupportedYet, node.SelfId));
-    }
+    internal Task<OperationResult> RouteAsync(RunningOperation operation, CancellationToken cancellationToken) =>
+        TryProposersAsync(operation, selector.RankProposers(operation), CoordinatorRules.MayHedge(operation.Operation), cancellationToken);
 
     private async Task<OperationResult> TryProposersAsync(
         RunningOperation operation, IEnumerable<string> proposerIds, bool mayHedge, CancellationToken cancellationToken)

@@ -4,7 +4,6 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
-using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -101,7 +100,7 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
         // A proposal with only receipts is hardly larger than its ID. It may be an abort, which no replica has accepted.
         var hasContent = proposal is not { NewRecord.IsEmpty: true, Role: null };
         var bundler = BundlerFor(context, nodeId, PaxosPhase.Commit, mayWait, proposal.SizeBytes);
-        if (hasContent && context.View.AllMembersSupport(Feature.CommitById))
+        if (hasContent)
         {
             // The replica loads the proposal from its register, so it needs memory for that too.
             var isLarge = proposal.SizeBytes > Math.Max(context.RecordSizeBytes, node.Options.Capacity.MaxSmallRecordSizeBytes);
@@ -123,7 +122,7 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
     private RequestBundler? BundlerFor(RoundContext context, string nodeId, PaxosPhase phase, bool mayWait, int sizeBytes)
     {
         var isSmall = Math.Max(sizeBytes, context.RecordSizeBytes) <= node.Options.Capacity.MaxSmallRecordSizeBytes;
-        return mayWait && isSmall && context.View.AllMembersSupport(Feature.CommitById) ? _lanes.For(nodeId, phase) : null;
+        return mayWait && isSmall ? _lanes.For(nodeId, phase) : null;
     }
 
     private Task<PeerResponse> SendAsync(RoundContext context, string nodeId, ExpiringRequest request, RequestBundler? bundler) =>

@@ -150,6 +150,5 @@ internal sealed class BatchExecution(
         {
             LastDotCounter = lastDotCounter,
             MayFillDotCounterGaps = !State.MayHaveProposalInProgress && Batch.TrueForAll(static queued => queued.ProposedWrites.Count == 0),
-            CommonFeature = Session.View.NewestCommonFeature,
         });
 }

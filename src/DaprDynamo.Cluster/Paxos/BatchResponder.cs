@@ -1,7 +1,6 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
-using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 
 namespace DaprDynamo.Cluster.Paxos;
@@ -17,8 +16,7 @@ internal sealed class BatchResponder(NodeContext node, BackgroundWork background
     /// depend on the replicas' marks; see <see cref="Core.Quorum.PendingWrite"/>.
     /// </summary>
     internal static bool MayRespondBeforeCommit(ClusterView view, AcceptorRound accepts) =>
-        view.AllMembersSupport(Feature.PendingWrites) && !view.Ring.IsChanging && accepts.SuspectCount == 0
-        && UncommittedWrite.IsPossibleWith(accepts.AcceptorIds.Length);
+        !view.Ring.IsChanging && accepts.SuspectCount == 0 && UncommittedWrite.IsPossibleWith(accepts.AcceptorIds.Length);
 
     /// <summary>Waits until all replicas have accepted a proposal.</summary>
     /// <returns>Whether they have in time, and will all mark the key in their responses to reads.</returns>

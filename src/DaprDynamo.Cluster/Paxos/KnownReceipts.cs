@@ -44,7 +44,7 @@ internal sealed class KnownReceipts
     /// any request ID.
     /// </summary>
     internal static bool KeyHasReceipts(AcceptorRound round) =>
-        round.GrantingResponses.Any(static response => response.HasReceipts || LegacyReceipts.AreIn(response.Register));
+        round.GrantingResponses.Any(static response => response.HasReceipts);
 
     /// <summary>
     /// Returns the receipts (outcomes of idempotent writes) that are in the merged Paxos register, but that fewer than a majority of the

@@ -1,5 +1,4 @@
 using DaprDynamo.Cluster.Scheduling;
-using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Versioning;
 
@@ -26,7 +25,4 @@ internal sealed record PlanContext(DottedVersionVectorSet MergedRecord, TimeRead
     /// contains its dots, so filling those gaps would make an unchosen proposal look chosen.
     /// </summary>
     internal bool MayFillDotCounterGaps { get; init; }
-
-    /// <summary>The newest feature that all members support.</summary>
-    internal Feature CommonFeature { get; init; } = MemberRecord.NewestFeatureOfThisRelease;
 }

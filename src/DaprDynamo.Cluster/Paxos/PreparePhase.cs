@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
-using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 
 namespace DaprDynamo.Cluster.Paxos;
@@ -14,7 +13,7 @@ namespace DaprDynamo.Cluster.Paxos;
 /// completed before anything new is proposed.
 /// <para>
 /// A key without unfinished work needs only a majority's responses. If this process has prepared its ballot before, they write nothing;
-/// see <see cref="ReusedBallot"/>. Recovery asks all replicas for a new ballot, and is the only path that older releases support.
+/// see <see cref="ReusedBallot"/>. Recovery asks all replicas for a new ballot.
 /// </para>
 /// </summary>
 internal sealed class PreparePhase(
@@ -26,8 +25,7 @@ internal sealed class PreparePhase(
     internal async Task<bool> RunAsync(PaxosSession session)
     {
         var stored = await registers.ReadAsync(session.Key, CancellationToken.None);
-        var isSettled = stored.Accepted is null && !session.State.MayHaveProposalInProgress
-            && session.View.AllMembersSupport(Feature.CommitById);
+        var isSettled = stored.Accepted is null && !session.State.MayHaveProposalInProgress;
         var highest = Ballot.Max(stored.PromisedBallot, session.State.HighestRivalBallot);
         var ballot = isSettled && proposerIds.MayReuse(highest.ProposerId) ? highest : new(highest.Number + 1, proposerIds.Next());
         var request = new PrepareRequest(session.Key, ballot) { RequestIds = session.Receipts.RequestIdsToLookUp };

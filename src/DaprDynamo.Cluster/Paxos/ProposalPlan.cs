@@ -153,7 +153,7 @@ internal sealed class ProposalPlan
         switch (retry)
         {
             case RetryKind.Replay when receipt.Write is { } dot:
-                AddSuccessResult(queued, write, new(dot, GetExpiryForRetry(receipt, write)), retry);
+                AddSuccessResult(queued, write, new(dot, receipt.ExpiresAtMs), retry);
                 break;
             case RetryKind.Replay when queued.RejectedAgainst is { } shown:
                 // The receipt is from this operation's own earlier attempt. The key's newer state might not explain the rejection.
@@ -185,7 +185,7 @@ internal sealed class ProposalPlan
             return;
         }
 
-        var request = LegacyReceipts.IdentityToStore(write.IdempotencyIdentity, _context.CommonFeature);
+        var request = write.IdempotencyIdentity;
         var deletesNothing = write.Value is null && !NewRecord.IsLive;
         if (deletesNothing || !write.Expected.IsMetBy(NewRecord))
         {
@@ -245,9 +245,6 @@ internal sealed class ProposalPlan
         var seen = NewRecord.ContextForWriter(written.Dot);
         _results.Add(new(queued, status, CreateRecordAfterWrite(seen, write, written), retry));
     }
-
-    private long GetExpiryForRetry(Receipt receipt, WriteKey write) => LegacyReceipts.ExpiryOf(
-        receipt, NewRecord.Siblings.Concat(BaseRecord.Siblings), write.ExpiresAtMs, _context.Now.IsKnown ? _context.Now.UnixTimeMs : null);
 
     /// <summary>
     /// Finds the receipt of an idempotent request; null if there is none. This plan's new receipts are searched first, because a request

@@ -163,7 +163,7 @@ internal sealed class ReadPhase(NodeContext node, RegisterStore registers, Accep
     {
         var leadership = session.State.Leadership!;
         var haveOlderExpired = node.Time.GetElapsedTime(leadership.PreparedAt).TotalMilliseconds > node.Options.Paxos.ReceiptRetentionMs;
-        return !LegacyReceipts.AreInUse(session.View.NewestCommonFeature) && (!leadership.MayLackReceipts || haveOlderExpired);
+        return !leadership.MayLackReceipts || haveOlderExpired;
     }
 
     /// <summary>

@@ -11,7 +11,7 @@ internal sealed class PeerStatusTable(TimeProvider time)
     /// <summary>The peer's latest status; null if it has not responded yet.</summary>
     internal MemberStatus? this[string nodeId] => LatestOf(nodeId)?.Status;
 
-    /// <summary>The peer's latest health report; null if it has not responded yet, or runs a release before 0.3.0.</summary>
+    /// <summary>The peer's latest health report; null if it has not responded yet.</summary>
     internal NodeHealth? HealthOf(string nodeId) => LatestOf(nodeId)?.Health;
 
     /// <summary>The peer's latest response; null if it has not responded yet.</summary>

@@ -50,8 +50,8 @@ internal sealed class ReplicaClient(
         : RequestAsync(view, nodeId, new ReadReplica(key), deadline, cancellationToken);
 
     /// <summary>
-    /// Reads a replica's record, or only its size if that exceeds the limit. A release before 0.4.0 returns the record regardless. The read
-    /// cannot be cancelled, because a response that arrives after the client has disconnected is still useful for read repair.
+    /// Reads a replica's record, or only its size if that exceeds the limit. The read cannot be cancelled, because a response that
+    /// arrives after the client has disconnected is still useful for read repair.
     /// </summary>
     internal Task<PeerResponse> ReadUpToAsync(
         ClusterView view, string nodeId, Key key, int maxSizeBytes, Deadline deadline, RequestBundler? bundler = null) =>
@@ -212,16 +212,23 @@ internal sealed class ReplicaClient(
         RequestBundler? bundler = null)
     {
         var target = view.Members[nodeId];
+        var isCompatible = view.Upgrade.IsCompatible(target);
+        if (!isCompatible && !request.AllowsNonMembers)
+        {
+            return new PeerFailure(PeerFailureKind.Unreachable, IncompatibleRelease.Describe(target)) { WasNeverSent = true };
+        }
+
         var sent = request with { SenderId = node.SelfId, RingEpoch = view.RingEpoch };
         var started = node.Time.GetTimestamp();
         PeerResponse response;
-        if (bundler is not null && target.NewestSupportedFeature >= Feature.ManyKeys)
+        if (bundler is not null)
         {
             response = await bundler.SendAsync(target, sent, deadline);
         }
         else
         {
             response = await transport.SendAsync(target, sent, deadline, cancellationToken);
+            response = response is Pong heartbeat ? CheckRelease(target, isCompatible, heartbeat) : response;
             detector.Observe(nodeId, response, started, isPaxosRead: request is PrepareRequest prepare && prepare.Ballot == Ballot.None);
         }
 
@@ -239,6 +246,24 @@ internal sealed class ReplicaClient(
         }
 
         return response;
+    }
+
+    /// <summary>
+    /// Turns the heartbeat response of an incompatible release into a failure, so that the member counts as down. A member that has been
+    /// upgraded keeps its old record until it has exchanged heartbeats, so the record alone does not decide.
+    /// </summary>
+    private PeerResponse CheckRelease(MemberRecord peer, bool isRecordCompatible, Pong pong)
+    {
+        var alertName = $"release of {peer.NodeId}";
+        if (isRecordCompatible || pong.IsUpgraded)
+        {
+            node.Alerts.Resolve(alertName);
+            return pong;
+        }
+
+        var reason = IncompatibleRelease.Describe(peer);
+        node.Alerts.Warn(alertName, reason);
+        return new PeerFailure(PeerFailureKind.Unreachable, reason);
     }
 
     /// <summary>

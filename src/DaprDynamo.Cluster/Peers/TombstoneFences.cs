@@ -25,8 +25,7 @@ internal sealed class TombstoneFences(NodeClock clock, TimeSpan messageLifetime,
     /// </summary>
     internal static readonly TimeSpan MaxReapingRoundDuration = TimeSpan.FromSeconds(5);
 
-    // The time limit of a tombstone reaping round in milliseconds, plus one second for differences between clocks. The margin is needed
-    // because older releases check the limit only on the clock of the member that runs the round.
+    // The time limit of a tombstone reaping round in milliseconds, plus one second for differences between clocks.
     private static readonly long MaxReapingRoundPlusSkewMs = (long)MaxReapingRoundDuration.TotalMilliseconds + 1_000;
 
     // How long a tombstone that is being reaped is kept in memory (as a "fence") to block delayed older versions of its key. That is the

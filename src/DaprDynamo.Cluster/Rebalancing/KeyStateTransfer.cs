@@ -4,7 +4,6 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Replication;
 using DaprDynamo.Cluster.Scheduling;
-using DaprDynamo.Core.Membership;
 
 namespace DaprDynamo.Cluster.Rebalancing;
 
@@ -135,7 +134,7 @@ internal sealed class KeyStateTransfer(
         }
 
         var hasPaxosState = states is not { Registers.IsEmpty: true, Receipts.IsEmpty: true, HighestDroppedBallotNumber: 0 };
-        if (!hasPaxosState || view.Members[route.PeerId].NewestSupportedFeature < Feature.Receipts)
+        if (!hasPaxosState)
         {
             return true;
         }

@@ -68,12 +68,6 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
             return Approval.Denied($"{table.SelfId} has a different version of the ring.");
         }
 
-        if (proposed.State == MemberState.Pending && view.IsReleaseTooOldToJoin(proposed))
-        {
-            return Approval.Denied(
-                $"{proposed.NodeId} runs an older release than every member of the cluster. Upgrade the node before it joins.");
-        }
-
         if (proposed.State == MemberState.Pending && FindNextJoiner(view) is { } first && first != proposed.NodeId)
         {
             return Approval.Denied($"Nodes join one at a time, and {first} must join first.");
@@ -113,14 +107,10 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
     /// <summary>Returns the new member that joins next: the one with the lowest ID among those that respond and are not blocked.</summary>
     /// <returns>The member's ID; null if no new member can join.</returns>
     internal string? FindNextJoiner(ClusterView view) => view.Members.Values
-        .Where(record => record.State == MemberState.New && IsAlive(record.NodeId) && !IsJoinBlocked(view, record))
+        .Where(record => record.State == MemberState.New && IsAlive(record.NodeId) && !IsReplacementImpossible(view, record))
         .Select(record => record.NodeId).FirstOrDefault();
 
-    /// <summary>Returns whether a new member cannot join until an operator intervenes. It must not hold up other joins.</summary>
-    private bool IsJoinBlocked(ClusterView view, MemberRecord newcomer) =>
-        view.IsReleaseTooOldToJoin(newcomer) || IsReplacementImpossible(view, newcomer);
-
-    /// <summary>Returns whether a new member should replace a member that is alive or was never in the ring.</summary>
+    /// <summary>Returns whether a new member should replace one that is alive or was never in the ring, so that it cannot join.</summary>
     private bool IsReplacementImpossible(ClusterView view, MemberRecord newcomer) => newcomer.Replaces is { } replacedId
         && (!view.Members.TryGetValue(replacedId, out var replaced)
             || replaced.State is MemberState.New or MemberState.Pending

@@ -68,16 +68,8 @@ internal sealed class RingChangeProposer(
             latest.RingEpoch == view.RingEpoch && latest.ChangingMembers.All(record => record.NodeId == proposed.NodeId);
     }
 
-    /// <summary>
-    /// Returns the other members that must approve a change. A new node whose release is too old to join has no vote: releases before
-    /// 0.3.0 would reject every join of a higher ID, because they expect to join first.
-    /// </summary>
     private List<string> SelectVoters(ClusterView planned) =>
-    [
-        .. RingChangeBarrier.MembersThatMustConfirm(planned)
-            .Where(nodeId => nodeId != node.SelfId && !barrier.IsDown(nodeId))
-            .Where(nodeId => planned.Members[nodeId].State != MemberState.New || !planned.IsReleaseTooOldToJoin(planned.Members[nodeId])),
-    ];
+        [.. RingChangeBarrier.MembersThatMustConfirm(planned).Where(nodeId => nodeId != node.SelfId && !barrier.IsDown(nodeId))];
 
     private Task<PeerResponse[]> SendToAllAsync(ClusterView view, List<string> nodeIds, PeerRequest request) => Task.WhenAll(
         nodeIds.Select(nodeId =>

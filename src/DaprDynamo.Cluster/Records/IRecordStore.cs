@@ -63,6 +63,12 @@ public interface IRecordStore : IAsyncDisposable
     /// <param name="generation">A random number from 1 to 2^63 - 1.</param>
     ValueTask SetStorageGenerationAsync(ulong generation, CancellationToken cancellationToken);
 
+    /// <summary>
+    /// Durably marks the store so that the previous release rejects it. Until then, the store holds only formats that this release shares
+    /// with the previous one. Repeating the call has no effect.
+    /// </summary>
+    ValueTask FinalizeUpgradeAsync(CancellationToken cancellationToken) => ValueTask.CompletedTask;
+
     /// <summary>Reads a key's durable record; null if there is none.</summary>
     ValueTask<StoredRecord?> ReadAsync(Key key, CancellationToken cancellationToken);
 

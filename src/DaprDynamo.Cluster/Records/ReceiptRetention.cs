@@ -53,11 +53,6 @@ internal sealed class ReceiptRetention(IReceiptStore store, PaxosLimits limits, 
             }
         }
 
-        foreach (var receipt in LegacyReceipts.DisplacedBy(before, after))
-        {
-            selected.Add(AddTimestamp(key.RingPosition, receipt));
-        }
-
         return selected;
     }
 

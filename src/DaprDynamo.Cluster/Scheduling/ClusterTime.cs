@@ -68,9 +68,6 @@ internal sealed class ClusterTime
         _estimate = new(ReadLocalClocks().WallOriginMs, Range: default, IsKnown: false);
     }
 
-    /// <summary>The earliest that the time can be, in milliseconds since 1970. Only an estimate unless <see cref="IsKnown"/>.</summary>
-    internal long NowMs => Read().UnixTimeMs;
-
     /// <summary>Whether the time may be used to assign and evaluate expiries.</summary>
     internal bool IsKnown => Read().IsKnown;
 

@@ -5,7 +5,6 @@ using DaprDynamo.Cluster.Operations;
 using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
-using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Transactions;
 using DaprDynamo.Core.Versioning;
@@ -38,7 +37,7 @@ internal sealed class TransactionCoordinator(
     {
         var plan = TransactionPlan.Of(transaction.Operations);
         var identity = plan.HasWrites ? IdentityOf(transaction) : default;
-        if (transaction.Operations is [{ Verb: TransactionVerb.Put } put] && node.Members.Current.AllMembersSupport(Feature.Transactions))
+        if (transaction.Operations is [{ Verb: TransactionVerb.Put } put])
         {
             var write = SinglePut.ToWrite(put, transaction.Quorum, identity);
             var written = SinglePut.ToResult(put, await router.ExecuteAsync(write, response, deadline, CancellationToken.None));
@@ -135,14 +134,11 @@ internal sealed class TransactionCoordinator(
         ? cause with { Status = OperationStatus.QuorumNotReached, HadNoEffect = false, IsClusterTimeUnknown = false }
         : cause with { HadNoEffect = true });
 
-    /// <summary>
-    /// An attempt with an unknown outcome is repeated, so a transaction needs receipts even if its client does not. A receipt without a
-    /// fingerprint would be stored in the format of <see cref="LegacyReceipts"/>.
-    /// </summary>
+    /// <summary>An attempt with an unknown outcome is repeated, so a transaction needs receipts even if its client does not.</summary>
     private RequestIdentity IdentityOf(Transaction transaction)
     {
         var given = transaction.IdempotencyIdentity;
-        return new(given.IsIdempotent ? given.Id : (ulong)NextInt64(long.MaxValue) + 1, Math.Max(1, given.Fingerprint), LegacyId: 0);
+        return new(given.IsIdempotent ? given.Id : (ulong)NextInt64(long.MaxValue) + 1, Math.Max(1, given.Fingerprint));
     }
 
     /// <summary>Wrong clocks only change which of two transactions waits.</summary>

@@ -11,7 +11,7 @@ namespace DaprDynamo.Cluster.Watches;
 
 /// <summary>
 /// How far a stream has delivered changes: a position in each member's change log. Clients hold it as an event ID, and can resume from it
-/// on any node. Release 0.2.0 uses the same encoding.
+/// on any node.
 /// </summary>
 public sealed class ChangePosition
 {

@@ -138,10 +138,9 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
 
     private void AddChangeLogEntries(ImmutableArray<string> reporter, ReadOnlySpan<byte> entries)
     {
-        var nowMs = node.ClusterTime.NowMs;
         while (PackedChange.TryRead(ref entries, out var entry))
         {
-            _pendingKeys.Add(Key.FromUtf8(entry.Key), PendingChange.Of(entry, reporter, nowMs));
+            _pendingKeys.Add(Key.FromUtf8(entry.Key), PendingChange.Of(entry, reporter));
         }
     }
 

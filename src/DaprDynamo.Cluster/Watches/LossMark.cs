@@ -23,8 +23,7 @@ internal enum ChangeLogLoss
 /// <summary>
 /// Records in a watch's resume position that the stream has missed entries of a member's change log (<see cref="ChangeLogLoss"/>), without
 /// changing the format of event IDs. The kind of loss goes into the top bits of the entry number. In addition, the bits of the feed ID,
-/// which identifies the member's process, are inverted. A node of release 0.2.0 therefore does not recognize the position: it ignores the
-/// entry number, reports missed entries, and reads the log again.
+/// which identifies the member's process, are inverted. Clients keep event IDs across upgrades, so this encoding must not change.
 /// </summary>
 internal static class LossMark
 {

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using DaprDynamo.Cluster.Messages;
-using DaprDynamo.Cluster.Scheduling;
 
 namespace DaprDynamo.Cluster.Watches;
 
@@ -17,12 +16,6 @@ internal enum ChangeReason
 /// <param name="Reporters">The IDs of the members whose change logs contained the entries.</param>
 internal readonly record struct PendingChange(ChangeReason Reason, ImmutableArray<string> Reporters)
 {
-    /// <summary>
-    /// The assumed maximum difference between the members' cluster times. It is needed for change log entries from release 0.2.0, which
-    /// report that a value expired but not when: the expiry is assumed to be no later than the current time plus this margin.
-    /// </summary>
-    private const long MaxClockSkewMs = ClusterTime.ToleranceMs;
-
     /// <summary>
     /// The hash of the key's record, if all the merged change log entries report the same one; 0 if they differ, or if one of them reports
     /// none.
@@ -44,8 +37,7 @@ internal readonly record struct PendingChange(ChangeReason Reason, ImmutableArra
     /// <summary>Creates a pending change from one entry of a member's change log.</summary>
     /// <param name="entry">A log entry.</param>
     /// <param name="reporter">The member that logged it.</param>
-    /// <param name="nowMs">The cluster time, in milliseconds since 1970.</param>
-    internal static PendingChange Of(in PackedChange entry, ImmutableArray<string> reporter, long nowMs)
+    internal static PendingChange Of(in PackedChange entry, ImmutableArray<string> reporter)
     {
         var wasLive = entry.Flags.HasFlag(ChangeTraits.WasLive);
         var change = new PendingChange(entry.Flags.HasFlag(ChangeTraits.IsRenewal) ? ChangeReason.Renewal : ChangeReason.Write, reporter)
@@ -58,13 +50,7 @@ internal readonly record struct PendingChange(ChangeReason Reason, ImmutableArra
             return change with { RecordDigest = entry.RecordDigestOrExpiryMs };
         }
 
-        return change with
-        {
-            Reason = ChangeReason.Expiry,
-            ExpiredAtMs = entry.RecordDigestOrExpiryMs == 0
-            ? nowMs + MaxClockSkewMs
-            : (long)entry.RecordDigestOrExpiryMs
-        };
+        return change with { Reason = ChangeReason.Expiry, ExpiredAtMs = (long)entry.RecordDigestOrExpiryMs };
     }
 
     /// <summary>

@@ -191,7 +191,6 @@ internal sealed class WatchHub(NodeContext node)
 
     private void OfferEntriesToWatches(ImmutableArray<string> reporter, ReadOnlySpan<byte> entries)
     {
-        var nowMs = node.ClusterTime.NowMs;
         while (_watches.Count > 0 && PackedChange.TryRead(ref entries, out var entry))
         {
             _index.Find(entry.Key, _matchingWatches);
@@ -201,7 +200,7 @@ internal sealed class WatchHub(NodeContext node)
             }
 
             var key = Key.FromUtf8(entry.Key);
-            var change = PendingChange.Of(entry, reporter, nowMs);
+            var change = PendingChange.Of(entry, reporter);
             foreach (var watch in _matchingWatches)
             {
                 watch.OnKeyChanged(key, change);

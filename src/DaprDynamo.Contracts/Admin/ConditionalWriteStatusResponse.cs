@@ -5,7 +5,10 @@ namespace DaprDynamo.Contracts.Admin;
 /// </summary>
 public sealed record ConditionalWriteStatusResponse
 {
-    /// <summary>The IDs of the members whose release lacks these operations. While there is one, all nodes reject the operations.</summary>
+    /// <summary>
+    /// The IDs of the members whose release lacks these operations. While there is one, all nodes reject the operations. Always empty since
+    /// release 0.5.0, whose nodes treat such a member as down.
+    /// </summary>
     public required IReadOnlyList<string> UnsupportedMembers { get; init; }
 
     /// <summary>Whether the node knows the cluster time. If not, it cannot coordinate requests that involve a TTL.</summary>

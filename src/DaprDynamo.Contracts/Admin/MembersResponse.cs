@@ -37,6 +37,9 @@ public sealed record MembersResponse
     /// </summary>
     public string? ChangeWaitsFor { get; init; }
 
+    /// <summary>The state of the cluster's upgrade; null if the node belongs to no cluster, or runs a release before 0.5.0.</summary>
+    public UpgradeResponse? Upgrade { get; init; }
+
     /// <summary>Whether the node accepts the token of a named client (<c>Dynamo:Clients</c>). JSON omits it if false.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasClients { get; init; }

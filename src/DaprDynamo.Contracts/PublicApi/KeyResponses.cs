@@ -89,7 +89,10 @@ public sealed record ReplicaCoverageResponse
     /// <summary>The IDs of the members that did not respond, or could not serve their data. The page was built without them.</summary>
     public required IReadOnlyList<string> UnreadNodes { get; init; }
 
-    /// <summary>The IDs of the members whose hints were not counted, because they run a release before 0.3.0.</summary>
+    /// <summary>
+    /// The IDs of the members whose hints were not counted, because they run a release before 0.3.0. Always empty since release 0.5.0,
+    /// whose nodes report such a member in <see cref="UnreadNodes"/>.
+    /// </summary>
     public required IReadOnlyList<string> OutdatedNodes { get; init; }
 
     /// <summary>

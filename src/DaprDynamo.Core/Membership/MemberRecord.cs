@@ -44,48 +44,6 @@ public enum ChangePhase
     Switched = 2,
 }
 
-/// <summary>
-/// The features that a node may use only after every member supports them, in the order in which they were released. The numeric values are
-/// stored and sent to peers, so they must never change.
-/// </summary>
-public enum Feature
-{
-    /// <summary>No optional feature: only the operations and formats that every release supports.</summary>
-    None = 0,
-
-    /// <summary>The record format that stores an expiry time and a content type with each value.</summary>
-    ValueFields = 1,
-
-    /// <summary>Linearizable operations, which run Paxos among a key's replicas.</summary>
-    DecidedOperations = 2,
-
-    /// <summary>Node-to-node requests that operate on many keys in one message.</summary>
-    ManyKeys = 3,
-
-    /// <summary>Writes with a time to live (TTL), whose values expire.</summary>
-    Expiry = 4,
-
-    /// <summary>
-    /// The outcomes of idempotent writes (receipts) are stored in their own table instead of in each key's Paxos register. Each receipt
-    /// includes a hash of the request and the expiry that the write set.
-    /// </summary>
-    Receipts = 5,
-
-    /// <summary>Linearizable writes of several siblings, and the request that counts a node's hints. Backups need both.</summary>
-    Backups = 6,
-
-    /// <summary>
-    /// Paxos requests share messages, a new proposal implies its promise, and a commit names the accepted proposal instead of repeating it.
-    /// </summary>
-    CommitById = 7,
-
-    /// <summary>Reads and lists take uncommitted proposals into account, so a write may be acknowledged before its commit.</summary>
-    PendingWrites = 8,
-
-    /// <summary>Proposals that belong to a transaction, and the steps that write and resolve them.</summary>
-    Transactions = 9,
-}
-
 /// <summary>A token (ring position) that a leaving member transfers to a remaining member.</summary>
 /// <param name="SuccessorId">The ID of the member that receives the token.</param>
 /// <param name="Token">The token. Its ownership version is higher than that of the leaving member's token, so it takes precedence.</param>
@@ -112,9 +70,6 @@ public readonly record struct TokenTransfer(string SuccessorId, Token Token);
 public sealed record MemberRecord(
     string NodeId, Uri Address, string Zone, MemberState State, ulong Incarnation, ulong Version, ImmutableArray<Token> Tokens)
 {
-    /// <summary>The newest <see cref="Feature"/> that this release supports.</summary>
-    public const Feature NewestFeatureOfThisRelease = Feature.Transactions;
-
     // The bit layout of Version, which uses only 53 bits so that a JSON number holds it exactly. From high to low: 11 bits count the
     // member's restarts with an empty disk (the disk generation), 14 bits count the record's updates within that generation, and 28 bits
     // hold a hash of the record's content (the fingerprint).
@@ -160,7 +115,7 @@ public sealed record MemberRecord(
     /// </summary>
     public ImmutableArray<string> OwnersThatMissedTransfer { get; init; } = [];
 
-    /// <summary>The newest feature that the member's release supports. It also supports all earlier features.</summary>
+    /// <summary>The member's release and its step in the upgrade; see <see cref="UpgradeState"/>.</summary>
     public Feature NewestSupportedFeature { get; init; }
 
     /// <summary>

@@ -114,6 +114,9 @@ public sealed record Register
     /// given one, or the one that it already holds. Dropping the older receipts is safe, because a proposer either includes them in its own
     /// proposal, or waits until a majority has stored them before promising any higher ballot.
     /// </summary>
-    private ImmutableArray<Receipt> ReceiptsAfterCommit(ProposalId id, ImmutableArray<Receipt> receipts) =>
-        LegacyReceipts.Combine(Receipts, receipts, newer: id > LastCommittedProposalId ? receipts : Receipts);
+    private ImmutableArray<Receipt> ReceiptsAfterCommit(ProposalId id, ImmutableArray<Receipt> receipts)
+    {
+        var (newer, older) = id > LastCommittedProposalId ? (receipts, Receipts) : (Receipts, receipts);
+        return newer.IsEmpty ? older : newer;
+    }
 }

@@ -21,9 +21,8 @@ public enum RetryKind
 
 /// <summary>Identifies an idempotent request across its attempts. The default value means that a request is not idempotent.</summary>
 /// <param name="Id">The ID under which the request's outcome is stored as a <see cref="Receipt"/>.</param>
-/// <param name="Fingerprint">A hash of the request's content, which detects a reused ID; 0 if it is unknown.</param>
-/// <param name="LegacyId">The ID for <see cref="LegacyReceipts"/>, under which an earlier attempt may have stored its outcome.</param>
-public readonly record struct RequestIdentity(ulong Id, uint Fingerprint, ulong LegacyId)
+/// <param name="Fingerprint">A hash of the request's content, which detects a reused ID. It is never 0 for an idempotent request.</param>
+public readonly record struct RequestIdentity(ulong Id, uint Fingerprint)
 {
     /// <summary>
     /// A second request ID under which an earlier attempt may have stored its outcome; 0 for none. A client may retry a single write inside
@@ -49,7 +48,7 @@ public readonly record struct RequestIdentity(ulong Id, uint Fingerprint, ulong 
     {
         get
         {
-            Span<ulong> ids = [Id, AlternateRequestId, IdenticalOperationsGroupId, LegacyId];
+            Span<ulong> ids = [Id, AlternateRequestId, IdenticalOperationsGroupId];
             var count = 0;
             foreach (var id in ids)
             {
@@ -75,7 +74,7 @@ public readonly record struct RequestIdentity(ulong Id, uint Fingerprint, ulong 
             return (RetryKind.FirstAttempt, default);
         }
 
-        if ((find(Id) ?? find(LegacyId)) is { } receipt)
+        if (find(Id) is { } receipt)
         {
             return (RetryKindFor(receipt), receipt);
         }
@@ -105,7 +104,7 @@ public readonly record struct RequestIdentity(ulong Id, uint Fingerprint, ulong 
     /// <param name="expiresAtMs">The expiry that the write set, in Unix milliseconds; 0 for none.</param>
     public ImmutableArray<Receipt> ReceiptsFor(Dot? write, long expiresAtMs)
     {
-        var own = new Receipt(Id, write) { RequestFingerprint = Fingerprint, ExpiresAtMs = Fingerprint == 0 ? 0 : expiresAtMs };
+        var own = new Receipt(Id, write) { RequestFingerprint = Fingerprint, ExpiresAtMs = expiresAtMs };
         ImmutableArray<Receipt> receipts = IsIdempotent ? [own] : [];
         return IdenticalOperationsGroupId == 0 ? receipts : receipts.Add(DuplicateGroupReceipt);
     }

@@ -96,10 +96,10 @@ internal static class OptionParameters
             + "It can be larger if one key's values alone exceed 4 MiB",
         KeyApi.AllReplicasParameter =>
             "'true', together with 'values=true', to read every replica instead of a quorum. Replicas that do not respond are then "
-            + "reported in 'coverage' instead of failing the request. Older nodes ignore this option, and send no 'coverage'",
+            + "reported in 'coverage' instead of failing the request",
         KeyApi.DelimiterParameter =>
             "Lists only: groups the keys that contain this text after the prefix into folders, which are returned in 'prefixes'. "
-            + "Not valid with 'allReplicas'. Older nodes ignore this option, and send no 'prefixes'",
+            + "Not valid with 'allReplicas'",
         KeyApi.FromParameter => "Watches only: the last event ID, or a list's 'changesFrom'. If omitted, the watch starts now",
         KeyApi.LastEventIdHeader => "Watches only: the last event ID, sent by a reconnecting browser. Overrides 'from'",
         KeyApi.DryRunParameter => "'true' to count the keys without deleting them",

@@ -19,11 +19,13 @@ internal static class MembersCommand
             var members = response.Members.Where(member => run.ValueOf(all) || member.State != MemberState.Left).ToList();
             if (run.IsJson)
             {
-                await run.Terminal.Out.WriteLineAsync(JsonOutput.ToSingleLineJson(members.Select(MemberLine.Of)));
+                var lines = members.Select(member => MemberLine.Of(member, response.Upgrade));
+                await run.Terminal.Out.WriteLineAsync(JsonOutput.ToSingleLineJson(lines));
             }
             else
             {
                 run.Terminal.Write(CreateMemberTable(members));
+                await WriteUpgradeStateAsync(run.Terminal.Out, response);
             }
 
             foreach (var problem in ListProblems(response).OfType<string>())
@@ -33,6 +35,15 @@ internal static class MembersCommand
 
             return ExitCodes.Success;
         });
+    }
+
+    private static async Task WriteUpgradeStateAsync(TextWriter output, MembersResponse response)
+    {
+        if (response.Members.Count > 0)
+        {
+            await output.WriteLineAsync(PlainText.EscapeControlCharacters(
+                response.Upgrade?.Summary ?? "This node runs an earlier release. Ask an upgraded one if the cluster can go back."));
+        }
     }
 
     private static IEnumerable<string?> ListProblems(MembersResponse response) =>
@@ -73,10 +84,10 @@ internal static class MembersCommand
     private static Text Cell(string text) => new(PlainText.EscapeControlCharacters(text));
 
     private sealed record MemberLine(
-        string Node, string State, bool Answers, string Zone, string Address, bool Removed, bool? Ready, string? Disk)
+        string Node, string State, bool Answers, string Zone, string Address, bool Removed, bool? Ready, string? Disk, bool? CanRollBack)
     {
-        internal static MemberLine Of(MemberResponse member) => new(
+        internal static MemberLine Of(MemberResponse member, UpgradeResponse? upgrade) => new(
             member.NodeId, member.State.ToString(), member.Health != MemberHealth.Suspect, member.Zone, member.Address.TrimEnd('/'),
-            member.IsRemoved, member.IsReady, member.Disk?.ToString());
+            member.IsRemoved, member.IsReady, member.Disk?.ToString(), upgrade?.CanRollBack);
     }
 }

@@ -1,5 +1,4 @@
 using DaprDynamo.Contracts.Admin;
-using DaprDynamo.Core.Membership;
 using DaprDynamo.Node.Hosting;
 
 namespace DaprDynamo.Node.Admin;
@@ -13,8 +12,7 @@ internal static class ConditionalWriteReport
         var selfId = running.Membership.SelfId;
         return new()
         {
-            UnsupportedMembers =
-                [.. view.MemberIds.Where(nodeId => view.Members[nodeId].NewestSupportedFeature < Feature.DecidedOperations)],
+            UnsupportedMembers = [],
             IsClusterTimeKnown = running.Node.ClusterTimeMs is not null,
             IncompletePartitions =
             [

@@ -23,6 +23,7 @@ internal static class MembersReport
             Trouble = running.Node.NotServingReason,
             NotReadyReason = running.Node.NotReadyReason,
             ChangeWaitsFor = running.Node.Admin.RingChangeWaitReason ?? rebalancing.WaitReason,
+            Upgrade = view.Members.IsEmpty ? null : UpgradeReport.Of(view),
         };
     }
 

@@ -148,6 +148,12 @@ public sealed record NodeOptions : IValidatableObject
     /// </summary>
     public bool RenewGeneration { get; init; }
 
+    /// <summary>
+    /// Whether the cluster stays able to go back to the previous release after all members are upgraded. It then uses no new messages or
+    /// stored formats. The upgrade becomes final once no member has this setting.
+    /// </summary>
+    public bool HoldUpgrade { get; init; }
+
     /// <summary>Timeout for a client request, in milliseconds.</summary>
     [Range(10, 600_000)]
     public int RequestTimeoutMs { get; init; } = 5000;

@@ -15,6 +15,10 @@ internal class RecordStoreFactory(
             ? new MemoryRecordStore(settings.Space, maxSizeBytes: MemoryPlan.OfProcess[MemoryUse.InMemoryStore])
             : await SqliteRecordStore.OpenAsync(CreateSqliteOptions(), settings.Space, time, logger, cancellationToken);
 
+    internal Task<byte[]?> PeekMetadataAsync(string name, CancellationToken cancellationToken) => options.Storage == StorageKind.Memory
+        ? Task.FromResult<byte[]?>(null)
+        : SqliteRecordStore.PeekMetadataAsync(CreateSqliteOptions(), name, cancellationToken);
+
     protected SqliteStoreOptions CreateSqliteOptions() => new()
     {
         Folder = options.EffectiveDataDirectory,

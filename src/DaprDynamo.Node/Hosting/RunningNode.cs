@@ -19,6 +19,7 @@ namespace DaprDynamo.Node.Hosting;
 internal sealed class RunningNode(
     NodeOptions options,
     MembershipOptions membership,
+    UpgradePreflight preflight,
     RecordStoreFactory stores,
     BoundAddress bound,
     IReplicaTransport peers,
@@ -77,6 +78,7 @@ internal sealed class RunningNode(
 
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
+        await preflight.RunAsync(cancellationToken);
         var started = Stopwatch.GetTimestamp();
         _store = await stores.OpenAsync(cancellationToken);
         StorageGeneration = _store.StorageGeneration;

@@ -148,7 +148,12 @@ internal sealed class ClusterPoller(
     private IEnumerable<(NodeAddress Node, bool IsRemembered)> GetNodesToPoll(IEnumerable<NodeAddress> remembered)
     {
         var current = stores.Cluster.Current;
-        var known = current.ReachableNodes.Concat(SeedNodes.Of(options, local)).Concat(current.Nodes.Values.Select(node => node.Address));
+
+        // During an upgrade, only the nodes of the newer release report its state.
+        var reachable = current.Nodes.Values.Where(node => node.Feed == FeedState.Live)
+            .OrderByDescending(node => Version.TryParse(node.Stats?.Version, out var version) ? version : null)
+            .Select(node => node.Address);
+        var known = reachable.Concat(SeedNodes.Of(options, local)).Concat(current.Nodes.Values.Select(node => node.Address));
         return known.Select(node => (Node: node, IsRemembered: false))
             .Concat(remembered.Select(node => (Node: node, IsRemembered: true)))
             .DistinctBy(candidate => candidate.Node.Uri);

@@ -32,8 +32,10 @@ internal static class SqliteSchema
     private const string PartitionCountRowName = "partitions";
     private const string OldestUnflushedLogRowName = "first_log";
 
-    // The current schema version. Increment it with every schema change, and add an upgrade step from the last released version.
+    // The version that the previous release reads. A database keeps it until the cluster's upgrade is final, so this release's changes to
+    // the schema belong in FinalizeUpgrade.
     private const long Version = 8;
+    private const long FinalVersion = 9;
     private const long VersionBeforeSummaries = 7;
     private const long VersionBeforeKeyIndex = 6;
     private const long VersionBeforeReceipts = 5;
@@ -152,12 +154,12 @@ internal static class SqliteSchema
         }
 
         var version = ReadVersion(connection);
-        if (version is not (OldestSupportedVersion or (>= VersionBeforeRegisters and <= Version)))
+        if (version is not (OldestSupportedVersion or (>= VersionBeforeRegisters and <= FinalVersion)))
         {
             throw new StoreMismatchException(string.Create(
                 CultureInfo.InvariantCulture,
-                $"The database '{exceptions.DatabasePath}' has format {version}, but this version of DaprDynamo reads format {Version}. " +
-                $"Use the DaprDynamo version that wrote the database."));
+                $"The database '{exceptions.DatabasePath}' has format {version}, but this version of DaprDynamo reads formats up to " +
+                $"{FinalVersion}. Use the DaprDynamo version that wrote the database."));
         }
 
         var partitions = ReadNamedNumber(connection, PartitionCountRowName, exceptions);
@@ -197,6 +199,10 @@ internal static class SqliteSchema
                 error);
         }
     }
+
+    /// <summary>Raises the version, so that the previous release rejects the database instead of misreading newer formats.</summary>
+    public static void FinalizeUpgrade(SqliteConnection connection) =>
+        SqliteFile.Run(connection, string.Create(CultureInfo.InvariantCulture, $"PRAGMA user_version = {FinalVersion}"));
 
     /// <summary>Reads the store's generation, which is the random ID of this data directory.</summary>
     public static ulong ReadGeneration(SqliteConnection connection, StoreExceptionFactory exceptions) =>

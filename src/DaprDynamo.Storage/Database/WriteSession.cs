@@ -266,6 +266,12 @@ internal sealed class WriteSession : IWriteSession
         TrackWrittenBytes(value.Length);
     }
 
+    public void FinalizeUpgrade()
+    {
+        SqliteSchema.FinalizeUpgrade(_connection);
+        TrackWrittenBytes(sizeof(int));
+    }
+
     public void WriteGeneration(ulong generation)
     {
         SqliteSchema.WriteGeneration(_connection, generation);

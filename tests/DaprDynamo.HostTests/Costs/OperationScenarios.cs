@@ -90,7 +90,7 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
         return RepeatAsync(cluster.Engines.First(), HotKeyOverwriteCount, WithOwnIdentity, result => result.HasWritten);
 
         KeyOperation WithOwnIdentity(int number) =>
-            write with { IdempotencyIdentity = new RequestIdentity(Id: (ulong)number + 1, Fingerprint: 1, LegacyId: (ulong)number + 1) };
+            write with { IdempotencyIdentity = new RequestIdentity(Id: (ulong)number + 1, Fingerprint: 1) };
     }
 
     private CostRow Row(string operation, Func<Task<Func<Task>>> prepareAsync, int sampleCount = SampleCount) =>

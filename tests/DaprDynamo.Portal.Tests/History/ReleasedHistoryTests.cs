@@ -5,6 +5,7 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.History;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Live.Health;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.TestKit.Releases;
 using Microsoft.Data.Sqlite;
@@ -48,6 +49,8 @@ public sealed class ReleasedHistoryTests
         Assert.NotEmpty(snapshot.Events);
         Assert.Contains(snapshot.Activity.Steps, step => step.Nodes.Count == 3);
         Assert.Contains(snapshot.Activity.UnknownIntervals, interval => interval.NodeId == "node-3");
+        var incidents = await new IncidentArchive(history.Database).ReadAsync(start, [], CancellationToken.None);
+        Assert.Equal(version != "0.3.0", incidents.Any(incident => incident.NodeIds.Contains("node-3")));
     }
 
     /// <summary>Returns the number of entries and a time just after the last one. At the real time, all entries have expired.</summary>
@@ -75,6 +78,7 @@ public sealed class ReleasedHistoryTests
         EntryKind.Event => typeof(ClusterEvent),
         EntryKind.Snapshot => typeof(SnapshotArchive.StoredSnapshot),
         EntryKind.Ring => typeof(RingResponse),
+        EntryKind.Incident => typeof(Incident),
         EntryKind.UnknownInterval => typeof(UnknownInterval),
         _ => typeof(NodeStep[]),
     };

@@ -68,6 +68,6 @@ internal sealed class LockContender(Random random, TimeSpan extraTtl)
         var requestId = (ulong)random.NextInt64(1, long.MaxValue);
         return WriteKey.Linearizable(
             LockKey, quorum: null, value, expected) with
-        { IdempotencyIdentity = new(requestId, Fingerprint: 1, requestId) };
+        { IdempotencyIdentity = new(requestId, Fingerprint: 1) };
     }
 }

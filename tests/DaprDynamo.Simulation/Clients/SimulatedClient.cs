@@ -217,7 +217,7 @@ internal sealed class SimulatedClient(
         WriteKey Decide(ReadOnlyMemory<byte>? written, Condition expected) => WriteKey.Linearizable(
             key, PickQuorum(Options.MinWriteQuorum), written, expected) with
         {
-            IdempotencyIdentity = requestId == 0 ? default : new(requestId, Fingerprint: 1, LegacyId: requestId),
+            IdempotencyIdentity = requestId == 0 ? default : new(requestId, Fingerprint: 1),
         };
     }
 

@@ -18,6 +18,9 @@ internal sealed partial class SimulatedStore(
     InjectedBug bug = InjectedBug.None,
     Func<int, bool>? isPartitionHidden = null) : IRecordStore
 {
+    /// <summary>The name of the metadata that stands for the format that the previous release rejects.</summary>
+    internal const string FinalUpgradeMark = "final upgrade";
+
     private static readonly TimeSpan StallPollInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly List<PendingChange> _changesAwaitingSync = [];
@@ -210,6 +213,9 @@ internal sealed partial class SimulatedStore(
         disk.ChangeGeneration(generation);
         await WriteMetadataAsync("generation", Array.Empty<byte>(), cancellationToken);
     }
+
+    public ValueTask FinalizeUpgradeAsync(CancellationToken cancellationToken) =>
+        WriteMetadataAsync(FinalUpgradeMark, Array.Empty<byte>(), cancellationToken);
 
     public ValueTask<StoreStatistics> ReadStatisticsAsync(CancellationToken cancellationToken) =>
         Read(() => disk.DurableStore.ReadStatisticsAsync(CancellationToken.None), cancellationToken);

@@ -99,7 +99,7 @@ internal sealed class MirrorConnection(Simulator simulator, SimulatedNode node, 
         _process.Stopping += Cancel;
         try
         {
-            if (!_isClosed && node.Engine is { NotServingReason: null, Watches.CanWatch: true })
+            if (!_isClosed && node.Engine is { NotServingReason: null })
             {
                 await handler(closed.Token);
             }

@@ -41,7 +41,7 @@ internal static class FaultyGossip
     }
 
     internal static Pong WithoutWatermarks(Pong pong) =>
-        pong with { Status = pong.Status with { DiskWatermark = 0, RequesterDiskWatermark = 0 }, Remembered = null };
+        pong with { Status = pong.Status with { DiskWatermark = 0 }, Remembered = RememberedWatermarks.None };
 
     private static MemberRecord? RemovalOf(string nodeId, ClusterView known) =>
         known.Members.GetValueOrDefault(nodeId) is { IsRemoved: true, IsInCluster: false } removal ? removal : null;

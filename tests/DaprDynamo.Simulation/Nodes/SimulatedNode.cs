@@ -45,6 +45,9 @@ internal sealed class SimulatedNode(
     /// <summary>The seed discovery that the node uses from its next start on; null to use the run's default.</summary>
     internal IDiscovery? Discovery { get; set; }
 
+    /// <summary>Whether the node holds the upgrade from its next start on.</summary>
+    internal bool HoldsUpgrade { get; set; } = options.InitialFeature == Feature.Release5Held;
+
     internal SimulatedDisk Disk => disk;
 
     internal WallClock WallClock { get; } = new();
@@ -86,7 +89,12 @@ internal sealed class SimulatedNode(
         }
 
         var member = membership(_startCount == 0);
-        member = member with { Address = new Uri($"http://{Host}"), Discovery = Discovery ?? member.Discovery };
+        member = member with
+        {
+            Address = new Uri($"http://{Host}"),
+            Discovery = Discovery ?? member.Discovery,
+            HoldsUpgrade = HoldsUpgrade,
+        };
         var engineRandom = streams.Open($"engine {NodeId} {_startCount}");
         _startCount++;
         var logger = new NodeLogger(simulator, NodeId);

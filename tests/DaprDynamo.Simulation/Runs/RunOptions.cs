@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Simulation.Clients;
 using DaprDynamo.Simulation.Disks;
@@ -46,6 +47,9 @@ internal sealed record RunOptions
 
     /// <summary>Each node's seed list if the nodes bootstrap the cluster themselves; null for a preformed cluster.</summary>
     public IReadOnlyList<IDiscovery>? SeedLists { get; init; }
+
+    /// <summary>The release that the member records of a preformed cluster show when the run starts.</summary>
+    public Feature InitialFeature { get; init; } = Feature.Release5;
 
     /// <summary>The ring changes that the simulated operator makes.</summary>
     public RingChangeOptions Changes { get; init; } = RingChangeOptions.None;

@@ -72,6 +72,10 @@ internal sealed class Scenario : IDisposable
     internal static Scenario CreateWithoutBootstrap(StorageNodeOptions engine, params IReadOnlyList<IDiscovery> seedLists) =>
         new(OptionsOf(engine, seedLists.Count, InjectedBug.None, new QuorumSettings(3, 2, 2)) with { SeedLists = seedLists });
 
+    /// <summary>Creates three machines of a formed ring whose records show another release, without starting them.</summary>
+    internal static Scenario CreateStopped(StorageNodeOptions engine, Feature feature) =>
+        new(OptionsOf(engine, nodes: 3, InjectedBug.None, new QuorumSettings(3, 2, 2)) with { InitialFeature = feature });
+
     /// <summary>Creates the machines of a formed ring of any size, without starting them. The number of events is unlimited.</summary>
     internal static Scenario CreateLarge(int nodes, int partitions) => new(
         OptionsOf(new StorageNodeOptions(), nodes, InjectedBug.None, new QuorumSettings(3, 2, 2)) with

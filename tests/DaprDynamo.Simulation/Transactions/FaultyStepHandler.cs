@@ -44,11 +44,11 @@ internal sealed class FaultyStepHandler(IPeerRequestHandler node, SimulatedDisk 
     {
         (InjectedBug.ForgetsRejectedTransactions, Decide { RejectedNumber: > 0 }) => step with
         {
-            Identity = new(id.Session + (ulong)id.Number, Fingerprint: 1, LegacyId: 0),
+            Identity = new(id.Session + (ulong)id.Number, Fingerprint: 1),
         },
         (InjectedBug.RepeatsTransactions, Decide { RejectedNumber: 0, Identity.IsIdempotent: true }) => step with
         {
-            Identity = new(id.Session + (ulong)id.Number, Fingerprint: 1, LegacyId: 0),
+            Identity = new(id.Session + (ulong)id.Number, Fingerprint: 1),
         },
         (InjectedBug.RemovesDecisionEarly, Resolve { IsCommitted: true, IntentId: not 0 } commit) =>
             new RenewAttempt(commit.Key, commit.AttemptId),

@@ -86,6 +86,6 @@ internal sealed class TransactionGenerator(TransactionOptions options, bool mayE
     private TransactionEntry CreateWrite(int number, TimeSpan now, ImmutableArray<TransactionOperation> operations)
     {
         var id = (ulong)random.NextInt64(1, long.MaxValue);
-        return new(number, new(operations) { IdempotencyIdentity = random.Chance(0.8) ? new(id, Fingerprint: 1, id) : default }, now);
+        return new(number, new(operations) { IdempotencyIdentity = random.Chance(0.8) ? new(id, Fingerprint: 1) : default }, now);
     }
 }

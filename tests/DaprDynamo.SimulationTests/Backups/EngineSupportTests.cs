@@ -2,7 +2,6 @@ using System.Text;
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
-using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Scenarios;
 using DaprDynamo.SimulationTests.Cluster;
@@ -122,24 +121,6 @@ public sealed class EngineSupportTests
 
         Assert.Equal(15, results.SelectMany(result => result.Versions.Siblings).DistinctBy(sibling => sibling.Dot).Count());
         Assert.Equal(["a", "b", "c"], Scenario.ValuesOf(scenario.Get(scenario.PreferenceList[^1], quorum: 3).Versions));
-    }
-
-    /// <summary>The simulator runs only the current release, so the test crashes a node and publishes an older record for it.</summary>
-    [Fact]
-    public void Member_of_an_older_release_blocks_writes_of_siblings_and_is_not_asked_for_hints()
-    {
-        using var scenario = Scenario.Start(new StorageNodeOptions());
-        var coordinator = scenario.PreferenceList[0];
-        var old = scenario.PreferenceList[^1];
-        var record = scenario.Cluster.View.Members[old.NodeId].WithNextVersion() with { NewestSupportedFeature = Feature.Expiry };
-        old.Crash();
-        var sync = new SyncMembers(ClusterId: "given", Versions: [], Records: [record]);
-        scenario.Invoke(coordinator, node => node.Engine!.HandleAsync(sync, Deadline.Never, CancellationToken.None));
-
-        var hints = CountHints(scenario);
-
-        Assert.Equal(OperationStatus.NotSupportedYet, scenario.Execute(coordinator, ThreeSiblings).Status);
-        Assert.Equal((old.NodeId, true), (Assert.Single(hints.OutdatedNodeIds), hints.UnresponsiveNodeIds.IsEmpty));
     }
 
     [Fact]

@@ -60,7 +60,7 @@ public sealed class SiblingsCrashTests
         return WriteKey.Linearizable(Scenario.SomeKey, null, values[0], Condition.None) with
         {
             FurtherSiblings = [.. values.Skip(1).Select(value => new FurtherSibling(value, ExpiresAtMs: 0))],
-            IdempotencyIdentity = new((ulong)number, Fingerprint: 1, LegacyId: (ulong)number),
+            IdempotencyIdentity = new((ulong)number, Fingerprint: 1),
         };
     }
 

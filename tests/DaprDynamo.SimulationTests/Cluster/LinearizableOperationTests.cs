@@ -49,7 +49,7 @@ public class LinearizableOperationTests
     {
         using var cluster = Scenario.Start(new StorageNodeOptions());
         var create =
-            WriteKey.Linearizable(Scenario.SomeKey, null, "1"u8.ToArray(), Condition.NoValue) with { IdempotencyIdentity = new(7, 1, 7) };
+            WriteKey.Linearizable(Scenario.SomeKey, null, "1"u8.ToArray(), Condition.NoValue) with { IdempotencyIdentity = new(7, 1) };
         var first = cluster.Execute(cluster.PreferenceList[0], create);
         WriteLinearizable(cluster, cluster.PreferenceList[1], "2", IfMatch(first));
 
@@ -63,7 +63,7 @@ public class LinearizableOperationTests
     {
         using var cluster = Scenario.Start(new StorageNodeOptions(), quorum: new QuorumSettings(5, 3, 3));
         var create =
-            WriteKey.Linearizable(Scenario.SomeKey, null, "1"u8.ToArray(), Condition.NoValue) with { IdempotencyIdentity = new(7, 1, 7) };
+            WriteKey.Linearizable(Scenario.SomeKey, null, "1"u8.ToArray(), Condition.NoValue) with { IdempotencyIdentity = new(7, 1) };
         cluster.PreferenceList[2].Crash();
         Assert.Equal(OperationStatus.Created, cluster.Execute(cluster.PreferenceList[0], create).Status);
         Assert.Equal(OperationStatus.Deleted, WriteLinearizable(cluster, cluster.PreferenceList[0], null, Condition.AnyValue).Status);
@@ -85,7 +85,7 @@ public class LinearizableOperationTests
     {
         using var cluster = Scenario.Start(new StorageNodeOptions(), quorum: new QuorumSettings(3, 1, 3));
         var create =
-            WriteKey.Linearizable(Scenario.SomeKey, null, "1"u8.ToArray(), Condition.NoValue) with { IdempotencyIdentity = new(7, 1, 7) };
+            WriteKey.Linearizable(Scenario.SomeKey, null, "1"u8.ToArray(), Condition.NoValue) with { IdempotencyIdentity = new(7, 1) };
         cluster.PreferenceList[2].Crash();
         Assert.Equal(OperationStatus.QuorumNotReached, cluster.Execute(cluster.PreferenceList[0], create).Status);
 

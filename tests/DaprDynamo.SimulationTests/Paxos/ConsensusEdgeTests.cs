@@ -125,7 +125,7 @@ public class ConsensusEdgeTests
         using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
         var (a, b, c) = (scenario.PreferenceList[0], scenario.PreferenceList[1], scenario.PreferenceList[2]);
         var write = WriteKey.Linearizable(TheKey, null, Encoding.UTF8.GetBytes("new"), isConditional ? Condition.NoValue : Condition.None);
-        write = write with { IdempotencyIdentity = new(7, Fingerprint: 1, LegacyId: 7) };
+        write = write with { IdempotencyIdentity = new(7, Fingerprint: 1) };
         scenario.Cluster.Network.Conditions.Isolate(new HashSet<string> { a.NodeId });
         scenario.Run(TimeSpan.FromSeconds(4));
 

@@ -34,7 +34,7 @@ public class ProposalPlanTests
     public async Task Recovered_rejection_shows_the_value_that_caused_it()
     {
         var node = await IdleNode.CreateAsync();
-        var identity = new RequestIdentity(Id: 1, Fingerprint: 1, LegacyId: 1);
+        var identity = new RequestIdentity(Id: 1, Fingerprint: 1);
         var create = WriteKey.Linearizable(Key.FromText("lock"), null, "1"u8.ToArray(), Condition.NoValue);
         var held = StoreSamples.RecordWithExpiries(5_000).Versions;
         var queued = new QueuedOperation(new(node.Members.Current, create with { IdempotencyIdentity = identity }, Deadline.Never, null))

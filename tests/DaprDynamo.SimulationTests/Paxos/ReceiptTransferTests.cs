@@ -18,7 +18,7 @@ public class ReceiptTransferTests
         var successor = scenario.PreferenceList[3];
         var ids = Enumerable.Range(1, Receipts).Select(id => (ulong)id).ToList();
         var write = WriteKey.Linearizable(Scenario.SomeKey, null, "1"u8.ToArray(), Condition.None);
-        ids.ForEach(id => scenario.Execute(leaver, write with { IdempotencyIdentity = new(id, Fingerprint: 1, LegacyId: id) }));
+        ids.ForEach(id => scenario.Execute(leaver, write with { IdempotencyIdentity = new(id, Fingerprint: 1) }));
         var network = scenario.Cluster.Network;
         var pulls = 0;
         network.OnRequestSending = (from, _, request) =>

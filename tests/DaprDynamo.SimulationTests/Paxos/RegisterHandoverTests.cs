@@ -2,7 +2,6 @@ using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Rebalancing;
 using DaprDynamo.Cluster.Records;
-using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Versioning;
@@ -172,24 +171,6 @@ public class RegisterHandoverTests
         Leave(scenario, offline);
 
         Assert.Equal(["decided"], ReadLinearizable(scenario, survivor, Scenario.SomeKey));
-    }
-
-    [Theory]
-    [InlineData(Feature.ValueFields, true)]
-    [InlineData(MemberRecord.NewestFeatureOfThisRelease, false)]
-    public void Node_of_a_release_without_Paxos_support_may_not_join(Feature supportedFeature, bool isOlder)
-    {
-        using var scenario = Scenario.Start(Engine, nodes: 3);
-        var newcomer = new MemberRecord(
-            "node-9", new Uri("http://node-9"), "", MemberState.Pending, 0, 1, [])
-        { NewestSupportedFeature = supportedFeature };
-
-        var response = scenario.Invoke(scenario.PreferenceList[0], target => target.Engine!.HandleAsync(
-            new PrepareChange(newcomer, "", IsForced: false) { RingEpoch = scenario.Cluster.View.RingEpoch },
-            Deadline.Never,
-            CancellationToken.None));
-
-        Assert.Equal(isOlder, Assert.IsType<ChangePrepared>(response).Reason!.Contains("older release", StringComparison.Ordinal));
     }
 
     private static void Accept(SimulatedNode node) =>

@@ -40,64 +40,25 @@ public class BlockedJoinTests
         scenario.RunUntil(() => leaver.Engine!.Admin.HasLeftCluster, "the member has left");
     }
 
-    [Theory]
-    [InlineData(Feature.Expiry, false)]
-    [InlineData(MemberRecord.NewestFeatureOfThisRelease, true)]
-    public void Waiting_node_joins_first_unless_its_release_is_too_old(Feature supportedFeature, bool joinsFirst)
+    [Fact]
+    public void Waiting_node_with_a_lower_ID_joins_first()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
-        AnnounceWaitingNode(scenario, "node-8", supportedFeature);
+        Send(scenario, new SyncMembers(ClusterId: "given", Versions: [], Records: [RecordOf("node-8", MemberState.New)]));
 
-        var reason = ProposeJoin(scenario, "node-9", MemberRecord.NewestFeatureOfThisRelease) ?? "";
-
-        Assert.Equal(joinsFirst, reason.Contains("node-8 must join first", StringComparison.Ordinal));
-    }
-
-    [Fact]
-    public void Two_nodes_of_an_older_release_do_not_admit_each_other()
-    {
-        using var scenario = Scenario.Start(Engine, nodes: 3);
-        AnnounceWaitingNode(scenario, "node-9", Feature.Expiry);
-
-        var reason = ProposeJoin(scenario, "node-8", Feature.Expiry);
-
-        Assert.Contains("node-8 runs an older release", reason, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void Join_starts_without_the_vote_of_a_waiting_node_whose_release_is_too_old()
-    {
-        // The waiting node never responds and is never considered down, so a join that needs its vote cannot start.
-        using var scenario = Scenario.Start(Engine with { DownAfterMs = int.MaxValue }, nodes: 3);
-        var old = StartImpossibleReplacement(scenario);
-        var record = scenario.Cluster.View.Members[old.NodeId].WithNextVersion() with { NewestSupportedFeature = Feature.Expiry };
-        scenario.Destroy(old);
-        Send(scenario, new SyncMembers(ClusterId: "given", Versions: [], Records: [record]));
-
-        var joiner = scenario.Join();
-
-        scenario.RunUntil(
-            () => scenario.Cluster.View.Members.GetValueOrDefault(joiner.NodeId) is { State: MemberState.Pending }, "the join has started");
-    }
-
-    private static void AnnounceWaitingNode(Scenario scenario, string nodeId, Feature supportedFeature) =>
-        Send(scenario, new SyncMembers(ClusterId: "given", Versions: [], Records: [RecordOf(nodeId, MemberState.New, supportedFeature)]));
-
-    /// <summary>Asks the first node to approve a join, and returns the reason for its rejection.</summary>
-    private static string? ProposeJoin(Scenario scenario, string nodeId, Feature supportedFeature)
-    {
-        var joining = RecordOf(nodeId, MemberState.Pending, supportedFeature);
+        var joining = RecordOf("node-9", MemberState.Pending);
         var response = Send(scenario, new PrepareChange(joining, "", IsForced: false) { RingEpoch = scenario.Cluster.View.RingEpoch });
-        return Assert.IsType<ChangePrepared>(response).Reason;
+
+        Assert.Contains("node-8 must join first", Assert.IsType<ChangePrepared>(response).Reason, StringComparison.Ordinal);
     }
 
     private static PeerResponse Send(Scenario scenario, PeerRequest request) =>
         scenario.Invoke(scenario.Cluster.Nodes[0], node => node.Engine!.HandleAsync(request, Deadline.Never, CancellationToken.None));
 
-    private static MemberRecord RecordOf(string nodeId, MemberState state, Feature supportedFeature) =>
+    private static MemberRecord RecordOf(string nodeId, MemberState state) =>
         new(nodeId, new Uri($"http://{nodeId}"), "default", state, Incarnation: 1, Version: 1, Tokens: [])
         {
-            NewestSupportedFeature = supportedFeature,
+            NewestSupportedFeature = Feature.Release5,
         };
 
     private static SimulatedNode StartImpossibleReplacement(Scenario scenario)

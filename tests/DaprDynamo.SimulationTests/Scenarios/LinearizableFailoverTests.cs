@@ -57,7 +57,7 @@ public class LinearizableFailoverTests
         var (frozen, other) = (scenario.PreferenceList[0], scenario.PreferenceList[1]);
         var write = WriteKey.Linearizable(Scenario.SomeKey, null, "once"u8.ToArray(), Condition.None) with
         {
-            IdempotencyIdentity = isIdempotent ? new(7, 1, 7) : default,
+            IdempotencyIdentity = isIdempotent ? new(7, 1) : default,
         };
         var stored = new string('v', storedSizeBytes);
         Write(scenario, frozen, stored, Condition.None);
@@ -78,7 +78,7 @@ public class LinearizableFailoverTests
         Write(scenario, frozen, "first", Condition.None);
         frozen.Process!.Pause();
         var write = WriteKey.Linearizable(Scenario.SomeKey, null, "second"u8.ToArray(), Condition.None);
-        var second = scenario.Execute(other, write with { IdempotencyIdentity = new(7, 1, 7) });
+        var second = scenario.Execute(other, write with { IdempotencyIdentity = new(7, 1) });
 
         frozen.Process.Resume();
         scenario.Run(TimeSpan.FromSeconds(5));

@@ -185,22 +185,6 @@ public class OkToStopTests
         Assert.Equal(new StopReport(StopVerdict.Safe, StopVerdict.Safe), Check(scenario, leaver));
     }
 
-    [Fact]
-    public void Ok_to_stop_check_returns_unknown_if_a_peer_runs_an_older_release()
-    {
-        using var scenario = Scenario.Start(Engine, nodes: 3);
-        var view = scenario.Cluster.View;
-        var withoutHealth = new Pong(default, new MemberStatus(view.MembershipDigest, 0, 0, 0, TransferProgress.None));
-        var rules = new StopRules(view, "node-1", new Dictionary<string, PeerSafety>(StringComparer.Ordinal)
-        {
-            ["node-2"] = new(Safety.Safe),
-            ["node-3"] = StopRules.EvaluatePeer(view, "node-3", withoutHealth),
-        });
-
-        Assert.Equal(Safety.Unknown, rules.EvaluateStop(isSloppy: true).Safety);
-        Assert.Equal(Safety.Unknown, rules.EvaluateDiskLoss(new Dictionary<string, long>(), static (_, _) => new(Safety.Safe)).Safety);
-    }
-
     private static StopReport Check(Scenario scenario, SimulatedNode node) =>
         scenario.Invoke(node, asked => asked.Engine!.Admin.CheckStopAsync(CancellationToken.None));
 

@@ -190,7 +190,7 @@ public sealed class TransactionLimitTests
     public void Retry_is_answered_on_full_disks()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
-        var write = new Transaction([.. scenario.SpreadKeys(2).Select(key => Put(key, "1"))]) { IdempotencyIdentity = new(7, 1, 0) };
+        var write = new Transaction([.. scenario.SpreadKeys(2).Select(key => Put(key, "1"))]) { IdempotencyIdentity = new(7, 1) };
         scenario.Transact(scenario.AnyNode(), write);
         scenario.Run(TimeSpan.FromSeconds(1));
         foreach (var node in scenario.Cluster.Nodes)

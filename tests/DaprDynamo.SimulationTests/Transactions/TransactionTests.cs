@@ -2,7 +2,6 @@ using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Cluster.Transactions;
-using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -20,7 +19,7 @@ namespace DaprDynamo.SimulationTests.Transactions;
 /// <summary>Tests what a client sees of transactions.</summary>
 public sealed class TransactionTests : IDisposable
 {
-    private static readonly RequestIdentity Identity = new(Id: 7, Fingerprint: 1, LegacyId: 0);
+    private static readonly RequestIdentity Identity = new(Id: 7, Fingerprint: 1);
 
     private readonly Scenario _scenario = Scenario.Start(new StorageNodeOptions { Paxos = new() { MaxIdleQueues = 50 } });
     private readonly Key[] _keys;
@@ -174,20 +173,6 @@ public sealed class TransactionTests : IDisposable
                 statuses.AddRange(written.Outcome.Status, found.Status);
             }
         }
-    }
-
-    [Fact]
-    public void Transaction_is_rejected_while_a_member_runs_an_older_release()
-    {
-        var old = _scenario.Cluster.Nodes[^1];
-        old.Crash();
-        var record = _scenario.Cluster.View.Members[old.NodeId].WithNextVersion() with { NewestSupportedFeature = Feature.Backups };
-        var gossip = new SyncMembers(_scenario.AnyNode().Engine!.ClusterId!, [], [record]) { SenderId = old.NodeId };
-        _scenario.Invoke(_scenario.AnyNode(), node => node.Engine!.HandleAsync(gossip, Deadline.Never, CancellationToken.None));
-
-        var outcome = _scenario.Transact(Put(_keys[0], "1"), Put(_keys[1], "1")).Outcome;
-
-        Assert.Equal((OperationStatus.NotSupportedYet, true), (outcome.Status, outcome.HadNoEffect));
     }
 
     public void Dispose() => _scenario.Dispose();

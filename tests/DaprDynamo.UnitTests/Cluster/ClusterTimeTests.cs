@@ -28,10 +28,10 @@ public class ClusterTimeTests
 
         Heartbeat(correctMs, correctMs + 20);
 
-        Assert.InRange(_time.NowMs, correctMs, correctMs + 20);
+        Assert.InRange(_time.Read().UnixTimeMs, correctMs, correctMs + 20);
         Assert.InRange(_time.LocalSkew.TotalDays * sign, 999.9, 1_000.1);
         _clock.Advance(TimeSpan.FromSeconds(5));
-        Assert.InRange(_time.NowMs, correctMs + 5_000, correctMs + 5_020);
+        Assert.InRange(_time.Read().UnixTimeMs, correctMs + 5_000, correctMs + 5_020);
     }
 
     [Fact]
@@ -43,7 +43,7 @@ public class ClusterTimeTests
         Heartbeat(null, WallMs - 8_000);
 
         Assert.True(_time.IsKnown);
-        Assert.InRange(_time.NowMs, WallMs - 30, WallMs);
+        Assert.InRange(_time.Read().UnixTimeMs, WallMs - 30, WallMs);
     }
 
     [Fact]
@@ -83,7 +83,7 @@ public class ClusterTimeTests
             rightMs += 4_000;
             Heartbeat(rightMs, null);
 
-            Assert.InRange(rightMs, _time.NowMs, _time.Read().LatestMs);
+            Assert.InRange(rightMs, _time.Read().UnixTimeMs, _time.Read().LatestMs);
         }
     }
 
@@ -127,7 +127,7 @@ public class ClusterTimeTests
     public void Old_sample_of_a_failed_peer_does_not_count_towards_the_median()
     {
         Heartbeat(WallMs + 5_000, WallMs + 5_000, WallMs + 5_000, WallMs);
-        Assert.Equal(WallMs + 5_000, _time.NowMs);
+        Assert.Equal(WallMs + 5_000, _time.Read().UnixTimeMs);
         _clock.Advance(TimeSpan.FromMinutes(1));
 
         Heartbeat(null, null, WallMs + 9_000, WallMs);

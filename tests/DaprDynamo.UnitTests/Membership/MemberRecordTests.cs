@@ -1,6 +1,4 @@
-using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Core.Membership;
-using DaprDynamo.Core.Quorum;
 using Xunit;
 
 namespace DaprDynamo.UnitTests.Membership;
@@ -52,34 +50,18 @@ public class MemberRecordTests
     [Fact]
     public void Feature_level_of_a_member_is_preserved_when_an_older_release_gossips_its_record()
     {
-        var record = Ring["node-02"] with { NewestSupportedFeature = Feature.ValueFields, OwnersThatMissedTransfer = ["node-04"] };
+        var record = Ring["node-02"] with { NewestSupportedFeature = Feature.Release4, OwnersThatMissedTransfer = ["node-04"] };
         var read = MemberRecordCodec.Decode(MemberRecordCodec.Encode(record));
-        Assert.Equal((Feature.ValueFields, "node-04"), (read.NewestSupportedFeature, Assert.Single(read.OwnersThatMissedTransfer)));
+        Assert.Equal((Feature.Release4, "node-04"), (read.NewestSupportedFeature, Assert.Single(read.OwnersThatMissedTransfer)));
 
         // Build the member record as an older release decodes it. That release has no field for the supported feature, so the feature is
         // encoded as an extra entry in OwnersThatMissedTransfer, a list that it gossips unchanged. The entry includes the record's version,
         // so it becomes invalid when a downgraded member updates its record.
         var asSeenByOldRelease =
-            record with { NewestSupportedFeature = Feature.None, OwnersThatMissedTransfer = ["node-04", $"/1/{record.Version >> 28}"] };
+            record with { NewestSupportedFeature = Feature.None, OwnersThatMissedTransfer = ["node-04", $"/9/{record.Version >> 28}"] };
         Assert.Equal(MemberRecordCodec.Encode(record), MemberRecordCodec.Encode(asSeenByOldRelease));
         Assert.Equal(
             Feature.None, MemberRecordCodec.Decode(MemberRecordCodec.Encode(asSeenByOldRelease.WithNextVersion())).NewestSupportedFeature);
-    }
-
-    [Fact]
-    public void Feature_is_enabled_only_when_every_current_member_supports_it()
-    {
-        List<MemberRecord> members = [.. Ring.All.Select(member => member with { NewestSupportedFeature = Feature.ValueFields })];
-        Assert.True(ViewOf(members).AllMembersSupport(Feature.ValueFields));
-
-        members[1] = members[1] with { NewestSupportedFeature = Feature.None };
-        Assert.False(ViewOf(members).AllMembersSupport(Feature.ValueFields));
-
-        members[1] = members[1] with { State = MemberState.Left, Tokens = [] };
-        Assert.True(ViewOf(members).AllMembersSupport(Feature.ValueFields));
-
-        static ClusterView ViewOf(List<MemberRecord> members) =>
-            new(new ClusterSettings("test", Ring.Space, new QuorumSettings(3, 2, 2)), members);
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Versioning;
 using FsCheck;
@@ -104,23 +103,6 @@ public class RegisterTests
         Assert.Equal([receipts[2]], newer.Commit(new(First, 2), [receipts[1]]).Commit(new(First, 4), []).Receipts.ToArray());
         Assert.Equal([receipts[2]], older.Merge(newer).Receipts.ToArray());
         Assert.Equal([receipts[2]], RegisterCodec.Decode(RegisterCodec.Encode(newer.Merge(older))).Receipts.ToArray());
-    }
-
-    [Fact]
-    public void Merged_list_of_legacy_request_outcomes_is_bounded_and_keeps_the_newest()
-    {
-        var stale = Register.Empty.Commit(new(First, 1), Legacy(1, LegacyReceipts.MaxCount));
-        var current = stale.Commit(new(First, 2), Legacy(5_000, LegacyReceipts.MaxCount)).Commit(new(First, 3), Legacy(7_000, 1));
-        var missedOne = stale.Commit(new(First, 4), Legacy(7_001, 1));
-
-        Assert.All([current.Merge(missedOne), missedOne.Merge(current)], joined =>
-        {
-            Assert.Equal(LegacyReceipts.MaxCount, joined.Receipts.Length);
-            Assert.All(Legacy(5_900, 100).AddRange(Legacy(7_000, 2)), receipt => Assert.Contains(receipt, joined.Receipts));
-        });
-
-        static ImmutableArray<Receipt> Legacy(int first, int count) =>
-            [.. Enumerable.Range(first, count).Select(id => new Receipt((ulong)id, null))];
     }
 
     [Fact]

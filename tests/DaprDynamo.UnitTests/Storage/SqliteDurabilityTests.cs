@@ -141,9 +141,27 @@ public sealed class SqliteDurabilityTests : IDisposable
     public async Task Unknown_format_version_is_rejected()
     {
         await (await OpenAsync()).DisposeAsync();
-        _folder.Execute("PRAGMA user_version = 9");
+        _folder.Execute("PRAGMA user_version = 10");
         var error = await Assert.ThrowsAsync<StoreMismatchException>(() => OpenAsync());
-        Assert.Contains("has format 9", error.Message, StringComparison.Ordinal);
+        Assert.Contains("has format 10", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Store_keeps_the_format_of_the_previous_release_until_the_upgrade_is_final()
+    {
+        await (await OpenAsync()).DisposeAsync();
+        Assert.Equal(8, ReadFormat());
+
+        await using (var store = await OpenAsync())
+        {
+            await store.FinalizeUpgradeAsync(CancellationToken.None);
+        }
+
+        await (await OpenAsync()).DisposeAsync();
+        Assert.Equal(9, ReadFormat());
+
+        // The last byte of user_version in SQLite's file header.
+        byte ReadFormat() => File.ReadAllBytes(_folder.DatabasePath)[63];
     }
 
     [Fact]

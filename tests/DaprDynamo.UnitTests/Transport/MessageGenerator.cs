@@ -72,8 +72,8 @@ internal sealed class MessageGenerator(ulong seed)
         new Pong(Echo(), new MemberStatus(
             Number(), Number(), Number(), Number(), new TransferProgress(Small(), Small(), Small(), Small() / 8.0))
         {
-            DiskWatermark = Number(),
-            RequesterDiskWatermark = Number(),
+            // The second number was a field that is now retired. The recorded messages that follow depend on drawing it.
+            DiskWatermark = Number() ^ Number(),
         }),
         new RootsCompared(ListOf(() => new PartitionLeaves(Small(), Leaves())), ListOf(Small)),
         new KeysCompared(ListOf(Key), Maybe(Key())),
@@ -104,6 +104,7 @@ internal sealed class MessageGenerator(ulong seed)
         {
             Remembered = new(Number(), ListOf(() => new DiskVersion(Number(), Number()))) { LatestRingEpoch = Number() },
             StorageGeneration = Number(),
+            IsUpgraded = Flag(),
             HasUnsettledWrites = Flag(),
             DiskHistoryId = Number(),
             MayBeRolledBack = Flag(),
@@ -162,7 +163,7 @@ internal sealed class MessageGenerator(ulong seed)
         new ResponseBundle([new ReplicaRead(Record()) { HasPendingProposal = true }, new ReplicaRead(Record())], []),
         new KeysListed([]) { PendingKeys = ListOf(() => new ListedKey(Key(), Small(), Small(), Small())) },
         .. Steps(Key()).Select(step =>
-            new CoordinateOperation(step with { Quorum = Quorum(), Identity = new(Number(), 7, LegacyId: 0) }, Id(), Echo())),
+            new CoordinateOperation(step with { Quorum = Quorum(), Identity = new(Number(), 7) }, Id(), Echo())),
         new OperationCoordinated(
             new(OperationStatus.Found, NodeId()) { Step = new(StepOutcome.Rejected, Number(), Small()) { NeedsNoCommit = true } }),
     ];
@@ -244,7 +245,7 @@ internal sealed class MessageGenerator(ulong seed)
         ListOf(() => new Receipt(Number(), Flag() ? new Dot(new Actor(NodeId(), Number(), 1), (ulong)NextInt(9) + 1) : null)));
 
     private RequestIdentity Request() =>
-        new(Number() | 1, (uint)NextInt(9), Number()) { IdenticalOperationsGroupId = Number(), AlternateRequestId = Number() };
+        new(Number() | 1, (uint)NextInt(9)) { IdenticalOperationsGroupId = Number(), AlternateRequestId = Number() };
 
     private Receipt Receipt() => Flag()
         ? new(Number(), new Dot(new Actor(NodeId(), Number(), 1), (ulong)NextInt(9) + 1)) { RequestFingerprint = 7, ExpiresAtMs = Small() }

@@ -47,9 +47,7 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
         // For the first page of a listing, get the current position in the stream of key changes before reading any keys. A watch that
         // starts from this position reports every write that the listing may miss. A position taken for a later page would skip writes to
         // keys that were already listed.
-        var changesFrom = request.After is null && running.Node.Watches.CanWatch
-            ? await running.Node.Watches.ReadChangePositionAsync(cancellationToken)
-            : null;
+        var changesFrom = request.After is null ? await running.Node.Watches.ReadChangePositionAsync(cancellationToken) : null;
 
         // Keys whose values are read need no other check. A folder is never read, so the scan must verify that it has a key with a value.
         var effort = request is { IncludesValues: true, Delimiter: null } ? ScanEffort.Candidates : ScanEffort.Thorough;

@@ -43,7 +43,7 @@ internal sealed class ReplicaCoverage(string clusterId, PendingHintCount hints)
     {
         ClusterId = clusterId,
         UnreadNodes = [.. _unreadNodeIds.Order(StringComparer.Ordinal)],
-        OutdatedNodes = hints.OutdatedNodeIds,
+        OutdatedNodes = [],
         PendingHints = hints.Count,
         LostRecords = _lostRecords,
         HasUnreadPartitions = _hasUnreadPartitions,

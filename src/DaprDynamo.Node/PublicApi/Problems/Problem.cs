@@ -138,16 +138,9 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
     internal static Problem NotSupportedYet { get; } = new(
         503,
         ProblemTypes.NotSupportedYet,
-        "A node runs an older release that does not support conditional writes, strong reads or TTLs. Nothing was changed; "
-        + "try again after all nodes are upgraded.")
+        "A node runs an older release that does not support this request. Nothing was changed; try again after all nodes are upgraded.")
     {
         RetryAfterSeconds = 10,
-    };
-
-    internal static Problem SiblingsNotSupportedYet { get; } = NotSupportedYet with
-    {
-        Detail = "A node runs a release before 0.3.0, which cannot write several siblings at once. Nothing was changed; "
-            + "try again after all nodes are upgraded.",
     };
 
     internal static Problem Conflict(string detail) => new(409, ProblemTypes.Conflict, detail);

@@ -3,10 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace DaprDynamo.Node.PublicApi.Requests;
 
-/// <summary>
-/// Parses an absolute expiry, which a write passes in the <c>ttl</c> option. It has no option of its own, because nodes of release 0.2.0
-/// ignore unknown options and would store the value without an expiry. They reject a <c>ttl</c> that they do not understand.
-/// </summary>
+/// <summary>Parses an absolute expiry, which a write passes in the <c>ttl</c> option.</summary>
 internal static partial class ExpiryTime
 {
     /// <summary>Parses an RFC 3339 time. A space may stand for the plus sign of the offset, because a query decodes it that way.</summary>

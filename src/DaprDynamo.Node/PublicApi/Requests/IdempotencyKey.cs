@@ -1,7 +1,5 @@
-using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.IO.Hashing;
-using System.Security.Cryptography;
 using System.Text;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.PublicApi;
@@ -19,10 +17,6 @@ namespace DaprDynamo.Node.PublicApi.Requests;
 /// </summary>
 internal static class IdempotencyKey
 {
-    // Each thread reuses one instance, because creating its native state costs more than hashing a small value.
-    [ThreadStatic]
-    private static IncrementalHash? _sha256;
-
     /// <summary>Returns whether an idempotency key is either absent or valid.</summary>
     internal static bool IsValid(StringValues key) => key.Count == 0
         || (key is [{ Length: > 0 and <= KeyApi.MaxIdempotencyKeyLength } text] && !text.AsSpan().ContainsAnyExceptInRange('!', '~'));
@@ -36,13 +30,11 @@ internal static class IdempotencyKey
     internal static RequestIdentity ComputeRequestIdentity(
         string idempotencyKey, bool isShared, string method, WriteKey write, string? timeToLive)
     {
-        var options = HashInputFor(method, write.Key, write.Expected);
-        var ttl = HashInputForTtl(timeToLive);
-        var content = Hash(options + ttl, seed: write.Value is { } value ? JsonFingerprint.Of(value.Span) : 0);
+        var options = HashInputFor(method, write.Key, write.Expected) + HashInputForTtl(timeToLive);
+        var content = Hash(options, seed: write.Value is { } value ? JsonFingerprint.Of(value.Span) : 0);
         var ownId = IdOf(idempotencyKey, write.Key);
         var sharedId = Hash(idempotencyKey, seed: content);
-        var legacyId = ComputeLegacyRequestId($"{idempotencyKey} {options}{(timeToLive == KeyApi.KeepEnd ? "" : ttl)}", write);
-        return new(isShared ? sharedId : ownId, FingerprintOf(content), legacyId) { AlternateRequestId = isShared ? ownId : sharedId };
+        return new(isShared ? sharedId : ownId, FingerprintOf(content)) { AlternateRequestId = isShared ? ownId : sharedId };
     }
 
     /// <summary>Computes the request ID and fingerprint of a write that sets several siblings.</summary>
@@ -74,7 +66,7 @@ internal static class IdempotencyKey
             content = Hash(options, seed: operation.Verb == TransactionVerb.Put ? JsonFingerprint.Of(operation.Value.Span) : 0);
         }
 
-        return new(IdOf(idempotencyKey, TransactionPlan.AnchorOf(operations)), FingerprintOf(content), LegacyId: 0);
+        return new(IdOf(idempotencyKey, TransactionPlan.AnchorOf(operations)), FingerprintOf(content));
     }
 
     /// <summary>Computes a distinct request ID for one of several identical writes that share the idempotency key of their batch.</summary>
@@ -86,9 +78,7 @@ internal static class IdempotencyKey
         var id = Hash(FormattableString.Invariant($"{index} of {count}"), seed: shared.Id);
         var fingerprint = FingerprintOf(Hash(FormattableString.Invariant($"{count}"), seed: shared.Id));
 
-        // Give this write its own request ID, to distinguish it from identical writes in the same batch. Also keep the ID that they all
-        // share, as IdenticalOperationsGroupId: a node of release 0.2.0 executes identical writes only once, and stores their outcome under
-        // the shared ID.
+        // Keep the shared ID too, so that a retry with a different number of identical writes is detected.
         return shared with { Id = id, Fingerprint = fingerprint, IdenticalOperationsGroupId = shared.Id };
     }
 
@@ -116,12 +106,4 @@ internal static class IdempotencyKey
     private static ulong Hash(string text, ulong seed) => Math.Max(1, XxHash3.HashToUInt64(Encoding.ASCII.GetBytes(text), (long)seed));
 
     private static uint FingerprintOf(ulong hash) => Math.Max(1, (uint)hash);
-
-    private static ulong ComputeLegacyRequestId(string options, WriteKey write)
-    {
-        _sha256 ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        _sha256.AppendData(Encoding.ASCII.GetBytes(options));
-        _sha256.AppendData(write.Value.GetValueOrDefault().Span);
-        return Math.Max(1, BinaryPrimitives.ReadUInt64BigEndian(_sha256.GetHashAndReset()));
-    }
 }

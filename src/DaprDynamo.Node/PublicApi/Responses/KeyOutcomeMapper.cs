@@ -122,7 +122,6 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
         OperationStatus.Overloaded => Problem.Overloaded,
         OperationStatus.NotServing when result.IsClusterTimeUnknown => Problem.ClusterTimeUnknown,
         OperationStatus.NotServing => Problem.NotServing(running.Node.NotServingReason),
-        OperationStatus.NotSupportedYet when operation is WriteKey { FurtherSiblings.IsEmpty: false } => Problem.SiblingsNotSupportedYet,
         OperationStatus.NotSupportedYet => Problem.NotSupportedYet,
         OperationStatus.LeftOut => Problem.ResponseSizeLimitReached,
         OperationStatus.StoreFull => new(

@@ -49,7 +49,6 @@ internal sealed class TransactionOutcomeMapper(KeyOutcomeMapper singles)
     internal Problem ProblemOf(ParsedTransaction parsed, TransactionResult result) => result.Outcome.Status switch
     {
         OperationStatus.ConditionFailed when result.RejectedNumber > 0 => RejectionOf(parsed, result.RejectedNumber - 1),
-        OperationStatus.NotSupportedYet => TransactionProblems.NotSupportedYet,
         OperationStatus.LeftOut => TransactionProblems.ResponseTooLarge,
         _ => singles.Of(AsSingleRequest(parsed), WithMajorityNeeded(result.Outcome)).Problem!,
     };

@@ -22,12 +22,6 @@ internal static class TransactionProblems
     internal static Problem AlreadyExists { get; } = new(
         409, ProblemTypes.AlreadyExists, "The key already has a value. Nothing was changed.");
 
-    internal static Problem NotSupportedYet { get; } = Problem.NotSupportedYet with
-    {
-        Detail = "A node runs a release before 0.4.0, which has no transactions. Nothing was changed; "
-            + "try again after all nodes are upgraded.",
-    };
-
     /// <summary>Names the operation that has caused a problem.</summary>
     /// <param name="index">The operation's position, from 0.</param>
     /// <param name="key">Its key; null if the operation could not be parsed.</param>

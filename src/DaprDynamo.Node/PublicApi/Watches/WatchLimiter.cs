@@ -1,5 +1,4 @@
 using System.Threading.RateLimiting;
-using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Node.Access;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Problems;
@@ -23,14 +22,6 @@ internal sealed class WatchLimiter : IDisposable
     // Not 401: the caller may still have the right to this watch, or may have another token by now. Its retry gets the verdict.
     private static readonly Problem TokenRevokedProblem =
         Problem.NotServing("The watch has ended, because its token was revoked or has lost rights.");
-
-    private static readonly Problem NotSupportedYet = new(
-        503,
-        ProblemTypes.NotSupportedYet,
-        "A node runs an older release that does not support watches. Try again after all nodes are upgraded.")
-    {
-        RetryAfterSeconds = 10,
-    };
 
     private readonly RunningNode _running;
     private readonly NodeTokens _tokens;
@@ -61,12 +52,7 @@ internal sealed class WatchLimiter : IDisposable
                 return NodeStoppingProblem;
             }
 
-            if (_running.Node.NotServingReason is { } reason)
-            {
-                return Problem.NotServing(reason);
-            }
-
-            return _running.Node.Watches.CanWatch ? null : NotSupportedYet;
+            return _running.Node.NotServingReason is { } reason ? Problem.NotServing(reason) : null;
         }
     }
 

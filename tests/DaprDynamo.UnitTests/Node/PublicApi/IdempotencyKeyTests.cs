@@ -1,7 +1,5 @@
 using System.Text;
 using DaprDynamo.Cluster.Messages;
-using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -12,8 +10,6 @@ namespace DaprDynamo.UnitTests.Node.PublicApi;
 
 public class IdempotencyKeyTests
 {
-    private static RequestIdentity AsLegacy(RequestIdentity request) => LegacyReceipts.IdentityToStore(request, Feature.Expiry);
-
     private static readonly WriteKey Write = WriteKey.Linearizable(Key.FromText("cart"), null, "1"u8.ToArray(), Condition.NoValue);
 
     /// <summary>
@@ -22,24 +18,8 @@ public class IdempotencyKeyTests
     /// </summary>
     [Fact]
     public void Request_ID_derived_from_an_idempotency_key_is_the_same_in_all_releases() => Assert.Equal(
-        new RequestIdentity(
-            Id: 14390664378241938728, Fingerprint: 2722619479, LegacyId: 7295108981696416651)
-        { AlternateRequestId = 6283832994027284898 },
+        new RequestIdentity(Id: 14390664378241938728, Fingerprint: 2722619479) { AlternateRequestId = 6283832994027284898 },
         Identify("9a0c1f"));
-
-    [Theory]
-    [InlineData(ValueRequirement.None, 3323217787465731959UL)]
-    [InlineData(ValueRequirement.Absent, 7295108981696416651UL)]
-    [InlineData(ValueRequirement.Present, 8155888940134490113UL)]
-    public void Legacy_request_IDs_of_conditional_writes_match_those_of_release_0_2_0(ValueRequirement requirement, ulong legacyId) =>
-        Assert.Equal(legacyId, Identify("9a0c1f", write: Write with { Expected = new Condition(requirement) }).LegacyId);
-
-    [Fact]
-    public void Legacy_request_ID_is_the_same_with_and_without_the_keep_TTL_option()
-    {
-        Assert.Equal(Identify("a").LegacyId, Identify("a", ttl: KeyApi.KeepEnd).LegacyId);
-        Assert.NotEqual(Identify("a").LegacyId, Identify("a", ttl: "60").LegacyId);
-    }
 
     [Theory]
     [InlineData(false, RetryKind.KeyReused)]
@@ -74,10 +54,6 @@ public class IdempotencyKeyTests
     public void Retry_is_recognized_whether_each_attempt_was_sent_alone_or_in_a_batch(bool isFirstShared, bool isRetryShared) =>
         Assert.Equal(RetryKind.Replay, KindAfter([Identify("a", isFirstShared)], Identify("a", isRetryShared)));
 
-    [Fact]
-    public void Retry_is_recognized_from_an_outcome_stored_in_the_legacy_format() =>
-        Assert.Equal(RetryKind.Replay, KindAfter([AsLegacy(Identify("a"))], Identify("a")));
-
     [Theory]
     [InlineData("""{"a":1,"b":{"c":[1,2],"d":"é"}}""", """{ "b": {"d":"\u00e9","c":[1,2]}, "\u0061": 1 }""", true)]
     [InlineData("""["\ud800"]""", """["\ud800"]""", true)]
@@ -103,15 +79,6 @@ public class IdempotencyKeyTests
         Assert.Equal(RetryKind.Ambiguous, KindAfter([three[2]], IdempotencyKey.ComputeIdentityOfDuplicateWrite(alone, 0, 2)));
         Assert.Equal(RetryKind.Ambiguous, KindAfter([alone], three[1]));
         Assert.Equal(RetryKind.Ambiguous, KindAfter([Identify("a")], three[1]));
-    }
-
-    [Fact]
-    public void Retry_of_duplicate_batched_writes_is_recognized_after_an_upgrade_from_0_2_0()
-    {
-        var alone = Identify("a", isShared: true);
-
-        Assert.Equal(
-            RetryKind.Replay, KindAfter([AsLegacy(alone)], IdempotencyKey.ComputeIdentityOfDuplicateWrite(alone, index: 1, count: 2)));
     }
 
     [Theory]

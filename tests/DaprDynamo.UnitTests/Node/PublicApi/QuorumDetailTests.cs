@@ -40,7 +40,7 @@ public class QuorumDetailTests
     {
         var write = WriteKey.Linearizable(
             SomeKey, null, value: null, Condition.AnyValue) with
-        { IdempotencyIdentity = new(requestId, 1, requestId) };
+        { IdempotencyIdentity = new(requestId, 1) };
         var detail = QuorumFailureMessage.Of(write, ResultOf(0, hasChangedNothing), 0);
         Assert.StartsWith("A majority of the key's 3 replicas could not be reached", detail, StringComparison.Ordinal);
         Assert.EndsWith(expected, detail, StringComparison.Ordinal);

@@ -29,12 +29,10 @@ public sealed class ProcedureTests(ITestOutputHelper output)
             cluster, new DocumentedProcedure(heading) { ReliesOnReadinessAlone = reliesOnReadinessAlone }, cluster.Nodes);
     }
 
-    [Theory]
-    [InlineData("0.2.0", "Upgrade a node without a stop check")]
-    [InlineData("0.3.0", "Restart a node")]
-    public async Task Rolling_upgrade_from_an_earlier_release_loses_no_write(string version, string heading)
+    [Fact]
+    public async Task Rolling_upgrade_from_the_previous_release_loses_no_write()
     {
-        var program = await ReleasedNode.GetAsync(Release.Of(version));
+        var program = await ReleasedNode.GetAsync(Release.Previous);
         await using var cluster = await NodeCluster.StartAsync(ThreeNodes with { Program = program });
 
         // Install the current release, which each node runs from its next start.
@@ -43,9 +41,9 @@ public sealed class ProcedureTests(ITestOutputHelper output)
             node.Program = NodeClusterOptions.CurrentNodeProgram;
         }
 
-        await RunUnderLoadAsync(cluster, new DocumentedProcedure(heading), cluster.Nodes);
+        await RunUnderLoadAsync(cluster, new DocumentedProcedure("Restart a node"), cluster.Nodes);
 
-        Assert.All((await cluster.Nodes[0].MembersAsync()).Members, member => Assert.NotNull(member.Disk));
+        Assert.NotNull((await cluster.Nodes[0].MembersAsync()).Upgrade);
     }
 
     [Fact]

@@ -84,13 +84,13 @@ public sealed partial class ObservabilityFilesTests : IAsyncLifetime
     public async Task Healthy_cluster_does_not_hide_the_alerts_of_other_clusters(string label)
     {
         Needs.Promtool();
-        const string Requests = "dynamo_request_duration_seconds_count";
+        const string Requests = "dynamo_requests_total";
         object[] series =
         [
             new { series = $$"""dynamo_members_suspect{{{label}}="healthy"}""", values = "0+0x160" },
             new { series = $$"""dynamo_members_suspect{{{label}}="stopped"}""", values = "0+0x60 stale" },
-            new { series = $$"""{{Requests}}{{{label}}="healthy",dynamo_outcome="Found"}""", values = "0+10000x160" },
-            new { series = $$"""{{Requests}}{{{label}}="failing",dynamo_outcome="Failed"}""", values = "0+10x160" },
+            new { series = $$"""{{Requests}}{{{label}}="healthy",dynamo_failed="false"}""", values = "0+10000x160" },
+            new { series = $$"""{{Requests}}{{{label}}="failing",dynamo_failed="true"}""", values = "0+10x160" },
         ];
 
         await AssertAllAsync(

@@ -11,33 +11,32 @@ namespace DaprDynamo.IntegrationTests.Releases;
 [Trait("Check", "Release")]
 public sealed class MixedClusterTests
 {
-    public static TheoryData<string> Versions => [.. Release.All.Select(release => release.Version)];
-
-    [Theory]
-    [MemberData(nameof(Versions))]
-    public async Task Old_client_program_works_during_a_rolling_upgrade_of_the_nodes(string version)
+    [Fact]
+    public async Task Old_client_programs_work_during_a_rolling_upgrade_of_the_nodes()
     {
         await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions
         {
-            Program = await ReleasedNode.GetAsync(Release.Of(version)),
+            Program = await ReleasedNode.GetAsync(Release.Previous),
             MoreArguments = [NodeClusterOptions.LongRequestTimeout],
         });
 
-        await RunThroughEveryNodeAsync(cluster, version);
+        await RunThroughEveryNodeAsync(cluster);
         foreach (var node in cluster.Nodes)
         {
             await node.StopAsync();
             node.Program = NodeClusterOptions.CurrentNodeProgram;
             await node.RestartAsync();
             await cluster.WaitForStableRingAsync();
-            await RunThroughEveryNodeAsync(cluster, version);
+            await RunThroughEveryNodeAsync(cluster);
         }
     }
 
-    private static async Task RunThroughEveryNodeAsync(NodeCluster cluster, string version)
+    private static async Task RunThroughEveryNodeAsync(NodeCluster cluster)
     {
-        foreach (var program in Enum.GetValues<ClientBuild>().Select(client => new OldProgram(version, client)))
+        foreach (var (version, client) in Release.All.SelectMany(
+            release => Enum.GetValues<ClientBuild>().Select(client => (release.Version, client))))
         {
+            var program = new OldProgram(version, client);
             foreach (var node in cluster.Nodes)
             {
                 Assert.Equal(
@@ -51,6 +50,11 @@ public sealed class MixedClusterTests
                     Assert.Equal("held True, rival False, successor True", await program.RunAsync("LeaseLock", node.Address));
                     Assert.Equal("coverage True, 1 expiring, sum 3", await program.RunAsync("CopySiblings", node.Address));
                     Assert.Equal("created True, sum 3, watched /a, deleted 2", await program.RunAsync("BatchListWatch", node.Address));
+                }
+
+                if (Release.Since("0.4.0").Contains(Release.Of(version)))
+                {
+                    Assert.Equal("opened True, again False, 7 and 3", await program.RunAsync("Transact", node.Address));
                 }
             }
         }

@@ -25,6 +25,7 @@ public sealed class MixedPortalTests
     [Theory]
     [InlineData("0.1.0", RequestStatus.AlreadyExists)]
     [InlineData("0.3.0", RequestStatus.ConditionFailed)]
+    [InlineData("0.4.0", RequestStatus.ConditionFailed)]
     public async Task Released_portal_shows_request_traces_of_current_nodes(string version, RequestStatus expected)
     {
         var portal = await ReleasedBuilds.PortalAsync(Release.Of(version));
@@ -34,15 +35,12 @@ public sealed class MixedPortalTests
         Assert.Equal(expected, StatusOf(trace));
     }
 
-    [Theory]
-    [InlineData("0.1.0", RequestStatus.AlreadyExists)]
-    [InlineData("0.2.0", RequestStatus.ConditionFailed)]
-    [InlineData("0.3.0", RequestStatus.ConditionFailed)]
-    public async Task Current_portal_shows_request_traces_of_nodes_of_an_earlier_release(string version, RequestStatus expected)
+    [Fact]
+    public async Task Current_portal_shows_request_traces_of_nodes_of_the_previous_release()
     {
-        var trace = await TraceRejectedCreateAsync(await ReleasedNode.GetAsync(Release.Of(version)), "DaprDynamo.Portal.dll");
+        var trace = await TraceRejectedCreateAsync(await ReleasedNode.GetAsync(Release.Previous), "DaprDynamo.Portal.dll");
 
-        Assert.Equal(expected, StatusOf(trace));
+        Assert.Equal(RequestStatus.ConditionFailed, StatusOf(trace));
         var oldType = ReleasedPackages.Of(Oldest).Contracts.GetType(typeof(TraceMessage).FullName!, throwOnError: true)!;
         var oldTrace = trace.Deserialize(oldType, JsonSerializerOptions.Web)!;
         Assert.Contains("Status = AlreadyExists", oldTrace.ToString(), StringComparison.Ordinal);

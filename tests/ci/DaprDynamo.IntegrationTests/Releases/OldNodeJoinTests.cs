@@ -1,4 +1,4 @@
-using System.Net.Http.Json;
+using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.TestKit.Releases;
@@ -6,38 +6,36 @@ using Xunit;
 
 namespace DaprDynamo.IntegrationTests.Releases;
 
-/// <summary>Starts new nodes of an earlier release beside an upgraded cluster, as an outdated deployment would.</summary>
+/// <summary>Starts new nodes of one release beside a cluster of another, as an outdated deployment would.</summary>
 [Trait("Check", "Release")]
 public sealed class OldNodeJoinTests
 {
-    [Fact]
-    public async Task Old_node_joins_while_a_member_runs_its_release_and_serves_a_strong_list()
-    {
-        var oldProgram = await ReleasedNode.GetAsync(Release.Of("0.3.0"));
-        await using var cluster = await NodeCluster.StartAsync(
-            new NodeClusterOptions { Nodes = 2, Program = oldProgram, MoreArguments = [NodeClusterOptions.LongRequestTimeout] });
-        var upgraded = cluster.Nodes[0];
-        await upgraded.StopAsync();
-        upgraded.Program = NodeClusterOptions.CurrentNodeProgram;
-        upgraded.Start();
-        await upgraded.WaitUntilReadyAsync();
-        using var created = await cluster.Http.PostAsJsonAsync(new Uri(upgraded.Address, "/v1/key"), new { value = 7 });
-        var oldNode = cluster.Add("node-3");
-        oldNode.Program = oldProgram;
+    public static TheoryData<string> Versions => [.. Release.All.Select(release => release.Version)];
 
-        oldNode.Start();
-        await oldNode.WaitUntilReadyAsync();
-        await cluster.WaitForStableRingAsync();
+    [Fact]
+    public async Task Nodes_of_both_releases_join_while_the_upgrade_is_not_final()
+    {
+        var previous = await ReleasedNode.GetAsync(Release.Previous);
+        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions { Nodes = 1, Program = previous });
+        var client = new DaprDynamoClient(cluster.Http, new DaprDynamoClientOptions { BaseAddress = cluster.Nodes[0].Address });
+        await client.OverwriteAsync("key", 7);
+        var joiner = cluster.Add("node-2");
+        joiner.Program = NodeClusterOptions.CurrentNodeProgram;
+        await cluster.StartAllAsync();
+        cluster.Add("node-3");
+        await cluster.StartAllAsync();
+
+        // A store that this release has created can go back too.
+        await joiner.StopAsync();
+        joiner.Program = previous;
+        await cluster.StartAllAsync();
 
         Assert.Equal(Enumerable.Repeat(MemberState.Ready, 3), await StatesAsync(cluster));
-        var list = await cluster.Http.GetStringAsync(new Uri(upgraded.Address, "/v1?values=true&quorum=3&consistency=strong"));
-        Assert.Contains("\"value\":[7]", list, StringComparison.Ordinal);
+        Assert.Equal(7, (await client.GetAsync<int>("key", quorum: 3)).Value);
     }
 
     [Theory]
-    [InlineData("0.1.0")]
-    [InlineData("0.2.0")]
-    [InlineData("0.3.0")]
+    [MemberData(nameof(Versions))]
     public async Task Old_nodes_wait_without_blocking_other_joins_and_join_once_they_are_upgraded(string version)
     {
         var oldProgram = await ReleasedNode.GetAsync(Release.Of(version));

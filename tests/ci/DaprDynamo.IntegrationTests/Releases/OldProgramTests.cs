@@ -106,6 +106,16 @@ public sealed class OldProgramTests(OldProgramTests.ThreeNodes nodes) : IClassFi
         Assert.Equal("diagnosed node-1, checked node-1", await program.RunAsync("ReadDiagnostics", Node));
     }
 
+    [Theory]
+    [MemberData(nameof(ProgramsSince), "0.4.0")]
+    public async Task Old_program_can_use_transactions_folders_and_reports(string version, ClientBuild client)
+    {
+        var program = new OldProgram(version, client);
+
+        Assert.Equal("opened True, again False, 7 and 3", await program.RunAsync("Transact", Node));
+        Assert.Equal("1 folder of 2, lost 0", await program.RunAsync("ListFolderAndReports", Node));
+    }
+
     /// <summary>A cluster of current nodes that the tests share.</summary>
     public sealed class ThreeNodes : IAsyncLifetime
     {

@@ -6,7 +6,7 @@ using Xunit;
 
 namespace DaprDynamo.IntegrationTests.Releases;
 
-/// <summary>Tests idempotency keys during a rolling upgrade from release 0.2.0.</summary>
+/// <summary>Tests idempotency keys during a rolling upgrade from the previous release.</summary>
 [Trait("Check", "Release")]
 public sealed class RetryUpgradeTests
 {
@@ -15,7 +15,7 @@ public sealed class RetryUpgradeTests
     {
         await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions
         {
-            Program = await ReleasedNode.GetAsync(Release.Of("0.2.0")),
+            Program = await ReleasedNode.GetAsync(Release.Previous),
             MoreArguments = [NodeClusterOptions.LongRequestTimeout],
         });
 

@@ -1,0 +1,73 @@
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Membership;
+
+namespace DaprDynamo.Cluster.Gossip;
+
+/// <summary>
+/// Keeps a node out of a running cluster that has members from before the previous release. Old member records alone prove nothing, because
+/// a cluster that was stopped for the upgrade has them too. So the members are asked which release they run.
+/// </summary>
+/// <param name="options">The identity of the node that is about to start or join.</param>
+/// <param name="transport">Reaches the members.</param>
+/// <param name="time">The clock for timeouts.</param>
+public sealed class ReleaseCheck(MembershipOptions options, IReplicaTransport transport, TimeProvider time)
+{
+    /// <summary>The name of the store's metadata that <see cref="CheckBeforeFirstStartAsync"/> needs.</summary>
+    public const string MetadataName = SavedMembership.MetadataName;
+
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>
+    /// Decides whether this release may open a data directory for the first time. Opening it migrates the data, so this must run first.
+    /// </summary>
+    /// <param name="metadata">The stored value of <see cref="MetadataName"/>.</param>
+    /// <param name="waitForTransportAsync">Completes when the transport can send. It is called only if members must be asked.</param>
+    /// <param name="cancellationToken">Cancels the check.</param>
+    public async Task<Approval> CheckBeforeFirstStartAsync(
+        byte[] metadata, Func<Task> waitForTransportAsync, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(waitForTransportAsync);
+        var saved = SavedMembership.Decode(metadata, options.NodeId);
+        var view = new ClusterView(options.Settings, saved.Members);
+
+        // An old node that is started later must not keep an upgraded one from restarting.
+        var isFirstStart = view.Members.GetValueOrDefault(options.NodeId) is { } own && !UpgradeState.IsUpgraded(own);
+        if (!isFirstStart || FindOldMembers(view).Count == 0)
+        {
+            return Approval.Granted;
+        }
+
+        await waitForTransportAsync();
+
+        // The other members may have been upgraded while this node was down.
+        var pull = new SyncMembers(saved.ClusterId, MemberSync.VersionsIn(view), []);
+        var pulled = await SendToOthersAsync(view, pull, cancellationToken);
+        var latest = pulled.OfType<MembersSynced>().Aggregate(view, static (merged, response) => merged.With(response.Records));
+        return await CheckAsync(latest, cancellationToken);
+    }
+
+    /// <summary>Denies if a member's record is too old, unless every member that responds already runs this release.</summary>
+    internal async Task<Approval> CheckAsync(ClusterView view, CancellationToken cancellationToken)
+    {
+        var oldIds = FindOldMembers(view);
+        if (oldIds.Count == 0)
+        {
+            return Approval.Granted;
+        }
+
+        var responses = await SendToOthersAsync(view, Ping.Instance, cancellationToken);
+        return responses.Any(static response => response is Pong { IsUpgraded: false })
+            ? Approval.Denied($"{options.NodeId} has not changed its data. {IncompatibleRelease.DescribeTooOld(oldIds)}")
+            : Approval.Granted;
+    }
+
+    private List<string> FindOldMembers(ClusterView view) =>
+        [.. view.MemberIds.Where(nodeId => nodeId != options.NodeId && UpgradeState.PredatesPreviousRelease(view.Members[nodeId]))];
+
+    private Task<PeerResponse[]> SendToOthersAsync(ClusterView view, PeerRequest request, CancellationToken cancellationToken) =>
+        Task.WhenAll(view.MemberIds.Remove(options.NodeId).Select(nodeId => transport.SendAsync(
+            view.Members[nodeId], request with { SenderId = options.NodeId }, Deadline.After(RequestTimeout, time), cancellationToken)));
+}

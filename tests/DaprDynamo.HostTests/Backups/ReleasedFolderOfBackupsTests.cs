@@ -1,0 +1,39 @@
+using DaprDynamo.Client;
+using DaprDynamo.HostTests.Tool;
+using DaprDynamo.TestKit.InProcess;
+using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Releases;
+using Xunit;
+
+namespace DaprDynamo.HostTests.Backups;
+
+/// <summary>An earlier release's tool wrote this folder: a backup of the prefix "plain/", and then one of all keys.</summary>
+public sealed class ReleasedFolderOfBackupsTests
+{
+    public static TheoryData<string> Versions => [.. Release.Since("0.4.0").Select(release => release.Version)];
+
+    [Theory]
+    [MemberData(nameof(Versions))]
+    public async Task Every_backup_is_verified_and_the_newest_is_restored(string version)
+    {
+        using var folder = new TempFolder();
+        folder.Unpack(Release.Of(version).PathOfFixture("backups.tar.gz"));
+        await using var cluster = await TestCluster.StartAsync(1);
+        using var tool = new ToolRun();
+        var keyCounts = new List<int>();
+
+        foreach (var file in Directory.GetFiles(folder.Path, "*.backup"))
+        {
+            keyCounts.Add((await tool.RunAsync("verify", file, "--json")).ShouldSucceed().Json.GetProperty("keys").GetInt32());
+        }
+
+        (await tool.RunAsync("restore", folder.Path, "--address", cluster[1].Address.ToString())).ShouldSucceed();
+
+        Assert.Equal([20, 29], keyCounts.Order());
+        var client = new DaprDynamoClient(cluster.Http, new DaprDynamoClientOptions { BaseAddress = cluster[1].Address });
+        var plain = await client.ListAsync<int>("plain/").ToListAsync();
+        Assert.Equal(Enumerable.Range(0, 20), plain.Select(each => each.Value.Value).Order());
+        Assert.Equal(["one", "other"], (await client.GetAsync<string>("siblings")).Siblings.Order(StringComparer.Ordinal));
+        Assert.Equal($"{5:D100000}", (await client.GetAsync<string>("large/5")).Value);
+    }
+}

@@ -1,0 +1,65 @@
+using DaprDynamo.Cluster.Gossip;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Quorum;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Storage;
+using Xunit;
+
+namespace DaprDynamo.SimulationTests.Cluster;
+
+/// <summary>Tests whether node "a" may open its data directory, given its saved member records and what "b" runs now.</summary>
+public class ReleaseCheckTests
+{
+    private const Feature Release3 = (Feature)6;
+
+    private static readonly ClusterSettings Settings = new("test", new PartitionSpace(16), new QuorumSettings(3, 2, 2));
+
+    /// <param name="own">The saved feature of "a".</param>
+    /// <param name="saved">The saved feature of "b".</param>
+    /// <param name="announced">The feature in the record that "b" has of itself; null if it is down.</param>
+    /// <param name="isUpgraded">Whether "b" runs this release.</param>
+    [Theory]
+    [InlineData(Release3, Release3, Release3, false, true)]
+    [InlineData(Feature.None, Feature.None, Feature.None, false, true)]
+    [InlineData(Feature.Release4, Release3, Release3, false, true)]
+    [InlineData(Release3, Release3, null, false, false)]
+    [InlineData(Release3, Release3, Release3, true, false)]
+    [InlineData(Release3, Release3, Feature.Release4, false, false)]
+    [InlineData(Feature.Release4, Feature.Release4, Feature.Release4, false, false)]
+    [InlineData(Feature.Release5Staged, Release3, Release3, false, false)]
+    public async Task First_start_is_refused_only_beside_a_running_member_that_is_too_old(
+        Feature own, Feature saved, Feature? announced, bool isUpgraded, bool isRefused)
+    {
+        var ring = InitialRing.Of(Settings, [("a", new Uri("http://a"), ""), ("b", new Uri("http://b"), "")]);
+        await using var store = new MemoryRecordStore(Settings.Space);
+        MemberRecord[] records = [ring[0] with { NewestSupportedFeature = own }, ring[1] with { NewestSupportedFeature = saved }];
+        await SavedMembership.WriteAsync(store, "a", "cluster", records, mayRejoin: false);
+        var metadata = await store.ReadMetadataAsync(ReleaseCheck.MetadataName, CancellationToken.None);
+        var latest = announced is { } feature ? ring[1].WithNextVersion() with { NewestSupportedFeature = feature } : null;
+        var options = new MembershipOptions { Settings = Settings, NodeId = "a", Address = ring[0].Address };
+
+        var verdict = await new ReleaseCheck(options, new Peer(latest, isUpgraded), TimeProvider.System)
+            .CheckBeforeFirstStartAsync(metadata!, () => Task.CompletedTask, CancellationToken.None);
+
+        Assert.Equal(isRefused, verdict.IsDenied);
+    }
+
+    private sealed class Peer(MemberRecord? self, bool isUpgraded) : IReplicaTransport
+    {
+        public string? NotReadyReason => null;
+
+        public Task<PeerResponse> SendAsync(
+            MemberRecord target, PeerRequest request, Deadline deadline, CancellationToken cancellationToken) =>
+            Task.FromResult<PeerResponse>(request switch
+            {
+                _ when self is null => new PeerFailure(PeerFailureKind.Unreachable, "Down."),
+                SyncMembers sync => new MembersSynced(sync.ClusterId, [self], []),
+                _ => new Pong(default, new MemberStatus(0, 0, 0, 0, TransferProgress.None)) { IsUpgraded = isUpgraded },
+            });
+    }
+}
