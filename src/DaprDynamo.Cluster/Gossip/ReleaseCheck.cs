@@ -59,7 +59,12 @@ public sealed class ReleaseCheck(MembershipOptions options, IReplicaTransport tr
         }
 
         var responses = await SendToOthersAsync(view, Ping.Instance, cancellationToken);
-        return responses.Any(static response => response is Pong { IsUpgraded: false })
+
+        // The first build of 0.1.0 has no peer links, so it responds like another service.
+        var mayBeFirstBuild = oldIds.Exists(nodeId => view.Members[nodeId].NewestSupportedFeature == Feature.None);
+        var isRunning = responses.Any(response =>
+            response is Pong { IsUpgraded: false } || (mayBeFirstBuild && response is PeerFailure { IsFromNonNodeService: true }));
+        return isRunning
             ? Approval.Denied($"{options.NodeId} has not changed its data. {IncompatibleRelease.DescribeTooOld(oldIds)}")
             : Approval.Granted;
     }

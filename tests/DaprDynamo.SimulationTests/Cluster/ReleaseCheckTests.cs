@@ -33,7 +33,16 @@ public class ReleaseCheckTests
     [InlineData(Feature.Release4, Feature.Release4, Feature.Release4, false, false)]
     [InlineData(Feature.Release5Staged, Release3, Release3, false, false)]
     public async Task First_start_is_refused_only_beside_a_running_member_that_is_too_old(
-        Feature own, Feature saved, Feature? announced, bool isUpgraded, bool isRefused)
+        Feature own, Feature saved, Feature? announced, bool isUpgraded, bool isRefused) =>
+        Assert.Equal(isRefused, await IsRefusedAsync(own, saved, announced, isUpgraded, isOtherService: false));
+
+    [Theory]
+    [InlineData(Feature.None, true)]
+    [InlineData(Release3, false)]
+    public async Task Other_service_at_an_address_counts_as_a_member_only_if_it_may_be_the_first_build(Feature saved, bool isRefused) =>
+        Assert.Equal(isRefused, await IsRefusedAsync(saved, saved, announced: null, isUpgraded: false, isOtherService: true));
+
+    private static async Task<bool> IsRefusedAsync(Feature own, Feature saved, Feature? announced, bool isUpgraded, bool isOtherService)
     {
         var ring = InitialRing.Of(Settings, [("a", new Uri("http://a"), ""), ("b", new Uri("http://b"), "")]);
         await using var store = new MemoryRecordStore(Settings.Space);
@@ -43,13 +52,13 @@ public class ReleaseCheckTests
         var latest = announced is { } feature ? ring[1].WithNextVersion() with { NewestSupportedFeature = feature } : null;
         var options = new MembershipOptions { Settings = Settings, NodeId = "a", Address = ring[0].Address };
 
-        var verdict = await new ReleaseCheck(options, new Peer(latest, isUpgraded), TimeProvider.System)
+        var verdict = await new ReleaseCheck(options, new Peer(latest, isUpgraded, isOtherService), TimeProvider.System)
             .CheckBeforeFirstStartAsync(metadata!, () => Task.CompletedTask, CancellationToken.None);
 
-        Assert.Equal(isRefused, verdict.IsDenied);
+        return verdict.IsDenied;
     }
 
-    private sealed class Peer(MemberRecord? self, bool isUpgraded) : IReplicaTransport
+    private sealed class Peer(MemberRecord? self, bool isUpgraded, bool isOtherService) : IReplicaTransport
     {
         public string? NotReadyReason => null;
 
@@ -57,7 +66,7 @@ public class ReleaseCheckTests
             MemberRecord target, PeerRequest request, Deadline deadline, CancellationToken cancellationToken) =>
             Task.FromResult<PeerResponse>(request switch
             {
-                _ when self is null => new PeerFailure(PeerFailureKind.Unreachable, "Down."),
+                _ when self is null => new PeerFailure(PeerFailureKind.Unreachable, "Down.") { IsFromNonNodeService = isOtherService },
                 SyncMembers sync => new MembersSynced(sync.ClusterId, [self], []),
                 _ => new Pong(default, new MemberStatus(0, 0, 0, 0, TransferProgress.None)) { IsUpgraded = isUpgraded },
             });
