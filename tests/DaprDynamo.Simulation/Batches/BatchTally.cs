@@ -76,6 +76,8 @@ internal sealed class BatchTally
                 Add(_operations, NameOf(status), count);
             }
 
+            Add(_operations, "progress probes", result.Probes.Count);
+            Add(_operations, "retries of probes", result.Probes.Retries);
             foreach (var entry in result.Transactions)
             {
                 Add(_operations, $"transaction {NameOf((entry.Result ?? entry.Responses.LastOrDefault())?.Outcome.Status)}", 1);

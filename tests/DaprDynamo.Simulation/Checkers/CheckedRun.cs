@@ -20,9 +20,9 @@ internal sealed record NodeSnapshot(
     IReadOnlyList<ulong?> HashTreeRoots)
 {
     /// <summary>The records of the transactions' keys, which are not in <see cref="Records"/>.</summary>
-    internal Dictionary<Key, DottedVersionVectorSet> TransactionRecords { get; init; } = [];
+    internal Dictionary<Key, DottedVersionVectorSet> OtherRecords { get; init; } = [];
 
-    internal NodeSnapshot WithAllRecords() => this with { Records = Records.Concat(TransactionRecords).ToDictionary() };
+    internal NodeSnapshot WithAllRecords() => this with { Records = Records.Concat(OtherRecords).ToDictionary() };
 
     internal DottedVersionVectorSet RecordOf(Key key) => Records.GetValueOrDefault(key) ?? DottedVersionVectorSet.Empty;
 }
@@ -41,6 +41,9 @@ internal sealed record CheckedRun
     private WriteIndex? _writes;
 
     internal required IReadOnlyList<HistoryEntry> History { get; init; }
+
+    /// <summary>The deletes that are not in <see cref="History"/>: those of transactions and probes.</summary>
+    internal IReadOnlyList<(Key Key, TimeSpan At)> OtherDeletes { get; init; } = [];
 
     internal required IReadOnlyList<ClusterSnapshot> Snapshots { get; init; }
 

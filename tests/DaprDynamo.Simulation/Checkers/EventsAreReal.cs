@@ -40,7 +40,8 @@ internal sealed class EventsAreReal : IChecker
         };
 
         bool WasDeleted() =>
-            run.History.Any(entry => entry.Key == key && entry.InvokedAt <= received.At && entry.Operation is WriteKey { Value: null });
+            run.History.Any(entry => entry.Key == key && entry.InvokedAt <= received.At && entry.Operation is WriteKey { Value: null })
+            || run.OtherDeletes.Any(delete => delete.Key == key && delete.At <= received.At);
 
         // Returns whether a replica may have missed the expired value, in which case a watch may report the expiry as a delete. Paxos
         // records an expiry as a tombstone, and a replica that never received the value cannot distinguish that tombstone from one of a

@@ -16,6 +16,9 @@ internal sealed record DiskOptions
     /// The probability that the store calls a record's update function twice, as a real store does when it retries a transaction.
     /// </summary>
     public required double RepeatProbability { get; init; }
+
+    /// <summary>The initial value of <see cref="SimulatedDisk.HasReserve"/>.</summary>
+    public bool HasReserve { get; init; }
 }
 
 /// <summary>Counters of the disk operations and disk faults in a run.</summary>

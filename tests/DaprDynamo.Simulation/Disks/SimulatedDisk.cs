@@ -36,7 +36,7 @@ internal sealed class SimulatedDisk(PartitionSpace space, Random random, DiskOpt
     internal bool IsFull { get; set; }
 
     /// <summary>Whether a full disk still has the store's reserve, which changes of Paxos registers may use.</summary>
-    internal bool HasReserve { get; set; }
+    internal bool HasReserve { get; set; } = options.HasReserve;
 
     /// <summary>Whether the disk is stalled: no write is synced or acknowledged, but reads still work.</summary>
     internal bool IsStalled { get; set; }

@@ -29,7 +29,7 @@ internal sealed class FaultInjector(
     /// <summary>The maximum duration of an injected disk stall: about twice as long as a node takes to detect one.</summary>
     private static readonly TimeSpan MaxStall = TimeSpan.FromSeconds(9);
 
-    private bool _healed;
+    private bool _isStopped;
     private SimulatedNode? _skewedNode;
     private TimeSpan _nextPauseAllowedAt;
 
@@ -49,9 +49,19 @@ internal sealed class FaultInjector(
     /// </summary>
     internal void HealAll()
     {
-        _healed = true;
+        cluster.Network.Conditions.HasStragglers = true;
+        Heal(cluster.Nodes);
+    }
+
+    /// <summary>Stops injecting faults, and keeps those in progress from ending, except for the restarts that are scheduled.</summary>
+    internal void Stop() => _isStopped = true;
+
+    /// <summary>Stops injecting faults, restores the network, and heals only the given nodes.</summary>
+    internal void Heal(IEnumerable<SimulatedNode> nodes)
+    {
+        Stop();
         cluster.Network.Conditions.Heal();
-        foreach (var node in cluster.Nodes)
+        foreach (var node in nodes)
         {
             node.Disk.IsFull = false;
             node.Disk.ExtraLatency = TimeSpan.Zero;
@@ -69,7 +79,7 @@ internal sealed class FaultInjector(
         {
             simulator.Schedule(work.RemainingPause + random.Exponential(options.Interval), null, () =>
             {
-                if (!_healed)
+                if (!_isStopped)
                 {
                     TryInject(random.Pick(options.Kinds), random.Pick(cluster.Nodes), duration: null);
                     ScheduleNext();
@@ -118,7 +128,7 @@ internal sealed class FaultInjector(
                 node.Disk.OnNextWriteQueued = () => simulator.Schedule(
                     random.Between(TimeSpan.Zero, node.Disk.Options.MaxSyncDelay + node.Disk.Options.MaxReadDelay),
                     null,
-                    () => CrashUnlessHealed(node));
+                    () => CrashUnlessStopped(node));
                 return true;
             case FaultKind.DiskLost when !cluster.IsDiskDestroyed:
                 cluster.IsDiskDestroyed = true;
@@ -212,9 +222,9 @@ internal sealed class FaultInjector(
         }
     }
 
-    private void CrashUnlessHealed(SimulatedNode node)
+    private void CrashUnlessStopped(SimulatedNode node)
     {
-        if (!_healed)
+        if (!_isStopped)
         {
             TryCrash([node], duration: null);
         }
@@ -238,7 +248,7 @@ internal sealed class FaultInjector(
         var copy = node.Disk.TakeSnapshot();
         simulator.Schedule(random.Between(TimeSpan.Zero, maxAge), null, () =>
         {
-            if (!_healed && !cluster.IsDiskDestroyed && cluster.Nodes.Contains(node))
+            if (!_isStopped && !cluster.IsDiskDestroyed && cluster.Nodes.Contains(node))
             {
                 cluster.IsDiskDestroyed = true;
                 node.RestoreDisk(copy);
@@ -286,7 +296,7 @@ internal sealed class FaultInjector(
 
     private void ScheduleUndo(TimeSpan? duration, Action undo) => simulator.Schedule(duration ?? PickDuration(), null, () =>
     {
-        if (!_healed)
+        if (!_isStopped)
         {
             undo();
         }

@@ -13,6 +13,9 @@ internal sealed class NetworkConditions
     /// <summary>Whether messages are lost and duplicated at the run's configured rates.</summary>
     internal bool IsUnreliable { get; set; }
 
+    /// <summary>Whether some messages are very late, at the run's configured rate.</summary>
+    internal bool HasStragglers { get; set; } = true;
+
     /// <summary>The additional probability that a message is lost, on top of the run's configured loss probability.</summary>
     internal double ExtraLossProbability { get; set; }
 

@@ -88,7 +88,7 @@ internal sealed class SimulatedNetwork(Simulator simulator, Random random, Netwo
     internal TimeSpan PickDelay(string from, string to)
     {
         var delay = random.Between(options.MinDelay, options.MaxDelay) + Conditions.ExtraLatencyOf(from) + Conditions.ExtraLatencyOf(to);
-        if (random.Chance(options.StragglerProbability))
+        if (random.Chance(options.StragglerProbability) && Conditions.HasStragglers)
         {
             Counts.Stragglers++;
             delay += random.Between(TimeSpan.Zero, options.MaxStragglerDelay);

@@ -14,8 +14,8 @@ internal sealed class Auditor(Simulator simulator, SimulatedCluster cluster, Cli
 {
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>The keys whose history only the transactions' checkers know.</summary>
-    internal IReadOnlyList<Key> TransactionKeys { get; init; } = [];
+    /// <summary>The keys of transactions and probes, which are not in the clients' history. The sequence may grow.</summary>
+    internal IEnumerable<Key> OtherKeys { get; init; } = [];
 
     /// <summary>The number of reads started by <see cref="ReadAllKeys"/> that are still in flight.</summary>
     internal int ReadsInFlight { get; private set; }
@@ -50,6 +50,6 @@ internal sealed class Auditor(Simulator simulator, SimulatedCluster cluster, Cli
         var hints = StoredPages.OwnersOf(node.Disk.DurableStore).SelectMany(ownerId => StoredPages.HintsFor(node.Disk.DurableStore, ownerId)
             .Select(hint => new StoredHint(ownerId, hint.Key, hint.Record.Versions)));
         var roots = node.Engine is { } engine ? EngineUnderTest.HashTreeRootsOf(engine) : [];
-        return new(node.NodeId, RecordsOf(node, keys), [.. hints], roots) { TransactionRecords = RecordsOf(node, TransactionKeys) };
+        return new(node.NodeId, RecordsOf(node, keys), [.. hints], roots) { OtherRecords = RecordsOf(node, OtherKeys) };
     }
 }

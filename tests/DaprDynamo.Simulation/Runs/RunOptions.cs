@@ -7,6 +7,7 @@ using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Faults;
 using DaprDynamo.Simulation.Mirrors;
 using DaprDynamo.Simulation.Network;
+using DaprDynamo.Simulation.Progress;
 using DaprDynamo.Simulation.Transactions;
 
 namespace DaprDynamo.Simulation.Runs;
@@ -66,6 +67,9 @@ internal sealed record RunOptions
     /// <summary>The transactions; null for none.</summary>
     public TransactionOptions? Transactions { get; init; }
 
+    /// <summary>When the run checks that requests succeed.</summary>
+    public ProgressOptions Progress { get; init; } = ProgressOptions.None;
+
     /// <summary>The long pauses in the clients' work; null for none.</summary>
     public QuietPhases? QuietPhases { get; init; }
 
@@ -99,6 +103,7 @@ internal sealed record RunOptions
         Lists?.ToString() ?? "no lists",
         Mirrors?.ToString() ?? "no mirrors",
         Transactions?.ToString() ?? "no transactions",
+        $"{Progress}",
         QuietPhases?.ToString() ?? "no quiet phases",
         SeedLists is null ? "preformed cluster" : "the nodes bootstrap the cluster",
         $"injected bug: {Bug}",

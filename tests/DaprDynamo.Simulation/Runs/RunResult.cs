@@ -24,6 +24,9 @@ internal sealed record RunResult(RunOptions Options)
 
     internal IReadOnlyList<TransactionEntry> Transactions { get; init; } = [];
 
+    /// <summary>The requests of the progress check, and how many further attempts they needed.</summary>
+    internal (int Count, int Retries) Probes { get; init; }
+
     internal required FaultCounts Faults { get; init; }
 
     internal required NetworkCounts Network { get; init; }

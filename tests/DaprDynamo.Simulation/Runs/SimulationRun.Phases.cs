@@ -14,7 +14,7 @@ internal sealed partial class SimulationRun
         Func<bool>[] phases =
         [
             Start, RunWorkload, () => Converge("after healing"), RunQuietPeriod, () => Converge("after the quiet period"),
-            AuditTransactions, WaitUntilIdle, Stop,
+            AuditTransactions, WaitUntilIdle, CheckProgressAfterReaping, Stop,
         ];
         foreach (var phase in phases)
         {
@@ -107,9 +107,15 @@ internal sealed partial class SimulationRun
             MaxWorkTime + (_options.QuietPhases?.Total ?? TimeSpan.Zero),
             _options.MaxEvents);
         _transactions?.Clients.Stop();
-        _faults.HealAll();
+        _faults.Stop();
         _operator.StopStartingChanges();
         _stepFaults.End();
+        if (done && _options.Progress.AfterFaults)
+        {
+            _progress.RunAfterFaults([.. _keys, .. _transactions?.Keys ?? []]);
+        }
+
+        _faults.HealAll();
         _monitors.OnFaultsHealed();
         _mirrors.OnFaultsHealed();
         _simulator.Trace.Write(_simulator.NowTicks, "run", $"all faults heal");
@@ -226,6 +232,16 @@ internal sealed partial class SimulationRun
                 node => new IdleNode(node.NodeId, node.Process?.PendingEvents ?? 0, HasBackgroundWork: busyIds.Contains(node.NodeId))),
         ];
         return !_simulator.HasFailed;
+    }
+
+    private bool CheckProgressAfterReaping()
+    {
+        if (_options.Progress.AfterReaping)
+        {
+            _progress.RunAfterReaping();
+        }
+
+        return Require(_cluster.AllUp, "The nodes did not restart.") && !_simulator.HasFailed;
     }
 
     /// <summary>Returns a set of all node IDs, from which each node is removed once its background work has ended.</summary>

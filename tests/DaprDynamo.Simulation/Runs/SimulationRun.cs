@@ -4,15 +4,16 @@ using DaprDynamo.Simulation.Clients;
 using DaprDynamo.Simulation.Faults;
 using DaprDynamo.Simulation.Mirrors;
 using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Progress;
 using DaprDynamo.Simulation.Time;
 using DaprDynamo.Simulation.Transactions;
 
 namespace DaprDynamo.Simulation.Runs;
 
 /// <summary>
-/// Runs one seed on the caller's thread: (1) the cluster starts, (2) clients run their workload while faults are injected, (3) all faults
-/// heal and the replicas must converge, (4) a quiet period lets delayed messages arrive and tombstones be reaped, (5) all nodes stop
-/// gracefully, and (6) the checkers verify every invariant.
+/// Runs one seed on the caller's thread: (1) the cluster starts, (2) clients run their workload while faults are injected, (3) a majority
+/// heals and must serve (<see cref="ProgressCheck"/>), (4) all faults heal and the replicas must converge, (5) a quiet period lets delayed
+/// messages arrive and tombstones be reaped, (6) all nodes stop gracefully, and (7) the checkers verify every invariant.
 /// </summary>
 internal sealed partial class SimulationRun
 {
@@ -38,6 +39,8 @@ internal sealed partial class SimulationRun
     private readonly SimulatedLister _lister;
     private readonly MirrorMonitor _mirrors;
     private readonly TransactionMonitor? _transactions;
+    private readonly ProgressCheck _progress;
+    private readonly IReadOnlyList<Key> _keys;
     private readonly Auditor _auditor;
     private readonly List<SimulatedClient> _clients;
     private readonly List<ClusterSnapshot> _snapshots = [];
@@ -65,10 +68,12 @@ internal sealed partial class SimulationRun
         _lister = new SimulatedLister(_simulator, _cluster, options.Lists, streams.Open("lister"));
         _mirrors = new MirrorMonitor(_simulator, _cluster, options, streams);
         _transactions = options.Transactions is null ? null : new(_simulator, _cluster, options, streams.Open("transaction clients"));
+        _progress = new ProgressCheck(_simulator, _cluster, _faults, options, streams.Open("progress"));
+        _keys = keys;
         var hasLock = options.Clients.Expiry is { LockContenders: > 0 };
         _auditor = new Auditor(_simulator, _cluster, _transport, hasLock ? [.. keys, LockContender.LockKey] : keys)
         {
-            TransactionKeys = _transactions?.Keys ?? [],
+            OtherKeys = _progress.Keys.Concat(_transactions?.Keys ?? []),
         };
         _clients =
         [
@@ -117,6 +122,7 @@ internal sealed partial class SimulationRun
 
         _violations.AddRange(_monitors.Violations);
         _violations.AddRange(_mirrors.Violations);
+        _violations.AddRange(_progress.Violations);
         var toCheck = ToCheckedRun();
         if (!_simulator.HasFailed)
         {
@@ -136,6 +142,7 @@ internal sealed partial class SimulationRun
                     .GroupBy(entry => entry.Result?.Status).Select(group => (group.Key, group.Count())),
             ],
             Transactions = _transactions?.Clients.History ?? [],
+            Probes = (_progress.ProbeCount, _progress.RetryCount),
             Faults = _faults.Counts,
             Network = _cluster.Network.Counts,
             Disks = _cluster.DiskCounts,
@@ -170,6 +177,7 @@ internal sealed partial class SimulationRun
     private CheckedRun ToCheckedRun() => new()
     {
         History = _history.Entries,
+        OtherDeletes = [.. _progress.Deletes, .. _transactions?.Clients.Deletes ?? []],
         Snapshots = _snapshots,
         PrimariesOf = key => _cluster.View.PreferenceListOf(key).ReplicaIds,
         PartitionOf = _cluster.View.Settings.Space.PartitionOf,

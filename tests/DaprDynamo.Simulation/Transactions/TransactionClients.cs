@@ -34,6 +34,13 @@ internal sealed class TransactionClients(Simulator simulator, SimulatedCluster c
 
     internal IReadOnlyList<TransactionEntry> History => _history;
 
+    /// <summary>The keys that a transaction has asked to delete, each with the time of the request.</summary>
+    internal IEnumerable<(Key Key, TimeSpan At)> Deletes =>
+        from entry in _history
+        from operation in entry.Transaction.Operations
+        where operation.Verb == TransactionVerb.Delete
+        select (operation.Key, entry.InvokedAt);
+
     internal int RequestsInFlight { get; private set; }
 
     internal bool IsDone => _history.Count >= _options.Requests || simulator.Now - _startedAt > MaxWorkTime;

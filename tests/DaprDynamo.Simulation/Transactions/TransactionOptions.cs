@@ -19,9 +19,7 @@ internal sealed record TransactionOptions(int Clients, int Accounts, TimeSpan Th
     {
         var random = new SeedStreams(run.Seed).Open("transactions");
         var isChosen = random.Chance(RunShare) || isForced;
-
-        // The checkers of listings and watches know only the other clients' keys.
-        if (!isChosen || run is not { Clients.Linearizable: not null, Lists: null, Mirrors: null })
+        if (!isChosen || run.Clients.Linearizable is null)
         {
             return run;
         }
