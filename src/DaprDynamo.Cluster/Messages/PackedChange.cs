@@ -21,6 +21,9 @@ internal enum ChangeTraits
 
     /// <summary>The change only extended a TTL.</summary>
     IsRenewal = 16,
+
+    /// <summary>With <see cref="IsExpiry"/>: the logged record has a value that expires later, or never.</summary>
+    IsPartialExpiry = 32,
 }
 
 /// <summary>

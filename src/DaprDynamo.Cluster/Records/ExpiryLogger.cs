@@ -84,7 +84,8 @@ internal sealed class ExpiryLogger(PartitionSpace space, ChangeLog log, Func<Due
         {
             foreach (var expiry in page.Keys)
             {
-                log.Add(expiry.Key, (ulong)expiry.AtMs, ChangeTraits.WasLive | ChangeTraits.IsExpiry);
+                var extent = expiry.EndsRecord ? ChangeTraits.None : ChangeTraits.IsPartialExpiry;
+                log.Add(expiry.Key, (ulong)expiry.AtMs, ChangeTraits.WasLive | ChangeTraits.IsExpiry | extent);
                 _latestLoggedExpiryMs = Math.Max(_latestLoggedExpiryMs, expiry.AtMs);
             }
 

@@ -49,8 +49,7 @@ internal sealed class EmittedStates(int minKeys)
     internal bool MustReadChangedKey(Key key, PendingChange change) => change.Reason switch
     {
         ChangeReason.Renewal => false,
-        ChangeReason.Expiry =>
-            Find(key) is not { Tag: null, Coverage: ReplicaCoverage.All } last || last.Record.ExpiresAtMs != change.ExpiredAtMs,
+        ChangeReason.Expiry => Find(key) is not { Coverage: ReplicaCoverage.All } last || !IncludesExpiry(last, change),
         _ => change.RecordDigest == 0 || Find(key)?.Digest != change.RecordDigest,
     };
 
@@ -93,6 +92,11 @@ internal sealed class EmittedStates(int minKeys)
             ForgetOlderStates();
         }
     }
+
+    /// <summary>A late write that has already expired is logged as a full expiry, and may have replaced the remaining values.</summary>
+    private static bool IncludesExpiry(KeyState last, PendingChange expiry) => expiry.IsPartialExpiry
+        ? last.IncludesExpiryAt(expiry.ExpiredAtMs)
+        : last.Tag is null && last.Record.ExpiresAtMs == expiry.ExpiredAtMs;
 
     private static ChangeKind? GetEventKindIfKeyHasValue(PendingChange change, KeyState? last, KeyState next)
     {

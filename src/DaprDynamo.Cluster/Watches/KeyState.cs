@@ -39,6 +39,10 @@ internal sealed class KeyState(
 
     internal bool HasExpiredValues => !ReferenceEquals(Record.WithoutExpired(ExpiryEvaluatedAt.UnixTimeMs), Record);
 
+    /// <summary>Returns whether a value that expires at exactly this time is already missing from <see cref="Tag"/>.</summary>
+    internal bool IncludesExpiryAt(long expiresAtMs) =>
+        expiresAtMs <= ExpiryEvaluatedAt.UnixTimeMs && Record.Siblings.Any(sibling => sibling.ExpiresAtMs == expiresAtMs);
+
     /// <summary>Returns the same state with expiry evaluated at a later time.</summary>
     internal KeyState WithExpiryEvaluatedAt(TimeReading later) => new(Record, digest, responders, coverage, later);
 }

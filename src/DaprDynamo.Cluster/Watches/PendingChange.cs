@@ -34,6 +34,9 @@ internal readonly record struct PendingChange(ChangeReason Reason, ImmutableArra
     /// <summary>Whether any of the change log entries merged into this pending change may have left the key without a value.</summary>
     internal bool MayHaveRemovedValue { get; init; }
 
+    /// <summary>Whether all of the merged log entries only report that some of the key's siblings have expired.</summary>
+    internal bool IsPartialExpiry { get; init; }
+
     /// <summary>Creates a pending change from one entry of a member's change log.</summary>
     /// <param name="entry">A log entry.</param>
     /// <param name="reporter">The member that logged it.</param>
@@ -43,6 +46,7 @@ internal readonly record struct PendingChange(ChangeReason Reason, ImmutableArra
         var change = new PendingChange(entry.Flags.HasFlag(ChangeTraits.IsRenewal) ? ChangeReason.Renewal : ChangeReason.Write, reporter)
         {
             HadValueBeforeChange = wasLive,
+            IsPartialExpiry = entry.Flags.HasFlag(ChangeTraits.IsPartialExpiry),
             MayHaveRemovedValue = wasLive && !entry.Flags.HasFlag(ChangeTraits.HasValue),
         };
         if (!entry.Flags.HasFlag(ChangeTraits.IsExpiry))
@@ -62,6 +66,7 @@ internal readonly record struct PendingChange(ChangeReason Reason, ImmutableArra
         RecordDigest = RecordDigest == other.RecordDigest ? RecordDigest : 0,
         ExpiredAtMs = Math.Max(ExpiredAtMs, other.ExpiredAtMs),
         HadValueBeforeChange = HadValueBeforeChange && other.HadValueBeforeChange,
+        IsPartialExpiry = IsPartialExpiry && other.IsPartialExpiry,
         MayHaveRemovedValue = MayHaveRemovedValue || other.MayHaveRemovedValue,
     };
 

@@ -66,22 +66,30 @@ public class EventKindTests
         Assert.Equal(ChangeKind.Created, earlier.Kinds[^1]);
     }
 
-    [Fact]
-    public void Expiry_that_every_replica_logs_is_read_once()
+    [Theory]
+    [InlineData(false, ChangeKind.Expired)]
+    [InlineData(true, ChangeKind.Updated)]
+    public void Expiry_that_every_replica_logs_is_read_once(bool hasLastingSibling, ChangeKind expected)
     {
         using var scenario = Scenario.Start(Engine);
         var keys = ManyKeys.Of(20);
         var watcher = scenario.Cluster.Nodes[0];
         var reader = scenario.Watch(watcher);
         scenario.WriteAll(watcher, keys, ttlSeconds: 5);
+        foreach (var key in keys.Where(_ => hasLastingSibling))
+        {
+            scenario.Execute(watcher, WriteKey.Put(key, null, "2"u8.ToArray(), VersionVector.Empty));
+        }
+
         scenario.RunSeconds(2);
+        var eventCount = reader.Events.Count;
         List<(string NodeId, Key Key)> reads = [];
         scenario.Cluster.Network.OnRequestSending += (_, to, request) =>
             reads.AddRange(request is ReadReplica read ? [(to, read.Key)] : []);
 
         scenario.RunSeconds(8);
 
-        Assert.All(keys, key => Assert.Equal(ChangeKind.Expired, reader.EventsFor(key)[^1].Kind));
+        Assert.Equal(Enumerable.Repeat(expected, keys.Count), reader.Kinds.Skip(eventCount));
         Assert.Distinct(reads);
     }
 
