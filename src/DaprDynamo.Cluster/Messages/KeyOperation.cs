@@ -15,6 +15,12 @@ public abstract record KeyOperation(Key Key, int? Quorum)
     /// </summary>
     public bool IsLinearizable { get; init; }
 
+    /// <summary>
+    /// The cluster time from which a linearizable write must not be proposed, in milliseconds since 1970; 0 for no limit. Unlike a timeout,
+    /// it does not restart when a paused node wakes, so a write that its client has abandoned cannot overtake a later one.
+    /// </summary>
+    public long NotAfterMs { get; init; }
+
     /// <summary>Whether the operation is read-only. A read that extends an expiry is not.</summary>
     public bool IsRead => this is ReadKey { ExtendExpiryToMs: 0 };
 

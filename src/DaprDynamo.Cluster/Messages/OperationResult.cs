@@ -43,7 +43,7 @@ public enum OperationStatus
 
     /// <summary>
     /// The node belongs to no cluster, has not learned yet what changed while it was down, or lacks the cluster time (see
-    /// <see cref="OperationResult.IsClusterTimeUnknown"/>). Nothing was changed.
+    /// <see cref="OperationResult.IsClusterTimeUnknown"/>), or the write <see cref="OperationResult.IsTooLate"/>. Nothing was changed.
     /// </summary>
     NotServing = 12,
 
@@ -102,6 +102,12 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator)
     public bool IsClusterTimeUnknown { get; init; }
 
     /// <summary>
+    /// Whether the status is <see cref="OperationStatus.NotServing"/> because <see cref="KeyOperation.NotAfterMs"/> has passed. It is not
+    /// a status of its own, because portals of earlier releases must understand every status.
+    /// </summary>
+    public bool IsTooLate { get; init; }
+
+    /// <summary>
     /// Whether the values in <see cref="Versions"/> were dropped, because the response of a batch has no room for them. Not sent between
     /// nodes.
     /// </summary>
@@ -129,6 +135,9 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator)
 
     internal static OperationResult NotExecuted(OperationStatus status, string coordinator) =>
         new(status, coordinator) { HadNoEffect = true };
+
+    internal static OperationResult TooLate(string coordinator) =>
+        new(OperationStatus.NotServing, coordinator) { IsTooLate = true, HadNoEffect = true };
 
     internal static OperationResult NeedsMemory(int recordSizeBytes, string coordinator) =>
         new(OperationStatus.LeftOut, coordinator) { HadNoEffect = true, SizeBytesToReserve = recordSizeBytes };

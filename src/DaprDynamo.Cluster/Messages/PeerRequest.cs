@@ -266,6 +266,7 @@ public abstract record PeerRequest
             KeepsExpiry = keepsExpiry,
             FurtherSiblings = f.List<FurtherSibling>(
                 13, m?.FurtherSiblings, (ref f, m) => new(f.Bytes(1, m.Value), f.Number(2, m.ExpiresAtMs))),
+            NotAfterMs = f.Number(14, m?.NotAfterMs),
         };
     }
 

@@ -97,6 +97,7 @@ public abstract record PeerResponse
                 LastPeerVote = new(
                     new(CoreTypeCodecs.Ballot(ref f, 9, m?.LastPeerVote.Id.Ballot), f.Number(10, m?.LastPeerVote.Id.Step)),
                     f.Number(11, m?.LastPeerVote.PeerCount)),
+                ReapedContext = f.OptionalContext(12, m?.ReapedContext),
             })
         ?? (mayBeBundle
             ? VariantField(ref f, 18, m as ResponseBundle, (ref f, m) =>
@@ -132,6 +133,7 @@ public abstract record PeerResponse
             IsClusterTimeUnknown = f.Flag(10, m?.IsClusterTimeUnknown),
             SizeBytesToReserve = f.Number(11, m?.SizeBytesToReserve),
             Step = f.LengthDelimitedField(12, m?.Step, TransactionStepFields.Result),
+            IsTooLate = f.Flag(13, m?.IsTooLate),
         };
 
     internal static KeyValuePair<ulong, Receipt> PositionedReceiptFields(ref FieldCodec f, KeyValuePair<ulong, Receipt> m) =>

@@ -35,6 +35,12 @@ internal sealed record AcceptorResponse(bool IsGranted, Ballot Promised) : PeerR
     /// </summary>
     public DottedVersionVectorSet Versions { get; init; } = DottedVersionVectorSet.Empty;
 
+    /// <summary>
+    /// The causal context of a tombstone that the acceptor has just reaped; null for none. It rejects a proposal whose
+    /// <see cref="ProposalBasis"/> lacks this context. Set only in the response to a prepare.
+    /// </summary>
+    public VersionVector? ReapedContext { get; init; }
+
     /// <summary>The acceptor's Paxos state. Set only in the response to a prepare.</summary>
     public Register Register { get; init; } = Register.Empty;
 

@@ -28,6 +28,8 @@ internal static class TransactionStepFields
                     Intents = f.List<IntentReference>(4, m?.Intents, (ref f, m) => new(f.Key(1, m.Key), f.Fixed64(2, m.Id))),
                     RejectedNumber = f.Number(5, m?.RejectedNumber),
                     MayRespondEarly = f.Flag(6, m?.MayRespondEarly),
+                    Window = new(f.Number(7, m?.Window.FromMs), f.Number(8, m?.Window.UntilMs)),
+                    NotAfterMs = f.Number(9, m?.NotAfterMs),
                 })
             ?? Variant(ref f, 9, m as AskOutcome, (ref f, m) =>
                 new(key, f.Fixed64(1, m?.AttemptId), f.Fixed64(2, m?.IntentId), f.EnumValue(3, m?.Challenger)))
@@ -42,6 +44,7 @@ internal static class TransactionStepFields
         new(f.EnumValue(1, m?.Outcome), f.Fixed64(2, m?.Id), f.Number(3, m?.RejectedNumber))
         {
             NeedsNoCommit = f.Flag(4, m?.NeedsNoCommit),
+            Window = new(f.Number(5, m?.Window.FromMs), f.Number(6, m?.Window.UntilMs)),
         };
 
     private static TransactionStep? Variant<T>(ref FieldCodec f, int number, T? m, FieldLayout<T> fields)

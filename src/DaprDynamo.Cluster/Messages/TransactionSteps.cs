@@ -59,6 +59,9 @@ internal sealed record Decide(Key Key, ulong AttemptId, ulong StartOrder, Immuta
     /// <summary>The number of an operation on another key whose condition has failed; 0 for none.</summary>
     public int RejectedNumber { get; init; }
 
+    /// <summary>When the evaluations of all intents hold.</summary>
+    public EvaluationWindow Window { get; init; }
+
     public override int ValuesSizeBytes => base.ValuesSizeBytes + new Decision(AttemptId, Intents).SizeBytes;
 }
 
@@ -123,4 +126,7 @@ internal sealed record StepReply(StepOutcome Outcome, ulong Id = 0, int Rejected
     /// proposal and show that to readers (<see cref="Core.Quorum.PendingWrite"/>).
     /// </summary>
     public bool NeedsNoCommit { get; init; }
+
+    /// <summary>When the evaluation of a new intent holds.</summary>
+    public EvaluationWindow Window { get; init; }
 }

@@ -53,6 +53,9 @@ internal static class CoordinatorRules
     internal static bool MayHedge(KeyOperation operation) =>
         operation.IsRead || operation is TransactionStep or WriteKey { IdempotencyIdentity.IsIdempotent: true };
 
+    /// <summary>Returns whether a late duplicate of an operation is harmless, even if the first execution has failed.</summary>
+    internal static bool MayExecuteTwice(KeyOperation operation) => operation.IsRead || operation is TransactionStep and not Decide;
+
     /// <summary>Returns whether the result of a hedged operation holds, whatever the other proposer does.</summary>
     internal static bool IsFinal(OperationResult result) => result.HasWritten
         || result.Status is OperationStatus.Found or OperationStatus.NotFound or OperationStatus.ConditionFailed;

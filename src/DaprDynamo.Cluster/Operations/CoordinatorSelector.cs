@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Replication;
 using DaprDynamo.Core.Quorum;
@@ -18,15 +19,23 @@ internal sealed class CoordinatorSelector(NodeContext node, FailureDetector dete
         ? node.Disk.IsFaulty
         : statuses.HealthOf(nodeId) is { IsDiskFaulty: true };
 
+    private bool HasFullDisk(string nodeId) => nodeId == node.SelfId
+        ? node.Disk.State == DiskState.Full
+        : _fullDisks.Contains(nodeId) || statuses.HealthOf(nodeId) is { Disk: DiskState.Full };
+
     /// <summary>
     /// Returns the key's reachable replicas in the order in which they are asked to act as Paxos proposer: in ring order, but those with a
-    /// faulty disk last.
+    /// full disk later, and those with a faulty one last. A failover could not replace this order, because only the proposer that has
+    /// begun a transaction can decide it.
     /// </summary>
     internal IEnumerable<string> RankProposers(RunningOperation operation)
     {
-        var reachable = operation.PreferenceList.ReplicaIds.Where(IsReachable);
-        return operation.PreferenceList.ReplicaIds.Any(HasFaultyDisk) ? reachable.OrderBy(HasFaultyDisk) : reachable;
+        var replicaIds = operation.PreferenceList.ReplicaIds;
+        var reachable = replicaIds.Where(IsReachable);
+        return replicaIds.Any(IsUnwritable) ? reachable.OrderBy(HasFaultyDisk).ThenBy(HasFullDisk) : reachable;
     }
+
+    private bool IsUnwritable(string nodeId) => HasFaultyDisk(nodeId) || HasFullDisk(nodeId);
 
     internal bool ShouldCoordinateWrite(RunningOperation operation) =>
         operation.PreferenceList.ReplicaIds.Contains(node.SelfId) && !node.Disk.IsFaulty && !HasSlowLocalDisk(operation);
@@ -57,7 +66,7 @@ internal sealed class CoordinatorSelector(NodeContext node, FailureDetector dete
 
     private int RankOf(string nodeId)
     {
-        if (_fullDisks.Contains(nodeId) || HasFaultyDisk(nodeId))
+        if (IsUnwritable(nodeId))
         {
             return 2;
         }

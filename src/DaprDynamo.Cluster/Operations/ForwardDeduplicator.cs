@@ -27,17 +27,23 @@ internal sealed class ForwardDeduplicator(NodeClock clock, CapacityLimits limits
 
     internal Task<PeerResponse> ExecuteOnceAsync(CoordinateOperation request, Func<Task<PeerResponse>> work)
     {
+        if (!clock.IsFresh(request.ReceiverClockReading, TimeSpan.FromMilliseconds(limits.ForwardedResultRetentionMs)))
+        {
+            return Task.FromResult<PeerResponse>(new PeerFailure(
+                PeerFailureKind.Stale, "The node rejected the forwarded operation, because it took too long to arrive."));
+        }
+
+        // Retaining the many steps of a large transaction would evict so much that its own decision is rejected.
+        return CoordinatorRules.MayExecuteTwice(request.Operation) ? work() : DeduplicateAsync(request, work);
+    }
+
+    private Task<PeerResponse> DeduplicateAsync(CoordinateOperation request, Func<Task<PeerResponse>> work)
+    {
         // Deliberately omit RunContinuationsAsynchronously. The response is then sent first, and only afterwards encoded into the cache
         // that answers duplicate requests.
         var completion = new TaskCompletionSource<PeerResponse>();
         lock (_lock)
         {
-            if (!clock.IsFresh(request.ReceiverClockReading, TimeSpan.FromMilliseconds(limits.ForwardedResultRetentionMs)))
-            {
-                return Task.FromResult<PeerResponse>(new PeerFailure(PeerFailureKind.Stale,
-                    "The node rejected the forwarded operation, because it took too long to arrive."));
-            }
-
             if (_completed.TryGetValue(request.Id, out var outcome))
             {
                 return Task.FromResult(PeerResponse.Decode(outcome));

@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Replication;
 
 namespace DaprDynamo.Cluster.Operations;
@@ -10,8 +11,17 @@ namespace DaprDynamo.Cluster.Operations;
 /// </summary>
 internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selector, LocalCoordinator local, CoordinatorClient coordinators)
 {
-    internal Task<OperationResult> RouteAsync(RunningOperation operation, CancellationToken cancellationToken) =>
-        TryProposersAsync(operation, selector.RankProposers(operation), CoordinatorRules.MayHedge(operation.Operation), cancellationToken);
+    internal Task<OperationResult> RouteAsync(RunningOperation operation, CancellationToken cancellationToken)
+    {
+        // The proposer checks this again, unless it runs release 0.4.0.
+        if (LateWrites.RejectionOf(operation.Operation, node) is { IsTooLate: true } rejection)
+        {
+            return Task.FromResult(rejection);
+        }
+
+        var mayHedge = CoordinatorRules.MayHedge(operation.Operation);
+        return TryProposersAsync(operation, selector.RankProposers(operation), mayHedge, cancellationToken);
+    }
 
     private async Task<OperationResult> TryProposersAsync(
         RunningOperation operation, IEnumerable<string> proposerIds, bool mayHedge, CancellationToken cancellationToken)
@@ -25,6 +35,11 @@ internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selec
             if (response is OperationCoordinated { Result: var result })
             {
                 last = result;
+                if (result.Status == OperationStatus.StoreFull)
+                {
+                    selector.OnStoreFull(nodeId);
+                }
+
                 if (CoordinatorRules.MayTryNextReplica(operation.Operation, result) && coordinators.HasTimeForAttempt(operation))
                 {
                     continue;

@@ -37,7 +37,7 @@ internal sealed class AcceptPhase(AcceptorClient acceptors)
     /// <returns>The chosen proposal; null if it is not known to be chosen, in which case a later proposer may still complete it.</returns>
     internal Task<ChosenProposal?> ProposeAsync(
         PaxosSession session, DottedVersionVectorSet change, ImmutableArray<Receipt> receipts, TransactionRole? role = null) =>
-        RunAsync(session, change, receipts, role, ProposalBasis.Of(session.MergedRecord));
+        RunAsync(session, change, receipts, role, session.Basis);
 
     /// <summary>
     /// Proposes again, unchanged, a proposal that an earlier proposer left accepted but uncommitted. It may already be chosen, so its

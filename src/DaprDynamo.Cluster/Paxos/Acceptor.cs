@@ -78,7 +78,7 @@ internal sealed class Acceptor(
         registers.ChangeAsync(request.Key, (register, record) =>
         {
             var promised = register.Promise(request.Ballot);
-            var response = CreateResponse(replica, isGranted: promised is not null, promised ?? register, record);
+            var response = CreateResponse(request.Key, replica, isGranted: promised is not null, promised ?? register, record);
             return new RegisterUpdate<AcceptorResponse>(promised ?? register, response);
         });
 
@@ -170,15 +170,16 @@ internal sealed class Acceptor(
     private AcceptorResponse CreateReadResponse(PrepareRequest request, Replica replica, Register register, StoredRecord? record)
     {
         var isNeeded = record is not null && request.ProposerRecordSummary?.HasMissedWritesIn(record.Versions) != false;
-        var response = CreateResponse(replica, isGranted: true, register, isNeeded ? record : null);
+        var response = CreateResponse(request.Key, replica, isGranted: true, register, isNeeded ? record : null);
         return register.Accepted is null ? response : response with { LastPeerVote = registers.InProgress.LastPeerVoteOf(request.Key) };
     }
 
-    private static AcceptorResponse CreateResponse(Replica replica, bool isGranted, Register register, StoredRecord? record) =>
+    private AcceptorResponse CreateResponse(Key key, Replica replica, bool isGranted, Register register, StoredRecord? record) =>
         new(isGranted, register.PromisedBallot)
         {
             Register = register,
             Versions = record?.Versions ?? DottedVersionVectorSet.Empty,
+            ReapedContext = fences.TombstoneOf(key) is { IsEmpty: false } reaped ? reaped.Context : null,
             HasCompletePartitionCopy = replica.HasCompleteCopy,
         };
 

@@ -203,6 +203,16 @@ internal sealed class AcceptorRound
         }
     }
 
+    /// <summary>Waits for the pending responses of a round that can no longer reach a majority.</summary>
+    internal async Task WaitForRemainingAsync(Deadline deadline)
+    {
+        while (_pending.Count > 0 && !deadline.HasPassed(_node.Time))
+        {
+            await ResponseSignal.WaitForAsync(Task.WhenAny(_pending.Select(static each => each.Response)), deadline, _node.TimeoutTimer);
+            await CollectResponsesAsync();
+        }
+    }
+
     /// <summary>
     /// Waits for this node's own acceptor, however long its disk takes, without adding the response to the collected ones.
     /// </summary>

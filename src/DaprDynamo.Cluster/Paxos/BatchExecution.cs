@@ -101,11 +101,11 @@ internal sealed class BatchExecution(
         await phases.Accept.EnsureSpaceAsync(change);
         foreach (var (queued, write) in plan.RecordChangingOperations)
         {
+            RejectIfLate(queued);
             var isStillPending = queued.TryMarkProposed(write);
             if (!isStillPending)
             {
-                // The operation has timed out, and its client was told that it had no effect. Start over, so that the batch is planned
-                // without it.
+                // The operation's client was told that it had no effect. Start over, so that the batch is planned without it.
                 return false;
             }
         }

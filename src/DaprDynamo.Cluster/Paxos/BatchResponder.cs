@@ -55,7 +55,7 @@ internal sealed class BatchResponder(NodeContext node, BackgroundWork background
 
             if (planned.Status == OperationStatus.NotServing)
             {
-                planned.Queued.FailWithoutClusterTime(node.SelfId);
+                planned.Queued.Reject(OperationResult.ClusterTimeUnknown(node.SelfId));
                 continue;
             }
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 
@@ -28,6 +29,9 @@ internal sealed class HeldProposal(Proposal proposal, long readAt)
 
     /// <summary>Whether an older transaction has asked for the abort. Only the key's worker uses it.</summary>
     internal bool WasChallenged { get; set; }
+
+    /// <summary>The intents of a decision that no inquiry has committed yet. Only the running inquiry uses it.</summary>
+    internal ImmutableArray<IntentReference> UncommittedIntents { get; set; } = (proposal.Role as Decision)?.Intents ?? [];
 
     internal void Release() => _released.TrySetResult();
 }

@@ -20,4 +20,7 @@ internal sealed record Leadership(ulong RingEpoch, Ballot Ballot, long PreparedA
     /// them itself.
     /// </summary>
     internal bool MayLackReceipts { get; init; } = true;
+
+    /// <summary>Whether a majority has committed a proposal since phase 1, so that recovery completes none of an earlier ballot.</summary>
+    internal bool HasCommitted { get; init; }
 }

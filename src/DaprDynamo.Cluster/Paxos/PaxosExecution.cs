@@ -92,6 +92,18 @@ internal abstract class PaxosExecution(NodeContext node, PaxosSession session, R
 
     protected abstract Task<AttemptResult> AttemptAsync();
 
+    /// <summary>
+    /// Rejects an operation whose <see cref="KeyOperation.NotAfterMs"/> has passed. Call it between obtaining the ballot and proposing. If
+    /// this node pauses after the call, a later write needs a higher ballot, which makes the acceptors reject the proposal.
+    /// </summary>
+    protected void RejectIfLate(QueuedOperation queued)
+    {
+        if (LateWrites.RejectionOf(queued.Operation.Operation, node) is { } rejection)
+        {
+            queued.Reject(rejection);
+        }
+    }
+
     /// <summary>In arrival order, the clients nearest to this node would win every race for a contended key.</summary>
     private void Shuffle()
     {

@@ -15,7 +15,7 @@ internal sealed class PaxosPhases
         Read = new ReadPhase(node, registers, acceptors, ProposerIds);
         Accept = new AcceptPhase(acceptors);
         Commit = new CommitPhase(node, acceptors);
-        Prepare = new PreparePhase(node, registers, acceptors, ProposerIds, Accept, Commit);
+        Prepare = new PreparePhase(node, registers, acceptors, ProposerIds, Read, Accept, Commit);
     }
 
     internal ProposerIds ProposerIds { get; }

@@ -22,6 +22,9 @@ internal sealed class PaxosSession(
     // acceptors still reject proposals that do not include it. Each attempt therefore merges this copy into the record that it proposes.
     private DottedVersionVectorSet _reapedTombstone = DottedVersionVectorSet.Empty;
 
+    // The same, as reads report it. It stays out of the record, because a write-back would store the tombstone again.
+    private VersionVector _reapedContext = VersionVector.Empty;
+
     internal Key Key => key;
 
     internal ClusterView View => view;
@@ -38,6 +41,9 @@ internal sealed class PaxosSession(
 
     /// <summary>The key's record, merged from all replicas that were read in this attempt.</summary>
     internal DottedVersionVectorSet MergedRecord { get; private set; } = DottedVersionVectorSet.Empty;
+
+    /// <summary>The writes and deletes that a proposal of this attempt has seen.</summary>
+    internal ProposalBasis Basis => ProposalBasis.Of(MergedRecord).Including(_reapedContext);
 
     /// <summary>Whether <see cref="MergedRecord"/> includes the records of a majority.</summary>
     internal bool HasReadFromMajority { get; private set; }
@@ -96,7 +102,12 @@ internal sealed class PaxosSession(
     /// <returns>The merge of those acceptors' Paxos registers.</returns>
     internal Register MergeMajorityResponses(AcceptorRound round)
     {
-        MergedRecord = round.GrantingResponses.Aggregate(MergedRecord, static (all, grant) => all.Merge(grant.Versions));
+        foreach (var grant in round.GrantingResponses)
+        {
+            MergedRecord = MergedRecord.Merge(grant.Versions);
+            _reapedContext = grant.ReapedContext?.Merge(_reapedContext) ?? _reapedContext;
+        }
+
         HasReadFromMajority = true;
         MergeMajorityReceipts(round);
         return round.GrantingResponses.Aggregate(Register.Empty, static (all, grant) => all.Merge(grant.Register));

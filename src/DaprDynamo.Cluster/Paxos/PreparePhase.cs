@@ -17,13 +17,21 @@ namespace DaprDynamo.Cluster.Paxos;
 /// </para>
 /// </summary>
 internal sealed class PreparePhase(
-    NodeContext node, RegisterStore registers, AcceptorClient acceptors, ProposerIds proposerIds, AcceptPhase accept, CommitPhase commit)
+    NodeContext node, RegisterStore registers, AcceptorClient acceptors, ProposerIds proposerIds, ReadPhase read, AcceptPhase accept,
+    CommitPhase commit)
 {
     /// <summary>Obtains promises, then completes any proposal that an earlier proposer left in progress.</summary>
     /// <returns>Whether this node may now propose, unless <see cref="ProposerState.Held"/> locks the key.</returns>
     /// <exception cref="StoreFullException">This node cannot persist its own promise. Another replica may be able to propose.</exception>
     internal async Task<bool> RunAsync(PaxosSession session)
     {
+        // Without a majority, each retry would write another useless promise to the remaining disks.
+        var mayReachMajority = !acceptors.SuspectsMajority(session.Context) || await read.ReachesMajorityAsync(session);
+        if (!mayReachMajority)
+        {
+            return false;
+        }
+
         var stored = await registers.ReadAsync(session.Key, CancellationToken.None);
         var isSettled = stored.Accepted is null && !session.State.MayHaveProposalInProgress;
         var highest = Ballot.Max(stored.PromisedBallot, session.State.HighestRivalBallot);

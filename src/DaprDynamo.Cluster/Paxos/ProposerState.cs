@@ -25,6 +25,9 @@ internal sealed class ProposerState
     /// <summary>The transaction's proposal that locks the key; null for none. It exists only with <see cref="Leadership"/>.</summary>
     internal HeldProposal? Held { get; private set; }
 
+    /// <summary>Whether every earlier proposal, of any proposer, is either committed or can no longer be completed.</summary>
+    internal bool HasSupersededEarlierProposals => Leadership is { HasCommitted: true } && !MayHaveProposalInProgress;
+
     /// <summary>The attempts that began with this key as their anchor, under the current ballot; null if none did.</summary>
     internal OpenAttempts? Attempts { get; set; }
 
@@ -75,9 +78,9 @@ internal sealed class ProposerState
         {
             GiveUpBallot();
         }
-        else if (!Leadership!.InheritedReceipts.IsEmpty)
+        else if (!Leadership!.HasCommitted)
         {
-            Leadership = Leadership with { InheritedReceipts = [] };
+            Leadership = Leadership with { InheritedReceipts = [], HasCommitted = true };
         }
     }
 

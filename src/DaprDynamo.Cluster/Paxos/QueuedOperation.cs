@@ -89,15 +89,12 @@ internal sealed class QueuedOperation(RunningOperation operation, bool isRecover
         }
     }
 
-    /// <summary>Rejects the operation because the cluster time is unknown. If it was proposed earlier, its outcome is unknown.</summary>
-    internal void FailWithoutClusterTime(string coordinatorId)
+    /// <summary>Completes the operation with a result that says it had no effect. If it was proposed, its outcome is unknown.</summary>
+    internal void Reject(OperationResult rejection)
     {
         lock (_lock)
         {
-            _result.TrySetResult(
-                _wasProposed
-                    ? CreateResult(OperationStatus.QuorumNotReached, coordinatorId)
-                    : OperationResult.ClusterTimeUnknown(coordinatorId));
+            _result.TrySetResult(_wasProposed ? CreateResult(OperationStatus.QuorumNotReached, rejection.Coordinator) : rejection);
         }
     }
 

@@ -111,6 +111,9 @@ internal sealed class ReadPhase(NodeContext node, RegisterStore registers, Accep
         return true;
     }
 
+    /// <summary>Checks that a majority responds, without changing any replica or the session's record.</summary>
+    internal Task<bool> ReachesMajorityAsync(PaxosSession session) => WaitForMajorityAsync(session, StartRead(session));
+
     private AcceptorRound StartRead(PaxosSession session) =>
         acceptors.Prepare(session.Context, new(session.Key, Ballot.None) { RequestIds = session.Receipts.RequestIdsToLookUp });
 
@@ -129,7 +132,7 @@ internal sealed class ReadPhase(NodeContext node, RegisterStore registers, Accep
     /// <returns>True if the proposer has missed nothing; false if it has missed something, or too few replicas responded.</returns>
     private async Task<bool> CheckNoMissedWritesAsync(PaxosSession session)
     {
-        var basis = ProposalBasis.Of(session.MergedRecord);
+        var basis = session.Basis;
         var request = new PrepareRequest(
             session.Key, Ballot.None)
         { RequestIds = session.Receipts.RequestIdsToLookUp, ProposerRecordSummary = basis };

@@ -53,6 +53,11 @@ internal sealed class VoteReader(NodeContext node, AcceptorClient acceptors)
         var round = acceptors.Prepare(context, new(key, Ballot.None), asksAll: true);
         var deadline = operation.Deadline.Min(Deadline.After(TimeSpan.FromMilliseconds(node.Options.MaxHedgeDelayMs), node.Time));
         var hasMore = await round.WaitForMajorityAsync(deadline);
+        if (!hasMore && !suffice(VotesOf(round)))
+        {
+            // One vote can suffice, and the replicas that are down have failed before it arrived.
+            await round.WaitForRemainingAsync(deadline);
+        }
 
         // Stop as soon as the votes suffice, because a replica that has yet to respond may be a proposer that hangs.
         while (hasMore && !suffice(VotesOf(round)) && round.GrantingNodeIds.Length + round.SuspectCount < round.AcceptorIds.Length)

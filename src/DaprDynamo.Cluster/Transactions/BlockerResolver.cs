@@ -20,7 +20,7 @@ internal sealed class BlockerResolver(NodeContext node, Proposer proposer, StepC
 
     private static readonly TimeSpan InquiryTimeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>Each inquiry starts over, so its time must suffice for all intents, even on a busy cluster.</summary>
+    /// <summary>Gives an inquiry the time to commit all intents, even on a busy cluster.</summary>
     private static readonly TimeSpan TimeoutPerIntent = TimeSpan.FromMilliseconds(10);
 
     /// <summary>Makes sure that an inquiry is under way. Only the key's worker may call it, before it parks the operations.</summary>
@@ -28,28 +28,32 @@ internal sealed class BlockerResolver(NodeContext node, Proposer proposer, StepC
     internal bool TryWatch(ProposalQueue queue, List<QueuedOperation> blocked)
     {
         var held = queue.State.Held!;
-
-        // An equal start order means an earlier attempt of the same transaction.
-        var isByOlder = held.Role is Intent intent
-            && blocked.Exists(queued => queued.Step is EvaluatingStep { AttemptId: not 0 } step && step.StartOrder <= intent.StartOrder);
-        var isUrgent = isByOlder && !held.WasChallenged;
+        var challenger = ChallengerAmong(blocked, held.Role);
+        var isUrgent = challenger == Challenger.OlderTransaction && !held.WasChallenged;
         if (!isUrgent && !held.Inquiry.IsCompleted)
         {
             return true;
         }
 
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var isStarted = background.TryStart(() => InquireAsync(queue, held, isByOlder, isUrgent, ended));
+        var isStarted = background.TryStart(() => InquireAsync(queue, held, challenger, isUrgent, ended));
         if (isStarted)
         {
             held.Inquiry = ended.Task;
-            held.WasChallenged |= isByOlder;
+            held.WasChallenged |= isUrgent;
         }
 
         return isStarted;
     }
 
-    private async Task InquireAsync(ProposalQueue queue, HeldProposal held, bool isByOlder, bool isUrgent, TaskCompletionSource ended)
+    /// <summary>An equal start order means an earlier attempt of the same transaction, which must yield too.</summary>
+    private static Challenger ChallengerAmong(List<QueuedOperation> blocked, TransactionRole blocker) => blocker is Intent intent
+        && blocked.Exists(queued => queued.Step is EvaluatingStep { AttemptId: not 0 } step && step.StartOrder <= intent.StartOrder)
+        ? Challenger.OlderTransaction
+        : Challenger.BlockedOperation;
+
+    private async Task InquireAsync(
+        ProposalQueue queue, HeldProposal held, Challenger challenger, bool isUrgent, TaskCompletionSource ended)
     {
         try
         {
@@ -61,7 +65,7 @@ internal sealed class BlockerResolver(NodeContext node, Proposer proposer, StepC
             // The coordinator may have renewed its attempt during the wait.
             if (!held.Released.IsCompleted && (isUrgent || held.InquiryDueAt.HasPassed(node.Time)))
             {
-                await ResolveAsync(queue.Key, held.Role, isByOlder);
+                await ResolveAsync(queue.Key, held, challenger);
                 held.InquiryDueAt = Deadline.After(InquiryDelay, node.Time);
             }
         }
@@ -72,9 +76,9 @@ internal sealed class BlockerResolver(NodeContext node, Proposer proposer, StepC
         }
     }
 
-    private async Task ResolveAsync(Key key, TransactionRole role, bool isByOlder)
+    private async Task ResolveAsync(Key key, HeldProposal held, Challenger challenger)
     {
-        var resolve = role is Intent intent ? await AskAnchorAsync(key, intent, isByOlder) : await CommitIntentsAsync(key, (Decision)role);
+        var resolve = held.Role is Intent intent ? await AskAnchorAsync(key, intent, challenger) : await CommitIntentsAsync(key, held);
         if (resolve is not null)
         {
             // Bypass the router, which may prefer another proposer than the one that holds the proposal.
@@ -84,9 +88,8 @@ internal sealed class BlockerResolver(NodeContext node, Proposer proposer, StepC
         }
     }
 
-    private async Task<Resolve?> AskAnchorAsync(Key key, Intent intent, bool isByOlder)
+    private async Task<Resolve?> AskAnchorAsync(Key key, Intent intent, Challenger challenger)
     {
-        var challenger = isByOlder ? Challenger.OlderTransaction : Challenger.BlockedOperation;
         var question = new AskOutcome(intent.Anchor, intent.AttemptId, intent.Id, challenger);
         var result = await steps.SendAsync(question, Deadline.After(InquiryTimeout, node.Time));
         return result.Step is { Outcome: not StepOutcome.Running and var outcome }
@@ -94,10 +97,11 @@ internal sealed class BlockerResolver(NodeContext node, Proposer proposer, StepC
             : null;
     }
 
-    private async Task<Resolve?> CommitIntentsAsync(Key anchor, Decision decision)
+    private async Task<Resolve?> CommitIntentsAsync(Key anchor, HeldProposal decision)
     {
-        var timeout = InquiryTimeout + (TimeoutPerIntent * decision.Intents.Length);
-        var areCommitted = await steps.CommitIntentsAsync(anchor, decision, Deadline.After(timeout, node.Time));
-        return areCommitted ? new(anchor, decision.AttemptId, IntentId: 0, IsCommitted: true) : null;
+        var attemptId = decision.Role.AttemptId;
+        var deadline = Deadline.After(InquiryTimeout + (TimeoutPerIntent * decision.UncommittedIntents.Length), node.Time);
+        decision.UncommittedIntents = await steps.CommitIntentsAsync(anchor, attemptId, decision.UncommittedIntents, deadline);
+        return decision.UncommittedIntents.IsEmpty ? new(anchor, attemptId, IntentId: 0, IsCommitted: true) : null;
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
@@ -67,8 +68,8 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
     /// <returns>Whether a majority of each key's replicas stores its write.</returns>
     internal async Task<bool> FinishAsync(Key anchor, Decision decision, Deadline deadline)
     {
-        var areCommitted = await CommitIntentsAsync(anchor, decision, deadline);
-        if (!areCommitted)
+        var uncommitted = await CommitIntentsAsync(anchor, decision.AttemptId, decision.Intents, deadline);
+        if (!uncommitted.IsEmpty)
         {
             return false;
         }
@@ -77,24 +78,25 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
         return result.Step is not null;
     }
 
-    /// <returns>Whether all intents are committed, so that the decision is no longer needed.</returns>
-    internal async Task<bool> CommitIntentsAsync(Key anchor, Decision decision, Deadline deadline)
+    /// <returns>The intents that may still be uncommitted. The decision is needed until there are none.</returns>
+    internal async Task<ImmutableArray<IntentReference>> CommitIntentsAsync(
+        Key anchor, ulong attemptId, ImmutableArray<IntentReference> intents, Deadline deadline)
     {
-        var areCommitted = true;
-        foreach (var intents in decision.Intents.Chunk(KeysPerRenewal))
+        List<IntentReference> uncommitted = [];
+        foreach (var chunk in intents.Chunk(KeysPerRenewal))
         {
-            if (decision.Intents.Length > KeysPerRenewal)
+            if (intents.Length > KeysPerRenewal)
             {
                 // A failed renewal only makes the anchor repeat this work.
-                await SendAsync(new RenewAttempt(anchor, decision.AttemptId), deadline);
+                await SendAsync(new RenewAttempt(anchor, attemptId), deadline);
             }
 
-            var commits = intents.Select(intent => new Resolve(intent.Key, decision.AttemptId, intent.Id, IsCommitted: true));
+            var commits = chunk.Select(intent => new Resolve(intent.Key, attemptId, intent.Id, IsCommitted: true));
             var results = await SendAllAsync(commits, deadline);
-            areCommitted &= results.All(static result => result.Step is not null);
+            uncommitted.AddRange(chunk.Where((_, index) => results[index].Step is null));
         }
 
-        return areCommitted;
+        return [.. uncommitted];
     }
 
     /// <inheritdoc/>

@@ -120,6 +120,9 @@ internal sealed class StepExecution(NodeContext node, StepServices services, Pax
         {
             Decide decide when State.Held is { Role: Decision } held && held.Role.AttemptId == decide.AttemptId =>
                 Respond(new(StepOutcome.Committed), ResultingRecord(decide, Session.MergedRecord.Merge(held.Proposal.NewRecord))),
+            WriteIntent write when State.Held is { Role: Intent intent } held && intent.AttemptId == write.AttemptId => Respond(
+                new(StepOutcome.Running, intent.Id) { Window = WindowOf(write, Session.MergedRecord, Node.ClusterTime.Read()) },
+                ResultingRecord(write, Session.MergedRecord.Merge(held.Proposal.NewRecord))),
             Resolve => await SupersedeEarlierProposalsAsync(StepOutcome.Committed),
             EvaluatingStep step when !StepScheduler.MayRunWhileLocked(step, State) => await EvaluateAsync(step),
             _ => await SupersedeEarlierProposalsAsync(StepOutcome.Ended),
@@ -129,7 +132,7 @@ internal sealed class StepExecution(NodeContext node, StepServices services, Pax
     /// <summary>Makes sure that recovery completes no earlier proposal. Another transaction's held proposal already does.</summary>
     private async Task<AttemptResult> SupersedeEarlierProposalsAsync(StepOutcome outcome)
     {
-        if (State.Held is not null)
+        if (State.Held is not null || State.HasSupersededEarlierProposals)
         {
             return Respond(new(outcome));
         }
@@ -169,18 +172,28 @@ internal sealed class StepExecution(NodeContext node, StepServices services, Pax
         var now = Node.ClusterTime.Read();
         if (!now.CanDetermineExpiry(Session.MergedRecord) && step.Operations is [{ IsBlindPut: false }, ..])
         {
-            queued.FailWithoutClusterTime(Node.SelfId);
+            queued.Reject(OperationResult.ClusterTimeUnknown(Node.SelfId));
             return AttemptResult.Done;
         }
 
         var current = now.WithoutExpired(Session.MergedRecord);
+        var window = WindowOf(step, current, now);
+        if (step is Decide decide && decide.Window.Intersect(window).IsEmpty)
+        {
+            State.Attempts?.Abort(step.AttemptId, Now);
+            return Respond(new(StepOutcome.Aborted));
+        }
+
         var lastCounter = await services.Counters.AllocateCountersAsync(1);
         var dot = new Dot(Session.Actor, Math.Max(lastCounter, current.Context.HighestCounterOf(Session.Actor)) + 1);
         var effect = step is Decide { RejectedNumber: > 0 and var number }
             ? new(current, Write: null, number)
             : KeyEffect.Of(step.Operations, current, dot, fillsCounterGaps: !State.MayHaveProposalInProgress);
-        return await ProposeAsync(step, effect);
+        return await ProposeAsync(step, effect, window);
     }
+
+    private static EvaluationWindow WindowOf(EvaluatingStep step, DottedVersionVectorSet record, TimeReading now) =>
+        new(now.IsKnown ? now.UnixTimeMs : 0, step.Operations is [{ IsBlindWrite: false }, ..] ? record.EarliestExpiresAtMs : 0);
 
     private AttemptResult Replay(RetryKind retry, Receipt receipt)
     {
@@ -196,10 +209,11 @@ internal sealed class StepExecution(NodeContext node, StepServices services, Pax
         return Respond(new(outcome, RejectedNumber: number), retry: isOwnReceipt ? RetryKind.FirstAttempt : retry);
     }
 
-    private async Task<AttemptResult> ProposeAsync(EvaluatingStep step, KeyEffect effect)
+    private async Task<AttemptResult> ProposeAsync(EvaluatingStep step, KeyEffect effect, EvaluationWindow window)
     {
         var change = effect.Record.Equals(Session.MergedRecord) ? DottedVersionVectorSet.Empty : effect.Record;
         await Phases.Accept.EnsureSpaceAsync(change);
+        RejectIfLate(queued);
 
         // An intent has no effect by itself, so its failure never leaves the outcome unknown.
         var isPending = step is Decide ? queued.TryMarkProposed(write: null) : !queued.IsCompleted;
@@ -233,7 +247,7 @@ internal sealed class StepExecution(NodeContext node, StepServices services, Pax
             return AttemptResult.Retry;
         }
 
-        var reply = role is Intent intent ? new StepReply(StepOutcome.Running, intent.Id) : new(StepOutcome.Committed);
+        var reply = role is Intent intent ? new StepReply(StepOutcome.Running, intent.Id) { Window = window } : new(StepOutcome.Committed);
         var needsNoCommit = role is { MayBeAcknowledged: true }
             ? await WaitForAllMarksAsync(chosen, proposedAt)
             : role is Intent && effect.Write is null;

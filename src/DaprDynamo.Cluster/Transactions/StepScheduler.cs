@@ -38,6 +38,9 @@ internal sealed class StepScheduler(NodeContext node, Proposer proposer, Blocker
     {
         BeginAttempt or RenewAttempt or AskOutcome or Resolve => true,
         Decide { AttemptId: not 0 } decide => state.Attempts?.StateOf(decide.AttemptId) != AttemptState.Running,
+
+        // A hedge finds the intent of the first request. If it waited for that intent, it would abort its own attempt.
+        WriteIntent write => state.Held?.Role.AttemptId == write.AttemptId,
         _ => false,
     };
 

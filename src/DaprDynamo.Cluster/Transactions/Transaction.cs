@@ -17,6 +17,9 @@ public sealed record Transaction(ImmutableArray<TransactionOperation> Operations
     /// <summary>How many replicas must store each write; null for the cluster's default. A majority always does.</summary>
     public int? Quorum { get; init; }
 
+    /// <inheritdoc cref="KeyOperation.NotAfterMs"/>
+    public long NotAfterMs { get; init; }
+
     /// <summary>The limit of the values that the gets return. Beyond it, the status is <see cref="OperationStatus.LeftOut"/>.</summary>
     public long MaxReadSizeBytes { get; init; } = long.MaxValue;
 }

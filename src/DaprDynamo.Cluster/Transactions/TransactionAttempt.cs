@@ -40,6 +40,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
 
     private ulong _id;
     private long _readSizeBytes;
+    private EvaluationWindow _window;
     private bool _hasIntentThatNeedsCommit;
 
     /// <summary>Whether the transaction may have taken effect, although <see cref="RunAsync"/> has not reported success.</summary>
@@ -84,7 +85,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     {
         foreach (var (index, keys) in run.Plan.Others.Chunk(steps.KeysPerRenewal).Index())
         {
-            // Only progress renews the attempt. A timer would keep its locks while it waits for the memory of those whom it blocks.
+            // Only progress renews the attempt. With a timer, it could wait forever for memory that blocked operations hold.
             var renewed = index == 0 ? null : await steps.SendAsync(new RenewAttempt(Anchor.Key, _id), run.Deadline);
 
             // After a failover, another proposer responds "aborted" only because it does not know the attempt.
@@ -131,6 +132,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         }
 
         _intents.Add(new(key.Key, result.Step.Id));
+        _window = _window.Intersect(result.Step.Window);
         _hasIntentThatNeedsCommit |= !result.Step.NeedsNoCommit;
         return AddRecord(key, result);
     }
@@ -174,6 +176,8 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
             ? new Decide(Anchor.Key, _id, run.StartOrder, Anchor.Operations)
             {
                 Intents = [.. _intents],
+                Window = _window,
+                NotAfterMs = run.Transaction.NotAfterMs,
                 MayRespondEarly = run.MayRespondEarly && !_hasIntentThatNeedsCommit,
             }
             : new Decide(Anchor.Key, AttemptId: 0, run.StartOrder, Operations: []) { RejectedNumber = rejection.Step!.RejectedNumber };

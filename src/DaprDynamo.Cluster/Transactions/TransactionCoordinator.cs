@@ -39,7 +39,7 @@ internal sealed class TransactionCoordinator(
         var identity = plan.HasWrites ? IdentityOf(transaction) : default;
         if (transaction.Operations is [{ Verb: TransactionVerb.Put } put])
         {
-            var write = SinglePut.ToWrite(put, transaction.Quorum, identity);
+            var write = SinglePut.ToWrite(put, transaction.Quorum, identity) with { NotAfterMs = transaction.NotAfterMs };
             var written = SinglePut.ToResult(put, await router.ExecuteAsync(write, response, deadline, CancellationToken.None));
             CountIfAborted(written, mayHaveApplied: !written.Outcome.HadNoEffect);
             return written;
@@ -103,7 +103,7 @@ internal sealed class TransactionCoordinator(
             var backoff = ContentionBackoff.After(number - 1, random);
             if (result is not null || run.Deadline.Remaining(node.Time) <= backoff)
             {
-                return Fail(result?.Outcome ?? new(OperationStatus.Overloaded, node.SelfId), mayHaveApplied);
+                return Fail(result?.Outcome ?? new(OperationStatus.Overloaded, node.SelfId), mayHaveApplied, run.Plan);
             }
 
             await Task.Delay(backoff, node.Time, CancellationToken.None);
@@ -130,9 +130,15 @@ internal sealed class TransactionCoordinator(
         ? result with { Outcome = result.Outcome with { RetryKind = RetryKind.FirstAttempt } }
         : result;
 
-    private static TransactionResult Fail(OperationResult cause, bool mayHaveApplied) => new(mayHaveApplied
-        ? cause with { Status = OperationStatus.QuorumNotReached, HadNoEffect = false, IsClusterTimeUnknown = false }
-        : cause with { HadNoEffect = true });
+    private TransactionResult Fail(OperationResult cause, bool mayHaveApplied, TransactionPlan plan)
+    {
+        // A failure that no proposer has reported lacks the count.
+        var replicaCount = node.Members.Current.PreferenceListOf(plan.Anchor.Key).ReplicaIds.Length;
+        var failure = cause with { HadNoEffect = !mayHaveApplied, ReplicaCount = Math.Max(cause.ReplicaCount, replicaCount) };
+        return new(mayHaveApplied
+            ? failure with { Status = OperationStatus.QuorumNotReached, IsClusterTimeUnknown = false, IsTooLate = false }
+            : failure);
+    }
 
     /// <summary>An attempt with an unknown outcome is repeated, so a transaction needs receipts even if its client does not.</summary>
     private RequestIdentity IdentityOf(Transaction transaction)

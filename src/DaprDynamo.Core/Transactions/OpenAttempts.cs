@@ -13,7 +13,7 @@ public enum AttemptState
     Aborted,
 }
 
-/// <summary>Who asks for the outcome of an attempt, which decides how long the attempt may have been silent.</summary>
+/// <summary>The source of an inquiry about an attempt. It determines how long the attempt may go without progress.</summary>
 public enum Challenger
 {
     /// <summary>An operation that the attempt blocks.</summary>
@@ -82,8 +82,16 @@ public sealed class OpenAttempts
             Challenger.Recovery => MaxSilenceWithoutWaiters,
             _ => MaxSilence,
         };
-        var entry = _entries.GetValueOrDefault(attemptId);
-        if (entry.State == AttemptState.Running && now - entry.ProgressAt >= maxSilence)
+        if (now - _entries.GetValueOrDefault(attemptId).ProgressAt >= maxSilence)
+        {
+            Abort(attemptId, now);
+        }
+    }
+
+    /// <summary>Aborts an attempt if it is running.</summary>
+    public void Abort(ulong attemptId, TimeSpan now)
+    {
+        if (StateOf(attemptId) == AttemptState.Running)
         {
             _entries[attemptId] = new(AttemptState.Aborted, now);
         }

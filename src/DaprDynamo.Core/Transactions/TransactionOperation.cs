@@ -39,6 +39,9 @@ public sealed record TransactionOperation(Key Key, TransactionVerb Verb, Conditi
     /// <summary>Whether the operation is a put or a delete.</summary>
     public bool IsWrite => Verb is TransactionVerb.Put or TransactionVerb.Delete;
 
+    /// <summary>Whether the key's state after the operation is the same whatever the key held.</summary>
+    public bool IsBlindWrite => IsWrite && Expected.IsAlwaysMet && !KeepsExpiry;
+
     /// <summary>Whether the operation's outcome is the same whatever the key holds.</summary>
-    public bool IsBlindPut => Verb == TransactionVerb.Put && Expected.IsAlwaysMet && !KeepsExpiry;
+    public bool IsBlindPut => Verb == TransactionVerb.Put && IsBlindWrite;
 }

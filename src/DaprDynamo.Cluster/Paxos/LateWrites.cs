@@ -1,0 +1,27 @@
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+
+namespace DaprDynamo.Cluster.Paxos;
+
+/// <summary>Enforces <see cref="KeyOperation.NotAfterMs"/>.</summary>
+internal static class LateWrites
+{
+    /// <returns>Why this node must not propose the operation; null if it may.</returns>
+    internal static OperationResult? RejectionOf(KeyOperation operation, NodeContext node)
+    {
+        if (operation.NotAfterMs == 0)
+        {
+            return null;
+        }
+
+        var now = node.ClusterTime.Read();
+        if (now.IsKnown)
+        {
+            return now.LatestMs < operation.NotAfterMs ? null : OperationResult.TooLate(node.SelfId);
+        }
+
+        // After a suspend, only the wall clock shows the time that has passed. If it is wrong instead, the next proposer takes over.
+        var latestMs = Math.Max(now.LatestMs, node.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        return latestMs < operation.NotAfterMs ? null : OperationResult.ClusterTimeUnknown(node.SelfId);
+    }
+}

@@ -1,0 +1,50 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Transactions;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Simulation.Scenarios;
+using DaprDynamo.SimulationTests.Scenarios;
+using Xunit;
+using static DaprDynamo.SimulationTests.Transactions.TransactionScenario;
+
+namespace DaprDynamo.SimulationTests.Paxos;
+
+/// <summary>A write is never proposed after its <see cref="KeyOperation.NotAfterMs"/>.</summary>
+public sealed class LateWriteTests
+{
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Write_that_waits_for_a_lock_beyond_its_limit_has_no_effect(int keyCount)
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
+        Key[] keys = [.. ManyKeys.Of(3)];
+        var coordinator = scenario.ReplicasOf(keys[0])[1];
+        scenario.Transact(Put(keys[0], "old"), Put(keys[1], "old"));
+        scenario.Lock(keys[keyCount - 1], "never", keys[2], scenario.Step(new BeginAttempt(keys[2])).Id);
+        var transaction = new Transaction([.. keys[..keyCount].Select(key => Put(key, "late"))])
+        {
+            NotAfterMs = coordinator.Engine!.ClusterTimeMs!.Value + 100,
+        };
+
+        var result = scenario.Transact(coordinator, transaction).Outcome;
+
+        Assert.Equal((OperationStatus.NotServing, true, true), (result.Status, result.IsTooLate, result.HadNoEffect));
+        Assert.Equal(["old", "old"], scenario.ReadAll(keys[..2]));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Write_within_its_limit_succeeds(int keyCount)
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
+        var coordinator = scenario.Cluster.Nodes[0];
+        var transaction = new Transaction([.. ManyKeys.Of(keyCount).Select(key => Put(key, "1"))])
+        {
+            NotAfterMs = coordinator.Engine!.ClusterTimeMs!.Value + 1_000,
+        };
+
+        Assert.True(scenario.Transact(coordinator, transaction).IsSuccess);
+    }
+}
