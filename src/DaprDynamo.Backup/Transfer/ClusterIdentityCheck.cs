@@ -54,7 +54,7 @@ internal sealed class ClusterIdentityCheck(IDaprDynamoClient client, TransferOpt
         }
     }
 
-    /// <returns>Null if the node runs a release before 0.3.0, or the caller may not list.</returns>
+    /// <returns>Null if the caller may not list, or the key is invalid. The write of such a key reports the error.</returns>
     private async Task<string?> ReadClusterIdAsync(string key, CancellationToken cancellationToken)
     {
         var retries = new RetryWindow(options);
@@ -69,13 +69,13 @@ internal sealed class ClusterIdentityCheck(IDaprDynamoClient client, TransferOpt
             {
                 await retries.WaitAsync(failure.Message, cancellationToken);
             }
-            catch (DaprDynamoException failure) when (_clusterId is null && IsListingUnsupported(failure))
+            catch (DaprDynamoException failure) when (_clusterId is null && IsListingRejected(failure))
             {
                 return null;
             }
         }
     }
 
-    private static bool IsListingUnsupported(DaprDynamoException failure) => failure.Status
-        is HttpStatusCode.BadRequest or HttpStatusCode.Forbidden or HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed;
+    private static bool IsListingRejected(DaprDynamoException failure) =>
+        failure.Status is HttpStatusCode.BadRequest or HttpStatusCode.Forbidden;
 }

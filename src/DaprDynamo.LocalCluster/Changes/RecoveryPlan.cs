@@ -62,7 +62,7 @@ internal sealed record RecoveryPlan(
     /// <summary>Returns whether a member is in the ring. <see cref="RingResponse.Members"/> also lists nodes that wait to join.</summary>
     internal static bool OwnsPartitions(MemberResponse member) => member.State is MemberState.Ready or MemberState.Leaving;
 
-    /// <summary>Returns whether a member can serve all its partitions. Releases before 0.3.0 do not report their readiness.</summary>
+    /// <summary>Returns whether a member can serve all its partitions.</summary>
     internal static bool IsServing(MemberResponse member) =>
         member is { Health: MemberHealth.Up, IsReady: not false, IncompleteCopies: null };
 

@@ -1,6 +1,5 @@
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
-using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.LocalCluster.Output;
 
@@ -27,8 +26,9 @@ internal sealed class StopSafetyChecker(ClusterClients cluster, string? nodeId, 
             var isLastAttempt = TimeProvider.System.GetElapsedTime(startedAt) >= timeout;
             try
             {
-                var (response, isFinal) = await CheckAsync(cancellationToken);
-                if (isFinal || isLastAttempt || select(response).Verdict == SafetyVerdict.Safe)
+                // Waiting cannot help a cluster that needs more nodes.
+                var response = await CheckAsync(cancellationToken);
+                if (isLastAttempt || select(response) is { Verdict: SafetyVerdict.Safe } or { NeedsMoreNodes: true })
                 {
                     return response;
                 }
@@ -49,8 +49,7 @@ internal sealed class StopSafetyChecker(ClusterClients cluster, string? nodeId, 
         failure is DaprDynamoUnavailableException or DaprDynamoOverloadedException or ToolException { ExitCode: ExitCodes.Unavailable };
 
     /// <summary>Asks the node once whether it is safe to stop.</summary>
-    /// <returns>The node's response, and whether its verdict is final, so that repeating the check is pointless.</returns>
-    private async Task<(OkToStopResponse Response, bool IsFinal)> CheckAsync(CancellationToken cancellationToken)
+    private async Task<OkToStopResponse> CheckAsync(CancellationToken cancellationToken)
     {
         var members = await cluster.Admin.ReadMembersAsync(cluster.Node, cancellationToken);
         var member = nodeId is null ? members.Members.FirstOrDefault(known => known.IsSelf) : GetMemberOrThrow(members, nodeId);
@@ -66,11 +65,7 @@ internal sealed class StopSafetyChecker(ClusterClients cluster, string? nodeId, 
                     ExitCodes.BadArguments);
             }
 
-            return (response, select(response).NeedsMoreNodes);
-        }
-        catch (DaprDynamoRequestException missing) when (missing.ProblemType == ProblemTypes.NoSuchPath)
-        {
-            return (CreateUnknownVerdictForOldRelease(member?.NodeId ?? node.Name), true);
+            return response;
         }
         catch (DaprDynamoUnavailableException failure) when (node != cluster.Node)
         {
@@ -86,20 +81,4 @@ internal sealed class StopSafetyChecker(ClusterClients cluster, string? nodeId, 
             ? new ToolException(members.Trouble ?? "The node has not found its cluster yet.", ExitCodes.Unavailable)
             : new ToolException($"Unknown node {nodeId}. Members: {string.Join(", ", members.Members.Select(member => member.NodeId))}.",
                 ExitCodes.NotFound));
-
-    private static OkToStopResponse CreateUnknownVerdictForOldRelease(string nodeId)
-    {
-        var unknown = new SafetyResponse
-        {
-            Verdict = SafetyVerdict.Unknown,
-            PartitionsAtRisk = [],
-            Reasons =
-            [
-                $"{nodeId} runs a release before 0.3.0, which does not support this check. "
-                    + "Stop the node only while 'daprdynamo members' shows every node as Ready. "
-                    + "Upgrade all nodes before you replace a disk.",
-            ],
-        };
-        return new OkToStopResponse { NodeId = nodeId, Stop = unknown, LoseDisk = unknown };
-    }
 }

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
-using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.LocalCluster.Changes;
 using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.LocalCluster.Output;
@@ -10,7 +9,7 @@ namespace DaprDynamo.LocalCluster.Commands;
 
 internal sealed record MemberReport<TResponse>(string NodeId, NodeAddress Address, TResponse Response);
 
-/// <summary>Reads a report of release 0.4.0 from every member. It fails if one is missing, as a partial result would mislead.</summary>
+/// <summary>Reads a report from every member. It fails if one is missing, as a partial result would mislead.</summary>
 internal static class MemberReports
 {
     private const string Advice = "To check another member, pass its ID.";
@@ -49,10 +48,6 @@ internal static class MemberReports
         try
         {
             return new(nodeId, address, await readAsync(address));
-        }
-        catch (DaprDynamoRequestException missing) when (missing.ProblemType == ProblemTypes.NoSuchPath)
-        {
-            throw new ToolException($"{nodeId} runs a release before 0.4.0, which has no such report. {Advice}", ExitCodes.Failed);
         }
         catch (DaprDynamoUnavailableException failure)
         {
