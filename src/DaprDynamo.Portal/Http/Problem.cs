@@ -60,9 +60,6 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
     internal static Problem Stopping { get; } =
         new(503, ProblemTypes.NotServing, "The portal is stopping. Nothing was changed; try again shortly.") { RetryAfterSeconds = 1 };
 
-    internal static Problem DelimiterNotSupported { get; } =
-        new(503, ProblemTypes.NotSupportedYet, "'delimiter' needs nodes of release 0.4.0 or later. Upgrade all nodes.");
-
     internal static Problem ReadTimedOut { get; } =
         new(504, ProblemTypes.Unreachable, "No node responded in time. Nothing was changed; try again.");
 
@@ -90,6 +87,8 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
         };
 
     internal static Problem Forbidden(string detail) => new(403, ProblemTypes.Forbidden, detail);
+
+    internal static Problem NotSupportedYet(string detail) => new(503, ProblemTypes.NotSupportedYet, detail);
 
     internal static Problem BadKey(string detail) => new(400, ProblemTypes.BadKey, detail);
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net;
 using System.Text.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Portal.Access;
@@ -120,7 +119,7 @@ internal sealed class AuditedKeyWriter(
             // become siblings again.
             foreach (var sibling in unexpired)
             {
-                await WriteWithFallbackAsync(sibling.Expiry, expiry => keys.PutAsync(key, sibling.Value, read.Clock!, expiry));
+                await keys.PutAsync(key, sibling.Value, read.Clock!, ValueExpiry.At(sibling.Expiry));
             }
         });
         return read.Siblings.Count - unexpired.Count;
@@ -182,22 +181,7 @@ internal sealed class AuditedKeyWriter(
             throw ExpiryHasPassed();
         }
 
-        await WriteWithFallbackAsync(expiresAt, write);
-    }
-
-    /// <summary>Writes a value with an absolute expiry or, if the node does not support that, with the remaining time to live.</summary>
-    private async Task WriteWithFallbackAsync(DateTimeOffset? expiresAt, Func<ValueExpiry, Task> write)
-    {
-        var remaining = expiresAt - time.GetUtcNow();
-        try
-        {
-            await write(ValueExpiry.At(expiresAt));
-        }
-        catch (DaprDynamoRequestException rejected) when (rejected.Status == HttpStatusCode.BadRequest && remaining > TimeSpan.Zero)
-        {
-            // Nodes of release 0.2.0 accept only a time to live. If something else was invalid, this attempt reports it.
-            await write(ValueExpiry.After(remaining.Value));
-        }
+        await write(ValueExpiry.At(expiresAt));
     }
 
     private async Task CreateOrThrowAsync(string key, JsonElement value, ValueExpiry expiry)

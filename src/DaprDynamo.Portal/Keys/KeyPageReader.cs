@@ -20,7 +20,7 @@ public sealed class KeyPageReader(DaprDynamoAdminClient nodes, LiveCluster clust
 
     /// <summary>
     /// Reads a page of the entries under a query's prefix. With a delimiter, the portal itself seeks past each folder, as a node does for
-    /// the key API, so that the tree works with nodes of every release.
+    /// the key API, because the admin API has no delimiter.
     /// </summary>
     /// <exception cref="DaprDynamoException">No node responded.</exception>
     internal async Task<KeysResponse> ReadAsync(KeyQuery query, string after, int limit, CancellationToken cancellationToken)

@@ -7,7 +7,7 @@ namespace DaprDynamo.Portal.Keys;
 internal static class SiblingExpiries
 {
     /// <summary>Returns each value's expiry, which is null for a value that never expires.</summary>
-    /// <returns>Null if the replicas do not report all expiries, because they are stale, unreachable or of release 0.2.0.</returns>
+    /// <returns>Null if the replicas do not report all expiries, because they are stale or unreachable.</returns>
     internal static IReadOnlyList<DateTimeOffset?>? Find(Versioned<JsonElement> read, IEnumerable<ComparedReplica> replicas)
     {
         if (!read.HasConflict)

@@ -65,7 +65,7 @@ public sealed record ActivityCounters
     public LatencyDistribution Latencies => LatencyDistribution.Sum(Operations.Values.Select(operation => operation.Latencies));
 
     /// <summary>Converts a node's statistics, which are cumulative since the node started.</summary>
-    /// <param name="stats">The statistics. For a node before 0.3.0, its key operations by verb are used as its requests.</param>
+    /// <param name="stats">The statistics.</param>
     /// <param name="ignoredPortalId">The portal whose errors are left out, because it counts them itself; null for none.</param>
     public static ActivityCounters Of(StatsResponse stats, string? ignoredPortalId = null)
     {
@@ -75,7 +75,7 @@ public sealed record ActivityCounters
                 from error in requests.Errors
                 where error.Portal is null || error.Portal != ignoredPortalId
                 select (error.Operation, OperationCounters.OfErrors(error.Status, error.Count)))
-            : stats.Operations.Select(verb => (verb.Key, OperationCounters.Of(verb.Value)));
+            : [];
         return new ActivityCounters
         {
             Operations = SumByOperation(operations),

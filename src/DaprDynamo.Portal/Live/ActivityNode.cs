@@ -23,10 +23,7 @@ internal sealed class ActivityNode(string nodeId, ActivitySample firstSample)
     internal NodeActivity DescribeAt(DateTimeOffset now)
     {
         var counters = RelayedErrors.HasActivity ? ActivityCounters.Sum([LatestSample.SinceStart, RelayedErrors]) : LatestSample.SinceStart;
-        return new(nodeId, counters, LatestSample.Gauges, LatestSample.UptimeSeconds, LatestSample.At, IsUnresponsiveAt(now))
-        {
-            CountsAllRequests = LatestSample.CountsAllRequests,
-        };
+        return new(nodeId, counters, LatestSample.Gauges, LatestSample.UptimeSeconds, LatestSample.At, IsUnresponsiveAt(now));
     }
 
     /// <summary>Returns the time from the latest sample until <paramref name="end"/>, for which no counts have arrived.</summary>

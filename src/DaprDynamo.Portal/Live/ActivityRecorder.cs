@@ -1,3 +1,5 @@
+using DaprDynamo.Contracts.Admin;
+
 namespace DaprDynamo.Portal.Live;
 
 /// <summary>
@@ -94,7 +96,7 @@ internal sealed class ActivityRecorder(PortalErrors portalErrors)
 
     /// <summary>Merges the hot items in the latest samples of the responsive nodes.</summary>
     internal HotItems MergeHotItems(DateTimeOffset now) => HotItemMerger.Merge(
-        [.. _nodes.Values.Where(node => !node.IsUnresponsiveAt(now)).Select(node => (node.NodeId, node.LatestSample.Hot))]);
+        _nodes.Values.Where(node => !node.IsUnresponsiveAt(now)).Select(node => node.LatestSample.Hot).OfType<HotStatsResponse>());
 
     /// <summary>Moves all recorded times, to follow a jump of the wall clock.</summary>
     internal void ShiftTimestamps(TimeSpan change)
@@ -164,9 +166,7 @@ internal sealed class ActivityRecorder(PortalErrors portalErrors)
             return;
         }
 
-        // A node of an older release includes the relayed errors in its own counts.
-        var collected = portalErrors.Collect(source => source == node.NodeId);
-        var relayed = sample.CountsAllRequests ? collected : ActivityCounters.None;
+        var relayed = portalErrors.Collect(source => source == node.NodeId);
         node.RelayedErrors = ActivityCounters.Sum([node.RelayedErrors, relayed]);
         var counters = ActivityCounters.Sum([sample.SinceStart.Since(baseline.SinceStart), relayed]);
         if (covered > TimeSpan.Zero || counters.HasActivity)

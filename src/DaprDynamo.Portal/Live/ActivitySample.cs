@@ -5,15 +5,13 @@ namespace DaprDynamo.Portal.Live;
 /// <summary>One report of a node's statistics.</summary>
 /// <param name="At">When the portal received the report.</param>
 /// <param name="UptimeSeconds">How long the node's process had run.</param>
-/// <param name="ProcessRunId">An ID that changes when the node restarts; null if the node's release counts only key operations.</param>
+/// <param name="ProcessRunId">An ID that changes when the node restarts.</param>
 /// <param name="SinceStart">The counters since the process started.</param>
-/// <param name="Hot">The most used keys, prefixes and callers; null if the node's release does not report them.</param>
+/// <param name="Hot">The most used keys, prefixes and callers.</param>
 internal sealed record ActivitySample(
     DateTimeOffset At, double UptimeSeconds, string? ProcessRunId, ActivityCounters SinceStart, ActivityGauges Gauges,
     HotStatsResponse? Hot)
 {
-    internal bool CountsAllRequests => ProcessRunId is not null;
-
     /// <summary>The sample that the process would have reported when it started, with all counters at zero.</summary>
     internal ActivitySample AtProcessStart =>
         this with { At = At.AddSeconds(-UptimeSeconds), UptimeSeconds = 0, SinceStart = ActivityCounters.None };

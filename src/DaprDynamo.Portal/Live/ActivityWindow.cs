@@ -40,9 +40,6 @@ public sealed class ActivityWindow
     /// </summary>
     public ActivityStep LastMinute => _lastMinute.Value;
 
-    /// <summary>The IDs of the nodes whose release counts only key operations by verb, and no listings, rejections or watches.</summary>
-    public IEnumerable<string> OldNodeIds => LatestNodeSamples.Where(node => !node.CountsAllRequests).Select(node => node.NodeId);
-
     /// <summary>Merges the given number of most recent steps, including the incomplete one.</summary>
     public ActivityStep MergeLatestSteps(int steps)
     {
@@ -125,11 +122,4 @@ public sealed record NodeStep(string NodeId, double CoveredSeconds, ActivityCoun
 /// <param name="IsUnresponsive">Whether the latest sample is stale because the node has stopped responding.</param>
 public sealed record NodeActivity(
     string NodeId, ActivityCounters CountersSinceNodeStart, ActivityGauges Gauges, double UptimeSeconds, DateTimeOffset ReportedAt,
-    bool IsUnresponsive)
-{
-    /// <summary>
-    /// Whether the node counts every request by operation and status. If false, its release reports only key operations by verb, and no
-    /// rejections or open watches.
-    /// </summary>
-    public bool CountsAllRequests { get; init; }
-}
+    bool IsUnresponsive);

@@ -10,15 +10,13 @@ internal static class HotItemMerger
     // A window of a few milliseconds, right after a node's start, would turn a single request into a huge rate.
     private const double MinWindowSeconds = 1;
 
-    /// <summary>Merges the reports of the responsive nodes. A node of an older release has no report.</summary>
-    internal static HotItems Merge(IReadOnlyList<(string NodeId, HotStatsResponse? Report)> nodes)
+    /// <summary>Merges the reports of the responsive nodes.</summary>
+    internal static HotItems Merge(IEnumerable<HotStatsResponse> nodeReports)
     {
-        var reports = nodes.Select(static node => node.Report).OfType<HotStatsResponse>()
-            .Where(static report => report.Keys.Total + report.Callers.Total > 0).ToList();
-        List<string> unreported = [.. nodes.Where(static node => node.Report is null).Select(static node => node.NodeId)];
+        var reports = nodeReports.Where(static report => report.Keys.Total + report.Callers.Total > 0).ToList();
         if (reports.Count == 0)
         {
-            return unreported.Count == 0 ? HotItems.None : HotItems.None with { UnreportedNodeIds = unreported };
+            return HotItems.None;
         }
 
         return new(
@@ -27,7 +25,6 @@ internal static class HotItemMerger
             MergeLists(reports, static report => report.Callers))
         {
             WindowSeconds = reports.Max(static report => report.WindowSeconds),
-            UnreportedNodeIds = unreported,
         };
     }
 

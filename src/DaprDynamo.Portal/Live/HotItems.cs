@@ -12,7 +12,7 @@ public sealed record HotItems(IReadOnlyList<HotItem> Keys, IReadOnlyList<HotItem
     /// <summary>The length of the recent time that the rates cover, in seconds: up to 60.</summary>
     public double WindowSeconds { get; init; }
 
-    /// <summary>The IDs of the nodes whose requests are not included, because their release does not report them.</summary>
+    /// <summary>The IDs of the nodes whose release reported no hot items. Only the history of earlier portals has any.</summary>
     public IReadOnlyList<string> UnreportedNodeIds { get; init; } = [];
 }
 

@@ -21,7 +21,7 @@ public sealed record KeyMetrics(
     /// <summary>The share of requests that failed or were rejected, from 0 to 1; null for a step without requests.</summary>
     public IReadOnlyList<double?> ErrorRate { get; init; } = [];
 
-    /// <summary>The IDs of the nodes whose listings and rejections the metrics omit, because their release does not count them.</summary>
+    /// <summary>The IDs of the nodes whose release counted no listings and rejections. Only an earlier portal's history has any.</summary>
     public IReadOnlyList<string> OldNodeIds { get; init; } = [];
 
     /// <summary>Computes the metrics from the activity time series.</summary>
@@ -43,7 +43,6 @@ public sealed record KeyMetrics(
             [.. steps.Select(step => EstimateDistinct(step, stored => stored.Conflicts))])
         {
             ErrorRate = [.. steps.Select(step => step.ErrorRate)],
-            OldNodeIds = [.. window.OldNodeIds],
         };
 
         // Estimates the number of distinct keys from the nodes' counts, which include every replica. It assumes that an unresponsive node

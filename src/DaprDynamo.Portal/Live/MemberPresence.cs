@@ -29,8 +29,8 @@ internal static class MemberPresence
     }
 
     /// <summary>
-    /// Returns the number of partitions in which a member lacks data. The statistics of releases before 0.3.0 do not list them, so the
-    /// member list supplies the number for those nodes.
+    /// Returns the number of partitions in which a member lacks data. The member list supplies the number until the portal has read the
+    /// node's statistics.
     /// </summary>
     internal static int CountIncompletePartitions(this MemberResponse member, NodeSnapshot? node) =>
         node?.Stats?.ConditionalWrites?.IncompletePartitions.Count ?? member.IncompleteCopies?.Partitions ?? 0;

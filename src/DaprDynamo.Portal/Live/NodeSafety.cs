@@ -9,12 +9,12 @@ namespace DaprDynamo.Portal.Live;
 /// <param name="Stop">The node's verdict. It is unknown, with the cause as its reason, if the request failed.</param>
 public sealed record NodeSafety(string Conditions, SafetyResponse Stop)
 {
-    /// <summary>Whether the node runs a release before 0.3.0, which does not have the check.</summary>
+    /// <summary>Whether the node's release had no check. Only the history of earlier portals sets it.</summary>
     public bool IsUnsupported { get; init; }
 
     /// <summary>Returns whether both results have the same content. The record's own equality compares the lists by reference.</summary>
     internal bool HasSameContentAs(NodeSafety other) =>
-        (Conditions, IsUnsupported) == (other.Conditions, other.IsUnsupported)
+        Conditions == other.Conditions
         && (Stop.Verdict, Stop.NeedsMoreNodes) == (other.Stop.Verdict, other.Stop.NeedsMoreNodes)
         && Stop.PartitionsAtRisk.SequenceEqual(other.Stop.PartitionsAtRisk)
         && Stop.Reasons.SequenceEqual(other.Stop.Reasons);

@@ -16,10 +16,8 @@ public sealed record OperationCounters(long Count, long Failures, LatencyDistrib
     /// <summary>The number of requests that were rejected (401, 403 or 429).</summary>
     public long Rejected { get; init; }
 
-    /// <summary>The number of failed and rejected requests, by HTTP status. Nodes before 0.3.0 do not report statuses.</summary>
+    /// <summary>The number of failed and rejected requests, by HTTP status. The history of earlier portals can lack statuses.</summary>
     public ImmutableSortedDictionary<int, long> ErrorsByStatus { get; init; } = ImmutableSortedDictionary<int, long>.Empty;
-
-    internal static OperationCounters Of(OperationStatsResponse stats) => new(stats.Count, stats.Failures, LatenciesOf(stats.Latencies));
 
     internal static OperationCounters Of(RequestCountsResponse stats) => new(stats.CountWithoutErrors, 0, LatenciesOf(stats.Latencies));
 

@@ -5,8 +5,7 @@ namespace DaprDynamo.Portal.Live;
 
 /// <summary>
 /// Holds the portal's own record of each error that it has relayed from a node, and adds it to the <see cref="TraceLog"/> if no node
-/// reports an error with that trace ID in time. The node may have been killed, or may run a release that does not trace the request.
-/// Thread-safe.
+/// reports an error with that trace ID in time. The node may have been killed. Thread-safe.
 /// </summary>
 internal sealed class RelayedErrorTracker : IPollSource, IDisposable
 {

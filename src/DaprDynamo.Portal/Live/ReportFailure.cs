@@ -6,9 +6,6 @@ namespace DaprDynamo.Portal.Live;
 /// <summary>The reason why the portal did not get a report from a node.</summary>
 public enum ReportFailure
 {
-    /// <summary>The node runs a release before 0.3.0, which has no diagnostics.</summary>
-    Unsupported,
-
     /// <summary>The request got no response in time.</summary>
     TimedOut,
 

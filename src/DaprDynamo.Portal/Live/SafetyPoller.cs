@@ -13,8 +13,6 @@ internal sealed class SafetyPoller(LiveCluster cluster, DaprDynamoAdminClient ap
     /// <summary>How often a node is asked while the conditions are unchanged. Each check sends one heartbeat to every member.</summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(5);
 
-    private readonly OptionalRoute _route = new();
-
     public IEnumerable<PollJob> ListJobs()
     {
         var snapshot = cluster.Current;
@@ -45,9 +43,7 @@ internal sealed class SafetyPoller(LiveCluster cluster, DaprDynamoAdminClient ap
     {
         try
         {
-            return await _route.RequestAsync(node, () => api.CheckStopOnlyAsync(node.Address, cancellationToken)) is { } verdict
-                ? new(conditions, verdict)
-                : CreateUnknown(conditions, $"{node.Address.Name} runs a release before 0.3.0.") with { IsUnsupported = true };
+            return new(conditions, await api.CheckStopOnlyAsync(node.Address, cancellationToken));
         }
         catch (DaprDynamoException failure)
         {

@@ -8,6 +8,7 @@ using DaprDynamo.HttpApi.Requests;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Http;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Live.Health;
 using DaprDynamo.Portal.Nodes;
 using Microsoft.AspNetCore.WebUtilities;
 using Microsoft.Net.Http.Headers;
@@ -99,6 +100,12 @@ internal sealed class FailoverHandler(
             return Problem.BadKey(keyError).ToResponse();
         }
 
+        // An unsupported node would ignore the delimiter and return every key, and the portal's callers cannot choose the node.
+        if (target.Key is null && HasDelimiter(request) && UnsupportedNodes.Describe(cluster.Current) is { } unsupported)
+        {
+            return Problem.NotSupportedYet($"{unsupported}. Upgrade all nodes.").ToResponse();
+        }
+
         var isRead = IsRead(request);
         var wait = WatchRequests.ParseLongPollWait(request.RequestUri.Query);
         var extraTimeout = wait + (TransactionOf(request)?.ExtraTimeout ?? TimeSpan.Zero);
@@ -158,13 +165,15 @@ internal sealed class FailoverHandler(
         Task<HttpResponseMessage> SendToAsync(NodeAddress node, CancellationToken token)
         {
             var address = target.WithRemainingWait(wait, Stopwatch.GetElapsedTime(startedAt)).ToUriAtNode(node.Uri);
-            var sending = base.SendAsync(forwarded.CreateMessage(address), token);
-            return FolderLists.IsRequested(request, target) ? FolderLists.RejectIfIgnoredAsync(sending, token) : sending;
+            return base.SendAsync(forwarded.CreateMessage(address), token);
         }
     }
 
     private static BatchEffects? TransactionOf(HttpRequestMessage request) =>
         request.Options.TryGetValue(BatchKey, out var batch) && batch?.TransactionSize > 0 ? batch : null;
+
+    private static bool HasDelimiter(HttpRequestMessage request) =>
+        QueryHelpers.ParseQuery(request.RequestUri!.Query).GetValueOrDefault(KeyApi.DelimiterParameter) is [{ Length: > 0 }];
 
     private static bool IsRead(HttpRequestMessage request) =>
         RequestEffects.IsSafeMethod(request.Method.Method) || TransactionOf(request)?.Effect == RequestEffect.Read;

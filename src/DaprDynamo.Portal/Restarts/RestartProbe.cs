@@ -1,6 +1,5 @@
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
-using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
 using DaprDynamo.Portal.Nodes;
@@ -54,7 +53,9 @@ internal sealed class RestartProbe(DaprDynamoAdminClient admin, LiveCluster clus
 
     private async Task<SafetyResponse> CheckStopAsync(NodeAddress address, CancellationToken cancellationToken)
     {
-        var safety = await ReadOwnVerdictAsync(address, cancellationToken);
+        var safety = local is { LosesDataOnStop: true }
+            ? RestartRules.JudgeInMemoryNode(await admin.CheckOkToStopAsync(address, cancellationToken))
+            : await admin.CheckStopOnlyAsync(address, cancellationToken);
         if (RestartRules.IsOverridable(safety))
         {
             var ownView = await admin.ReadMembersAsync(address, cancellationToken);
@@ -95,20 +96,6 @@ internal sealed class RestartProbe(DaprDynamoAdminClient admin, LiveCluster clus
         catch (DaprDynamoException)
         {
             return earlier;
-        }
-    }
-
-    private async Task<SafetyResponse> ReadOwnVerdictAsync(NodeAddress address, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return local is { LosesDataOnStop: true }
-                ? RestartRules.JudgeInMemoryNode(await admin.CheckOkToStopAsync(address, cancellationToken))
-                : await admin.CheckStopOnlyAsync(address, cancellationToken);
-        }
-        catch (DaprDynamoRequestException missing) when (missing.ProblemType == ProblemTypes.NoSuchPath)
-        {
-            return RestartRules.JudgeByMemberList(await admin.ReadMembersAsync(address, cancellationToken), cluster.Current);
         }
     }
 }

@@ -77,25 +77,6 @@ internal static class RestartRules
             : $"The portal or another node still considers {nodeId} unreachable.";
     }
 
-    /// <summary>
-    /// Replaces the stop check for a node of a release that has none, with the rule for manual upgrades: every member must be up and ready.
-    /// </summary>
-    /// <param name="ownView">The member list that the node has just returned.</param>
-    /// <param name="cluster">The portal's view, which supplies the quorums and says which nodes respond to the portal.</param>
-    internal static SafetyResponse JudgeByMemberList(MembersResponse ownView, ClusterSnapshot cluster)
-    {
-        var reasons = ListFaults(ownView, cluster, exceptNodeId: null);
-        if (reasons.Count > 0 || ownView.Trouble is not null || cluster.Ring is not { } ring)
-        {
-            return CreateVerdict(SafetyVerdict.Unsafe, reasons.Count > 0 ? reasons : [ownView.Trouble ?? "The ring is not known yet."]);
-        }
-
-        var replicas = Math.Min(ring.Replicas, ownView.Members.Count(member => member.IsPresent()));
-        return replicas > ReplicaAvailability.CountNeededCopies(ring, replicas)
-            ? CreateVerdict(SafetyVerdict.Safe, ["This node's release has no stop check, but all members are up and ready."])
-            : CreateVerdict(SafetyVerdict.Unsafe, ["Too few replicas would remain for a quorum."]) with { NeedsMoreNodes = true };
-    }
-
     /// <summary>Returns whether waiting may never turn a verdict into "safe", so that an operator may accept the risk instead.</summary>
     internal static bool IsOverridable(SafetyResponse safety) => safety.Verdict == SafetyVerdict.Unknown || safety.NeedsMoreNodes;
 
@@ -128,10 +109,10 @@ internal static class RestartRules
     }
 
     /// <summary>
-    /// Describes each member that cannot be relied on. Both member lists count: the node's own is newer, but the portal's may come from a
-    /// later release, which also reports readiness and disks.
+    /// Describes each member that cannot be relied on. Both member lists count: the node's own is newer, but the portal's may come from
+    /// another node, which can see other faults.
     /// </summary>
-    private static List<string> ListFaults(MembersResponse ownView, ClusterSnapshot cluster, string? exceptNodeId) =>
+    private static List<string> ListFaults(MembersResponse ownView, ClusterSnapshot cluster, string exceptNodeId) =>
     [
         .. ownView.Members.Concat(cluster.Members?.Members ?? []).Where(member => member.NodeId != exceptNodeId)
             .Select(member => DescribeFault(member, cluster.Nodes.GetValueOrDefault(member.NodeId)))
@@ -149,10 +130,8 @@ internal static class RestartRules
         _ => IsServing(member) ? null : $"{member.NodeId} is not ready.",
     };
 
-    // A release before 0.3.0 does not report readiness. Only its copy progress shows that a node has lost its disk and lacks data.
     private static bool IsServing(MemberResponse member) =>
-        member is { State: MemberState.Ready, Phase: ChangePhase.None }
-        && (member.IsReady ?? (member.Transfer is not { } transfer || transfer.PartitionsDone >= transfer.PartitionsTotal));
+        member is { State: MemberState.Ready, Phase: ChangePhase.None, IsReady: not false };
 
     private static SafetyResponse CreateVerdict(SafetyVerdict verdict, IReadOnlyList<string> reasons) =>
         new() { Verdict = verdict, PartitionsAtRisk = [], Reasons = reasons };

@@ -1,7 +1,5 @@
-using System.Globalization;
 using System.Net;
 using System.Text.Json;
-using System.Web;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Keys;
@@ -21,30 +19,6 @@ public sealed class AuditedKeyWriterTests : PortalTestContext
                 .CreateAsync("cart", JsonSerializer.SerializeToElement(1), ExpiryChoice.Keep));
         var entry = Assert.Single(await Audit.ReadLatestAsync(10));
         Assert.Equal(("operator", "create key cart", "10.0.0.9"), (entry.Who, entry.What, entry.From));
-    }
-
-    [Fact]
-    public async Task Rename_falls_back_to_a_time_to_live_if_the_nodes_reject_an_absolute_expiry()
-    {
-        var expiresAt = DateTimeOffset.UtcNow.AddDays(1);
-        var ttls = new List<string>();
-        Nodes.Respond = request =>
-        {
-            if (request.Method != HttpMethod.Post)
-            {
-                return Task.FromResult(FakeNodes.Json(new { message = "ok", value = new[] { 1 }, clock = "c", expiresAt }));
-            }
-
-            ttls.Add(HttpUtility.ParseQueryString(request.RequestUri!.Query)["ttl"]!);
-            return Task.FromResult(int.TryParse(ttls[^1], out _)
-                ? FakeNodes.Json(new { message = "ok", clock = "c" }, HttpStatusCode.Created)
-                : FakeNodes.Json(new { type = ProblemTypes.BadRequest, detail = "Invalid ttl." }, HttpStatusCode.BadRequest));
-        };
-
-        await Services.GetRequiredService<AuditedKeyWriter>().RenameAsync("old", "new");
-
-        Assert.InRange(int.Parse(ttls[1], CultureInfo.InvariantCulture), 1, 86_400);
-        Assert.Equal(["operator: rename key old to new: done"], await ReadAuditAsync());
     }
 
     [Fact]

@@ -52,19 +52,6 @@ public sealed class ActivityErrorTests
     }
 
     [Fact]
-    public void Error_relayed_from_a_node_of_an_older_release_counts_once()
-    {
-        _log.Add("node-2", TestStats.Of(100), Start);
-        _log.PortalErrors.Add("node-2", "get", 504);
-        _log.Add("node-2", TestStats.Of(102, 1, (1, 4)), Start.AddSeconds(2));
-        Advance(3);
-
-        Assert.Equal(1, _log.Current.LastMinute.Sum(counters => counters.Failures));
-        Assert.Equal([true, false], _log.Current.LatestNodeSamples.Select(node => node.CountsAllRequests));
-        Assert.Equal(0.25, KeyMetrics.Of(_log.Current, members: 2, copies: 2).ErrorRate[^1]);
-    }
-
-    [Fact]
     public void Counts_of_a_frozen_node_are_unknown_until_it_responds_again()
     {
         Advance(20);

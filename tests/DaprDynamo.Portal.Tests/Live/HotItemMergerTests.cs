@@ -14,13 +14,11 @@ public sealed class HotItemMergerTests
     {
         var hot = HotItemMerger.Merge(
         [
-            ("node-1", new(30, new(600, [new("a", 300, 30), new("b", 60, 0)], 30), Empty, Empty)),
-            ("node-2", new(60, new(1200, [new("a", 600, 0)], 120), Empty, Empty)),
-            ("node-3", null),
+            new(30, new(600, [new("a", 300, 30), new("b", 60, 0)], 30), Empty, Empty),
+            new(60, new(1200, [new("a", 600, 0)], 120), Empty, Empty),
         ]);
 
         Assert.Equal([new HotItem("a", 20, 1, 0.5), new HotItem("b", 2, 2, 0.05)], hot.Keys);
-        Assert.Equal(["node-3"], hot.UnreportedNodeIds);
     }
 
     [Fact]

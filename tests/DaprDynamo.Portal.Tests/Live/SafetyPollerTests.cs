@@ -62,36 +62,15 @@ public sealed class SafetyPollerTests : IDisposable
     }
 
     [Theory]
-    [InlineData(HttpStatusCode.NotFound, true)]
-    [InlineData(HttpStatusCode.InternalServerError, false)]
-    [InlineData(HttpStatusCode.OK, false)]
-    public async Task Response_without_a_verdict_replaces_a_safe_one(HttpStatusCode status, bool isUnsupported)
+    [InlineData(HttpStatusCode.NotFound)]
+    [InlineData(HttpStatusCode.InternalServerError)]
+    [InlineData(HttpStatusCode.OK)]
+    public async Task Response_without_a_verdict_replaces_a_safe_one(HttpStatusCode status)
     {
         await PollAsync();
         _nodes.Respond = _ => Task.FromResult(FakeNodes.Json(new { }, status));
         await PollAsync();
-        var result = _cluster.Current.Safety["node-1"];
-        Assert.Equal((SafetyVerdict.Unknown, isUnsupported), (result.Stop.Verdict, result.IsUnsupported));
-    }
-
-    [Fact]
-    public async Task Old_node_is_asked_again_only_after_a_restart_or_an_upgrade()
-    {
-        _nodes.Respond = _ => Task.FromResult(new HttpResponseMessage(HttpStatusCode.NotFound));
-        await PollAsync();
-        _cluster.Update(cluster => cluster.With("node-2", member => member with { IsReady = true }));
-        await PollAsync();
-        Assert.Equal(3, _nodes.Requests.Count);
-        Assert.Equal(3, _cluster.Current.GetCurrentSafety().Values.Count(result => result.IsUnsupported));
-
-        _nodes.Respond = RespondSafe;
-        _cluster.Update(cluster => cluster
-            .With("node-1", node => node with { FeedSince = node.FeedSince.AddHours(1) })
-            .With("node-2", node => node with { Stats = TestStats.Of(1) with { Version = "0.3.0" } }));
-        await PollAsync();
-        Assert.Equal(
-            [SafetyVerdict.Safe, SafetyVerdict.Safe, SafetyVerdict.Unknown],
-            _cluster.Current.Safety.Values.Select(result => result.Stop.Verdict));
+        Assert.Equal(SafetyVerdict.Unknown, _cluster.Current.Safety["node-1"].Stop.Verdict);
     }
 
     [Fact]

@@ -12,12 +12,17 @@ internal static class TestStats
         Version = "1",
         UptimeSeconds = uptimeSeconds,
         Store = new StoreStatsResponse(10, 2, 0, 4096),
-        Operations = new Dictionary<string, OperationStatsResponse>
+        Operations = new Dictionary<string, OperationStatsResponse>(),
+        Requests = new()
         {
-            ["get"] = new(gets.Sum(bucket => bucket.Count), failures, 0, 0, 0)
+            Session = "run",
+            Operations = new Dictionary<string, RequestCountsResponse>
             {
-                Latencies = [.. gets.Select(bucket => new LatencyBucketResponse(bucket.UpToMs, bucket.Count))],
+                ["get"] = new(
+                    gets.Sum(bucket => bucket.Count) - failures,
+                    [.. gets.Select(bucket => new LatencyBucketResponse(bucket.UpToMs, bucket.Count))]),
             },
+            Errors = failures == 0 ? [] : [new("get", Status: 504, failures, Portal: null)],
         },
         Replication = new ReplicationStatsResponse(new Dictionary<string, long> { ["read"] = 3 }, 0, 1, 2, 4, 0, 0, 0, 0, 0),
         ReadsWithSiblings = 4,

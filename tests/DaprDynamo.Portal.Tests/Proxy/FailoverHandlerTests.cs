@@ -9,6 +9,7 @@ using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Http;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Proxy;
+using DaprDynamo.Portal.Tests.Live;
 using DaprDynamo.TestKit.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
@@ -48,20 +49,21 @@ public sealed class FailoverHandlerTests
     }
 
     [Theory]
-    [InlineData("?delimiter=/", """{"keys":["a/1"],"next":null}""", HttpStatusCode.ServiceUnavailable)]
-    [InlineData("?delimiter=/", """{"keys":[],"prefixes":["a/"],"next":null}""", HttpStatusCode.OK)]
-    [InlineData("?delimiter=", """{"keys":["a/1"],"next":null}""", HttpStatusCode.OK)]
-    public async Task List_is_rejected_if_an_older_node_has_ignored_its_delimiter(string query, string page, HttpStatusCode expected)
+    [InlineData("?delimiter=/", "0.3.0", HttpStatusCode.ServiceUnavailable)]
+    [InlineData("?delimiter=/", "0.4.0", HttpStatusCode.OK)]
+    [InlineData("?delimiter=", "0.3.0", HttpStatusCode.OK)]
+    public async Task List_is_rejected_if_a_node_would_ignore_its_delimiter(string query, string version, HttpStatusCode expected)
     {
-        var handler = new ScriptedHandler(_ => CreateResponse(HttpStatusCode.OK, "application/json", page));
-        var options = new PortalOptions { Nodes = Nodes };
-        using var http = new HttpClient(new FailoverHandler(handler, options, new LiveCluster(), NullLogger<FailoverHandler>.Instance));
+        var cluster = new LiveCluster();
+        cluster.Update(_ => TestSnapshots.Of(3).With("node-2", node => node with { Stats = TestStats.Of(1) with { Version = version } }));
+        using var http = new HttpClient(
+            new FailoverHandler(new ScriptedHandler(Ok), new PortalOptions(), cluster, NullLogger<FailoverHandler>.Instance));
 
         using var response = await http.GetAsync(new Uri(FailoverHandler.PlaceholderBaseAddress, "/v1" + query));
 
         Assert.Equal(expected, response.StatusCode);
         Assert.Contains(
-            response.IsSuccessStatusCode ? page : ProblemTypes.NotSupportedYet,
+            response.IsSuccessStatusCode ? "{}" : ProblemTypes.NotSupportedYet,
             await response.Content.ReadAsStringAsync(),
             StringComparison.Ordinal);
     }

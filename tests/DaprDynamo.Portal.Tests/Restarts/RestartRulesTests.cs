@@ -12,6 +12,7 @@ public sealed class RestartRulesTests
     private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch;
     private static readonly NodeObservation Unreachable = new NodeObservation.Unreachable("node-2 cannot be reached.");
     private static readonly NodeObservation CatchingUp = new NodeObservation.Restarted("It is copying.");
+    private static readonly SafetyResponse TooSmall = Running(SafetyVerdict.Unsafe, isTooSmall: true).Safety;
     private static readonly ClusterSnapshot Healthy = TestSnapshots.Of(3).With("node-2", member => member with { IsSelf = true });
 
     [Fact]
@@ -82,27 +83,12 @@ public sealed class RestartRulesTests
     }
 
     [Fact]
-    public void Node_without_a_stop_check_may_stop_only_while_all_members_are_ready()
-    {
-        static (SafetyVerdict, bool) Judge(ClusterSnapshot cluster)
-        {
-            var safety = RestartRules.JudgeByMemberList(cluster.Members!, cluster);
-            return (safety.Verdict, safety.NeedsMoreNodes);
-        }
-
-        Assert.Equal((SafetyVerdict.Safe, false), Judge(Healthy));
-        Assert.Equal((SafetyVerdict.Unsafe, false), Judge(Healthy.With("node-3", member => member with { Health = MemberHealth.Suspect })));
-        Assert.Equal((SafetyVerdict.Unsafe, false), Judge(Healthy.With("node-3", member => member with { Phase = ChangePhase.Copying })));
-        Assert.Equal((SafetyVerdict.Unsafe, true), Judge(TestSnapshots.Of(2)));
-    }
-
-    [Fact]
-    public void Node_without_a_stop_check_must_not_stop_while_another_node_lacks_data()
+    public void Risk_cannot_be_accepted_while_another_node_lacks_data()
     {
         var cluster = TestSnapshots.Of(5);
         string ReasonWith(Func<MemberResponse, MemberResponse> change)
         {
-            var safety = RestartRules.JudgeByMemberList(cluster.With("node-3", change).Members!, cluster);
+            var safety = RestartRules.RequireHealthyPeers("node-1", TooSmall, cluster.With("node-3", change).Members!, cluster);
             Assert.Equal((SafetyVerdict.Unsafe, false), (safety.Verdict, safety.NeedsMoreNodes));
             return Assert.Single(safety.Reasons);
         }
@@ -110,22 +96,16 @@ public sealed class RestartRulesTests
         Assert.Equal(
             "node-3 is being removed.",
             ReasonWith(member => member with { IsRemoved = true, State = MemberState.Leaving, Phase = ChangePhase.Copying }));
-        Assert.Equal("node-3 is not ready.", ReasonWith(member => member with { Transfer = new(1, 9, 0, null, 0, null) }));
+        Assert.Equal("node-3: not ready.", ReasonWith(member => member with { IsReady = false }));
         Assert.Equal(
             "node-3 has incomplete copies of some partitions.", ReasonWith(member => member with { IncompleteCopies = new(1, []) }));
     }
 
     [Fact]
-    public void Node_without_a_stop_check_must_not_stop_while_only_a_later_release_sees_a_fault() => Assert.Equal(
-        ["node-3: disk full."],
-        RestartRules.JudgeByMemberList(Healthy.Members!, Healthy.With("node-3", member => member with { Disk = MemberDisk.Full })).Reasons);
-
-    [Fact]
-    public void Node_of_an_older_release_has_not_caught_up_while_it_copies_partitions()
+    public void Risk_cannot_be_accepted_while_only_the_portal_sees_a_fault()
     {
-        var copying = Healthy.With("node-2", member => member with { Transfer = new(1, 9, 0, null, 0, null) });
-
-        Assert.Equal("node-2 is not ready yet.", RestartRules.FindCatchUpReason("node-2", copying.Members!, Healthy));
+        var cluster = Healthy.With("node-3", member => member with { Disk = MemberDisk.Full });
+        Assert.Equal(["node-3: disk full."], RestartRules.RequireHealthyPeers("node-1", TooSmall, Healthy.Members!, cluster).Reasons);
     }
 
     private static NodeObservation.NotRestarted Running(SafetyVerdict verdict, bool isTooSmall = false) =>

@@ -133,13 +133,6 @@ public sealed record DataSafety(SafetyLevel Level, string Headline, string Detai
 
     private static DataSafety? FindUnknownNodes(Evidence evidence)
     {
-        var unsupportedIds = evidence.Verdicts.Where(node => node.Safety.IsUnsupported).Select(node => node.NodeId).ToList();
-        if (unsupportedIds.Count > 0)
-        {
-            var cause = $"{HealthWording.Subject(unsupportedIds, "runs", "run")} a release before 0.3.0, which has no safe-to-stop check.";
-            return new(SafetyLevel.Unknown, UnknownHeadline, $"{cause} Upgrade all nodes.");
-        }
-
         var undecided = evidence.Verdicts.Where(node => node.Safety.Stop.Verdict != SafetyVerdict.Safe).ToList();
         if (undecided.Count > 0)
         {

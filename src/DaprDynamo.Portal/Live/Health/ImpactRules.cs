@@ -7,9 +7,6 @@ namespace DaprDynamo.Portal.Live.Health;
 /// <summary>Finds the requests that a snapshot shows to be failing. Overwrites and strong reads fail with conditional writes.</summary>
 internal static class ImpactRules
 {
-    // Release 0.1 has no conditional writes. Its nodes cannot report that, and neither can those of release 0.2.
-    private const string UnsupportedVersionPrefix = "0.1.";
-
     /// <summary>Finds out whether too few members work for any read or write quorum, even with fallbacks.</summary>
     /// <param name="cluster">The snapshot.</param>
     /// <param name="members">The snapshot's member list.</param>
@@ -48,11 +45,7 @@ internal static class ImpactRules
     {
         var stats = cluster.Nodes.Where(node => node.Value is { Feed: FeedState.Live, Stats: not null })
             .Select(node => (NodeId: node.Key, Stats: node.Value.Stats!)).ToList();
-        Impact?[] impacts =
-        [
-            FindWeakPartitions(cluster, ring), FindOldReleases(stats), FindMissingMajorities(cluster, ring, members),
-            FindUnknownTime(stats),
-        ];
+        Impact?[] impacts = [FindWeakPartitions(cluster, ring), FindMissingMajorities(cluster, ring, members), FindUnknownTime(stats)];
         return impacts.OfType<Impact>();
     }
 
@@ -67,18 +60,6 @@ internal static class ImpactRules
         return count == 0 ? null : new(
             $"Reads may fail or miss writes for {DescribeScope(count, ring)}",
             "Too few of their replicas are available. Other nodes act as fallbacks, unless Dynamo:SloppyQuorum is false.");
-    }
-
-    private static Impact? FindOldReleases(List<(string NodeId, StatsResponse Stats)> nodes)
-    {
-        var nodeIds = nodes.SelectMany(node => node.Stats.ConditionalWrites?.UnsupportedMembers ?? [])
-            .Concat(nodes.Where(node => node.Stats.Version.StartsWith(UnsupportedVersionPrefix, StringComparison.Ordinal))
-                .Select(node => node.NodeId))
-            .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).ToList();
-        return nodeIds.Count == 0 ? null : new(
-            "Conditional writes are unavailable for all keys",
-            $"{HealthWording.Subject(nodeIds, "runs", "run")} a release that does not support them. "
-            + "Upgrade every member, and remove members that will not return.");
     }
 
     /// <summary>

@@ -35,6 +35,14 @@ internal static class ReasonRules
 
     internal static IEnumerable<HealthReason> List(ClusterSnapshot cluster, RingResponse ring, MembersResponse members, RecentErrors errors)
     {
+        if (UnsupportedNodes.Describe(cluster) is { } unsupported)
+        {
+            yield return new(unsupported, ClusterPagePath)
+            {
+                Remedy = "Figures and checks may be wrong or missing. Use the portal of the nodes' own release until they are upgraded.",
+            };
+        }
+
         foreach (var rejections in errors.Rejections.Where(rejections => rejections.Count >= MinRepeatedErrors))
         {
             yield return Describe(rejections);

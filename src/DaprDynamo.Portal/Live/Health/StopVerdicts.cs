@@ -4,7 +4,7 @@ namespace DaprDynamo.Portal.Live.Health;
 
 /// <summary>
 /// Decides for each node whether the portal may call it safe to stop. A node's own "safe" is not enough, because it can be older than a
-/// failure that another node has reported. A node before release 0.3.0 also knows nothing of a broken link between two other replicas.
+/// failure that another node has reported.
 /// </summary>
 internal static class StopVerdicts
 {

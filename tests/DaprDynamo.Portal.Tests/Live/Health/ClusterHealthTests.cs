@@ -47,9 +47,20 @@ public sealed class ClusterHealthTests
             member with { State = MemberState.Leaving, Phase = ChangePhase.Copying, IsRemoved = true })));
 
     [Fact]
-    public void Incomplete_copies_of_a_node_of_an_older_release_degrade_the_cluster() => Assert.Equal(
+    public void Incomplete_copies_degrade_the_cluster_before_the_node_has_sent_statistics() => Assert.Equal(
         (HealthLevel.Degraded, "node-2 is still copying missing data"),
         Evaluate(TestSnapshots.Of(5).With("node-2", member => member with { IncompleteCopies = new(7, ["node-9"]) })));
+
+    [Theory]
+    [InlineData("0.1.0", "node-2 runs a release before 0.4.0, which this portal does not support")]
+    [InlineData("0.3.0+8ed23d1", "node-2 runs a release before 0.4.0, which this portal does not support")]
+    [InlineData("0.4.0-preview", "")]
+    [InlineData("0.10.0", "")]
+    public void Node_that_is_too_old_for_the_portal_is_named(string version, string reasons)
+    {
+        var stats = TestStats.Of(1) with { Version = version, Hints = new(new Dictionary<string, long>(), 100, 0, 0, 0, 1) };
+        Assert.Equal(reasons, Evaluate(TestSnapshots.Of(5).With("node-2", node => node with { Stats = stats })).Item2);
+    }
 
     [Fact]
     public void Cluster_with_fewer_members_than_replicas_is_degraded() =>

@@ -118,15 +118,13 @@ public sealed class DataSafetyTests
             DataSafety.Of(cluster));
     }
 
-    [Theory]
-    [InlineData(true, "node-2 runs a release before 0.3.0, which has no safe-to-stop check. Upgrade all nodes.")]
-    [InlineData(false, "It timed out.")]
-    public void Node_without_a_verdict_makes_the_answer_unknown(bool isUnsupported, string detail)
+    [Fact]
+    public void Node_without_a_verdict_makes_the_answer_unknown()
     {
         var unknown = new SafetyResponse { Verdict = SafetyVerdict.Unknown, PartitionsAtRisk = [], Reasons = ["It timed out."] };
         Assert.Equal(
-            new(SafetyLevel.Unknown, "Cannot tell whether a node can be stopped", detail),
-            DataSafety.Of(Change(Confirmed, "node-2", node => node with { Stop = unknown, IsUnsupported = isUnsupported })));
+            new(SafetyLevel.Unknown, "Cannot tell whether a node can be stopped", "It timed out."),
+            DataSafety.Of(Change(Confirmed, "node-2", node => node with { Stop = unknown })));
     }
 
     [Fact]

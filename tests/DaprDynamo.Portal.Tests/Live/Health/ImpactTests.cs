@@ -39,16 +39,6 @@ public sealed class ImpactTests
     }
 
     [Fact]
-    public void Member_with_an_old_release_blocks_all_keys_even_while_it_is_down() =>
-        AssertOutage(Report(NoObstacle with { UnsupportedMembers = ["node-2"] }), "for all keys", "node-2 runs a release");
-
-    [Fact]
-    public void Old_release_is_recognized_by_its_version_if_no_node_reports_it() => AssertOutage(
-        OneNodeDown.With("node-3", node => node with { Stats = TestStats.Of(1) with { Version = "0.1.0" } }),
-        "for all keys",
-        "node-3 runs");
-
-    [Fact]
     public void Node_without_cluster_time_cannot_serve_writes_with_a_TTL() =>
         AssertOutage(Report(NoObstacle with { IsClusterTimeKnown = false }), "unavailable on node-3", "synchronize the system clocks");
 

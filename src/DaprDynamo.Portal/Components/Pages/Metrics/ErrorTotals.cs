@@ -8,7 +8,7 @@ namespace DaprDynamo.Portal.Components.Pages.Metrics;
 /// <param name="Sources">The nodes that returned errors, followed by the portal if it returned any.</param>
 public sealed record ErrorTotals(IReadOnlyList<int> Statuses, IReadOnlyList<SourceErrors> Sources)
 {
-    /// <summary>Stands for the failures of nodes whose release reports no statuses.</summary>
+    /// <summary>Stands for failures without a status, which the history of earlier portals can contain.</summary>
     public const int UnreportedStatus = 599;
 
     /// <summary>Sums the errors of a range, which is represented as a single time step.</summary>
@@ -37,7 +37,7 @@ public sealed record ErrorTotals(IReadOnlyList<int> Statuses, IReadOnlyList<Sour
         503 => "Unavailable or overloaded",
         504 => "Timed out, outcome unknown",
         507 => "Disk full",
-        UnreportedStatus => "Status not reported by this release",
+        UnreportedStatus => "Status not recorded",
         _ => "Server error",
     };
 

@@ -42,7 +42,6 @@ public sealed class MetricsView
         Charts = new MetricsCharts(steps, query.Operation is null ? Operations : [query.Operation], Errors);
         Nodes = [.. window.LatestNodeSamples.OrderBy(node => node.NodeId, NodePalette.NaturalOrder)];
         PortalCounters = window.PortalCounters;
-        OldNodeIds = [.. window.OldNodeIds.Order(NodePalette.NaturalOrder)];
         Gauges = query.Range.EndsNow ? window.Gauges : FindLastGauges(steps);
         UnknownIntervals = [.. window.UnknownIntervals.Where(interval => interval.To > Times.Start && interval.From < To)];
 
@@ -89,12 +88,6 @@ public sealed class MetricsView
 
     /// <summary>The errors that the portal itself has returned since it started.</summary>
     public ActivityCounters PortalCounters { get; }
-
-    /// <summary>The IDs of the nodes whose release reports only the four verbs, and no statuses, rejections or watches.</summary>
-    public IReadOnlyList<string> OldNodeIds { get; }
-
-    /// <summary>Whether all nodes are in <see cref="OldNodeIds"/>.</summary>
-    public bool AreAllNodesOld => Nodes.Count > 0 && OldNodeIds.Count == Nodes.Count;
 
     /// <summary>The gauges at the end of the range; null if no node reported any.</summary>
     public ActivityGauges? Gauges { get; }

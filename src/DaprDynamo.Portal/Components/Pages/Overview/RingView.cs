@@ -48,9 +48,6 @@ public sealed record RingView
     /// <summary>Whether the portal is cut off from the cluster, so that it cannot know which copies are available.</summary>
     public bool IsStale { get; init; }
 
-    /// <summary>Whether a node lacks data. <see cref="Status"/> misses that if the node's release does not report the partitions.</summary>
-    public bool HasIncompleteCopies { get; init; }
-
     /// <summary>Returns the node at a position of a partition's preference list; null if the list is shorter.</summary>
     public string? ReplicaAt(int partition, int position) => PreferenceLists[partition].ElementAtOrDefault(position);
 
@@ -110,8 +107,6 @@ public sealed record RingView
             Status = canReuseStatus ? before!.Status : new RingStatus(ring, lists, availability),
             TrackCount = lists.Select(list => list.Count).Append(1).Max(),
             IsStale = snapshot.Error is not null || present.TrueForAll(node => node.IsUnresponsive),
-            HasIncompleteCopies = members.Members.Any(member =>
-                member.IsPresent() && member.CountIncompletePartitions(snapshot.Nodes.GetValueOrDefault(member.NodeId)) > 0),
         };
     }
 

@@ -96,7 +96,6 @@ public sealed class DiagnosisRulesTests
     [InlineData(ReportFailure.TimedOut, null, "node-2 Unresponsive")]
     [InlineData(ReportFailure.TimedOut, 1.0, "node-2 Unreachable")]
     [InlineData(ReportFailure.Failed, null, "node-2 Unreachable")]
-    [InlineData(ReportFailure.Unsupported, 500.0, "")]
     public void Node_without_a_report_causes_no_slow_link_at_its_peers(ReportFailure failure, double? roundTripMs, string causes) =>
         AssertCauses(causes, Healthy(3).WithLinks("node-2", roundTripMs).WithFailure("node-2", failure));
 

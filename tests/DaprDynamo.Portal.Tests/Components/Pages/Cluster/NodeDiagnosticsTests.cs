@@ -63,21 +63,6 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
     }
 
     [Fact]
-    public async Task Old_node_is_marked_as_such_and_polled_again_only_after_a_restart()
-    {
-        var reports = Healthy(3).WithFailure("node-3", ReportFailure.Unsupported);
-
-        await PollAsync(reports);
-        await PollAsync(reports);
-
-        Assert.Equal("Not reported by this release", RenderNode("node-3").Find(".diagnosis h3").TextContent);
-        Assert.Equal(3 + 2, Nodes.Requests.Count(request => request == "GET /admin/diagnostics"));
-        Cluster.Update(cluster => cluster.With("node-3", node => node with { FeedSince = node.FeedSince.AddHours(1) }));
-        await PollAsync(Healthy(3));
-        Assert.Equal("No cause found", RenderNode("node-3").Find(".diagnosis h3").TextContent);
-    }
-
-    [Fact]
     public async Task Cluster_page_shows_round_trips_and_sidecars()
     {
         await PollAsync(Healthy(3).WithLinks("node-1", 42, "node-2").WithLinks("node-1", null, "node-3")
@@ -129,25 +114,24 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
     }
 
     [Fact]
-    public async Task Node_that_is_cut_off_from_old_nodes_is_not_shown_as_healthy()
+    public async Task Node_that_is_cut_off_from_unreachable_nodes_is_not_shown_as_healthy()
     {
         await PollAsync(Healthy(3).WithLinks("node-1", null, "node-2").WithLinks("node-1", 400, "node-3")
-            .WithFailure("node-2", ReportFailure.Unsupported).WithFailure("node-3", ReportFailure.Unsupported));
+            .WithFailure("node-2", ReportFailure.Failed).WithFailure("node-3", ReportFailure.Failed));
 
         var page = RenderNode("node-1");
 
         Assert.Contains("node-2 (no response), node-3 (400 ms)", page.Find(".diagnosis").TextContent, StringComparison.Ordinal);
         Assert.Equal(nameof(Tone.Unknown), page.Find(".diagnosis .state-mark").GetAttribute("data-tone"));
-        Assert.Equal("Slow or lost link to an older node", Render<ClusterDiagnosticsPanel>().Find(".cause").TextContent.Trim());
     }
 
     [Fact]
-    public async Task Steady_latency_to_an_old_node_in_another_zone_is_no_fault()
+    public async Task Steady_latency_to_an_unreachable_node_in_another_zone_is_no_fault()
     {
-        await PollAsync(Healthy(3).WithFarZone(30, "node-3").WithFailure("node-3", ReportFailure.Unsupported));
+        await PollAsync(Healthy(3).WithFarZone(30, "node-3").WithFailure("node-3", ReportFailure.Failed));
 
-        Assert.DoesNotContain("node-3", RenderNode("node-1").Find(".diagnosis").TextContent, StringComparison.Ordinal);
-        Assert.Equal("none found", Render<ClusterDiagnosticsPanel>().Find(".cause").TextContent.Trim());
+        Assert.DoesNotContain("slow or lost", RenderNode("node-1").Find(".diagnosis").TextContent, StringComparison.Ordinal);
+        Assert.Empty(Poller.Current.FindingsOf("node-1"));
     }
 
     [Fact]

@@ -41,10 +41,9 @@ public sealed class MetricsPageTests : PortalTestContext
         var page = Render<MetricsPage>();
         page.WaitForElement(".tiles");
         var tiles = page.FindAll(".tiles dd").Select(tile => tile.FirstChild!.TextContent.Trim()).ToList();
-        Assert.Equal(["60", "64 ms", "2", "–", "6", "10"], tiles);
+        Assert.Equal(["60", "64 ms", "2", "0", "6", "10"], tiles);
         Assert.Matches(@"^traces\?node=node-2&operation=get&failures=1&from=.+Z&to=.+Z$", page.Find(".tiles a").GetAttribute("href"));
         Assert.Equal("Key copies", page.FindAll(".tiles dt")[^1].TextContent);
-        Assert.Contains("The release of node-2 reports only", page.Find(".old-nodes").TextContent, StringComparison.Ordinal);
         Assert.Equal("node-2", Assert.Single(page.FindComponent<NodeTotalsTable>().FindAll("tbody .node-name")).TextContent);
     }
 

@@ -115,13 +115,6 @@ public sealed class OverviewPageTests : PortalTestContext
     }
 
     [Fact]
-    public void Ring_mentions_incomplete_copies_whose_partitions_are_not_reported()
-    {
-        Cluster.Update(cluster => cluster.With("node-2", member => member with { IncompleteCopies = new(7, ["node-9"]) }));
-        Assert.Equal("Some copies are incomplete", Open("").Find(".readout .summary").TextContent.Trim());
-    }
-
-    [Fact]
     public void Outdated_verdicts_are_shown_as_unknown()
     {
         Cluster.Update(cluster => cluster.WithVerdicts().With("node-2", member => member with { IsReady = true }));
@@ -143,18 +136,10 @@ public sealed class OverviewPageTests : PortalTestContext
     }
 
     [Fact]
-    public void Error_rate_names_the_nodes_that_omit_rejections_until_they_are_upgraded()
+    public void Metrics_from_the_history_name_the_nodes_that_omitted_rejections()
     {
-        var upgraded = TestStats.Of(1) with
-        {
-            Requests = new() { Session = "run", Operations = new Dictionary<string, RequestCountsResponse>(), Errors = [] },
-        };
-        Activity.Add("node-1", upgraded, DateTimeOffset.UtcNow);
-        Activity.Add("node-2", TestStats.Of(100), DateTimeOffset.UtcNow);
-        Assert.Matches(@"omit the rejections and listings of\s+node-2, whose", Open("").Find(".old-nodes").TextContent);
-
-        Activity.Add("node-2", upgraded, DateTimeOffset.UtcNow);
-        Assert.Empty(Open("").FindAll(".old-nodes"));
+        var tiles = Render<MetricTiles>(parameters => parameters.Add(it => it.Metrics, KeyMetrics.None with { OldNodeIds = ["node-2"] }));
+        Assert.Matches(@"omit the rejections and listings of\s+node-2, whose", tiles.Find(".old-nodes").TextContent);
     }
 
     [Fact]

@@ -130,12 +130,15 @@ public sealed class RestartPageTests : PortalTestContext
     }
 
     [Fact]
-    public async Task Node_of_an_older_release_is_offered_when_all_members_are_ready()
+    public async Task Node_without_a_stop_check_is_never_offered()
     {
         _stop = null;
         await Guide.StartAsync(Ann, ["node-1"]);
 
-        await StepAndExpectAsync(Render<RestartPage>(), "You can restart node-1 now", "has no stop check");
+        var page = Render<RestartPage>();
+        await StepAndExpectAsync(page, "Waiting for node-1");
+
+        Assert.DoesNotContain("You can restart", page.Markup, StringComparison.Ordinal);
     }
 
     [Fact]

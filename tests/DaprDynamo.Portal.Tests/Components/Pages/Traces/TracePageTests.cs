@@ -144,7 +144,7 @@ public sealed class TracePageTests()
         Assert.Equal(5, page.FindAll(".span[data-critical]").Count);
         Assert.Contains("the key is contended", page.Find(".verdict").TextContent, StringComparison.Ordinal);
         Assert.Contains("shared with 2 other operations", page.Find(".columns").TextContent, StringComparison.Ordinal);
-        Assert.Equal("not reported by this release", page.Find(".caller").TextContent.Trim());
+        Assert.Equal("not recorded", page.Find(".caller").TextContent.Trim());
     }
 
     [Fact]

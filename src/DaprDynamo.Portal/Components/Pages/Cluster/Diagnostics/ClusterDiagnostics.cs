@@ -1,6 +1,5 @@
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Shared;
-using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
 
@@ -27,18 +26,12 @@ public sealed class ClusterDiagnostics
     /// <summary>Returns a node's findings, the most likely cause first.</summary>
     public IReadOnlyList<Finding> FindingsOf(string nodeId) => _findings.GetValueOrDefault(nodeId, []);
 
-    /// <summary>
-    /// Returns a node's slow or lost links that the rules cannot judge, because the peer is unreachable or runs an older release.
-    /// </summary>
+    /// <summary>Returns a node's slow or lost links that the rules cannot judge, because the peer is unreachable.</summary>
     internal List<PeerDiagnostics> ListUnexplainedLinks(string nodeId) =>
     [
         .. (ReportOf(nodeId)?.Diagnostics?.Peers ?? [])
             .Where(link => LinkRules.IsNoticeablySlow(link) && ReportOf(link.NodeId)?.Diagnostics is null),
     ];
-
-    /// <summary>Returns whether a node has a slow or lost link to a node that responds to the portal, but runs an older release.</summary>
-    internal bool HasBadLinkToOldNode(string nodeId) =>
-        ListUnexplainedLinks(nodeId).Exists(link => ReportOf(link.NodeId)?.Failure == ReportFailure.Unsupported);
 
     /// <summary>Returns the snapshot after a poll of all nodes.</summary>
     /// <param name="arrived">The reports that have arrived.</param>

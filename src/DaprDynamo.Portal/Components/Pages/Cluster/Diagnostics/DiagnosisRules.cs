@@ -59,13 +59,8 @@ public static class DiagnosisRules
         ];
     }
 
-    private static Finding? FindOutage(NodeReport report, IEnumerable<NodeReport> reports)
+    private static Finding FindOutage(NodeReport report, IEnumerable<NodeReport> reports)
     {
-        if (report.Failure == ReportFailure.Unsupported)
-        {
-            return null;
-        }
-
         var links = reports.Select(peer => peer.LinkTo(report.NodeId)).OfType<PeerDiagnostics>().ToList();
         var suspectingCount = links.Count(link => link.IsSuspect);
         var peerEvidence = links.Count == 0

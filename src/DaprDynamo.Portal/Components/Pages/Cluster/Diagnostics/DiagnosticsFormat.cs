@@ -1,7 +1,6 @@
 using System.Globalization;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Shared;
-using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
 
@@ -34,10 +33,5 @@ internal static class DiagnosticsFormat
     };
 
     /// <summary>Explains why there are no diagnostics of a node.</summary>
-    internal static string DescribeAbsence(NodeReport? report) => report?.Failure switch
-    {
-        null => "not measured yet",
-        ReportFailure.Unsupported => "not reported by this release",
-        _ => "unknown",
-    };
+    internal static string DescribeAbsence(NodeReport? report) => report?.Failure is null ? "not measured yet" : "unknown";
 }

@@ -18,7 +18,6 @@ public sealed class DiagnosticsPoller(LiveCluster cluster, DaprDynamoAdminClient
     internal static readonly TimeSpan MaxDelayByLateNode = TimeSpan.FromSeconds(1);
 
     private readonly ChangeNotifier _subscribers = new();
-    private readonly OptionalRoute _route = new();
     private Dictionary<string, Task<NodeReport>> _latestReads = new(StringComparer.Ordinal);
     private volatile ClusterDiagnostics _current = ClusterDiagnostics.Empty;
 
@@ -88,11 +87,7 @@ public sealed class DiagnosticsPoller(LiveCluster cluster, DaprDynamoAdminClient
         var nodeId = node.Address.Name;
         try
         {
-            if (await _route.RequestAsync(node, () => api.ReadDiagnosticsAsync(node.Address, cancellationToken)) is not { } diagnostics)
-            {
-                return new NodeReport(nodeId, Diagnostics: null, ReportFailure.Unsupported);
-            }
-
+            var diagnostics = await api.ReadDiagnosticsAsync(node.Address, cancellationToken);
             activity.RecordResources(nodeId, ResourceGauges.Of(diagnostics));
             return new NodeReport(nodeId, diagnostics);
         }
