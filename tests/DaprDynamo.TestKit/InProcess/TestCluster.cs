@@ -9,8 +9,6 @@ namespace DaprDynamo.TestKit.InProcess;
 /// <summary>A cluster of in-process storage nodes on loopback ports. Disposing of it stops the nodes and deletes their data.</summary>
 public sealed class TestCluster : IAsyncDisposable
 {
-    private const int Tries = 5;
-
     private readonly IReadOnlyDictionary<string, string?> _settings;
     private readonly Action<IServiceCollection>? _configure;
     private readonly SortedDictionary<string, TestNode> _nodes = new(StringComparer.Ordinal);
@@ -59,24 +57,16 @@ public sealed class TestCluster : IAsyncDisposable
     public static async Task<TestCluster> FormRingAsync(
         int nodes, IReadOnlyDictionary<string, string?>? settings, Action<IServiceCollection>? configure)
     {
-        for (var tries = 1; ; tries++)
+        var cluster = new TestCluster(settings ?? new Dictionary<string, string?>(), configure);
+        try
         {
-            var cluster = new TestCluster(settings ?? new Dictionary<string, string?>(), configure);
-            try
-            {
-                await cluster.StartTogetherAsync(nodes);
-                return cluster;
-            }
-            catch (IOException) when (tries < Tries)
-            {
-                // Another process took a port after it was found free. Retry with other ports.
-                await cluster.DisposeAsync();
-            }
-            catch
-            {
-                await cluster.DisposeAsync();
-                throw;
-            }
+            await cluster.StartTogetherAsync(nodes);
+            return cluster;
+        }
+        catch
+        {
+            await cluster.DisposeAsync();
+            throw;
         }
     }
 
@@ -94,22 +84,12 @@ public sealed class TestCluster : IAsyncDisposable
     /// <summary>Starts one more node, with the first one as its seed, and returns when it listens.</summary>
     /// <param name="number">The number in the node's ID.</param>
     /// <param name="settings">Settings that override those of the cluster.</param>
-    public async Task<TestNode> AddAsync(int number, IReadOnlyDictionary<string, string?>? settings = null)
+    public Task<TestNode> AddAsync(int number, IReadOnlyDictionary<string, string?>? settings = null)
     {
+        // Port 0 would not work, because the node advertises the address in its settings to its peers.
+        var address = AddressAt(LoopbackPorts.FindFreeRange(1));
         var seed = _settingsOfNodes.Values.First()["urls"];
-        for (var tries = 1; ; tries++)
-        {
-            try
-            {
-                // Pick a free port in advance. Port 0 would not work, because the node advertises the address in its settings to its peers.
-                return await StartAsync(
-                    IdOf(number), Override(SettingsOf(number, AddressAt(LoopbackPorts.FindFreeRange(1)), [(0, seed)]), settings));
-            }
-            catch (IOException) when (tries < Tries)
-            {
-                // Another process took the port after it was found free. Retry with another port.
-            }
-        }
+        return StartAsync(IdOf(number), Override(SettingsOf(number, address, [(0, seed)]), settings));
     }
 
     /// <summary>Restarts a stopped node at its old address, and returns when it listens. In-memory data does not survive.</summary>

@@ -32,36 +32,27 @@ public static class LocalClusterProcess
     public static async Task<(ChildProcess Process, int Port)> StartOnFreePortsAsync(
         TempFolder folder, int nodes, params string[] arguments)
     {
-        for (var tries = 1; ; tries++)
+        var port = LoopbackPorts.FindFreeRange(1 + nodes + SparePorts);
+        var process = Start(folder, ["--port", $"{port}", .. arguments]);
+        try
         {
-            var port = LoopbackPorts.FindFreeRange(1 + nodes + SparePorts);
-            var process = Start(folder, ["--port", $"{port}", .. arguments]);
-            try
-            {
-                await process.WaitUntilClusterReadyAsync();
-                return (process, port);
-            }
-            catch (PortTakenException) when (tries < 5)
-            {
-                await process.DisposeAsync();
-            }
-            catch
-            {
-                await process.DisposeAsync();
-                throw;
-            }
+            await process.WaitUntilClusterReadyAsync();
+            return (process, port);
+        }
+        catch
+        {
+            await process.DisposeAsync();
+            throw;
         }
     }
 
     /// <summary>Waits until the process prints that the cluster is ready. Each new count of nodes restarts the timeout.</summary>
-    /// <exception cref="PortTakenException">The process exited because a port was in use.</exception>
     public static Task WaitUntilClusterReadyAsync(this ChildProcess process) => Poll.UntilAsync(
         () =>
         {
             if (process.HasExited)
             {
-                var message = $"The local cluster ended before it was ready.\n{process.Output}";
-                throw process.Output.Contains("in use") ? new PortTakenException(message) : new InvalidOperationException(message);
+                throw new InvalidOperationException($"The local cluster ended before it was ready.\n{process.Output}");
             }
 
             return process.Output.Contains("The cluster is ready");

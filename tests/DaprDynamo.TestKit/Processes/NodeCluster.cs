@@ -5,8 +5,6 @@ namespace DaprDynamo.TestKit.Processes;
 /// <summary>A cluster of storage nodes in child processes. Disposing of it kills the processes and deletes their data.</summary>
 public sealed class NodeCluster : IAsyncDisposable
 {
-    private const int Tries = 5;
-
     private readonly TempFolder _folder = new();
     private readonly List<NodeProcess> _nodes = [];
     private readonly NodeClusterOptions _options;
@@ -39,27 +37,20 @@ public sealed class NodeCluster : IAsyncDisposable
     /// <summary>An HTTP client for requests to the sidecars.</summary>
     public HttpClient SidecarHttp { get; } = new() { Timeout = TestTimeout.Max };
 
-    /// <summary>Starts the nodes and waits until all are ready. Retries with other ports if one is taken.</summary>
+    /// <summary>Starts the nodes and waits until all are ready.</summary>
     public static async Task<NodeCluster> StartAsync(NodeClusterOptions options)
     {
-        for (var tries = 1; ; tries++)
+        var cluster = new NodeCluster(options);
+        try
         {
-            var cluster = new NodeCluster(options);
-            try
-            {
-                await cluster.PrepareAsync();
-                await cluster.StartAllAsync();
-                return cluster;
-            }
-            catch (PortTakenException) when (tries < Tries)
-            {
-                await cluster.DisposeAsync();
-            }
-            catch
-            {
-                await cluster.DisposeAsync();
-                throw;
-            }
+            await cluster.PrepareAsync();
+            await cluster.StartAllAsync();
+            return cluster;
+        }
+        catch
+        {
+            await cluster.DisposeAsync();
+            throw;
         }
     }
 

@@ -118,7 +118,6 @@ public sealed class NodeProcess : IAsyncDisposable
     }
 
     /// <summary>Waits until the node's readiness probe succeeds.</summary>
-    /// <exception cref="PortTakenException">The node exited because its port was in use.</exception>
     public async Task WaitUntilReadyAsync()
     {
         var last = "no response yet";
@@ -128,7 +127,7 @@ public sealed class NodeProcess : IAsyncDisposable
             {
                 if (_process is not { HasExited: false })
                 {
-                    throw CreateExitException();
+                    throw new InvalidOperationException($"{Id} exited before it was ready.\n{Output(100)}");
                 }
 
                 try
@@ -247,8 +246,4 @@ public sealed class NodeProcess : IAsyncDisposable
         _process = null;
         await process.DisposeAsync();
     }
-
-    private InvalidOperationException CreateExitException() => _process is not null && _process.Output.Contains("in use")
-        ? new PortTakenException($"{Id} found its port taken.\n{Output(100)}")
-        : new InvalidOperationException($"{Id} exited before it was ready.\n{Output(100)}");
 }

@@ -5,8 +5,6 @@ namespace DaprDynamo.TestKit.Processes;
 /// <summary>A portal in a child process, which is killed on disposal.</summary>
 public sealed class PortalProcess : IAsyncDisposable
 {
-    private const int Tries = 5;
-
     private readonly Func<Uri, TempFolder, ChildProcess> _start;
     private readonly TempFolder _folder = new();
     private ChildProcess _process;
@@ -27,7 +25,7 @@ public sealed class PortalProcess : IAsyncDisposable
     /// <summary>Returns the portal's last output lines.</summary>
     public string Output(int lines) => $"--- portal at {Address}\n{_process.Output.Tail(lines)}";
 
-    /// <summary>Starts a portal for the given nodes, and waits until it is live. Retries with another port if its port is taken.</summary>
+    /// <summary>Starts a portal for the given nodes, and waits until it is live.</summary>
     public static async Task<PortalProcess> StartAsync(HttpClient http, IEnumerable<NodeProcess> nodes, params string[] moreArguments)
     {
         ArgumentNullException.ThrowIfNull(http);
@@ -41,26 +39,19 @@ public sealed class PortalProcess : IAsyncDisposable
         HttpClient http, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string>? environment,
         string assembly = "DaprDynamo.Portal.dll")
     {
-        for (var tries = 1; ; tries++)
+        var portal = new PortalProcess(
+            new Uri($"http://127.0.0.1:{LoopbackPorts.FindFreeRange(1)}"),
+            (address, folder) => ChildProcess.Start(
+                "portal", assembly, [.. arguments, "--urls", address.GetLeftPart(UriPartial.Authority)], folder.Path, environment));
+        try
         {
-            var portal = new PortalProcess(
-                new Uri($"http://127.0.0.1:{LoopbackPorts.FindFreeRange(1)}"),
-                (address, folder) => ChildProcess.Start(
-                    "portal", assembly, [.. arguments, "--urls", address.GetLeftPart(UriPartial.Authority)], folder.Path, environment));
-            try
-            {
-                await portal.WaitUntilLiveAsync(http);
-                return portal;
-            }
-            catch (PortTakenException) when (tries < Tries)
-            {
-                await portal.DisposeAsync();
-            }
-            catch
-            {
-                await portal.DisposeAsync();
-                throw;
-            }
+            await portal.WaitUntilLiveAsync(http);
+            return portal;
+        }
+        catch
+        {
+            await portal.DisposeAsync();
+            throw;
         }
     }
 
@@ -87,9 +78,7 @@ public sealed class PortalProcess : IAsyncDisposable
             {
                 if (_process.HasExited)
                 {
-                    throw _process.Output.Contains("in use")
-                        ? new PortTakenException($"The portal found its port taken.\n{Output(100)}")
-                        : new InvalidOperationException($"The portal exited before it was live.\n{Output(100)}");
+                    throw new InvalidOperationException($"The portal exited before it was live.\n{Output(100)}");
                 }
 
                 try
