@@ -21,6 +21,7 @@ namespace DaprDynamo.Portal.Proxy;
 /// </summary>
 /// <param name="inner">Sends a request to one node.</param>
 /// <param name="cluster">Provides the current nodes and ring.</param>
+/// <param name="time">The clock that decides when a slow request is also sent to the next node.</param>
 /// <param name="logger">Logs requests that could not be forwarded.</param>
 /// <param name="local">The local cluster that the portal belongs to; null for none.</param>
 /// <param name="errors">Provides the portal's ID, and records the errors that the portal's own pages get; null to do neither.</param>
@@ -29,11 +30,15 @@ internal sealed class FailoverHandler(
     HttpMessageHandler inner,
     PortalOptions options,
     LiveCluster cluster,
+    TimeProvider time,
     ILogger<FailoverHandler> logger,
     INodeStarter? local = null,
     ProxyErrorRecorder? errors = null,
     CancellationToken stopping = default) : DelegatingHandler(inner)
 {
+    /// <summary>The service key of this handler's clock. Tests can replace it without stopping the clock of the portal's pollers.</summary>
+    internal const string ClockKey = nameof(FailoverHandler);
+
     /// <summary>A placeholder base address for requests to this handler, which replaces it with a node's address.</summary>
     internal static readonly Uri PlaceholderBaseAddress = new("http://cluster");
 
@@ -52,7 +57,7 @@ internal sealed class FailoverHandler(
 
     private readonly bool _throughDapr = options.Transport == TransportKind.Dapr;
     private readonly StreamRouting _streamRouting = new(TimeProvider.System);
-    private readonly Failover _failover = new(TimeSpan.FromMilliseconds(options.NodeTimeoutMs) + TimeoutMargin, TimeProvider.System);
+    private readonly Failover _failover = new(TimeSpan.FromMilliseconds(options.NodeTimeoutMs) + TimeoutMargin, time);
 
     /// <summary>The time within which this handler returns a response, or its own error, for any request except a long poll.</summary>
     internal TimeSpan Timeout { get; } = TimeSpan.FromMilliseconds(options.ProxyTimeoutMs) + TimeoutMargin;

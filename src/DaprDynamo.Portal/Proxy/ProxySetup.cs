@@ -16,6 +16,7 @@ internal static class ProxySetup
     internal static void AddProxy(this IServiceCollection services)
     {
         services.AddHttpForwarder();
+        services.AddKeyedSingleton(FailoverHandler.ClockKey, TimeProvider.System);
         services.AddSingleton(provider => new FailoverHandler(
             new ClusterIdHandler(
                 NodeHttp.CreateKeyHandler(
@@ -25,6 +26,7 @@ internal static class ProxySetup
                 provider.GetRequiredService<LiveCluster>()),
             provider.GetRequiredService<PortalOptions>(),
             provider.GetRequiredService<LiveCluster>(),
+            provider.GetRequiredKeyedService<TimeProvider>(FailoverHandler.ClockKey),
             provider.GetRequiredService<ILogger<FailoverHandler>>(),
             provider.GetService<INodeStarter>(),
             provider.GetRequiredService<ProxyErrorRecorder>(),

@@ -38,7 +38,7 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
     /// <param name="addServices">Registers additional services that only some tests need.</param>
     protected PortalTestContext(Action<IServiceCollection>? addServices = null)
     {
-        var options = new PortalOptions { DataDirectory = _folder.Path };
+        var options = new PortalOptions { DataDirectory = _folder.Path, ProxyTimeoutMs = (int)TestTimeout.Max.TotalMilliseconds };
         JSInterop.Mode = JSRuntimeMode.Loose;
         User = FakeUser.Register(Services);
         Cluster.Update(_ => TestSnapshots.Of(3));
@@ -63,7 +63,7 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
         Services.AddSingleton<MetricsViewCache>();
         Services.AddSingleton<TimelineCache>();
         Services.AddSingleton(new DaprDynamoAdminClient(Nodes));
-        Services.AddSingleton(_ => new FailoverHandler(Nodes, options, Cluster, NullLogger<FailoverHandler>.Instance));
+        Services.AddSingleton(_ => new FailoverHandler(Nodes, options, Cluster, new StoppedClock(), NullLogger<FailoverHandler>.Instance));
         Services.AddSingleton<DiagnosticsPoller>();
         Services.AddSingleton<KeyService>();
         Services.AddSingleton<ReplicaReader>();

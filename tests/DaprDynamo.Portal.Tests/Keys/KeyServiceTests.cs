@@ -68,7 +68,8 @@ public sealed class KeyServiceTests
     private static async Task PutAsync(ScriptedHandler handler, PortalOptions? options = null)
     {
         options ??= new PortalOptions { Nodes = ["http://n1:80", "http://n2:80"] };
-        using var nodes = new FailoverHandler(handler, options, new LiveCluster(), NullLogger<FailoverHandler>.Instance);
+        using var nodes = new FailoverHandler(
+            handler, options, new LiveCluster(), new StoppedClock(), NullLogger<FailoverHandler>.Instance);
         await new KeyService(nodes).PutAsync("cart", Value, "clock", quorum: null);
     }
 

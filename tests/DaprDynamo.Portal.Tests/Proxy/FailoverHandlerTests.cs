@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
+using DaprDynamo.Client.Routing;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Dapr;
 using DaprDynamo.HttpApi.Guard;
@@ -12,13 +13,20 @@ using DaprDynamo.Portal.Proxy;
 using DaprDynamo.Portal.Tests.Live;
 using DaprDynamo.TestKit.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Proxy;
 
 public sealed class FailoverHandlerTests
 {
-    private static readonly string[] Nodes = ["http://n1:80", "http://n2:80", "http://n3:80"];
+    private static readonly PortalOptions Options =
+        new() { Nodes = ["http://n1:80", "http://n2:80", "http://n3:80"], ProxyTimeoutMs = (int)TestTimeout.Max.TotalMilliseconds };
+
+    private static readonly PortalOptions DaprOptions =
+        Options with { Transport = TransportKind.Dapr, Nodes = ["node-1", "node-2", "node-3"] };
+
+    private readonly FakeTimeProvider _time = new();
 
     [Theory]
     [InlineData(true)]
@@ -56,10 +64,10 @@ public sealed class FailoverHandlerTests
     {
         var cluster = new LiveCluster();
         cluster.Update(_ => TestSnapshots.Of(3).With("node-2", node => node with { Stats = TestStats.Of(1) with { Version = version } }));
-        using var http = new HttpClient(
-            new FailoverHandler(new ScriptedHandler(Ok), new PortalOptions(), cluster, NullLogger<FailoverHandler>.Instance));
+        using var http = CreateInvoker(new ScriptedHandler(Ok), Options, cluster);
+        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(FailoverHandler.PlaceholderBaseAddress, "/v1" + query));
 
-        using var response = await http.GetAsync(new Uri(FailoverHandler.PlaceholderBaseAddress, "/v1" + query));
+        using var response = await http.SendAsync(request, CancellationToken.None);
 
         Assert.Equal(expected, response.StatusCode);
         Assert.Contains(
@@ -97,8 +105,7 @@ public sealed class FailoverHandlerTests
     public async Task Transaction_fails_over_if_it_only_reads_or_has_an_idempotency_key(string body, bool hasKey, int attempts)
     {
         var nodes = new ScriptedHandler(_ => throw new HttpRequestException(HttpRequestError.ResponseEnded), Ok);
-        using var http = new HttpMessageInvoker(
-            new FailoverHandler(nodes, new PortalOptions { Nodes = Nodes }, new LiveCluster(), NullLogger<FailoverHandler>.Instance));
+        using var http = CreateInvoker(nodes, Options);
         using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(FailoverHandler.PlaceholderBaseAddress, "/v1"));
         request.Options.Set(FailoverHandler.BatchKey, BatchEffects.Of(Encoding.UTF8.GetBytes(body)));
         request.Headers.Add(hasKey ? "Idempotency-Key" : "X-Any", "1");
@@ -114,8 +121,7 @@ public sealed class FailoverHandlerTests
     public async Task Batch_with_an_overwrite_parameter_is_not_retried_after_a_lost_response(string overwrite)
     {
         var nodes = new ScriptedHandler(_ => throw new HttpRequestException(HttpRequestError.ResponseEnded), Ok);
-        using var http = new HttpMessageInvoker(
-            new FailoverHandler(nodes, new PortalOptions { Nodes = Nodes }, new LiveCluster(), NullLogger<FailoverHandler>.Instance));
+        using var http = CreateInvoker(nodes, Options);
         using var request = new HttpRequestMessage(
             HttpMethod.Post, new Uri(FailoverHandler.PlaceholderBaseAddress, $"/v1?overwrite={overwrite}"));
         request.Headers.Add("Idempotency-Key", "1");
@@ -153,9 +159,8 @@ public sealed class FailoverHandlerTests
     {
         await using var node = new DyingServer("{}");
         await using var other = new DyingServer("{}");
-        var options = new PortalOptions { Nodes = [node.Address.OriginalString, other.Address.OriginalString] };
-        using var http = new HttpMessageInvoker(
-            new FailoverHandler(DirectHandler.Create(), options, new LiveCluster(), NullLogger<FailoverHandler>.Instance));
+        var options = Options with { Nodes = [node.Address.OriginalString, other.Address.OriginalString] };
+        using var http = CreateInvoker(DirectHandler.Create(), options);
         var cart = new Uri(FailoverHandler.PlaceholderBaseAddress, "/v1/cart");
         using var read = await http.SendAsync(new HttpRequestMessage(HttpMethod.Get, cart), CancellationToken.None);
         await read.Content.ReadAsStringAsync();
@@ -176,7 +181,7 @@ public sealed class FailoverHandlerTests
             throw new InvalidOperationException("The infinite delay completed.");
         });
         await AssertProblemAsync(
-            Problem.WriteTimedOut, await SendAsync(handler, isRead: false, new PortalOptions { ProxyTimeoutMs = 100 }));
+            Problem.WriteTimedOut, await SendAsync(handler, isRead: false, Options with { ProxyTimeoutMs = 100 }));
         Assert.Equal(1, handler.Attempts);
     }
 
@@ -210,7 +215,7 @@ public sealed class FailoverHandlerTests
             _ => CreateResponse(
                 HttpStatusCode.InternalServerError, "application/json", $$"""{"errorCode":"ERR_DIRECT_INVOKE","message":"{{message}}"}"""),
             Ok);
-        var response = await SendAsync(handler, isRead, new PortalOptions { Transport = TransportKind.Dapr });
+        var response = await SendAsync(handler, isRead, DaprOptions);
         Assert.Equal((attempts, attempts == 2 ? HttpStatusCode.OK : HttpStatusCode.BadGateway), (handler.Attempts, response.StatusCode));
     }
 
@@ -219,7 +224,7 @@ public sealed class FailoverHandlerTests
     {
         var handler = new ScriptedHandler(
             _ => CreateResponse(HttpStatusCode.InternalServerError, Problem.ContentType, $$"""{"type":"{{ProblemTypes.Internal}}"}"""), Ok);
-        var response = await SendAsync(handler, isRead: true, new PortalOptions { Transport = TransportKind.Dapr });
+        var response = await SendAsync(handler, isRead: true, DaprOptions);
         Assert.Equal((HttpStatusCode.InternalServerError, 1), (response.StatusCode, handler.Attempts));
         Assert.Equal(Problem.ContentType, response.Content.Headers.ContentType?.MediaType);
         Assert.Contains(ProblemTypes.Internal, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
@@ -239,14 +244,33 @@ public sealed class FailoverHandlerTests
         Assert.Equal(1, write.Attempts);
     }
 
-    [Fact]
-    public async Task Read_from_an_unresponsive_node_is_hedged_with_a_separate_request()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Read_or_idempotent_write_is_hedged_with_a_separate_request_after_the_delay(bool isRead)
     {
         var handler = new ScriptedHandler(cancellation => new TaskCompletionSource<HttpResponseMessage>().Task.WaitAsync(cancellation), Ok);
-        var longTimeouts = new PortalOptions { NodeTimeoutMs = 600_000, ProxyTimeoutMs = 60_000 };
+        var sending = SendAsync(handler, isRead, headers: isRead ? [] : [("Idempotency-Key", "1"), ("If-Match", "*")]);
 
-        Assert.Equal(HttpStatusCode.OK, (await SendAsync(handler, isRead: true, longTimeouts)).StatusCode);
+        _time.Advance(HedgeDelay.InitialDelay - TimeSpan.FromMilliseconds(1));
+        Assert.Equal(1, handler.Attempts);
+        _time.Advance(TimeSpan.FromMilliseconds(1));
+
+        Assert.Equal(HttpStatusCode.OK, (await sending).StatusCode);
         Assert.Equal(["n1", "n2"], handler.Requests.Select(request => request.RequestUri!.Host));
+    }
+
+    [Fact]
+    public async Task Slow_write_without_an_idempotency_key_is_never_hedged()
+    {
+        var response = new TaskCompletionSource<HttpResponseMessage>();
+        var handler = new ScriptedHandler(_ => response.Task, Ok);
+        var sending = SendAsync(handler, isRead: false);
+
+        _time.Advance(TimeSpan.FromHours(1));
+        response.SetResult(await Ok(CancellationToken.None));
+
+        Assert.Equal((HttpStatusCode.OK, 1), ((await sending).StatusCode, handler.Attempts));
     }
 
     [Theory]
@@ -262,13 +286,13 @@ public sealed class FailoverHandlerTests
         Assert.Equal(forwarded, Assert.Single(handler.Requests).Headers.NonValidated["Accept"].ToString());
     }
 
-    private static async Task<HttpResponseMessage> SendAsync(
+    private HttpMessageInvoker CreateInvoker(HttpMessageHandler nodes, PortalOptions options, LiveCluster? cluster = null) =>
+        new(new FailoverHandler(nodes, options, cluster ?? new LiveCluster(), _time, NullLogger<FailoverHandler>.Instance));
+
+    private async Task<HttpResponseMessage> SendAsync(
         ScriptedHandler nodes, bool isRead, PortalOptions? options = null, string query = "", params (string Name, string Value)[] headers)
     {
-        options ??= new PortalOptions();
-        options = options with { Nodes = options.Transport == TransportKind.Dapr ? ["node-1", "node-2", "node-3"] : Nodes };
-        using var http = new HttpMessageInvoker(
-            new FailoverHandler(nodes, options, new LiveCluster(), NullLogger<FailoverHandler>.Instance));
+        using var http = CreateInvoker(nodes, options ?? Options);
         using var request = new HttpRequestMessage(
             isRead ? HttpMethod.Get : HttpMethod.Put, new Uri(FailoverHandler.PlaceholderBaseAddress, "/v1/cart" + query));
         foreach (var (name, value) in headers)

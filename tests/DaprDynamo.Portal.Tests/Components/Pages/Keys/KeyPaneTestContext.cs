@@ -23,7 +23,7 @@ public abstract class KeyPaneTestContext : PortalTestContext
             {
                 LastWriteQuery = request.RequestUri!.Query;
                 LastWrite = $"PUT {request.Headers.IfMatch} {await request.Content!.ReadAsStringAsync()}";
-                return await RespondToWriteAsync();
+                return await WriteResponse.Task;
             }
 
             if (request.RequestUri!.AbsolutePath == "/admin/replica")
@@ -67,7 +67,7 @@ public abstract class KeyPaneTestContext : PortalTestContext
         var expiry = ExpiresAt is null ? "" : $",\"expiresAt\":\"{ExpiresAt:O}\"";
         var body = $$"""{"value":[{{Values}}],"clock":"c"{{expiry}}}""";
 
-        // Without a node's media type, a 412 looks like a proxy's, and does not settle a hedged write.
+        // Without a node's media type, a 412 looks like a proxy's.
         var mediaType = status >= HttpStatusCode.BadRequest ? "application/problem+json" : "application/json";
         var response = new HttpResponseMessage(status) { Content = new StringContent(body, encoding: null, mediaType) };
         response.Headers.Add("ETag", Tag);
@@ -109,16 +109,4 @@ public abstract class KeyPaneTestContext : PortalTestContext
 
     private protected static void Change(IRenderedComponent<KeyPane> pane, string selector, string value) =>
         pane.WaitForAssertion(() => pane.Find(selector).Change(value));
-
-    /// <summary>Gives each attempt its own response, because the portal also sends a slow write to a second node.</summary>
-    private protected async Task<HttpResponseMessage> RespondToWriteAsync()
-    {
-        var response = await WriteResponse.Task;
-        using var body = new MemoryStream();
-        await response.Content.CopyToAsync(body);
-        var copy = new HttpResponseMessage(response.StatusCode) { Content = new ByteArrayContent(body.ToArray()) };
-        copy.Content.Headers.ContentType = response.Content.Headers.ContentType;
-        copy.Headers.ETag = response.Headers.ETag;
-        return copy;
-    }
 }

@@ -195,7 +195,7 @@ public sealed class KeyPaneTests : KeyPaneTestContext
     {
         Values = "";
         var respond = Nodes.Respond;
-        Nodes.Respond = request => request.Method == HttpMethod.Post ? RespondToWriteAsync() : respond(request);
+        Nodes.Respond = request => request.Method == HttpMethod.Post ? WriteResponse.Task : respond(request);
         var pane = RenderPane(waitForValue: false);
         Press(pane, "Add a value");
         Change(pane, "textarea", "[2]");
