@@ -9,10 +9,7 @@ public sealed class NodeProcessTests
     [Fact]
     public async Task Write_made_while_a_node_is_dead_survives_a_crash_of_all_nodes()
     {
-        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions
-        {
-            MoreArguments = [NodeClusterOptions.LongRequestTimeout, NodeClusterOptions.LongHeartbeatTimeout],
-        });
+        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions());
         await cluster.Nodes[2].KillAsync();
         await ClientOf(cluster.Nodes[0]).CreateAsync("cart", "milk");
 
@@ -23,8 +20,6 @@ public sealed class NodeProcessTests
         var read = await ClientOf(cluster.Nodes[2]).GetAsync<string>("cart");
         Assert.Equal("milk", read.Value);
 
-        DaprDynamoClient ClientOf(NodeProcess node) => new(
-            cluster.Http,
-            new DaprDynamoClientOptions { Nodes = [node.Address.ToString()], TimeoutMs = (int)TestTimeout.Max.TotalMilliseconds });
+        DaprDynamoClient ClientOf(NodeProcess node) => new(cluster.Http, LongTimeouts.Client with { Nodes = [node.Address.ToString()] });
     }
 }

@@ -28,6 +28,9 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
     /// <summary>How long a probe waits for a node's list of members. It is shorter, because one hung node delays Init this long.</summary>
     internal int MembersTimeoutMs { get; init; } = 2000;
 
+    /// <summary>The timeout of a component's requests.</summary>
+    internal int RequestTimeoutMs { get; init; } = new DaprDynamoClientOptions().TimeoutMs;
+
     internal static HttpMessageHandler CreateHandler() => new SocketsHttpHandler
     {
         // A host that is down never refuses a connection, so a short timeout leaves time to fail over.
@@ -59,7 +62,7 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
     /// <param name="onMembersChanged">Is called in the background when the client's members may have changed.</param>
     internal ClusterClient CreateClient(ClusterSettings settings, ClusterMembers? members, Action onMembersChanged)
     {
-        var options = OptionsFor(settings);
+        var options = OptionsFor(settings) with { TimeoutMs = RequestTimeoutMs };
         var router = new ClusterRouter(() => _http, options, TimeProvider.System, logger) { OnMapChanged = onMembersChanged };
         if (members is not null)
         {

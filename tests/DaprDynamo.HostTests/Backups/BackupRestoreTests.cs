@@ -136,8 +136,7 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
     [Fact]
     public async Task Largest_record_is_restored_through_the_portal_and_backed_up_again()
     {
-        await using var portal = await TestPortal.StartAsync(
-            [$"--Portal:Nodes:0={clusters.Large[1].Address}", "--Portal:NodeTimeoutMs=600000", "--Portal:ProxyTimeoutMs=600000"]);
+        await using var portal = await TestPortal.StartAsync([$"--Portal:Nodes:0={clusters.Large[1].Address}"]);
         await portal.WaitUntilReadyAsync();
         var client = Clusters.ClientOf(clusters.Large.Http, portal.Address);
         var entry = RecordSizeTests.LargestEntry(_prefix);
@@ -249,15 +248,8 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
 
         public async Task InitializeAsync()
         {
-            // Without the long hedge delay, a fallback would respond in place of a replica that is slow to send the largest record.
-            var settings = new Dictionary<string, string?>
-            {
-                ["Dynamo:RequestTimeoutMs"] = "120000",
-                ["Dynamo:MinHedgeDelayMs"] = "60000",
-                ["Dynamo:MaxHedgeDelayMs"] = "60000",
-            };
-            Large = await TestCluster.StartAsync(4, settings);
-            _small = await TestCluster.StartAsync(1, settings);
+            Large = await TestCluster.StartAsync(4);
+            _small = await TestCluster.StartAsync(1);
 
             // Wait until the nodes have learned the cluster time, because a write with an expiry needs it.
             await Poll.UntilAsync(
@@ -273,6 +265,6 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
         }
 
         internal static DaprDynamoClient ClientOf(HttpClient http, Uri address) =>
-            new(http, new DaprDynamoClientOptions { BaseAddress = address, TimeoutMs = 120_000 });
+            new(http, LongTimeouts.Client with { BaseAddress = address });
     }
 }

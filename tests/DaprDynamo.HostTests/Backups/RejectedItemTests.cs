@@ -22,7 +22,7 @@ public sealed class RejectedItemTests
             request.RequestUri!.AbsolutePath == KeyApi.Path
                 ? StubHandler.Json($$"""{"results":[{{Rejected}},{{Rejected}}]}""")
                 : await send()));
-        var client = new DaprDynamoClient(http, new() { BaseAddress = node.Address, TimeoutMs = 60_000 });
+        var client = new DaprDynamoClient(http, LongTimeouts.Client with { BaseAddress = node.Address });
         var ordinary = new KeyBatch();
         BatchOperation[] operations = [ordinary.Overwrite("a", 1), ordinary.Get<int>("b")];
         var writer = new EntryWriter(client, new WriteOptions { RetryTimeout = TimeSpan.Zero });

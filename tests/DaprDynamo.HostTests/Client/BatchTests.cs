@@ -44,7 +44,8 @@ public sealed class BatchTests(RunningStore store) : IClassFixture<RunningStore>
             ports.Add(request.RequestUri!.Port);
             return send();
         }));
-        var client = new DaprDynamoClient(http, new() { Nodes = [starting.Address.ToString(), store.Address.ToString()] });
+        var client = new DaprDynamoClient(
+            http, LongTimeouts.Client with { Nodes = [starting.Address.ToString(), store.Address.ToString()] });
         var batch = new KeyBatch();
         var create = batch.Create("failover/1", 1);
 

@@ -76,7 +76,7 @@ public sealed class LockTests(RunningStore store) : IClassFixture<RunningStore>
 
         // Use JSON options that cannot serialize any type, as in a trimmed application, to check that locks do not depend on them.
         var json = new JsonSerializerOptions { TypeInfoResolver = JsonTypeInfoResolver.Combine() };
-        var holder = new DaprDynamoClient(http, new() { BaseAddress = store.Address, Json = json }, time);
+        var holder = new DaprDynamoClient(http, LongTimeouts.Client with { BaseAddress = store.Address, Json = json }, time);
         var other = store.Client();
         var lease = await holder.AcquireLockAsync(name, Ttl);
         var before = await other.GetAsync<string>(name);

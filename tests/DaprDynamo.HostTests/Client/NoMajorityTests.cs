@@ -88,6 +88,6 @@ public sealed class NoMajorityTests(NoMajorityTests.OneOfThreeNodes cluster) : I
         public async Task DisposeAsync() => await _cluster!.DisposeAsync();
 
         internal DaprDynamoClient Client(UpdateMode mode = UpdateMode.PreferAtomic, FakeLogger? logger = null) =>
-            new(_cluster!.Http, new() { BaseAddress = _cluster[1].Address, UpdateMode = mode, TimeoutMs = 60_000 }, time: null, logger);
+            new(_cluster!.Http, LongTimeouts.Client with { BaseAddress = _cluster[1].Address, UpdateMode = mode }, time: null, logger);
     }
 }

@@ -30,13 +30,8 @@ public sealed class ExampleServers : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        // A long hedge delay keeps reads away from fallback replicas, so that a read sees the preceding write even on a busy machine.
-        Cluster = Own(await TestCluster.StartAsync(5, new Dictionary<string, string?> { ["Dynamo:MaxHedgeDelayMs"] = "60000" }));
-        Client = new DaprDynamoClient(Cluster.Http, new DaprDynamoClientOptions
-        {
-            BaseAddress = Cluster[1].Address,
-            TimeoutMs = (int)TestTimeout.Max.TotalMilliseconds,
-        });
+        Cluster = Own(await TestCluster.StartAsync(5));
+        Client = new DaprDynamoClient(Cluster.Http, LongTimeouts.Client with { BaseAddress = Cluster[1].Address });
         for (var number = 1; number <= Cluster.Nodes.Count; number++)
         {
             Ports[5080 + number] = Cluster[number].Address.Port;

@@ -133,7 +133,7 @@ public sealed class RecipeTests(ExampleServers servers) : IAsyncLifetime
         builder.Services.AddDaprDynamoClient(options =>
         {
             options.Nodes = [servers.Cluster[1].Address.ToString()];
-            options.TimeoutMs = (int)TestTimeout.Max.TotalMilliseconds;
+            options.TimeoutMs = LongTimeouts.ClientTimeoutMs;
         });
         return builder;
     }

@@ -42,7 +42,7 @@ public sealed class CallerNameTests
     public async Task Typed_client_and_tool_are_named_with_their_version()
     {
         await using var cluster = await TestCluster.StartAsync(1);
-        var client = new DaprDynamoClient(cluster.Http, new() { BaseAddress = cluster[1].Address });
+        var client = new DaprDynamoClient(cluster.Http, LongTimeouts.Client with { BaseAddress = cluster[1].Address });
         using var tool = new ClusterClients(cluster[1].Address, apiToken: null, clusterToken: null);
 
         await client.GetAsync<int>("a");

@@ -22,7 +22,8 @@ public sealed class StateStoreFixture : IAsyncLifetime, IDisposable
     internal Uri AddressOf(int number) => _cluster![number].Address;
 
     /// <summary>Returns a client that bypasses the state store.</summary>
-    internal DaprDynamoClient ClientOfNode(int number) => new(_cluster!.Http, new() { BaseAddress = _cluster[number].Address });
+    internal DaprDynamoClient ClientOfNode(int number) =>
+        new(_cluster!.Http, LongTimeouts.Client with { BaseAddress = _cluster[number].Address });
 
     public async Task InitializeAsync()
     {

@@ -40,12 +40,13 @@ internal sealed class TestStateStore : IAsyncDisposable
             {
                 services.AddSingleton(_ => handler ?? ClusterConnector.CreateHandler());
 
-                // The product's probe timeouts are shorter than a request can take on an overloaded machine.
+                // The product's timeouts are shorter than a request can take on an overloaded machine.
                 services.AddSingleton(provider => new ClusterConnector(
                     provider.GetRequiredService<HttpMessageHandler>(), provider.GetRequiredService<ILogger<DaprDynamoClient>>())
                 {
-                    ProbeTimeoutMs = 10_000,
-                    MembersTimeoutMs = 10_000,
+                    ProbeTimeoutMs = LongTimeouts.ClientTimeoutMs,
+                    MembersTimeoutMs = LongTimeouts.ClientTimeoutMs,
+                    RequestTimeoutMs = LongTimeouts.ClientTimeoutMs,
                 });
             });
         try

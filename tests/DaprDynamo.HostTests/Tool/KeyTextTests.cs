@@ -120,7 +120,7 @@ public sealed class KeyTextTests : IDisposable
     private DaprDynamoClient Connect(TestNode node)
     {
         _tool.Environment[ClusterConnectionSettings.AddressVariable] = node.Address.ToString();
-        return new DaprDynamoClient(node.Http, new DaprDynamoClientOptions { BaseAddress = node.Address });
+        return new DaprDynamoClient(node.Http, LongTimeouts.Client with { BaseAddress = node.Address });
     }
 
     private async Task<string[]> LinesAsync(params string[] command) =>

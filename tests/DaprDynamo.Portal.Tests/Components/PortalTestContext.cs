@@ -62,7 +62,7 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
         Services.AddSingleton<PortalSearch>();
         Services.AddSingleton<MetricsViewCache>();
         Services.AddSingleton<TimelineCache>();
-        Services.AddSingleton(new DaprDynamoAdminClient(Nodes));
+        Services.AddSingleton(new DaprDynamoAdminClient(Nodes, timeout: TestTimeout.Max));
         Services.AddSingleton(_ => new FailoverHandler(Nodes, options, Cluster, new StoppedClock(), NullLogger<FailoverHandler>.Instance));
         Services.AddSingleton<DiagnosticsPoller>();
         Services.AddSingleton<KeyService>();

@@ -24,7 +24,7 @@ public sealed class KeyOperationPollerTests : IAsyncLifetime, IDisposable
     {
         _cluster.Update(_ => TestSnapshots.Of(1));
         _subscriptions = new HubSubscriptions(_log, _clock);
-        _api = new DaprDynamoAdminClient(_node);
+        _api = new DaprDynamoAdminClient(_node, timeout: TestTimeout.Max);
         _poller = new KeyOperationPoller(_subscriptions, _log, _cluster, _api);
     }
 

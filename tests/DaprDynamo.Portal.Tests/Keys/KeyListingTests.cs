@@ -22,7 +22,7 @@ public sealed class KeyListingTests : IDisposable
     {
         _handler.Respond = request => Task.FromResult(_keys.Respond(request));
         _cluster.Update(_ => TestSnapshots.Of(3));
-        _nodes = new DaprDynamoAdminClient(_handler);
+        _nodes = new DaprDynamoAdminClient(_handler, timeout: TestTimeout.Max);
         _listing = new KeyListing(new KeyPageReader(_nodes, _cluster), new ReplicaReader(_nodes, _cluster));
     }
 

@@ -65,7 +65,7 @@ public sealed class ClusterPollerTests
         using var node = new EventSourceNode();
         node.Add("expired", now.AddHours(-25));
         node.Add("retained", now.AddHours(-23));
-        using var api = new DaprDynamoAdminClient(node);
+        using var api = new DaprDynamoAdminClient(node, timeout: TestTimeout.Max);
 
         await using var running = await StartAsync(api, new LiveCluster(), traces, "http://n1:80");
         await Poll.UntilAsync(() => traces.Current.Count > 0, () => "The backlog was not read.");
@@ -79,7 +79,7 @@ public sealed class ClusterPollerTests
     public async Task Rejected_token_is_named_and_is_not_called_an_outage_of_the_nodes()
     {
         using var nodes = new FakeNodes { Respond = _ => Task.FromResult(FakeNodes.Json(new { }, HttpStatusCode.Unauthorized)) };
-        using var api = new DaprDynamoAdminClient(nodes);
+        using var api = new DaprDynamoAdminClient(nodes, timeout: TestTimeout.Max);
         var cluster = new LiveCluster();
 
         await using var running = await StartAsync(api, cluster, new TraceLog(), "http://n1:80");
@@ -95,7 +95,7 @@ public sealed class ClusterPollerTests
     {
         var problem = new { type = ProblemTypes.Unauthorized, detail = "The request does not carry this application's APP_API_TOKEN." };
         using var nodes = new FakeNodes { Respond = _ => Task.FromResult(FakeNodes.Json(problem, HttpStatusCode.Unauthorized)) };
-        using var api = new DaprDynamoAdminClient(nodes);
+        using var api = new DaprDynamoAdminClient(nodes, timeout: TestTimeout.Max);
         var cluster = new LiveCluster();
 
         await using var running = await StartAsync(api, cluster, new TraceLog(), "http://n1:80");

@@ -23,7 +23,7 @@ public sealed class NodeFeedTests : IDisposable
     public NodeFeedTests()
     {
         _cluster.Update(_ => TestSnapshots.Of(1));
-        _api = new DaprDynamoAdminClient(_node);
+        _api = new DaprDynamoAdminClient(_node, timeout: TestTimeout.Max);
         var stores = new LiveStores(_cluster, _traces, _events, new ActivityLog());
         _feed = new NodeFeed(new PortalOptions(), _api, stores, new FakeTimeProvider());
     }

@@ -20,7 +20,7 @@ public sealed class SafetyPollerTests : IDisposable
     public SafetyPollerTests()
     {
         _cluster.Update(_ => TestSnapshots.Of(3));
-        _api = new DaprDynamoAdminClient(_nodes);
+        _api = new DaprDynamoAdminClient(_nodes, timeout: TestTimeout.Max);
         _poller = new SafetyPoller(_cluster, _api);
     }
 

@@ -12,7 +12,7 @@ public sealed class SidecarErrorHandlerTests
     {
         using var sidecar = new StoppedSidecar();
         using var handler = new SidecarErrorHandler(sidecar);
-        using var api = new DaprDynamoAdminClient(handler);
+        using var api = new DaprDynamoAdminClient(handler, timeout: TestTimeout.Max);
 
         var failure = await Assert.ThrowsAsync<DaprDynamoUnavailableException>(
             () => api.ReadStatsAsync(new NodeAddress("node-1", new Uri("http://node-1"))));

@@ -6,9 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace DaprDynamo.TestKit.InProcess;
 
-/// <summary>
-/// An in-process storage node on a loopback port. By default it stores data in memory, and has long timeouts to tolerate a busy machine.
-/// </summary>
+/// <summary>An in-process node on a loopback port. By default it stores data in memory, and has <see cref="LongTimeouts"/>.</summary>
 public sealed class TestNode : IAsyncDisposable
 {
     private readonly CapturedOutput _output;
@@ -43,9 +41,12 @@ public sealed class TestNode : IAsyncDisposable
             // Use any free port, which may differ after a restart.
             ["Dynamo:PeerPort"] = "0",
             ["Dynamo:Storage"] = "Memory",
-            ["Dynamo:HeartbeatTimeoutMs"] = "60000",
-            ["Dynamo:RequestTimeoutMs"] = "120000",
         };
+        foreach (var (name, value) in LongTimeouts.NodeSettings)
+        {
+            all[name] = value;
+        }
+
         foreach (var (name, value) in settings ?? new Dictionary<string, string?>())
         {
             all[name] = value;

@@ -36,22 +36,30 @@ public sealed class TestPortal : IAsyncDisposable
     /// <param name="arguments">Command-line arguments that override the defaults: a free port, and one unreachable node.</param>
     /// <param name="folder">The data directory; null for a temporary one that is deleted with the portal.</param>
     /// <param name="configure">Adds or replaces services.</param>
-    public static TestPortal Build(IEnumerable<string> arguments, TempFolder? folder = null, Action<IServiceCollection>? configure = null)
+    /// <param name="usesProductTimeouts">Whether the portal hedges and times out as shipped, without <see cref="LongTimeouts"/>.</param>
+    public static TestPortal Build(
+        IEnumerable<string> arguments, TempFolder? folder = null, Action<IServiceCollection>? configure = null,
+        bool usesProductTimeouts = false)
     {
         var files = folder ?? new TempFolder();
         var log = new CapturedLog();
         var host = PortalHost.Build(
-            [$"--Portal:DataDirectory={files.Path}", "--Portal:Nodes:0=http://127.0.0.1:9", "--urls", "http://127.0.0.1:0", .. arguments],
+            [
+                $"--Portal:DataDirectory={files.Path}", "--Portal:Nodes:0=http://127.0.0.1:9", "--urls", "http://127.0.0.1:0",
+                .. usesProductTimeouts ? [] : LongTimeouts.ToArguments(LongTimeouts.PortalSettings),
+                .. arguments,
+            ],
             configureDefaults: defaults => defaults.LogSink = log,
-            configureServices: configure);
+            configureServices: usesProductTimeouts ? configure : LongTimeouts.StopPortalHedges + configure);
         return new TestPortal(host, files, folder is null, log.Output);
     }
 
     /// <summary>Builds a portal and starts it.</summary>
     public static async Task<TestPortal> StartAsync(
-        IEnumerable<string> arguments, TempFolder? folder = null, Action<IServiceCollection>? configure = null)
+        IEnumerable<string> arguments, TempFolder? folder = null, Action<IServiceCollection>? configure = null,
+        bool usesProductTimeouts = false)
     {
-        var portal = Build(arguments, folder, configure);
+        var portal = Build(arguments, folder, configure, usesProductTimeouts);
         try
         {
             await portal.Host.StartAsync();

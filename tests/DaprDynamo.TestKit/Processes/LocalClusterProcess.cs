@@ -1,14 +1,17 @@
 namespace DaprDynamo.TestKit.Processes;
 
-/// <summary>Runs the tool as a child process, as a user would.</summary>
+/// <summary>Runs the tool as a child process, as a user would. Its nodes and its portal have <see cref="LongTimeouts"/>.</summary>
 public static class LocalClusterProcess
 {
     // The number of ports that are kept free for nodes that join later.
     private const int SparePorts = 2;
 
     /// <summary>Starts the tool without waiting for it.</summary>
-    public static ChildProcess Start(TempFolder folder, params string[] arguments) =>
-        ChildProcess.Start("local cluster", "DaprDynamo.LocalCluster.dll", arguments, folder.Path);
+    public static ChildProcess Start(TempFolder folder, params string[] arguments) => Start(folder, variables: null, arguments);
+
+    /// <summary>Starts the tool with additional environment variables, without waiting for it.</summary>
+    public static ChildProcess Start(TempFolder folder, IReadOnlyDictionary<string, string>? variables, params string[] arguments) =>
+        ChildProcess.Start("local cluster", "DaprDynamo.LocalCluster.dll", arguments, folder.Path, LongTimeouts.VariablesWith(variables));
 
     /// <summary>Runs the tool until it exits, and returns its exit code and output.</summary>
     public static async Task<(int ExitCode, string Text)> RunAsync(TempFolder folder, params string[] arguments)

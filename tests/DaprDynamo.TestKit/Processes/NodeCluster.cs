@@ -175,6 +175,7 @@ public sealed class NodeCluster : IAsyncDisposable
         [
             .. DiscoveryArguments(nodes),
             $"--Dynamo:Storage={_options.Storage}",
+            .. _options.UsesProductTimeouts ? [] : LongTimeouts.ToArguments(LongTimeouts.NodeSettings),
             .. _options.MoreArguments,
         ];
         _nodes.AddRange(nodes.Select(node => NewNode(node.Id, node.Address, node.Address.Port + _options.Nodes)));

@@ -1,19 +1,13 @@
 namespace DaprDynamo.TestKit.Processes;
 
-/// <summary>The options of a <see cref="NodeCluster"/>. Node settings that are not mentioned keep the product's defaults.</summary>
+/// <summary>The options of a <see cref="NodeCluster"/>. Apart from <see cref="LongTimeouts"/>, nodes keep the product's defaults.</summary>
 public sealed record NodeClusterOptions
 {
-    /// <summary>An argument that raises the request timeout, so that a busy machine does not fail the test.</summary>
+    /// <summary>An argument that raises only the request timeout, for nodes that otherwise have the product's timeouts.</summary>
     public const string LongRequestTimeout = "--Dynamo:RequestTimeoutMs=120000";
 
-    /// <summary>An argument that raises the heartbeat timeout, so that a slow node is not suspected. Use it if no node is killed.</summary>
+    /// <summary>An argument that raises only the heartbeat timeout, for nodes that otherwise have the product's timeouts.</summary>
     public const string LongHeartbeatTimeout = "--Dynamo:HeartbeatTimeoutMs=60000";
-
-    /// <summary>
-    /// A node argument that delays hedging (sending a slow replica's request to another node too). Without it, a hedged write could go to a
-    /// fallback node, and a test's next read could miss that write.
-    /// </summary>
-    public const string LongHedgeDelay = "--Dynamo:MaxHedgeDelayMs=60000";
 
     /// <summary>
     /// The value of <see cref="Program"/> that runs the node built from the current source, rather than an earlier release.
@@ -46,6 +40,9 @@ public sealed record NodeClusterOptions
 
     /// <summary>The environment variables with API tokens for the nodes and sidecars.</summary>
     public IReadOnlyDictionary<string, string> ApiTokenVariables { get; init; } = new Dictionary<string, string>(StringComparer.Ordinal);
+
+    /// <summary>Whether the nodes time out, suspect and hedge as shipped. A test that freezes a node needs that.</summary>
+    public bool UsesProductTimeouts { get; init; }
 
     /// <summary>Additional arguments for every node.</summary>
     public IReadOnlyList<string> MoreArguments { get; init; } = [];

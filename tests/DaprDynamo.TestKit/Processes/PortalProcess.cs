@@ -2,7 +2,7 @@ using System.Net;
 
 namespace DaprDynamo.TestKit.Processes;
 
-/// <summary>A portal in a child process, which is killed on disposal.</summary>
+/// <summary>A portal with <see cref="LongTimeouts"/> in a child process, which is killed on disposal.</summary>
 public sealed class PortalProcess : IAsyncDisposable
 {
     private readonly Func<Uri, TempFolder, ChildProcess> _start;
@@ -39,10 +39,11 @@ public sealed class PortalProcess : IAsyncDisposable
         HttpClient http, IReadOnlyList<string> arguments, IReadOnlyDictionary<string, string>? environment,
         string assembly = "DaprDynamo.Portal.dll")
     {
+        var variables = LongTimeouts.VariablesWith(environment);
         var portal = new PortalProcess(
             new Uri($"http://127.0.0.1:{LoopbackPorts.FindFreeRange(1)}"),
             (address, folder) => ChildProcess.Start(
-                "portal", assembly, [.. arguments, "--urls", address.GetLeftPart(UriPartial.Authority)], folder.Path, environment));
+                "portal", assembly, [.. arguments, "--urls", address.GetLeftPart(UriPartial.Authority)], folder.Path, variables));
         try
         {
             await portal.WaitUntilLiveAsync(http);

@@ -3,8 +3,8 @@ using DaprDynamo.TestKit.Processes;
 using Microsoft.Extensions.Hosting;
 
 /// <summary>
-/// A .NET startup hook that installs the <see cref="TransferGate"/> in every host of a child process, so that the product needs no setting
-/// for tests. The runtime requires this type name, without a namespace.
+/// A .NET startup hook that installs the <see cref="TransferGate"/> or stops the portal's hedges in every host of a child process, so that
+/// the product needs no settings for tests. The runtime requires this type name, without a namespace.
 /// </summary>
 internal static class StartupHook
 {
@@ -22,9 +22,19 @@ internal static class StartupHook
 
         public void OnNext(KeyValuePair<string, object?> value)
         {
-            if (value is { Key: "HostBuilding", Value: IHostBuilder builder })
+            if (value is not { Key: "HostBuilding", Value: IHostBuilder builder })
+            {
+                return;
+            }
+
+            if (Environment.GetEnvironmentVariable(TransferGate.FileVariable) is not null)
             {
                 builder.ConfigureServices(TransferGate.Install);
+            }
+
+            if (Environment.GetEnvironmentVariable(LongTimeouts.NoPortalHedgesVariable) is not null)
+            {
+                builder.ConfigureServices(LongTimeouts.StopPortalHedges);
             }
         }
 

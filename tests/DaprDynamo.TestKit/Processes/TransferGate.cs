@@ -13,7 +13,7 @@ namespace DaprDynamo.TestKit.Processes;
 /// <remarks>The processes share a file, whose length is the number of partitions allowed. Without the file, the gate is open.</remarks>
 public sealed class TransferGate : IDisposable
 {
-    private const string FileVariable = "DYNAMO_TEST_TRANSFER_GATE";
+    internal const string FileVariable = "DYNAMO_TEST_TRANSFER_GATE";
 
     private readonly TempFolder _folder = new();
 

@@ -16,9 +16,6 @@ namespace DaprDynamo.Aspire.Tests;
 /// <summary>Runs a cluster in an Aspire app host, and checks what dependent projects and the dashboard receive.</summary>
 public sealed class AppHostTests : IDisposable
 {
-    // On a busy machine, a new process needs seconds for its first request.
-    private const string LongTimeoutMs = "120000";
-
     private readonly TempFolder _folder = new();
 
     [Fact]
@@ -33,8 +30,13 @@ public sealed class AppHostTests : IDisposable
             .WithDataFolder(_folder.Path)
             .WithApiToken(builder.AddParameter("api-token", "a;secret", secret: true))
             .WithClusterToken(builder.AddParameter("cluster-token", "another", secret: true))
-            .WithEnvironment("Dynamo__RequestTimeoutMs", LongTimeoutMs)
-            .WithEnvironment("Dynamo__HeartbeatTimeoutMs", "60000")
+            .WithEnvironment(context =>
+            {
+                foreach (var (name, value) in LongTimeouts.Variables)
+                {
+                    context.EnvironmentVariables[name] = value;
+                }
+            })
             .WithEnvironment("Dynamo__Zone", "here")
             .WithSecretsPath(secrets.Path);
         var carts = store.AddClient("carts").WithRead("cart");
@@ -73,7 +75,7 @@ public sealed class AppHostTests : IDisposable
         var builder = Host.CreateApplicationBuilder();
         builder.Configuration.AddInMemoryCollection(
             variables.Select(variable => KeyValuePair.Create(variable.Name.Replace("__", ":", StringComparison.Ordinal), variable.Value)));
-        builder.Configuration["Aspire:DaprDynamo:Client:TimeoutMs"] = LongTimeoutMs;
+        builder.Configuration["Aspire:DaprDynamo:Client:TimeoutMs"] = $"{LongTimeouts.ClientTimeoutMs}";
         builder.AddDaprDynamoClient("store");
         builder.AddKeyedDaprDynamoClient("carts");
         using var host = builder.Build();

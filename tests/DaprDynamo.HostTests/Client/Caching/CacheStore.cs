@@ -28,7 +28,8 @@ public sealed class CacheStore : IAsyncLifetime
         var services = new ServiceCollection();
         services.AddLogging();
         services.AddSingleton<TimeProvider>(_clock);
-        services.AddDaprDynamoClient(options => options.BaseAddress = _node!.Address).AddHttpMessageHandler(() => new Recorder(Sent));
+        services.AddDaprDynamoClient(options => (options.BaseAddress, options.TimeoutMs) = (_node!.Address, LongTimeouts.ClientTimeoutMs))
+            .AddHttpMessageHandler(() => new Recorder(Sent));
         add(services);
         var application = services.BuildServiceProvider();
         _applications.Add(application);

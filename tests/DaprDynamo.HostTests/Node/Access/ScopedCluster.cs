@@ -41,7 +41,7 @@ public sealed class ScopedCluster : IAsyncLifetime
         _portal = await TestPortal.StartAsync(
         [
             $"--Portal:Nodes:0={Node.Address}", $"--Portal:ApiToken={ApiToken}", $"--Portal:ClusterToken={ClusterToken}",
-            $"--Portal:Token={TokenOf("operator")}", "--Portal:NodeTimeoutMs=60000",
+            $"--Portal:Token={TokenOf("operator")}",
         ]);
         await _portal.WaitUntilReadyAsync();
     }

@@ -26,7 +26,7 @@ public sealed class PointerRenewalTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _node = await TestNode.StartAsync(configure: services => services.AddSingleton<IOperationObserver>(_hook));
-        _client = new(_node.Http, new DaprDynamoClientOptions { BaseAddress = _node.Address });
+        _client = new(_node.Http, LongTimeouts.Client with { BaseAddress = _node.Address });
         _etag = (await WriteAsync()).ETag!;
     }
 

@@ -129,7 +129,7 @@ public sealed class AccessFixture : IAsyncLifetime
         var portal = await PortalUnderTest.StartAsync(
         [
             $"--Portal:Nodes:0={Node.Address.GetLeftPart(UriPartial.Authority)}", $"--AllowedOrigins={AllowedOrigin}",
-            "--Portal:MaxRequestBurst=10000", "--Portal:NodeTimeoutMs=600000", "--Portal:ProxyTimeoutMs=600000", .. arguments,
+            "--Portal:MaxRequestBurst=10000", .. arguments,
         ]);
         _hosts.Add(portal);
         return portal;

@@ -42,7 +42,7 @@ public sealed class ReadOnlyClientTests(AccessFixture fixture)
     }
 
     private ServiceProvider CreateServices(string caller) => new ServiceCollection()
-        .AddSingleton(new DaprDynamoClient(fixture.Http, new() { BaseAddress = fixture[caller].Address, TimeoutMs = 600_000 }))
+        .AddSingleton(new DaprDynamoClient(fixture.Http, LongTimeouts.Client with { BaseAddress = fixture[caller].Address }))
         .AddDaprDynamoCache()
         .BuildServiceProvider();
 }

@@ -164,7 +164,7 @@ public sealed class RenewalAccessTests(AccessFixture fixture)
     public async Task Renewals_are_audited_and_reads_are_not()
     {
         await using var portal = await PortalUnderTest.StartAsync(
-            $"--Portal:Nodes:0={fixture.Node.Address.GetLeftPart(UriPartial.Authority)}", "--Portal:NodeTimeoutMs=600000");
+            $"--Portal:Nodes:0={fixture.Node.Address.GetLeftPart(UriPartial.Authority)}");
         var user = new Caller("user", portal.Http.BaseAddress!);
         var key = await fixture.CreateKeyAsync();
         var batch = $$"""{"operations":[{"get":"{{key}}","ttl":90000},{"delete":"other"}]}""";

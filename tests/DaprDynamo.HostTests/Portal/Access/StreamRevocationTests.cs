@@ -139,8 +139,7 @@ public sealed class StreamRevocationTests
     {
         var portal = await PortalUnderTest.StartAsync(
             services => services.AddSingleton<TimeProvider>(_clock),
-            "--Portal:Token=operators-secret", "--Portal:ViewerToken=viewers-secret", $"--Portal:Nodes:0={node.Address}",
-            "--Portal:NodeTimeoutMs=600000", "--Portal:ProxyTimeoutMs=600000");
+            "--Portal:Token=operators-secret", "--Portal:ViewerToken=viewers-secret", $"--Portal:Nodes:0={node.Address}");
         using var signedIn = await portal.SignInAsync("viewers-secret");
         return portal;
     }

@@ -129,8 +129,7 @@ public sealed class TokenReloadTests : IAsyncLifetime, IDisposable
 
     private async Task<TestPortal> StartPortalAsync(params string[] settings)
     {
-        _portal = await TestPortal.StartAsync(
-            [$"--Portal:Nodes:0={_node.Address}", $"--Portal:SecretsPath={_secrets.Path}", "--Portal:NodeTimeoutMs=60000", .. settings]);
+        _portal = await TestPortal.StartAsync([$"--Portal:Nodes:0={_node.Address}", $"--Portal:SecretsPath={_secrets.Path}", .. settings]);
         await _portal.WaitUntilReadyAsync();
         return _portal;
     }

@@ -48,11 +48,7 @@ public sealed class ProxyLimitTests
             await release.Task;
             await context.Response.WriteAsync("{}");
         });
-        await using var portal = await PortalUnderTest.StartAsync(
-            $"--Portal:Nodes:0={node.Address}",
-            "--Portal:MaxProxyRequests=1",
-            "--Portal:NodeTimeoutMs=600000",
-            "--Portal:ProxyTimeoutMs=600000");
+        await using var portal = await PortalUnderTest.StartAsync($"--Portal:Nodes:0={node.Address}", "--Portal:MaxProxyRequests=1");
         var first = portal.Http.GetAsync("/v1/cart");
         await arrived.Task;
         using var rejected = await portal.Http.GetAsync("/v1/cart");

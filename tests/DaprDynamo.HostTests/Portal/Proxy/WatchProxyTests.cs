@@ -208,8 +208,5 @@ public sealed class WatchProxyTests
     private static Task<PortalUnderTest> StartAsync(Func<IServiceCollection, IServiceCollection> addServices, string[] nodes) =>
         PortalUnderTest.StartAsync(
             services => addServices(services).Configure<HostOptions>(host => host.ShutdownTimeout = TestTimeout.Max * 2),
-            [
-                "--Portal:NodeTimeoutMs=600000", "--Portal:ProxyTimeoutMs=600000",
-                .. nodes.Select((node, index) => $"--Portal:Nodes:{index}={node}"),
-            ]);
+            [.. nodes.Select((node, index) => $"--Portal:Nodes:{index}={node}")]);
 }

@@ -49,7 +49,7 @@ public sealed class RecordingNode : IAsyncLifetime, IStartupFilter
     {
         _node = await TestNode.StartAsync(configure: services => services.AddSingleton<IStartupFilter>(this));
         _node.Http.DefaultRequestHeaders.Add(TestHeader, "true");
-        Client = new DaprDynamoClient(_node.Http, new DaprDynamoClientOptions { BaseAddress = Address });
+        Client = new DaprDynamoClient(_node.Http, LongTimeouts.Client with { BaseAddress = Address });
     }
 
     public async Task DisposeAsync() => await _node.DisposeAsync();

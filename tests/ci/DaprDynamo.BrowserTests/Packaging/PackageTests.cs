@@ -45,7 +45,8 @@ public sealed class PackageTests(BrowserFixture browser, PackedSolution solution
 
         var port = $"{LoopbackPorts.FindFreeRange(2)}";
         await using var cluster = ChildProcess.StartProgram(
-            "cluster", tool, ["start", "--nodes", "1", "--port", port, "--data", Path.Combine(_folder.Path, "data")], _folder.Path);
+            "cluster", tool, ["start", "--nodes", "1", "--port", port, "--data", Path.Combine(_folder.Path, "data")], _folder.Path,
+            LongTimeouts.Variables);
         await cluster.WaitUntilClusterReadyAsync();
 
         var key = await Artifact.AssertPortalWorksAsync(browser, $"http://127.0.0.1:{port}");

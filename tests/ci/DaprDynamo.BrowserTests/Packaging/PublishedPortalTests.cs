@@ -28,7 +28,7 @@ public sealed partial class PublishedPortalTests(PortalFixture fixture)
 
         var url = Artifact.FreeUrl();
         string[] arguments = ["--urls", url, $"--Portal:Nodes:0={fixture.Cluster.Nodes[0].Address.GetLeftPart(UriPartial.Authority)}"];
-        await using (var portal = ChildProcess.StartProgram("portal", program, arguments, folder.Path))
+        await using (var portal = ChildProcess.StartProgram("portal", program, arguments, folder.Path, LongTimeouts.Variables))
         {
             await Artifact.WaitUntilReadyAsync(portal, url);
             await Artifact.AssertPortalWorksAsync(fixture.Browser, url);

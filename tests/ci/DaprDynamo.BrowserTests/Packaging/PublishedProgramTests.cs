@@ -20,9 +20,9 @@ public sealed class PublishedProgramTests(BrowserFixture browser) : IClassFixtur
         var nodeUrl = $"http://127.0.0.1:{port}";
         var portalUrl = $"http://127.0.0.1:{port + 1}";
 
-        await using var node = ChildProcess.StartProgram("node", programs[0], ["--urls", nodeUrl], _folder.Path);
+        await using var node = ChildProcess.StartProgram("node", programs[0], ["--urls", nodeUrl], _folder.Path, LongTimeouts.Variables);
         await using var portal = ChildProcess.StartProgram(
-            "portal", programs[1], ["--urls", portalUrl, $"--Portal:Nodes:0={nodeUrl}"], _folder.Path);
+            "portal", programs[1], ["--urls", portalUrl, $"--Portal:Nodes:0={nodeUrl}"], _folder.Path, LongTimeouts.Variables);
         await Artifact.WaitUntilReadyAsync(node, nodeUrl);
         await Artifact.WaitUntilReadyAsync(portal, portalUrl);
 
@@ -37,7 +37,7 @@ public sealed class PublishedProgramTests(BrowserFixture browser) : IClassFixtur
         var port = LoopbackPorts.FindFreeRange(4);
 
         await using var cluster = ChildProcess.StartProgram(
-            "local cluster", programs[0], ["--ephemeral", "--nodes", "3", "--port", $"{port}"], _folder.Path);
+            "local cluster", programs[0], ["--ephemeral", "--nodes", "3", "--port", $"{port}"], _folder.Path, LongTimeouts.Variables);
         await cluster.WaitUntilClusterReadyAsync();
 
         await Artifact.AssertPortalWorksAsync(browser, $"http://127.0.0.1:{port}");

@@ -38,10 +38,10 @@ public sealed class ClusterDiagnosticsTests(PortalFixture shared)
         Needs.Linux("it uses strace");
         var strace = Needs.Program("strace");
         await using var proxy = new DelayingProxy(TimeSpan.FromMilliseconds(120));
-        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions { Nodes = 2 });
+        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions { Nodes = 2, UsesProductTimeouts = true });
         await AddNodeWithSlowDiskAsync(cluster, "node-3", strace);
         await AddNodeBehindProxyAsync(cluster, "node-4", proxy);
-        await using var portal = await PortalProcess.StartAsync(cluster.Http, cluster.Nodes);
+        await using var portal = await PortalProcess.StartAsync(cluster.Http, cluster.Nodes, "--Portal:NodeTimeoutMs=5000");
         await using var tab = await shared.Browser.OpenAsync(portal.Address);
         await tab.GoToAsync("/cluster");
         var paused = cluster.Node("node-2");

@@ -21,8 +21,7 @@ public sealed class ClusterPageTests(PortalFixture shared)
         Needs.Chromium();
         using var folder = new TempFolder();
         var port = LoopbackPorts.FindFreeRange(8);
-        await using var cluster = ChildProcess.Start(
-            "local cluster", "DaprDynamo.LocalCluster.dll", ["--nodes", "3", "--ephemeral", "--port", $"{port}"], folder.Path);
+        await using var cluster = LocalClusterProcess.Start(folder, "--nodes", "3", "--ephemeral", "--port", $"{port}");
         await cluster.WaitUntilClusterReadyAsync();
         await using var tab = await shared.Browser.OpenAsync(new Uri($"http://127.0.0.1:{port}"));
 
@@ -67,8 +66,7 @@ public sealed class ClusterPageTests(PortalFixture shared)
     {
         Needs.Unix("it pastes a command into sh");
         Needs.Chromium();
-        await using var cluster = await NodeCluster.StartAsync(
-            new NodeClusterOptions { MoreArguments = [NodeClusterOptions.LongRequestTimeout, "--Dynamo:DownAfterSeconds=2"] });
+        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions { MoreArguments = ["--Dynamo:DownAfterSeconds=2"] });
         await using var portal = await PortalProcess.StartAsync(cluster.Http, cluster.Nodes);
         await using var tab = await shared.Browser.OpenAsync(portal.Address);
         await tab.GoToAsync("/cluster");

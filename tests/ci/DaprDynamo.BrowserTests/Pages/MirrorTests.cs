@@ -63,20 +63,19 @@ public sealed class MirrorTests(BrowserFixture browser, ITestOutputHelper output
     public async Task Client_side_copies_of_a_prefix_match_the_store_after_a_rolling_restart()
     {
         Needs.Chromium();
-        await using var cluster = await NodeCluster.StartAsync(
-            new NodeClusterOptions { MoreArguments = [NodeClusterOptions.LongRequestTimeout] });
-        await using var portal = await PortalProcess.StartAsync(
-            cluster.Http, cluster.Nodes, "--Portal:NodeTimeoutMs=60000", "--Portal:ProxyTimeoutMs=120000");
+        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions());
+        await using var portal = await PortalProcess.StartAsync(cluster.Http, cluster.Nodes);
         var nodes = cluster.Nodes.Select(node => node.Address.GetLeftPart(UriPartial.Authority)).ToList();
-        var store = new DaprDynamoClient(cluster.Http, new() { Nodes = nodes });
+        var store = new DaprDynamoClient(cluster.Http, LongTimeouts.Client with { Nodes = nodes });
         using var stopWriting = new CancellationTokenSource();
         using var stopMirrors = new CancellationTokenSource();
         try
         {
             var load = Task.WhenAll(Enumerable.Range(0, Writers).Select(writer => WriteAsync(store, writer, stopWriting.Token)));
             await WaitForWritesAsync(cluster);
-            var direct = new Mirror(new DaprDynamoClient(cluster.Http, new() { Nodes = nodes }), stopMirrors.Token);
-            var proxied = new Mirror(new DaprDynamoClient(cluster.Http, new() { BaseAddress = portal.Address }), stopMirrors.Token);
+            var direct = new Mirror(new DaprDynamoClient(cluster.Http, LongTimeouts.Client with { Nodes = nodes }), stopMirrors.Token);
+            var proxied = new Mirror(
+                new DaprDynamoClient(cluster.Http, LongTimeouts.Client with { BaseAddress = portal.Address }), stopMirrors.Token);
             await using var tab = await browser.OpenAsync(portal.Address);
             await tab.Page.GotoAsync("/healthz/live");
             await tab.Page.EvaluateAsync(BrowserMirrorScript, Prefix);

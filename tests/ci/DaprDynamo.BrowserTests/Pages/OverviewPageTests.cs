@@ -164,12 +164,7 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
         using var folder = new TempFolder();
         var port = LoopbackPorts.FindFreeRange(8);
         using var gate = new TransferGate();
-        await using var cluster = ChildProcess.Start(
-            "local cluster",
-            "DaprDynamo.LocalCluster.dll",
-            ["--nodes", "3", "--ephemeral", "--port", $"{port}"],
-            folder.Path,
-            gate.Variables);
+        await using var cluster = LocalClusterProcess.Start(folder, gate.Variables, "--nodes", "3", "--ephemeral", "--port", $"{port}");
         await cluster.WaitUntilClusterReadyAsync();
         await using var tab = await portal.Browser.OpenAsync(new Uri($"http://127.0.0.1:{port}"));
         await tab.Page.EmulateMediaAsync(new() { ReducedMotion = ReducedMotion.NoPreference });

@@ -31,8 +31,7 @@ public sealed class PortalFixture : IAsyncLifetime
             return;
         }
 
-        _cluster = await NodeCluster.StartAsync(
-            new NodeClusterOptions { Storage = "memory", MoreArguments = [NodeClusterOptions.LongRequestTimeout] });
+        _cluster = await NodeCluster.StartAsync(new NodeClusterOptions { Storage = "memory" });
         _portal = await PortalProcess.StartAsync(_cluster.Http, _cluster.Nodes, $"--AllowedHosts={BrowserFixture.HostName}");
     }
 

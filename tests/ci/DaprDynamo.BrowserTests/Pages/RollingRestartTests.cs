@@ -24,12 +24,11 @@ public sealed class RollingRestartTests(PortalFixture shared)
         using var folder = new TempFolder();
         var port = LoopbackPorts.FindFreeRange(4);
         string[] storage = isInMemory ? ["--ephemeral"] : ["--data", Path.Combine(folder.Path, "data")];
-        await using var cluster = ChildProcess.Start(
-            "local cluster", "DaprDynamo.LocalCluster.dll", ["--nodes", "3", "--port", $"{port}", .. storage], folder.Path);
+        await using var cluster = LocalClusterProcess.Start(folder, ["--nodes", "3", "--port", $"{port}", .. storage]);
         await cluster.WaitUntilClusterReadyAsync();
         var portal = new Uri($"http://127.0.0.1:{port}");
         using var http = new HttpClient();
-        var client = new DaprDynamoClient(http, new DaprDynamoClientOptions { BaseAddress = portal });
+        var client = new DaprDynamoClient(http, LongTimeouts.Client with { BaseAddress = portal });
         await using var tab = await shared.Browser.OpenAsync(portal, bypassCsp: true);
         await tab.GoToAsync("/cluster/actions/restart");
         await Assertions.Expect(tab.Field("node-3")).ToBeCheckedAsync();

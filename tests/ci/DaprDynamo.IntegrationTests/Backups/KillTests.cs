@@ -33,7 +33,7 @@ public sealed class KillTests : IDisposable
     public async Task Killing_the_tool_or_a_node_loses_nothing_and_the_command_can_be_repeated()
     {
         await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions());
-        var client = new DaprDynamoClient(cluster.Http, new() { BaseAddress = cluster.Nodes[2].Address });
+        var client = new DaprDynamoClient(cluster.Http, LongTimeouts.Client with { BaseAddress = cluster.Nodes[2].Address });
         var goodFile = await WriteFileAsync("good.backup");
         var partial = new FileInfo(Path.Combine(_folder.Path, "good.backup" + ReplacementFile.PartialSuffix));
 

@@ -145,7 +145,7 @@ public sealed partial class RecoveryDrillTests : IAsyncLifetime, IDisposable
     public void Dispose() => _s3.Dispose();
 
     private static DaprDynamoClient ClientOf(NodeCluster cluster) =>
-        new(cluster.Http, new() { BaseAddress = cluster.Nodes[1].Address, TimeoutMs = 120_000 });
+        new(cluster.Http, LongTimeouts.Client with { BaseAddress = cluster.Nodes[1].Address });
 
     private static Entry Order(int number) => EntryOf($"orders/{number:0000000}", Value($"{number}"));
 
@@ -164,7 +164,7 @@ public sealed partial class RecoveryDrillTests : IAsyncLifetime, IDisposable
 
     private static async Task<NodeCluster> StartClusterAsync(int nodes, ManualShell shell)
     {
-        var cluster = await NodeCluster.StartAsync(new() { Nodes = nodes, MoreArguments = [NodeClusterOptions.LongRequestTimeout] });
+        var cluster = await NodeCluster.StartAsync(new() { Nodes = nodes });
         shell.Select(cluster.Nodes[0].Address);
         return cluster;
     }

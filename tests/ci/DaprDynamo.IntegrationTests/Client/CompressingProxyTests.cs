@@ -35,7 +35,7 @@ public sealed class CompressingProxyTests(RunningStore store) : IClassFixture<Ru
         var decompressing = new SocketsHttpHandler { AutomaticDecompression = DecompressionMethods.GZip };
         using var http = new HttpClient(
             scenario.EndsWith("0.2.0", StringComparison.Ordinal) ? new OldBodies(decompressing) : decompressing);
-        var client = new DaprDynamoClient(http, new() { BaseAddress = address, UpdateMode = UpdateMode.Atomic });
+        var client = new DaprDynamoClient(http, LongTimeouts.Client with { BaseAddress = address, UpdateMode = UpdateMode.Atomic });
 
         await AssertUpdatesWorkAsync(client);
         await AssertLongPollWorksAsync(client);

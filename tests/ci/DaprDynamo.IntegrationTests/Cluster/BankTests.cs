@@ -21,7 +21,7 @@ public sealed partial class BankTests(ITestOutputHelper output)
 
     private async Task RunAsync(int nodeCount, int faultCount)
     {
-        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions { Nodes = nodeCount });
+        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions { Nodes = nodeCount, UsesProductTimeouts = true });
         List<string> nodes = [.. cluster.Nodes.Select(static node => node.Address.GetLeftPart(UriPartial.Authority))];
         var client = new DaprDynamoClient(cluster.Http, new DaprDynamoClientOptions { Nodes = nodes, TimeoutMs = 60_000 });
         var load = new BankLoad(client, output);

@@ -24,6 +24,8 @@ public sealed class ChaosTests(ITestOutputHelper output)
         {
             Nodes = 5,
             Storage = "sqlite",
+            // Hedges and timeouts make writes race with the kills in more ways.
+            UsesProductTimeouts = true,
             MoreArguments = ["--Dynamo:ExchangeIntervalMs=3000"],
         });
         try

@@ -25,8 +25,7 @@ public sealed class ClientFailoverTests(FiveNodes nodes, ITestOutputHelper outpu
     public async Task Requests_that_are_safe_to_retry_succeed_while_nodes_fail()
     {
         using var http = new HttpClient(new SocketsHttpHandler { ConnectTimeout = TestTimeout.Max });
-        var client = new DaprDynamoClient(
-            http, new DaprDynamoClientOptions { Nodes = [AddressOf(0), AddressOf(1)], TimeoutMs = (int)TestTimeout.Max.TotalMilliseconds });
+        var client = new DaprDynamoClient(http, LongTimeouts.Client with { Nodes = [AddressOf(0), AddressOf(1)] });
         var created = await Task.WhenAll(
             NewKeys(Clients).Select(async key => (Key: key, (await client.CreateAsync(key, 0)).Current.Clock)));
         using var stop = new CancellationTokenSource();

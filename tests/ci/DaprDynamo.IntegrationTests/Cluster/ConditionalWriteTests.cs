@@ -94,7 +94,7 @@ public sealed class ConditionalWriteTests(FiveNodes nodes, ITestOutputHelper out
                 .. Nodes.Cluster.Nodes.Select(static node => node.Address.GetLeftPart(UriPartial.Authority))
                     .OrderBy(_ => random.Next()),
             ],
-            TimeoutMs = (int)TestTimeout.Max.TotalMilliseconds,
+            TimeoutMs = LongTimeouts.ClientTimeoutMs,
         });
         while (!stop.IsCancellationRequested)
         {

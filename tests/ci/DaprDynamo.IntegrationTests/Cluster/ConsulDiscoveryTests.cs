@@ -42,11 +42,7 @@ public sealed class ConsulDiscoveryTests
             () => cluster.Output(40));
     }
 
-    private static Task<NodeCluster> StartAsync(ConsulProcess consul) => NodeCluster.StartAsync(new NodeClusterOptions
-    {
-        Consul = consul,
-        MoreArguments = [NodeClusterOptions.LongHeartbeatTimeout, NodeClusterOptions.LongRequestTimeout],
-    });
+    private static Task<NodeCluster> StartAsync(ConsulProcess consul) => NodeCluster.StartAsync(new() { Consul = consul });
 
     private static async Task<List<string?>> ChecksOfAsync(ConsulProcess consul, string service)
     {

@@ -8,7 +8,7 @@ namespace DaprDynamo.IntegrationTests.Cluster;
 /// <summary>
 /// A shared cluster of five node processes on SQLite, which tests kill and restart. Each test starts with all five running.
 /// </summary>
-public sealed class FiveNodes : IAsyncLifetime
+public class FiveNodes : IAsyncLifetime
 {
     /// <summary>The name of the xUnit collection whose tests share the cluster and run sequentially.</summary>
     public const string Name = "five durable nodes";
@@ -25,6 +25,9 @@ public sealed class FiveNodes : IAsyncLifetime
 
     /// <summary>The nodes that are currently running.</summary>
     public IReadOnlyList<NodeProcess> Running => [.. Cluster.Nodes.Where(node => node.IsRunning)];
+
+    /// <summary>Whether the nodes have the product's hedge delays. They still do not suspect a node that is only slow.</summary>
+    protected virtual bool HedgesRequests => false;
 
     /// <summary>Returns a client for a node's key API.</summary>
     public KeyApi ApiOf(NodeProcess node)
@@ -83,9 +86,8 @@ public sealed class FiveNodes : IAsyncLifetime
                 Nodes = 5,
                 Storage = "sqlite",
                 ThroughDapr = IsDapr,
-                // Use long timeouts, so that a slow node is not suspected of being down. A killed node is detected immediately anyway,
-                // because it refuses connections.
-                MoreArguments = [NodeClusterOptions.LongRequestTimeout, NodeClusterOptions.LongHeartbeatTimeout],
+                UsesProductTimeouts = HedgesRequests,
+                MoreArguments = HedgesRequests ? [NodeClusterOptions.LongRequestTimeout, NodeClusterOptions.LongHeartbeatTimeout] : [],
             });
         }
     }

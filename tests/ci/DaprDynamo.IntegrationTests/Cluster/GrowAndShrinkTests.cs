@@ -27,16 +27,11 @@ public sealed class GrowAndShrinkTests(ITestOutputHelper output)
         await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions
         {
             ThroughDapr = isDapr,
-            // Use long request and hedging timeouts in an ordinary run, which shares the CPU with other tests. A measurement run keeps the
-            // defaults, so that a stall counts as a failure. The heartbeat timeout is always long: writes for a briefly suspected node go
-            // to fallbacks, where a read may legitimately miss them. DownAfterSeconds keeps the join from being aborted while the killed
-            // joining node restarts.
-            MoreArguments =
-            [
-                .. MeasuredKeyCount is null ? [NodeClusterOptions.LongRequestTimeout, NodeClusterOptions.LongHedgeDelay] : (string[])[],
-                NodeClusterOptions.LongHeartbeatTimeout,
-                "--Dynamo:DownAfterSeconds=300",
-            ],
+            // A measurement run keeps the product's timeouts, so that a stall counts as a failure. The heartbeat timeout is always long:
+            // writes for a briefly suspected node go to fallbacks, where a read may legitimately miss them. DownAfterSeconds keeps the join
+            // from being aborted while the killed joining node restarts.
+            UsesProductTimeouts = MeasuredKeyCount is not null,
+            MoreArguments = [NodeClusterOptions.LongHeartbeatTimeout, "--Dynamo:DownAfterSeconds=300"],
         });
         var load = new SteadyLoad(
             node => new KeyApi(cluster.Http, node.Address),

@@ -35,7 +35,7 @@ public sealed class LockContentionTests(ITestOutputHelper output)
     [Fact]
     public async Task No_two_clients_hold_an_uncancelled_lease_while_nodes_fail()
     {
-        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions { Nodes = 3 });
+        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions { UsesProductTimeouts = true });
         using var stop = new CancellationTokenSource();
         _contending = Task.WhenAll(Enumerable.Range(0, Clients).Select(number => ContendAsync(cluster, number, stop.Token)));
         try

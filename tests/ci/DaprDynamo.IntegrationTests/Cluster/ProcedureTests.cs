@@ -12,9 +12,7 @@ public sealed class ProcedureTests(ITestOutputHelper output)
 {
     private const int KeyCount = 1_000;
 
-    // Use long request and hedging timeouts, so that a replica that is slow on a busy machine is not mistaken for a fault of the procedure.
-    private static readonly NodeClusterOptions ThreeNodes =
-        new() { MoreArguments = [NodeClusterOptions.LongRequestTimeout, NodeClusterOptions.LongHedgeDelay] };
+    private static readonly NodeClusterOptions ThreeNodes = new();
 
     [Theory]
     [InlineData("Restart a node", false)]

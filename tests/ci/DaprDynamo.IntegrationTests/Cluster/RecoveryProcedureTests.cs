@@ -10,9 +10,6 @@ namespace DaprDynamo.IntegrationTests.Cluster;
 [Trait("Check", "Release")]
 public sealed class RecoveryProcedureTests
 {
-    private static readonly NodeClusterOptions Options =
-        new() { MoreArguments = [NodeClusterOptions.LongRequestTimeout, NodeClusterOptions.LongHedgeDelay] };
-
     private readonly DocumentedProcedure _procedure = new("Recover from the loss of a majority");
 
     [Theory]
@@ -22,7 +19,7 @@ public sealed class RecoveryProcedureTests
     [InlineData(5, true)]
     public async Task Documented_recovery_keeps_every_surviving_key_and_returns_to_three_copies(int nodes, bool areSurvivorsRestored)
     {
-        await using var cluster = await NodeCluster.StartAsync(Options with { Nodes = nodes });
+        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions { Nodes = nodes });
         var survivors = cluster.Nodes.Take(nodes / 2).ToList();
         var lost = cluster.Nodes.Except(survivors).ToList();
         var keys = await WriteKeysStoredOnAsync(cluster, survivors);
@@ -55,7 +52,7 @@ public sealed class RecoveryProcedureTests
     [Fact]
     public async Task Waiting_replacement_is_cancelled_and_returning_members_are_reported()
     {
-        await using var cluster = await NodeCluster.StartAsync(Options);
+        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions());
         var survivor = cluster.Nodes[0];
         var lost = cluster.Nodes.Skip(1).ToList();
         await Task.WhenAll(lost.Select(node => node.KillAsync()));

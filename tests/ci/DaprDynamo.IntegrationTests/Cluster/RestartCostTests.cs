@@ -18,8 +18,7 @@ public sealed class RestartCostTests
     public async Task Restart_and_repair_do_not_read_the_stored_values()
     {
         Needs.Linux("it reads the I/O counters of a process");
-        await using var cluster = await NodeCluster.StartAsync(
-            new() { MoreArguments = [NodeClusterOptions.LongRequestTimeout, "--Dynamo:Partitions=16"] });
+        await using var cluster = await NodeCluster.StartAsync(new() { MoreArguments = ["--Dynamo:Partitions=16"] });
         var whileEmpty = await MeasureRestartAsync(cluster, "first/");
 
         await CreateAsync(cluster, "large/", StoredMiB * ValuesPerMiB, new string('v', (1 << 20) / ValuesPerMiB), quorum: 3);

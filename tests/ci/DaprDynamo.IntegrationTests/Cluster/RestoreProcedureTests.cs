@@ -13,8 +13,7 @@ public sealed class RestoreProcedureTests
     [InlineData(3, 404)]
     public async Task Documented_restore_keeps_every_write_that_a_directory_holds(int restoredCount, int statusOfLaterKey)
     {
-        await using var cluster = await NodeCluster.StartAsync(
-            new NodeClusterOptions { MoreArguments = [NodeClusterOptions.LongRequestTimeout] });
+        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions());
         var api = new KeyApi(cluster.Http, cluster.Nodes[0].Address);
         await StopAndCopyAsync(cluster.Nodes[2]);
         Assert.Equal(201, (await api.PostAsync("earlier", "1")).Status);

@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.Cluster;
 
-/// <summary>Tests the data that nodes serve after a crash, a pause or the loss of a disk.</summary>
+/// <summary>Tests the data that nodes serve after a crash or the loss of a disk.</summary>
 [Collection(FiveNodes.Name)]
 public sealed class ReturningNodeTests(FiveNodes nodes, ITestOutputHelper output) : ClusterTest(nodes, output)
 {
@@ -44,38 +44,6 @@ public sealed class ReturningNodeTests(FiveNodes nodes, ITestOutputHelper output
         {
             await ForEachKeyAsync(deleted, async (key, _) => (await Nodes.ApiOf(node).GetAsync(key)).ShouldBeProblem(404));
         }
-    }
-
-    [Fact]
-    public async Task Frozen_node_blocks_no_other_node_and_serves_missed_writes_after_resuming()
-    {
-        var keys = NewKeys(20);
-        var clocks = await CreateAllAsync(keys);
-        var frozen = Nodes.Cluster.Nodes[3];
-        var others = Nodes.Running.Where(node => node != frozen).ToList();
-
-        frozen.Freeze();
-        try
-        {
-            foreach (var node in others)
-            {
-                await ForEachKeyAsync(keys, async (key, number) => (await Nodes.ApiOf(node).GetAsync(key)).ShouldHaveValues($"{number}"));
-            }
-
-            // Write through a replica of the key, which coordinates the write itself. Another node might forward it to the frozen node.
-            await ForEachKeyAsync(keys, async (key, number) =>
-            {
-                var primaries = await Nodes.PrimariesAsync(key);
-                var coordinator = others.First(node => primaries.Contains(node.Id));
-                return (await Nodes.ApiOf(coordinator).PutAsync(key, "\"missed\"", clocks[number])).ShouldBeJson(200);
-            });
-        }
-        finally
-        {
-            frozen.Thaw();
-        }
-
-        await ForEachKeyAsync(keys, async (key, _) => (await Nodes.ApiOf(frozen).GetAsync(key)).ShouldHaveValues("\"missed\""));
     }
 
     [Fact]

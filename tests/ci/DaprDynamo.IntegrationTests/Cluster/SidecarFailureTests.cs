@@ -35,6 +35,7 @@ public sealed class SidecarFailureTests(ITestOutputHelper output)
                 ["APP_API_TOKEN"] = "shown by sidecars",
                 ["DAPR_API_TOKEN"] = "shown to sidecars",
             },
+            UsesProductTimeouts = true,
             MoreArguments = [NodeClusterOptions.LongRequestTimeout, "--Dynamo:ClusterToken=shared by the nodes"],
             AdminToken = "shared by the nodes",
         });

@@ -46,13 +46,9 @@ public sealed partial class TokenRotationTests : IDisposable
         await using var cluster = await NodeCluster.StartAsync(new()
         {
             AdminToken = Old("Dynamo__ClusterToken"),
-            MoreArguments =
-            [
-                $"--Dynamo:SecretsPath={_secrets.Path}", NodeClusterOptions.LongRequestTimeout, NodeClusterOptions.LongHeartbeatTimeout,
-            ],
+            MoreArguments = [$"--Dynamo:SecretsPath={_secrets.Path}"],
         });
-        await using var portal = await PortalProcess.StartAsync(
-            cluster.Http, cluster.Nodes, $"--Portal:SecretsPath={_secrets.Path}", "--Portal:NodeTimeoutMs=60000");
+        await using var portal = await PortalProcess.StartAsync(cluster.Http, cluster.Nodes, $"--Portal:SecretsPath={_secrets.Path}");
         await Poll.ForValueAsync(
             () => cluster.Http.GetAsync(new Uri(portal.Address, "/healthz/ready")), ready => ready.IsSuccessStatusCode, "No portal.");
         await using var stateStore = await StateStoreProcess.StartAsync(_sockets.Path);

@@ -32,7 +32,7 @@ public sealed class BackupJobTests(SeaweedServer s3) : IClassFixture<SeaweedServ
             ["Dynamo:ApiToken"] = apiToken,
             ["Dynamo:ClusterToken"] = nodeSettings["Dynamo__ClusterToken"],
         });
-        var options = new DaprDynamoClientOptions { BaseAddress = node.Address, BearerToken = apiToken, TimeoutMs = 120_000 };
+        var options = LongTimeouts.Client with { BaseAddress = node.Address, BearerToken = apiToken };
         await new DaprDynamoClient(node.Http, options).CreateAsync("cart", 7);
         using var volume = new TempFolder();
         var environment = pod.Environment;

@@ -26,11 +26,13 @@ public sealed class ErrorCountUnderFaultsTests(ITestOutputHelper output)
             // A store in memory is full at half of the heap limit.
             Storage = "memory",
             ApiTokenVariables = new Dictionary<string, string>(StringComparer.Ordinal) { ["DOTNET_GCHeapHardLimit"] = "0xC000000" },
+            UsesProductTimeouts = true,
             MoreArguments = ["--Dynamo:RequestTimeoutMs=1500"],
         });
         var (first, second, third) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
         await using var portal = await TestPortal.StartAsync(
-            [$"--Portal:Nodes:0={first.Address}", "--Portal:NodeTimeoutMs=2000", "--Portal:ProxyTimeoutMs=4000"]);
+            [$"--Portal:Nodes:0={first.Address}", "--Portal:NodeTimeoutMs=2000", "--Portal:ProxyTimeoutMs=4000"],
+            usesProductTimeouts: true);
         await ErrorLedger.WaitUntilPolledAsync(portal, nodeCount: 3);
         using var ledger = new ErrorLedger();
         Uri[] servers = isThroughPortal ? [portal.Address] : [.. cluster.Nodes.Select(node => node.Address)];

@@ -34,9 +34,9 @@ public sealed class RestartUnderLoadTests(ITestOutputHelper output)
     public async Task Guided_restart_of_five_nodes_fails_no_request_of_the_typed_client(bool isKilled)
     {
         Needs.Unix("it stops the nodes with SIGTERM");
-        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions { Nodes = NodeCount });
+        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions { Nodes = NodeCount, UsesProductTimeouts = true });
         var seed = cluster.Nodes[0].Address.GetLeftPart(UriPartial.Authority);
-        await using var portal = await TestPortal.StartAsync([$"--Portal:Nodes:0={seed}"]);
+        await using var portal = await TestPortal.StartAsync([$"--Portal:Nodes:0={seed}"], usesProductTimeouts: true);
         var guide = portal.Host.Services.GetRequiredService<RestartGuide>();
         var live = portal.Host.Services.GetRequiredService<LiveCluster>();
         await Poll.UntilAsync(() => live.Current.ReachableNodes.Count() == NodeCount, () => portal.Output(20));

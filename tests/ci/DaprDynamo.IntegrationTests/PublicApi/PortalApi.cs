@@ -27,8 +27,7 @@ public sealed class PortalApi : IApiUnderTest, IAsyncLifetime
     public async Task InitializeAsync()
     {
         _cluster = await TestCluster.StartAsync(5);
-        _portal = await TestPortal.StartAsync(
-            [$"--Portal:Nodes:0=node-1={_cluster[1].Address}", "--Portal:NodeTimeoutMs=60000", "--Portal:ProxyTimeoutMs=150000"]);
+        _portal = await TestPortal.StartAsync([$"--Portal:Nodes:0=node-1={_cluster[1].Address}"]);
         await _portal.WaitUntilReadyAsync();
     }
 

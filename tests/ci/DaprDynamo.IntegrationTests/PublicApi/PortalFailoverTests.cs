@@ -98,7 +98,6 @@ public sealed class PortalFailoverTests(ITestOutputHelper output)
         Nodes = nodes,
         Storage = "memory",
         ThroughDapr = throughDapr,
-        MoreArguments = [NodeClusterOptions.LongRequestTimeout],
     });
 
     /// <summary>

@@ -41,9 +41,8 @@ public sealed class PortalSurfaceTests(PortalApi target, ITestOutputHelper outpu
             var key = NewKey();
             var created = (await Api.PostAsync(key, "1")).ShouldBeJson(201);
 
-            // A read is coordinated by the node that receives it, so it shows where the portal sent it. Use a long poll, which returns
-            // an existing value immediately, because the portal hedges an ordinary read to another node if the first one is slow.
-            var read = (await Api.GetAsync(key, "?wait=50")).ShouldHaveValues("1");
+            // A read is coordinated by the node that receives it, so it shows where the portal sent it.
+            var read = (await Api.GetAsync(key)).ShouldHaveValues("1");
             Assert.All([created, read], response => Assert.Equal(PrimaryOf(ring!, key), response.Headers["X-Dynamo-Coordinator"]));
         }
     }

@@ -166,7 +166,8 @@ public sealed class DaprCrashTests(DaprStateFixture dapr, ITestOutputHelper outp
     {
         const string AppId = StateSidecar.AppId;
         var client = new DaprDynamoClient(
-            dapr.Cluster.Http, new() { BaseAddress = dapr.Cluster.Nodes[1].Address, BearerToken = DaprStateFixture.Token });
+            dapr.Cluster.Http,
+            LongTimeouts.Client with { BaseAddress = dapr.Cluster.Nodes[1].Address, BearerToken = DaprStateFixture.Token });
         return await client.ListAsync($"{AppId}||dapr.internal.default.{AppId}.workflow||{id}||").CountAsync();
     }
 

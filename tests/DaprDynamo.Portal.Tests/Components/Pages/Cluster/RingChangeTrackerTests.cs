@@ -28,7 +28,8 @@ public sealed class RingChangeTrackerTests : IDisposable
     {
         _audit = new AuditLog(new PortalOptions { DataDirectory = _folder.Path }, TimeProvider.System, NullLogger<AuditLog>.Instance);
         _cluster.Update(_ => TestSnapshots.Of(3));
-        _tracker = new RingChangeTracker(_audit, _cluster, new DaprDynamoAdminClient(_nodes), TimeProvider.System);
+        _tracker = new RingChangeTracker(
+            _audit, _cluster, new DaprDynamoAdminClient(_nodes, timeout: TestTimeout.Max), TimeProvider.System);
     }
 
     [Fact]

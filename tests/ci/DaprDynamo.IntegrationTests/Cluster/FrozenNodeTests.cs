@@ -1,0 +1,47 @@
+using DaprDynamo.HostTests.PublicApi;
+using Xunit;
+using Xunit.Abstractions;
+
+namespace DaprDynamo.IntegrationTests.Cluster;
+
+/// <summary>Tests that hedged requests get around a paused node before any node suspects it.</summary>
+public sealed class FrozenNodeTests(FrozenNodeTests.HedgingNodes nodes, ITestOutputHelper output)
+    : ClusterTest(nodes, output), IClassFixture<FrozenNodeTests.HedgingNodes>
+{
+    [Fact]
+    public async Task Frozen_node_blocks_no_other_node_and_serves_missed_writes_after_resuming()
+    {
+        var keys = NewKeys(20);
+        var clocks = await CreateAllAsync(keys);
+        var frozen = Nodes.Cluster.Nodes[3];
+        var others = Nodes.Running.Where(node => node != frozen).ToList();
+
+        frozen.Freeze();
+        try
+        {
+            foreach (var node in others)
+            {
+                await ForEachKeyAsync(keys, async (key, number) => (await Nodes.ApiOf(node).GetAsync(key)).ShouldHaveValues($"{number}"));
+            }
+
+            // Write through a replica of the key, which coordinates the write itself. Another node might forward it to the frozen node.
+            await ForEachKeyAsync(keys, async (key, number) =>
+            {
+                var primaries = await Nodes.PrimariesAsync(key);
+                var coordinator = others.First(node => primaries.Contains(node.Id));
+                return (await Nodes.ApiOf(coordinator).PutAsync(key, "\"missed\"", clocks[number])).ShouldBeJson(200);
+            });
+        }
+        finally
+        {
+            frozen.Thaw();
+        }
+
+        await ForEachKeyAsync(keys, async (key, _) => (await Nodes.ApiOf(frozen).GetAsync(key)).ShouldHaveValues("\"missed\""));
+    }
+
+    public sealed class HedgingNodes : FiveNodes
+    {
+        protected override bool HedgesRequests => true;
+    }
+}
