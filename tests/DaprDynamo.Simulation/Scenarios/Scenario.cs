@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Rebalancing;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Ring;
@@ -197,6 +198,10 @@ internal sealed class Scenario : IDisposable
     /// <summary>Asks a node to start the removal of a member.</summary>
     internal RingChangeResult Remove(SimulatedNode at, string nodeId, bool isForced = false) =>
         Invoke(at, node => node.Engine!.Admin.RemoveAsync(nodeId, isForced));
+
+    /// <summary>Sends a node a request with the current ring epoch, as a peer would, and waits for the response.</summary>
+    internal PeerResponse Send(SimulatedNode to, PeerRequest request) => Invoke(to, node =>
+        node.Engine!.HandleAsync(request with { RingEpoch = Cluster.View.RingEpoch }, Deadline.Never, CancellationToken.None));
 
     /// <summary>Runs a function inside a node's process, and waits for its result.</summary>
     internal T Invoke<T>(SimulatedNode at, Func<SimulatedNode, Task<T>> ask)

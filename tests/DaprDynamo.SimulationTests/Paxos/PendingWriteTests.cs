@@ -257,16 +257,13 @@ public sealed class PendingWriteTests
         scenario.RunUntil(() => scenario.Cluster.Nodes.All(node => Scenario.StoredAt(node).IsEmpty), "the tombstone is reaped");
         scenario.Run(TimeSpan.FromSeconds(30));
         var proposal = ProposalOf(new Ballot(1_000, 1), "value");
-        var clock = Assert.IsType<Pong>(Send(Ping.Instance)).Clock;
+        var clock = Assert.IsType<Pong>(scenario.Send(peer, Ping.Instance)).Clock;
         var accept = new AcceptRequest(Scenario.SomeKey, proposal, ProposalBasis.Of(DottedVersionVectorSet.Empty), clock);
-        Assert.False(Assert.IsType<AcceptorResponse>(Send(accept)).IsGranted);
+        Assert.False(Assert.IsType<AcceptorResponse>(scenario.Send(peer, accept)).IsGranted);
 
         scenario.Run(TimeSpan.FromSeconds(15));
 
-        Assert.False(Send(accept) is AcceptorResponse { IsGranted: true });
-
-        PeerResponse Send(PeerRequest request) => scenario.Invoke(peer, node => node.Engine!.HandleAsync(
-            request with { RingEpoch = scenario.Cluster.View.RingEpoch }, Deadline.Never, CancellationToken.None));
+        Assert.False(scenario.Send(peer, accept) is AcceptorResponse { IsGranted: true });
     }
 
     private static OperationResult Overwrite(Scenario scenario, int? quorum = null) => scenario.Execute(

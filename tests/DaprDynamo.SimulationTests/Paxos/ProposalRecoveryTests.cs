@@ -1,6 +1,5 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
-using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Nodes;
@@ -81,8 +80,8 @@ public sealed class ProposalRecoveryTests : IDisposable
         var ballot = new Ballot(1, 1);
         var proposal = ProposalOf(ballot, "value");
         SendPrepare(_scenario, Second, ballot);
-        var clock = Assert.IsType<Pong>(SendToSecond(Ping.Instance)).Clock;
-        var accepted = SendToSecond(new AcceptRequest(Scenario.SomeKey, proposal, Basis: null, ReceiverClockReading: clock));
+        var clock = Assert.IsType<Pong>(_scenario.Send(Second, Ping.Instance)).Clock;
+        var accepted = _scenario.Send(Second, new AcceptRequest(Scenario.SomeKey, proposal, Basis: null, ReceiverClockReading: clock));
         Assert.True(Assert.IsType<AcceptorResponse>(accepted).IsGranted);
 
         // Commit directly on the disk. The node is then in the same state as after an accept that completes later than its commit.
@@ -91,7 +90,4 @@ public sealed class ProposalRecoveryTests : IDisposable
 
         Assert.Equal(ballot, RegisterAt(Second, Scenario.SomeKey)!.PromisedBallot);
     }
-
-    private PeerResponse SendToSecond(PeerRequest request) => _scenario.Invoke(Second, node =>
-        node.Engine!.HandleAsync(request with { RingEpoch = _scenario.Cluster.View.RingEpoch }, Deadline.Never, CancellationToken.None));
 }

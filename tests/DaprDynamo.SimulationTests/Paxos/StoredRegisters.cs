@@ -1,7 +1,6 @@
 using System.Text;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
-using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -48,9 +47,7 @@ internal static class StoredRegisters
 
     /// <summary>Sends a node a prepare request for <see cref="Scenario.SomeKey"/>, as a proposer would.</summary>
     internal static PeerResponse SendPrepare(Scenario scenario, SimulatedNode node, Ballot ballot) =>
-        scenario.Invoke(node, target => target.Engine!.HandleAsync(
-            new PrepareRequest(Scenario.SomeKey, ballot) { RingEpoch = scenario.Cluster.View.RingEpoch }, Deadline.Never,
-            CancellationToken.None));
+        scenario.Send(node, new PrepareRequest(Scenario.SomeKey, ballot));
 
     /// <summary>Runs a linearizable write.</summary>
     internal static OperationResult WriteLinearizable(Scenario scenario, SimulatedNode at, Key key, string value, Condition condition) =>
