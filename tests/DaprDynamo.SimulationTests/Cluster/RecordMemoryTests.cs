@@ -51,7 +51,7 @@ public class RecordMemoryTests
     public async Task Memory_use_of_concurrent_batches_is_bounded(string kind, int nodes)
     {
         var meter = new LoadedRecordMeter();
-        await using var cluster = await StartAsync(nodes, meter);
+        await using var cluster = await StartQuietAsync(nodes, _ => meter);
         var (operations, expected) = CreateTestCase(kind);
 
         meter.Pause();
@@ -73,7 +73,7 @@ public class RecordMemoryTests
     public async Task Memory_use_of_concurrent_single_operations_is_bounded(string kind, int nodes)
     {
         var meter = new LoadedRecordMeter();
-        await using var cluster = await StartAsync(nodes, meter);
+        await using var cluster = await StartQuietAsync(nodes, _ => meter);
         var (operations, expected) = CreateTestCase(kind);
         var deadline = Deadline.After(TestTimeout.Max, TimeProvider.System);
 
@@ -167,7 +167,7 @@ public class RecordMemoryTests
     public async Task Replica_that_lags_behind_the_quorum_loads_only_what_its_budget_allows(string kind)
     {
         var lagging = new LoadedRecordMeter();
-        await using var cluster = await StartAsync(nodes: 3, nodeId => nodeId == "node-3" ? lagging : new LoadedRecordMeter());
+        await using var cluster = await StartQuietAsync(nodes: 3, nodeId => nodeId == "node-3" ? lagging : new LoadedRecordMeter());
         var view = cluster["node-1"].Membership.Current;
         var operations = CreateTestCase(kind).Operations.Where(write => view.PreferenceListOf(write.Key).ReplicaIds[0] != "node-3");
 
@@ -256,21 +256,35 @@ public class RecordMemoryTests
 
     private static KeyOperation[] ForEachKey(Func<Key, KeyOperation> operation) => [.. Keys.Select(operation)];
 
-    private static Task<LinkedCluster> StartAsync(int nodes, LoadedRecordMeter meter) => StartAsync(nodes, _ => meter);
-
-    private static async Task<LinkedCluster> StartAsync(int nodes, Func<string, LoadedRecordMeter> meterOf)
+    private static async Task<LinkedCluster> StartAsync(int nodes, LoadedRecordMeter meter)
     {
-        var cluster = await LinkedCluster.StartAsync(
-            nodes, nodeId => meterOf(nodeId).Wrap(new MemoryRecordStore(new PartitionSpace(16))), Options);
-        var engines = cluster.Stores.Keys.Select(nodeId => cluster[nodeId]).ToList();
+        var cluster = await StartEmptyAsync(nodes, _ => meter);
+        await CreateLargeValuesAsync(cluster);
+        return cluster;
+    }
 
-        // The meter cannot tell a test's requests from repairs, so let the first anti-entropy exchanges and the read repairs end.
-        await Poll.UntilAsync(
-            () => engines.TrueForAll(node => node.Admin.LatestExchanges.Count == nodes - 1), () => "The first exchanges did not end.");
+    private static Task<LinkedCluster> StartEmptyAsync(int nodes, Func<string, LoadedRecordMeter> meterOf) =>
+        LinkedCluster.StartAsync(nodes, nodeId => meterOf(nodeId).Wrap(new MemoryRecordStore(new PartitionSpace(16))), Options);
+
+    private static async Task CreateLargeValuesAsync(LinkedCluster cluster)
+    {
         var large = new byte[ValueSizeBytes];
         var created = await ExecuteAsync(cluster, ForEachKey(key => WriteKey.Create(key, quorum: 3, large)), TestTimeout.Max);
         Assert.All(created, result => Assert.Equal(OperationStatus.Created, result.Status));
-        await Task.WhenAll(engines.Select(node => node.WhenIdleAsync())).WithTimeoutAsync();
+        await Task.WhenAll(cluster.Stores.Keys.Select(nodeId => cluster[nodeId].WhenIdleAsync())).WithTimeoutAsync();
+    }
+
+    /// <summary>
+    /// Starts a cluster for a test of the meter's peak. The meter cannot distinguish a test's requests from repairs, so the first
+    /// anti-entropy exchanges must end before there are values to compare.
+    /// </summary>
+    private static async Task<LinkedCluster> StartQuietAsync(int nodes, Func<string, LoadedRecordMeter> meterOf)
+    {
+        var cluster = await StartEmptyAsync(nodes, meterOf);
+        await Poll.UntilAsync(
+            () => cluster.Stores.Keys.All(nodeId => cluster[nodeId].Admin.LatestExchanges.Count == nodes - 1),
+            () => "The first exchanges did not end.");
+        await CreateLargeValuesAsync(cluster);
         return cluster;
     }
 
