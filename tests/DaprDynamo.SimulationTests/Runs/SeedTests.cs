@@ -10,6 +10,7 @@ namespace DaprDynamo.SimulationTests.Runs;
 /// nightly</c>.
 /// </summary>
 [Collection(ManySeedsCollection.Name)]
+[Trait("Load", "ManySeeds")]
 public class SeedTests
 {
     private const int Seeds = 60;

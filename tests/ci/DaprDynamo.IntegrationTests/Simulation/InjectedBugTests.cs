@@ -6,6 +6,10 @@ using Xunit.Abstractions;
 namespace DaprDynamo.IntegrationTests.Simulation;
 
 /// <summary>Proves that the checkers work, by injecting bugs that they must detect.</summary>
+/// <remarks>The searches are CPU-bound, so they run after the tests that wait in real time, which they would starve.</remarks>
+[Collection(nameof(InjectedBugTests))]
+[CollectionDefinition(nameof(InjectedBugTests), DisableParallelization = true)]
+[Trait("Load", "ManySeeds")]
 public class InjectedBugTests(ITestOutputHelper output)
 {
     // Where to start the searches that are long from seed 1: at the seed that last revealed the bug, which the test prints. An outdated
@@ -43,7 +47,7 @@ public class InjectedBugTests(ITestOutputHelper output)
     public void Injected_bug_is_caught_by_its_checker(string mistake)
     {
         var hunt = BugSearch.All.Single(hunt => hunt.Bug.ToString() == mistake);
-        // One thread leaves processor time for the other tests of this project, which run in real time.
+        // With one thread, the search finds the same seed in every run.
         var caught = hunt.FindRevealingSeed(FirstSeeds.GetValueOrDefault(hunt.Bug, 1), threads: 1);
         Assert.True(caught is not null, $"{mistake} went unnoticed for {BugSearch.MaxSeeds} seeds.");
 
