@@ -83,6 +83,7 @@ internal sealed class DiskMonitor(NodeContext node, IRecordStore store, PeerStat
             return;
         }
 
+        node.Disk.RecordProbe(node.Time.GetElapsedTime(_probedAt));
         if (mayHaveRecovered)
         {
             node.Disk.ClearFailure(failure!);

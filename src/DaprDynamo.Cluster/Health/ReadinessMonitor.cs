@@ -47,6 +47,7 @@ internal sealed class ReadinessMonitor(
     {
         SuspectIds = [.. node.Members.Current.MemberIds.Where(detector.IsSuspect)],
         RingChangeWaitReason = ringChanges.WaitReason,
+        IsDiskSlow = node.Disk.IsSlow,
     };
 
     /// <summary>

@@ -20,6 +20,9 @@ public sealed record NodeHealth(DiskState Disk, bool IsReady, bool IsCatchingUp,
     /// <summary>What the node's join or other ring change is waiting for; null if it is not waiting.</summary>
     public string? RingChangeWaitReason { get; init; }
 
+    /// <summary>Whether the disk is so slow that other replicas should propose for the node's keys.</summary>
+    public bool IsDiskSlow { get; init; }
+
     /// <summary>Whether the disk is stalled or failing, so that other replicas should coordinate the node's keys.</summary>
     public bool IsDiskFaulty => Disk is DiskState.Stalled or DiskState.Failing;
 }

@@ -168,6 +168,7 @@ public abstract record PeerResponse
     {
         SuspectIds = f.List(6, m?.SuspectIds, CoreTypeCodecs.Text),
         RingChangeWaitReason = f.OptionalText(12, m?.RingChangeWaitReason),
+        IsDiskSlow = f.Flag(13, m?.IsDiskSlow),
     };
 
     private static PartitionLeaves PartitionLeavesFields(ref FieldCodec f, PartitionLeaves m) =>

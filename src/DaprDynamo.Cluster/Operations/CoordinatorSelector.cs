@@ -11,31 +11,42 @@ internal sealed class CoordinatorSelector(NodeContext node, FailureDetector dete
 {
     private readonly FullDiskTracker _fullDisks = new(node.Time);
 
+    private enum DiskCondition
+    {
+        Good,
+        Slow,
+        Full,
+        Faulty,
+    }
+
     internal void OnStoreFull(string nodeId) => _fullDisks.Add(nodeId);
 
     internal bool IsReachable(string nodeId) => !detector.IsSuspect(nodeId);
 
-    private bool HasFaultyDisk(string nodeId) => nodeId == node.SelfId
-        ? node.Disk.IsFaulty
-        : statuses.HealthOf(nodeId) is { IsDiskFaulty: true };
-
-    private bool HasFullDisk(string nodeId) => nodeId == node.SelfId
-        ? node.Disk.State == DiskState.Full
-        : _fullDisks.Contains(nodeId) || statuses.HealthOf(nodeId) is { Disk: DiskState.Full };
-
     /// <summary>
-    /// Returns the key's reachable replicas in the order in which they are asked to act as Paxos proposer: in ring order, but those with a
-    /// full disk later, and those with a faulty one last. A failover could not replace this order, because only the proposer that has
-    /// begun a transaction can decide it.
+    /// Returns the key's reachable replicas in the order in which they are asked to act as Paxos proposer: by the condition of their disks,
+    /// and then in ring order. A failover could not replace this, because only the proposer that has begun a transaction can decide it.
+    /// Each replica's own report counts, rather than this node's measurements, so that all nodes choose the same proposer.
     /// </summary>
     internal IEnumerable<string> RankProposers(RunningOperation operation)
     {
         var replicaIds = operation.PreferenceList.ReplicaIds;
         var reachable = replicaIds.Where(IsReachable);
-        return replicaIds.Any(IsUnwritable) ? reachable.OrderBy(HasFaultyDisk).ThenBy(HasFullDisk) : reachable;
+        return replicaIds.All(nodeId => ConditionOf(nodeId) == DiskCondition.Good) ? reachable : reachable.OrderBy(ConditionOf);
     }
 
-    private bool IsUnwritable(string nodeId) => HasFaultyDisk(nodeId) || HasFullDisk(nodeId);
+    private DiskCondition ConditionOf(string nodeId)
+    {
+        var (state, isSlow) = nodeId == node.SelfId ? (node.Disk.State, node.Disk.IsSlow) : ReportOf(statuses.HealthOf(nodeId));
+        return state switch
+        {
+            DiskState.Stalled or DiskState.Failing => DiskCondition.Faulty,
+            _ when state == DiskState.Full || _fullDisks.Contains(nodeId) => DiskCondition.Full,
+            _ => isSlow ? DiskCondition.Slow : DiskCondition.Good,
+        };
+
+        static (DiskState, bool) ReportOf(NodeHealth? health) => (health?.Disk ?? DiskState.Healthy, health?.IsDiskSlow == true);
+    }
 
     internal bool ShouldCoordinateWrite(RunningOperation operation) =>
         operation.PreferenceList.ReplicaIds.Contains(node.SelfId) && !node.Disk.IsFaulty && !HasSlowLocalDisk(operation);
@@ -66,7 +77,7 @@ internal sealed class CoordinatorSelector(NodeContext node, FailureDetector dete
 
     private int RankOf(string nodeId)
     {
-        if (IsUnwritable(nodeId))
+        if (ConditionOf(nodeId) >= DiskCondition.Full)
         {
             return 2;
         }

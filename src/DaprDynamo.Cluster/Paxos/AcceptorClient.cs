@@ -44,10 +44,6 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
         return round.SendToMajority(order, isBundled: context.IsBatched);
     }
 
-    /// <summary>Returns whether so many of the key's acceptors seem to be down that the others are no majority.</summary>
-    internal bool SuspectsMajority(RoundContext context) =>
-        !Majority.IsReachedBy(context.View.WriteGroupsOf(context.Key), nodeId => !detector.IsSuspect(nodeId));
-
     /// <inheritdoc cref="Acceptor.HasSpaceForAsync"/>
     internal ValueTask<bool> HasLocalSpaceForAsync(DottedVersionVectorSet proposed) => acceptor.HasSpaceForAsync(proposed);
 

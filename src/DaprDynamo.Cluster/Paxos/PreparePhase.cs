@@ -25,8 +25,9 @@ internal sealed class PreparePhase(
     /// <exception cref="StoreFullException">This node cannot persist its own promise. Another replica may be able to propose.</exception>
     internal async Task<bool> RunAsync(PaxosSession session)
     {
-        // Without a majority, each retry would write another useless promise to the remaining disks.
-        var mayReachMajority = !acceptors.SuspectsMajority(session.Context) || await read.ReachesMajorityAsync(session);
+        // After a failure, write nothing while the cause lasts: check for a majority with a read, and repeat the ballot if possible.
+        var unused = session.State.UnusedBallot;
+        var mayReachMajority = unused is null || await read.ReachesMajorityAsync(session);
         if (!mayReachMajority)
         {
             return false;
@@ -35,7 +36,13 @@ internal sealed class PreparePhase(
         var stored = await registers.ReadAsync(session.Key, CancellationToken.None);
         var isSettled = stored.Accepted is null && !session.State.MayHaveProposalInProgress;
         var highest = Ballot.Max(stored.PromisedBallot, session.State.HighestRivalBallot);
-        var ballot = isSettled && proposerIds.MayReuse(highest.ProposerId) ? highest : new(highest.Number + 1, proposerIds.Next());
+        var isReused = highest == unused || (isSettled && proposerIds.MayReuse(highest.ProposerId));
+        var ballot = isReused ? highest : new(highest.Number + 1, proposerIds.Next());
+        if (!isReused)
+        {
+            session.State.OnBallotCreated(ballot);
+        }
+
         var request = new PrepareRequest(session.Key, ballot) { RequestIds = session.Receipts.RequestIdsToLookUp };
         var promises = acceptors.Prepare(session.Context, request, asksAll: !isSettled);
         var isPromised = await promises.WaitForMajorityAsync(session.Context.Deadline);

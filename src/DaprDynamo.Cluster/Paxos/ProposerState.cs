@@ -20,6 +20,9 @@ internal sealed class ProposerState
     /// <summary>The prepared ballot; null if the next proposal must run phase 1.</summary>
     internal Leadership? Leadership { get; private set; }
 
+    /// <summary>A new ballot whose phase 1 has not succeeded, so that nothing was proposed under it; null for none.</summary>
+    internal Ballot? UnusedBallot { get; private set; }
+
     internal bool MayHaveProposalInProgress { get; private set; }
 
     /// <summary>The transaction's proposal that locks the key; null for none. It exists only with <see cref="Leadership"/>.</summary>
@@ -54,7 +57,13 @@ internal sealed class ProposerState
 
     internal void OnRivalBallotSeen(Ballot rival) => HighestRivalBallot = Ballot.Max(HighestRivalBallot, rival);
 
-    internal void OnPrepared(Leadership leadership) => Leadership = leadership;
+    internal void OnBallotCreated(Ballot ballot) => UnusedBallot = ballot;
+
+    internal void OnPrepared(Leadership leadership)
+    {
+        Leadership = leadership;
+        UnusedBallot = null;
+    }
 
     internal void OnChosen(Proposal proposal, long readAt) => Held = proposal.Role is null ? null : new(proposal, readAt);
 

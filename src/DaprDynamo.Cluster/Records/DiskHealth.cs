@@ -13,10 +13,14 @@ internal sealed class DiskHealth(TimeProvider time)
     /// <summary>How long a disk counts as full after a write or a check found no space.</summary>
     private static readonly TimeSpan DiskFullStateDuration = TimeSpan.FromSeconds(6);
 
+    /// <summary>A transaction may wait for a dozen of its proposers' writes in sequence, so this latency risks a timeout.</summary>
+    private static readonly TimeSpan SlowProbeDuration = TimeSpan.FromMilliseconds(250);
+
     private volatile CancellationTokenSource _stallTokenSource = new();
     private Error? _failure;
     private volatile Error? _lastDiskFullError;
     private int _faultCount;
+    private volatile int _consecutiveSlowProbes;
 
     // The progress of writes to stored records, for detecting a stalled disk. It is tracked apart from other writes and from reads, because
     // a store may serve each kind on its own thread, and one kind may stall alone.
@@ -33,6 +37,9 @@ internal sealed class DiskHealth(TimeProvider time)
 
     /// <summary>Whether the disk is stalled or failing.</summary>
     internal bool IsFaulty => IsStalled || Failure is not null;
+
+    /// <summary>Whether the latest probes were slow. One is not enough, because it may have waited for a checkpoint.</summary>
+    internal bool IsSlow => _consecutiveSlowProbes >= 2;
 
     /// <summary>
     /// A counter that increases with every stall and I/O error. A caller that polls it notices even a fault that has already ended.
@@ -80,6 +87,9 @@ internal sealed class DiskHealth(TimeProvider time)
         Volatile.Write(ref _failure, new Error(message, time.GetTimestamp()));
         Interlocked.Increment(ref _faultCount);
     }
+
+    /// <summary>Must not be called concurrently.</summary>
+    internal void RecordProbe(TimeSpan duration) => _consecutiveSlowProbes = duration < SlowProbeDuration ? 0 : _consecutiveSlowProbes + 1;
 
     internal void RecordDiskFull() => _lastDiskFullError = new Error("The disk is full.", time.GetTimestamp());
 

@@ -68,6 +68,15 @@ internal sealed class NetworkConditions
         return () => _extraLatencyByNode.Remove(nodeId);
     }
 
+    /// <summary>Ends the faults that affect only some of a link's messages. Cuts remain.</summary>
+    internal void MakeLinksUniform()
+    {
+        _blocks.RemoveAll(static block => !block.IsUnreachable);
+        IsUnreliable = false;
+        HasStragglers = false;
+        ExtraLossProbability = 0;
+    }
+
     internal void Heal()
     {
         _cuts.Clear();

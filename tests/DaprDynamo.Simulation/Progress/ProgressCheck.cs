@@ -19,6 +19,7 @@ namespace DaprDynamo.Simulation.Progress;
 /// </summary>
 internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluster, FaultInjector faults, RunOptions options, Random random)
 {
+    private const string KeyPrefix = "probe-";
     private const int ProbesPerPhase = 12;
 
     /// <summary>Allows for a node's disk probes, watermarks and leftover repairs. One retry loop exceeds it many times over.</summary>
@@ -62,6 +63,8 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
     // Wrong clocks may leave the cluster time unknown, and requests that depend on it must then fail.
     private bool AreClocksRight => cluster.Nodes.All(static node => node.WallClock.Skew == TimeSpan.Zero);
 
+    internal static bool IsProbeKey(Key key) => key.ToString().StartsWith(KeyPrefix, StringComparison.Ordinal);
+
     /// <summary>Ends the fault phase. The caller must heal all nodes afterwards.</summary>
     /// <param name="usedKeys">The keys of the workload, which may be locked or have proposals in progress.</param>
     internal void RunAfterFaults(IReadOnlyList<Key> usedKeys)
@@ -81,7 +84,7 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
         RunAll(Enumerable.Range(0, ProbesPerPhase).SelectMany(_ => PrepareAndProbe(random.Pick(Enum.GetValues<KeyKind>()))));
     }
 
-    /// <summary>Uses keys that have just been reaped. Reaping needs all members, so it runs on a healthy cluster, and heals it again.</summary>
+    /// <summary>Uses keys that have just been reaped. Reaping needs all members, so the cluster is healthy before and after.</summary>
     internal void RunAfterReaping()
     {
         _faulty.Clear();
@@ -125,9 +128,8 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
 
     private void CheckDisksAreIdle()
     {
-        // Lost and late messages cause retries, which are progress rather than waiting.
-        cluster.Network.Conditions.IsUnreliable = false;
-        cluster.Network.Conditions.HasStragglers = false;
+        // Lost, late and rejected messages cause retries, which are progress rather than waiting.
+        cluster.Network.Conditions.MakeLinksUniform();
         simulator.RunFor(SettleTime, options.MaxEvents);
         simulator.Trace.Write(simulator.NowTicks, "progress", $"the disks must be idle");
         var changes = 0;
@@ -184,7 +186,8 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
         return isServing;
     }
 
-    private bool IsCoreHealthy() => HasMajorities(static (node, partition) => IsServing(node) && node.Engine!.Admin.HasCompleteCopy(partition));
+    private bool IsCoreHealthy() =>
+        HasMajorities(static (node, partition) => IsServing(node) && node.Engine!.Admin.HasCompleteCopy(partition));
 
     private static bool IsServing(SimulatedNode node) => node.Engine is { NotServingReason: null };
 
@@ -217,11 +220,12 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
         };
     }
 
-    private ProbeKind PickKind() => random.Pick([.. Enum.GetValues<ProbeKind>().Where(kind => kind != ProbeKind.Renewal || AreClocksRight)]);
+    private ProbeKind PickKind() =>
+        random.Pick([.. Enum.GetValues<ProbeKind>().Where(kind => kind != ProbeKind.Renewal || AreClocksRight)]);
 
     private Key NewKey()
     {
-        _keys.Add(Key.FromText($"probe-{_keys.Count + 1}"));
+        _keys.Add(Key.FromText($"{KeyPrefix}{_keys.Count + 1}"));
         return _keys[^1];
     }
 

@@ -27,6 +27,7 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
     private readonly Dictionary<(Key Key, ProposalId Id), Proposal> _proposals = [];
     private readonly Dictionary<(Key Key, ProposalId Id), HashSet<string>> _peerVotes = [];
     private readonly List<string> _violations = [];
+    private bool _hasEnded;
 
     internal RegisterLog Log { get; } = new();
 
@@ -56,6 +57,9 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
             Poll();
         }
     }
+
+    /// <summary>Stops that check, because faults may follow.</summary>
+    internal void End() => _hasEnded = true;
 
     private void Watch(SimulatedNode node)
     {
@@ -160,6 +164,11 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
 
     private void Poll()
     {
+        if (_hasEnded)
+        {
+            return;
+        }
+
         if (!cluster.IsRingStable || !cluster.Nodes.All(node => node.Engine!.NotServingReason is null))
         {
             _uncommittedProposals.Clear();

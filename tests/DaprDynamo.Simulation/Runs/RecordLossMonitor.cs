@@ -4,6 +4,7 @@ using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Faults;
 using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Progress;
 using DaprDynamo.Simulation.Time;
 using DaprDynamo.Simulation.Transactions;
 
@@ -58,8 +59,8 @@ internal sealed class RecordLossMonitor(Simulator simulator, SimulatedCluster cl
 
     private void CheckRemoval(SimulatedNode node, Key key, DottedVersionVectorSet removed)
     {
-        // Transactions delete the keys of their group in every run.
-        if (!Account.GroupKeys.Contains(key) && node.Engine?.Membership.Current is { ReadPlacement.Members.IsEmpty: false } view
+        var isDeletedInEveryRun = Account.GroupKeys.Contains(key) || ProgressCheck.IsProbeKey(key);
+        if (!isDeletedInEveryRun && node.Engine?.Membership.Current is { ReadPlacement.Members.IsEmpty: false } view
             && !RecordsOnOtherOwners(node, view.PreferenceListOf(key).ReplicaIds, key).Exists(held => held.Merge(removed).Equals(held)))
         {
             Add(node, key, $"has dropped {removed}, which no owner of the key holds.");

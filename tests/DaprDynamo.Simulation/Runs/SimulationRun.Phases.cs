@@ -238,6 +238,7 @@ internal sealed partial class SimulationRun
     {
         if (_options.Progress.AfterReaping)
         {
+            _monitors.Registers.End();
             _progress.RunAfterReaping();
         }
 

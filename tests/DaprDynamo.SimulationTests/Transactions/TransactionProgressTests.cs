@@ -57,6 +57,21 @@ public sealed class TransactionProgressTests
     }
 
     [Fact]
+    public void One_slow_disk_delays_no_transaction()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var keys = KeysOf(30);
+        scenario.Cluster.Nodes[0].Disk.ExtraLatency = TimeSpan.FromSeconds(1);
+        scenario.Run(TimeSpan.FromSeconds(15));
+        var startedAt = scenario.Now;
+
+        var result = scenario.Transact(scenario.Cluster.Nodes[1], new([.. keys.Select(key => Put(key, "1"))]));
+
+        Assert.True(result.IsSuccess);
+        Assert.InRange(scenario.Now - startedAt, TimeSpan.Zero, TimeSpan.FromSeconds(1));
+    }
+
+    [Fact]
     public void Transaction_that_waits_for_a_lost_majority_leaves_the_disks_idle()
     {
         using var scenario = Scenario.Start(Engine, nodes: 5);
