@@ -106,7 +106,7 @@ public sealed class KeyService
     }
 
     /// <summary>
-    /// Reads a key returned by a listing. Unlike an ordinary operation, it reads again if it depended on a fallback node.
+    /// Reads a key returned by a listing. Unlike an ordinary operation, it never depends on a fallback node.
     /// </summary>
     public Task<OperationResult> ReadListedAsync(
         Key key, ListConsistency consistency, Deadline deadline, CancellationToken cancellationToken) =>

@@ -124,17 +124,11 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
         }
 
         // A fallback node that responds in place of a slow replica may lack the key, or still hold an old value as a former owner, and no
-        // watch event would correct that. The second read therefore requires N responses, and the third asks only replicas.
-        var result = await execute(new ReadKey(key, consistency.Quorum), deadline, cancellationToken);
-        result = await ReadAgainIfUnconfirmedAsync(result, new(key, view.Settings.Quorum.Replicas));
-        result = await ReadAgainIfUnconfirmedAsync(result, new(key, consistency.Quorum) { IsLinearizable = true });
-        return IsUnconfirmed(result) ? result with { Status = OperationStatus.QuorumNotReached } : result;
-
-        bool IsUnconfirmed(OperationResult read) =>
-            read.Status is OperationStatus.Found or OperationStatus.NotFound && !IsConfirmedByReplicas(view, key, consistency, read);
-
-        async ValueTask<OperationResult> ReadAgainIfUnconfirmedAsync(OperationResult read, ReadKey next) =>
-            IsUnconfirmed(read) ? await execute(next, deadline, cancellationToken) : read;
+        // watch event would correct that.
+        var result = await execute(new ReadKey(key, consistency.Quorum) { UsesOnlyReplicas = true }, deadline, cancellationToken);
+        var isUnconfirmed =
+            result.Status is OperationStatus.Found or OperationStatus.NotFound && !IsConfirmedByReplicas(view, key, consistency, result);
+        return isUnconfirmed ? result with { Status = OperationStatus.QuorumNotReached } : result;
     }
 
     private async Task<KeyPage> ReadPageAsync(

@@ -57,6 +57,9 @@ public sealed record ReadKey(Key Key, int? Quorum) : KeyOperation(Key, Quorum)
     /// The condition that the key must meet for this read to extend the key's TTL. Only a linearizable read may have such a condition.
     /// </summary>
     public Condition RenewalCondition { get; init; } = Condition.None;
+
+    /// <summary>Whether a quorum read waits for slow replicas instead of asking fallback nodes. Not sent between nodes.</summary>
+    internal bool UsesOnlyReplicas { get; init; }
 }
 
 /// <summary>Replaces or deletes the values that the client has seen.</summary>

@@ -17,6 +17,9 @@ internal abstract record TransactionStep : KeyOperation
     /// <summary>The identity under which the transaction's receipts are stored; the default for a step that needs none.</summary>
     public RequestIdentity Identity { get; init; }
 
+    /// <summary>Whether the background recovery of proposals has issued the step. Not sent between nodes.</summary>
+    internal bool IsForRecovery { get; init; }
+
     /// <summary>Whether the step runs without reserved memory. Only the steps that unblock other operations do, one at a time.</summary>
     internal bool IsExemptFromMemoryLimit => this is AskOutcome or Resolve { IsForBlockedOperation: true };
 

@@ -49,9 +49,14 @@ internal static class CoordinatorRules
         _ => false,
     };
 
-    /// <summary>Returns whether two proposers may execute a linearizable operation at once, without applying it twice.</summary>
-    internal static bool MayHedge(KeyOperation operation) =>
-        operation.IsRead || operation is TransactionStep or WriteKey { IdempotencyIdentity.IsIdempotent: true };
+    /// <summary>Returns whether to ask a second proposer if the first is silent. That must not apply the operation twice.</summary>
+    internal static bool MayHedge(KeyOperation operation) => operation switch
+    {
+        // No client waits for recovery, and a second proposer would make a transaction start over that may only be slow.
+        TransactionStep step => !step.IsForRecovery,
+        WriteKey write => write.IdempotencyIdentity.IsIdempotent,
+        _ => operation.IsRead,
+    };
 
     /// <summary>Returns whether a late duplicate of an operation is harmless, even if the first execution has failed.</summary>
     internal static bool MayExecuteTwice(KeyOperation operation) => operation.IsRead || operation is TransactionStep and not Decide;

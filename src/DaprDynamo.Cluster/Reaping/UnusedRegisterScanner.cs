@@ -4,6 +4,7 @@ using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Transactions;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Reaping;
@@ -33,7 +34,10 @@ internal sealed class UnusedRegisterScanner(NodeContext node, LocalRecords recor
     internal async Task ScanDuePartitionsAsync(ClusterView view, Func<IReadOnlyList<Tombstone>, Task> reapAsync, CancellationToken stopping)
     {
         var count = view.Settings.Space.Count;
-        var due = (long)(node.Time.GetElapsedTime(_lastScanAt).TotalMilliseconds * count / Math.Max(1, node.Options.TombstoneGraceMs));
+
+        // A running transaction does not change its anchor's register, and must start again if that is reaped.
+        var periodMs = Math.Max(node.Options.TombstoneGraceMs, OpenAttempts.Retention.TotalMilliseconds);
+        var due = (long)(node.Time.GetElapsedTime(_lastScanAt).TotalMilliseconds * count / periodMs);
         if (due == 0)
         {
             return;

@@ -70,7 +70,8 @@ internal sealed class QuorumRead
     /// <summary>Whether responses are outstanding, or a replica needs read repair.</summary>
     private bool HasBackgroundWork => _pending.Count > 0 || _abandonedRequests.Count > 0 || Progress.HasStaleReplicas;
 
-    private FallbackReplicas Fallbacks => _fallbacks ??= new(_preferenceList, _detector, _node.Options.SloppyQuorum);
+    private FallbackReplicas Fallbacks => _fallbacks ??= new(
+        _preferenceList, _detector, _node.Options.SloppyQuorum && _operation.Operation is not ReadKey { UsesOnlyReplicas: true });
 
     /// <summary>Completes when the quorum is reached or out of reach, the deadline has passed, or a record is too large.</summary>
     /// <param name="startRepair">Called before completion if responses are outstanding, or a replica needs read repair.</param>

@@ -102,7 +102,8 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
     /// <inheritdoc/>
     public async Task<bool> HasEndedAsync(Intent intent, Deadline deadline)
     {
-        var result = await SendAsync(new AskOutcome(intent.Anchor, intent.AttemptId, intent.Id, Challenger.Recovery), deadline);
+        var inquiry = new AskOutcome(intent.Anchor, intent.AttemptId, intent.Id, Challenger.Recovery) { IsForRecovery = true };
+        var result = await SendAsync(inquiry, deadline);
         return result.Step?.Outcome switch
         {
             StepOutcome.Aborted or StepOutcome.Ended => true,
@@ -116,7 +117,7 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
     /// <inheritdoc/>
     public async Task<bool> UnlockAsync(Key key, Deadline deadline)
     {
-        var result = await SendAsync(new ConfirmWrite(key), deadline);
+        var result = await SendAsync(new ConfirmWrite(key) { IsForRecovery = true }, deadline);
         return result.Step is not null;
     }
 

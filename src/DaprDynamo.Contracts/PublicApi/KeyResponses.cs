@@ -91,7 +91,7 @@ public sealed record ReplicaCoverageResponse
 
     /// <summary>
     /// The IDs of the members whose hints were not counted, because they run a release before 0.3.0. Always empty since release 0.5.0,
-    /// whose nodes report such a member in <see cref="UnreadNodes"/>.
+    /// whose nodes report such a member in <c>unreadNodes</c>.
     /// </summary>
     public required IReadOnlyList<string> OutdatedNodes { get; init; }
 

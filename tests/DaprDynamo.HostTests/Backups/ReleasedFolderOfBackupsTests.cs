@@ -27,6 +27,8 @@ public sealed class ReleasedFolderOfBackupsTests
             keyCounts.Add((await tool.RunAsync("verify", file, "--json")).ShouldSucceed().Json.GetProperty("keys").GetInt32());
         }
 
+        // A folder is restored only if all its backups have one prefix.
+        File.Delete(Directory.GetFiles(folder.Path, "*.backup").Min(StringComparer.Ordinal)!);
         (await tool.RunAsync("restore", folder.Path, "--address", cluster[1].Address.ToString())).ShouldSucceed();
 
         Assert.Equal([20, 29], keyCounts.Order());

@@ -15,7 +15,6 @@ public sealed partial class CurlExampleTests(ExampleServers servers)
     private static readonly Dictionary<string, string> Exempt = new(StringComparer.Ordinal)
     {
         ["src/docs/procedures.md"] = "They restart nodes. ProcedureTests runs them on node processes.",
-        ["src/docs/upgrading.md"] = "It upgrades a node. ProcedureTests runs it on node processes.",
     };
 
     public static TheoryData<string> Pages =>

@@ -113,7 +113,9 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
             return [];
         }
 
-        var keys = Enumerable.Range(0, random.Pick([3, 40])).Select(_ => NewKey()).ToList();
+        // The other checks allow a fixed time for the recovery of all proposals.
+        var largeKeyCount = Math.Min(40, options.Engine.Paxos.MaxConcurrentRecoveries * 5);
+        var keys = Enumerable.Range(0, random.Pick([3, largeKeyCount])).Select(_ => NewKey()).ToList();
         _client.SendOnce(CreateProbe(ProbeKind.TransactionOnAnchor, keys[0]) with { OtherKeys = [.. keys.Skip(1)] }, random.Pick(running));
         var roundTime = (options.Network.MaxDelay * 2) + options.Disks.MaxSyncDelay;
         simulator.RunFor(random.Between(TimeSpan.Zero, roundTime * 6), options.MaxEvents);
@@ -142,7 +144,7 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
             Report($"the nodes changed {changes} registers in {IdleTime.TotalSeconds} s without client requests.");
         }
 
-        void Count(Key key, StoredKey before, StoredKey after) => changes++;
+        void Count(Key key, StoredKey before, StoredKey after) => changes += ReferenceEquals(before.Register, after.Register) ? 0 : 1;
     }
 
     /// <summary>Picks as many nodes as leave each key a majority, and prefers those that are down already.</summary>

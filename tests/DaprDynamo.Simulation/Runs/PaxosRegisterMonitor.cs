@@ -27,7 +27,7 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
     private readonly Dictionary<(Key Key, ProposalId Id), Proposal> _proposals = [];
     private readonly Dictionary<(Key Key, ProposalId Id), HashSet<string>> _peerVotes = [];
     private readonly List<string> _violations = [];
-    private bool _hasEnded;
+    private bool _isSuspended;
 
     internal RegisterLog Log { get; } = new();
 
@@ -58,8 +58,14 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
         }
     }
 
-    /// <summary>Stops that check, because faults may follow.</summary>
-    internal void End() => _hasEnded = true;
+    /// <summary>Runs a phase with client requests or faults, during which a proposal may stay open without being abandoned.</summary>
+    internal bool RunUnchecked(Func<bool> phase)
+    {
+        _isSuspended = true;
+        var result = phase();
+        _isSuspended = false;
+        return result;
+    }
 
     private void Watch(SimulatedNode node)
     {
@@ -164,12 +170,7 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
 
     private void Poll()
     {
-        if (_hasEnded)
-        {
-            return;
-        }
-
-        if (!cluster.IsRingStable || !cluster.Nodes.All(node => node.Engine!.NotServingReason is null))
+        if (_isSuspended || !cluster.IsRingStable || !cluster.Nodes.All(node => node.Engine!.NotServingReason is null))
         {
             _uncommittedProposals.Clear();
         }

@@ -14,7 +14,8 @@ internal sealed partial class SimulationRun
         Func<bool>[] phases =
         [
             Start, RunWorkload, () => Converge("after healing"), RunQuietPeriod, () => Converge("after the quiet period"),
-            AuditTransactions, WaitUntilIdle, CheckProgressAfterReaping, Stop,
+            () => _monitors.Registers.RunUnchecked(AuditTransactions), WaitUntilIdle,
+            () => _monitors.Registers.RunUnchecked(CheckProgressAfterReaping), Stop,
         ];
         foreach (var phase in phases)
         {
@@ -238,7 +239,6 @@ internal sealed partial class SimulationRun
     {
         if (_options.Progress.AfterReaping)
         {
-            _monitors.Registers.End();
             _progress.RunAfterReaping();
         }
 

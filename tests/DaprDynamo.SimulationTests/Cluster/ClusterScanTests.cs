@@ -1,7 +1,10 @@
+using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Listing;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Scenarios;
 using Xunit;
 
 namespace DaprDynamo.SimulationTests.Cluster;
@@ -13,30 +16,18 @@ public class ClusterScanTests
     private static Deadline LongDeadline => Deadline.After(TestTimeout.Max, TimeProvider.System);
 
     [Fact]
-    public async Task Scan_rereads_a_key_from_all_replicas_if_fallback_nodes_report_it_missing()
+    public void Read_of_a_listed_key_waits_for_a_slow_replica_instead_of_asking_a_fallback()
     {
-        var (scan, operations) = await CreateScanAsync(keyExists: true);
+        using var scenario = Scenario.Start(new StorageNodeOptions { MinHedgeDelayMs = 10, MaxHedgeDelayMs = 20 });
+        var walk = scenario.PreferenceList;
+        scenario.Put(walk[0], "1", VersionVector.Empty, quorum: 3);
+        scenario.Cluster.Network.Conditions.AddLatency(walk[2].NodeId, TimeSpan.FromMilliseconds(100));
 
-        Assert.Equal(OperationStatus.Found, (await scan.ReadListedKeyAsync(SomeKey, default, LongDeadline, CancellationToken.None)).Status);
-        Assert.Equal([(null, false), (3, false), (null, true)], operations.Select(read => (read.Quorum, read.IsLinearizable)));
-    }
+        var read = scenario.Invoke(walk[0], node => node.Engine!.Keys.ReadListedAsync(
+            SomeKey, new(Quorum: 3, IsStrong: false), Deadline.After(TimeSpan.FromSeconds(5), node.Clock!), default));
 
-    [Theory]
-    [InlineData(OperationStatus.NotFound, 0, OperationStatus.NotFound)]
-    [InlineData(OperationStatus.Found, 1, OperationStatus.Found)]
-    [InlineData(OperationStatus.Found, 2, OperationStatus.QuorumNotReached)]
-    [InlineData(OperationStatus.QuorumNotReached, 0, OperationStatus.QuorumNotReached)]
-    public async Task Scan_trusts_a_value_from_fallback_nodes_only_if_the_replicas_confirm_it(
-        OperationStatus ofSecondRead, int fallbacks, OperationStatus expected)
-    {
-        var node = await IdleNode.CreateAsync();
-        var walk = node.Members.Current.PreferenceListOf(SomeKey).AllMemberIds;
-        var scan = new ClusterScan(node, epochs: null!, coverage: null!, (operation, _, _) => Task.FromResult(
-            operation is { Quorum: null, IsLinearizable: false }
-                ? new OperationResult(OperationStatus.Found, node.SelfId) { Responders = walk[3..5] }
-                : new OperationResult(ofSecondRead, node.SelfId) { Responders = walk[fallbacks..(fallbacks + 3)] }));
-
-        Assert.Equal(expected, (await scan.ReadListedKeyAsync(SomeKey, default, LongDeadline, CancellationToken.None)).Status);
+        Assert.Equal(OperationStatus.Found, read.Status);
+        Assert.Equal(walk.Take(3).Select(node => node.NodeId).Order(), read.Responders.Order());
     }
 
     [Fact]
@@ -63,9 +54,8 @@ public class ClusterScanTests
     }
 
     /// <summary>
-    /// Creates a <see cref="ClusterScan"/> over a fake cluster in which one replica and two fallback nodes respond. Every operation returns
-    /// "not found" at first. If <paramref name="keyExists"/> is true, a read with quorum 3 finds and repairs the key, and operations
-    /// succeed from then on. Only a strong read of such a key reaches a second replica.
+    /// Creates a <see cref="ClusterScan"/> over a fake cluster in which one replica and two fallback nodes respond with "not found". If
+    /// <paramref name="keyExists"/> is true, a read without fallbacks reaches a second replica, and repairs the key.
     /// </summary>
     private static async Task<(ClusterScan Scan, List<KeyOperation> Asked)> CreateScanAsync(bool keyExists)
     {
@@ -78,12 +68,13 @@ public class ClusterScanTests
         Task<OperationResult> ExecuteAsync(KeyOperation operation, Deadline deadline, CancellationToken cancellationToken)
         {
             operations.Add(operation);
-            isRepaired |= keyExists && operation.Quorum == 3;
+            var reachesSecondReplica = keyExists && operation is ReadKey { UsesOnlyReplicas: true };
+            isRepaired |= reachesSecondReplica;
             var success = operation is WriteKey ? OperationStatus.Deleted : OperationStatus.Found;
             var status = isRepaired ? success : OperationStatus.NotFound;
             return Task.FromResult(new OperationResult(status, node.SelfId)
             {
-                Responders = keyExists && operation.IsLinearizable ? walk[..2] : [walk[0], walk[3], walk[4]],
+                Responders = reachesSecondReplica ? walk[..2] : [walk[0], walk[3], walk[4]],
             });
         }
     }

@@ -123,7 +123,7 @@ public class UpgradeTests
     [Theory]
     [InlineData(Feature.Release4)]
     [InlineData((Feature)6)]
-    public void Member_that_announces_an_incompatible_release_exchanges_no_data_until_it_is_upgraded(Feature announced)
+    public void Member_of_an_incompatible_release_exchanges_no_data_until_it_is_upgraded(Feature announced)
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var (node, old) = (scenario.Cluster.Nodes[0], scenario.Cluster.Nodes[2]);

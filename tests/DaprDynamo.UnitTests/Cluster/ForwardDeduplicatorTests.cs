@@ -61,11 +61,14 @@ public class ForwardDeduplicatorTests
         Assert.Equal(51, _executionCount);
     }
 
-    [Fact]
-    public async Task Duplicate_forwarded_read_fails_if_its_first_result_was_too_large_to_cache()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(5_000)]
+    public async Task Duplicate_read_with_a_large_result_fails_only_if_it_renews(long extendExpiryToMs)
     {
         var deduplicator = new ForwardDeduplicator(_clock, new());
-        var request = new CoordinateOperation(new ReadKey(SomeKey, null) { IsLinearizable = true }, new OperationId(1, 1), _clock.Now);
+        var read = new ReadKey(SomeKey, null) { IsLinearizable = true, ExtendExpiryToMs = extendExpiryToMs };
+        var request = new CoordinateOperation(read, new OperationId(1, 1), _clock.Now);
         var record = DottedVersionVectorSet.Empty.Write(VersionVector.Empty, new Actor("node-1", 1, 1), new byte[900], out _);
         var found = Task.FromResult<PeerResponse>(new OperationCoordinated(new(OperationStatus.Found, "node-1") { Versions = record }));
 
@@ -73,7 +76,7 @@ public class ForwardDeduplicatorTests
         var second = await deduplicator.ExecuteOnceAsync(request, () => found);
 
         Assert.Equal(record, ResultOf(first).Versions);
-        Assert.Equal(PeerFailureKind.Failed, Assert.IsType<PeerFailure>(second).Kind);
+        Assert.Equal(extendExpiryToMs != 0, second is PeerFailure { Kind: PeerFailureKind.Failed });
     }
 
     private CoordinateOperation Request(long number) =>

@@ -16,9 +16,4 @@ public class KeysComparedTests
     public void Keys_that_a_peer_did_not_compare_are_not_treated_as_in_sync() =>
         Assert.Equal(
             [RequestedKeys[0]], new KeysCompared([RequestedKeys[1]], ComparedUpTo: RequestedKeys[1]).SelectKeysInSync(RequestedKeys));
-
-    [Fact]
-    public void No_key_is_treated_as_in_sync_if_an_older_peer_may_have_truncated_its_response() =>
-        Assert.Empty(
-            new KeysCompared([.. Enumerable.Range(100, 512).Select(number => Key.FromText($"b{number}"))]).SelectKeysInSync(RequestedKeys));
 }

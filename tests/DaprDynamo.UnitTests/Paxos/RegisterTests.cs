@@ -82,14 +82,15 @@ public class RegisterTests
             && AreSame(a.Merge(b).Merge(b), a.Merge(b))).CheckSeeded();
 
     [Fact]
-    public void Merging_two_Paxos_states_keeps_their_promises_proposals_and_request_outcomes() =>
+    public void Merging_two_Paxos_states_keeps_their_promises_proposals_and_newest_receipts() =>
         Prop.ForAll(Registers(), Registers(), (a, b) =>
         {
             var both = a.Merge(b);
             return ((Register[])[a, b])
                 .All(one => both.PromisedBallot >= one.PromisedBallot && both.LastCommittedProposalId >= one.LastCommittedProposalId
                     && (one.Accepted is null || both.Accepted?.Id >= one.Accepted.Id || both.LastCommittedProposalId >= one.Accepted.Id)
-                    && one.Receipts.All(both.Receipts.Contains));
+                    && (one.LastCommittedProposalId <= (ReferenceEquals(one, a) ? b : a).LastCommittedProposalId
+                        || one.Receipts.All(both.Receipts.Contains)));
         }).CheckSeeded();
 
     [Fact]

@@ -126,7 +126,7 @@ internal sealed class MessageGenerator(ulong seed)
         new PrepareRequest(
             Key(), Ballot()) { RequestIds = ListOf(Number), ProposerRecordSummary = new(Record().Context, Record().Context) },
         new AcceptRequest(Key(), Proposal() with { Receipts = ListOf(Receipt) }, new(Record().Context, Record().Context), Echo()),
-        new AcceptorResponse(Flag(), Ballot()) { Receipts = ListOf(Receipt), HasReceipts = Flag() },
+        new AcceptorResponse(Flag(), Ballot()) { Receipts = ListOf(Receipt), HasReceipts = Flag(), ReapedContext = Maybe(Record().Context) },
         new PullReceipts(Small(), Number(), Number()),
         new PushPaxosState(new KeyStates
         {
@@ -145,16 +145,18 @@ internal sealed class MessageGenerator(ulong seed)
             {
                 SuspectIds = ListOf(NodeId),
                 RingChangeWaitReason = Flag() ? NodeId() : null,
+                IsDiskSlow = Flag(),
             },
         },
         new CoordinateOperation(
             WriteKey.Linearizable(Key(), Quorum(), Value(), Condition.NoValue)
-                with { FurtherSiblings = ListOf(() => new FurtherSibling(Value(), Small())) },
+                with { FurtherSiblings = ListOf(() => new FurtherSibling(Value(), Small())), NotAfterMs = Small() },
             Id(),
             Echo()),
         new ReadReplica(Key()) { MaxRecordSizeBytes = Small() },
         new RecordTooLarge(Small()),
         new OperationCoordinated(OperationResult.NeedsMemory(Small(), NodeId())),
+        new OperationCoordinated(OperationResult.TooLate(NodeId())),
         new CountHints(),
         new HintsCounted(Small()) { LostRecords = Small() },
         new CommitByIdRequest(Key(), new(Ballot(), Number()), Echo()),
@@ -165,7 +167,10 @@ internal sealed class MessageGenerator(ulong seed)
         .. Steps(Key()).Select(step =>
             new CoordinateOperation(step with { Quorum = Quorum(), Identity = new(Number(), 7) }, Id(), Echo())),
         new OperationCoordinated(
-            new(OperationStatus.Found, NodeId()) { Step = new(StepOutcome.Rejected, Number(), Small()) { NeedsNoCommit = true } }),
+            new(OperationStatus.Found, NodeId())
+            {
+                Step = new(StepOutcome.Rejected, Number(), Small()) { NeedsNoCommit = true, Window = new(Small(), Small()) },
+            }),
     ];
 
     /// <summary>Generates a page of transferred records that is large enough to be compressed.</summary>
@@ -180,6 +185,8 @@ internal sealed class MessageGenerator(ulong seed)
         {
             Intents = ListOf(() => new IntentReference(Key(), Number())),
             RejectedNumber = Small(),
+            Window = new(Small(), Small()),
+            NotAfterMs = Small(),
             MayRespondEarly = true,
         },
         new AskOutcome(key, Number(), Number(), PickOne(Enum.GetValues<Challenger>())),

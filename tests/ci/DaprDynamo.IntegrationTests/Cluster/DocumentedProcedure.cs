@@ -17,7 +17,7 @@ internal sealed class DocumentedProcedure(string heading)
     /// <summary>The procedure's code blocks in the manual, each as an array of lines.</summary>
     internal IReadOnlyList<string[]> Blocks { get; } =
     [
-        .. MarkdownPage.At("src/docs/procedures.md").Blocks.Concat(MarkdownPage.At("src/docs/upgrading.md").Blocks)
+        .. MarkdownPage.At("src/docs/procedures.md").Blocks
             .Where(block => block.Heading == heading && block.Language == "sh").Select(block => block.Code.Split('\n')),
     ];
 

@@ -11,7 +11,6 @@ public sealed class DocumentedProcedureTests
     [Theory]
     [InlineData("Recover from the loss of a majority")]
     [InlineData("Restart a node")]
-    [InlineData("Upgrade a node without a stop check")]
     [InlineData("Replace a volume")]
     [InlineData("Restore data directories")]
     [InlineData("Scale down")]

@@ -17,7 +17,7 @@ public sealed class OlderReleaseTests
 
     [Theory]
     [MemberData(nameof(Versions))]
-    public async Task Node_refuses_a_running_cluster_without_changing_its_data_and_starts_with_a_stopped_one(string version)
+    public async Task Node_leaves_its_data_beside_running_nodes_and_starts_with_stopped_ones(string version)
     {
         var old = await ReleasedNode.GetAsync(Release.Of(version));
         await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions { Program = old });
