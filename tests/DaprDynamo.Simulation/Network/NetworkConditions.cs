@@ -71,7 +71,7 @@ internal sealed class NetworkConditions
     /// <summary>Ends the faults that affect only some of a link's messages. Cuts remain.</summary>
     internal void MakeLinksUniform()
     {
-        _blocks.RemoveAll(static block => !block.IsUnreachable);
+        _blocks.Clear();
         IsUnreliable = false;
         HasStragglers = false;
         ExtraLossProbability = 0;

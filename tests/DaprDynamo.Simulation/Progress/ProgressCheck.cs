@@ -21,6 +21,7 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
 {
     private const string KeyPrefix = "probe-";
     private const int ProbesPerPhase = 12;
+    private const int MaxIdlePeriods = 4;
 
     /// <summary>Allows for a node's disk probes, watermarks and leftover repairs. One retry loop exceeds it many times over.</summary>
     private const int MaxIdleChangesPerNode = 30;
@@ -133,16 +134,30 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
         // Lost, late and rejected messages cause retries, which are progress rather than waiting.
         cluster.Network.Conditions.MakeLinksUniform();
         simulator.RunFor(SettleTime, options.MaxEvents);
+        var maxChanges = MaxIdleChangesPerNode * cluster.Nodes.Count;
+
+        // Slow disks may still be working through a backlog, but that ends, and a retry loop does not.
+        var changes = int.MaxValue;
+        for (var period = 0; period < MaxIdlePeriods && changes > maxChanges; period++)
+        {
+            changes = CountIdleChanges();
+        }
+
+        if (changes > maxChanges)
+        {
+            Report($"the nodes changed {changes} registers in {IdleTime.TotalSeconds} s without client requests.");
+        }
+    }
+
+    private int CountIdleChanges()
+    {
         simulator.Trace.Write(simulator.NowTicks, "progress", $"the disks must be idle");
         var changes = 0;
         var nodes = cluster.Nodes.ToList();
         nodes.ForEach(node => node.Disk.RegisterChanged += Count);
         simulator.RunFor(IdleTime, options.MaxEvents);
         nodes.ForEach(node => node.Disk.RegisterChanged -= Count);
-        if (changes > MaxIdleChangesPerNode * nodes.Count)
-        {
-            Report($"the nodes changed {changes} registers in {IdleTime.TotalSeconds} s without client requests.");
-        }
+        return changes;
 
         void Count(Key key, StoredKey before, StoredKey after) => changes += ReferenceEquals(before.Register, after.Register) ? 0 : 1;
     }
