@@ -98,6 +98,7 @@ public static class NodeHost
         app.UseAllowedOrigins();
         app.UseMiddleware<ClusterIdCheck>();
         app.UseMiddleware<CrossOriginGuardMiddleware>();
+        app.UseMiddleware<ClusterTimeMiddleware>();
         app.UseRouting();
         var tokens = app.Services.GetRequiredService<NodeTokens>();
         var clusterToken = new ClusterTokenFilter(tokens);

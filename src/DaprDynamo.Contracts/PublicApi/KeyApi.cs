@@ -136,6 +136,25 @@ public static class KeyApi
     /// </summary>
     public const string IdempotencyKeyProperty = "idempotencyKey";
 
+    /// <summary>
+    /// The request header with the cluster time, in milliseconds since 1970, from which a conditional write, an overwrite or a transaction
+    /// is no longer proposed, and gets <see cref="ProblemTypes.TooLate"/>. Compute it from <see cref="ClusterTimeHeader"/>. Releases before
+    /// 0.5.0 ignore the header.
+    /// </summary>
+    public const string NotAfterHeader = "X-Dynamo-Not-After";
+
+    /// <summary>
+    /// The response header with the cluster time in milliseconds since 1970, or <see cref="ClusterTimeUnknown"/>. A node sends it, on any
+    /// route, if the request has the same header with the value <see cref="ClusterTimeQuery"/>. Releases before 0.5.0 never send it.
+    /// </summary>
+    public const string ClusterTimeHeader = "X-Dynamo-Cluster-Time";
+
+    /// <summary>The only valid value of <see cref="ClusterTimeHeader"/> in a request.</summary>
+    public const string ClusterTimeQuery = "query";
+
+    /// <summary>The value of <see cref="ClusterTimeHeader"/> while the node has just started, or the members' clocks disagree.</summary>
+    public const string ClusterTimeUnknown = "unknown";
+
     /// <summary>The query parameter that sets how many seconds a read waits for the key to change (long polling).</summary>
     public const string WaitParameter = "wait";
 

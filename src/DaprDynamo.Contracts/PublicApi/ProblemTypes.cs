@@ -99,6 +99,11 @@ public static class ProblemTypes
     /// <summary>503: a node runs an older release that does not support the operation. Nothing was changed.</summary>
     public const string NotSupportedYet = Prefix + "not-supported-yet";
 
+    /// <summary>
+    /// 503: the time in <see cref="KeyApi.NotAfterHeader"/> has passed. This attempt changed nothing, and a retry needs a later time.
+    /// </summary>
+    public const string TooLate = Prefix + "too-late";
+
     /// <summary>503: the portal's proxy could not reach any node. Nothing was changed.</summary>
     public const string Unreachable = Prefix + "unreachable";
 

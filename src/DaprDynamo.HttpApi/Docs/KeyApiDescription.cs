@@ -19,8 +19,8 @@ public static class KeyApiDescription
         new(431, "The headers are too large"),
         new(
             503,
-            "The node is overloaded or still starting, or a linearizable operation could not reach a majority of the replicas; "
-            + "nothing was changed"),
+            "The node is overloaded or still starting, or a linearizable operation was too late or could not reach a majority of the "
+            + "replicas; nothing was changed"),
         new(504, "Too few replicas responded in time; a write may still take effect"),
     ];
 

@@ -24,7 +24,7 @@ internal static class OptionParameters
         else
         {
             // Keep the order in which these endpoints gained their options, because generated clients pass parameters by position.
-            options = options.OrderBy(static option => option.Name == KeyApi.DelimiterParameter)
+            options = options.OrderBy(static option => option.Name is KeyApi.DelimiterParameter or KeyApi.NotAfterHeader)
                 .ThenBy(static option => (option.EndpointsAcceptingInQuery & KeyEndpoint.SingleKey) != 0);
         }
 
@@ -88,6 +88,10 @@ internal static class OptionParameters
             "1 to 255 visible ASCII characters. Makes a conditional write or an overwrite safe to retry. "
             + "If you resend the write within ten minutes with the same idempotency key and content, it is executed at most once. "
             + "The retry returns the outcome of the first attempt. Other writes ignore this header",
+        KeyApi.NotAfterHeader =>
+            "The cluster time, in milliseconds since 1970, from which a conditional write, an overwrite or a transaction gets 503 "
+            + "(`too-late`) instead of being started. Not valid on other writes. To learn the cluster time, send "
+            + $"`{KeyApi.ClusterTimeHeader}: {KeyApi.ClusterTimeQuery}` with any request, and read that header of the response",
         KeyApi.PrefixParameter => "Only keys that start with this prefix (up to 1,024 bytes of UTF-8)",
         KeyApi.AfterParameter => "Only keys after this one. Use 'next' from the previous response",
         KeyApi.LimitParameter => "Maximum number of keys and folders per page, from 1 to 1,000. The default is 100",

@@ -111,6 +111,9 @@ public static class KeyApiOptions
             EndpointsIgnoringInJson = SingleKey | List | Watch | DeletePrefix,
             SharesNameWithUnrelatedHeader = true,
         },
+
+        // The option has no shorter name, because released nodes ignore a property such as 'notAfter', which may be the caller's own data.
+        new(KeyApi.NotAfterHeader) { HeaderName = KeyApi.NotAfterHeader, EndpointsAcceptingInHeader = Create | Put | Delete | Batch },
         ExpiryOfResponses("expiresAt"),
         ExpiryOfResponses("expiresIn"),
     ];

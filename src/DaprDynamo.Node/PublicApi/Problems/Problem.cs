@@ -43,6 +43,18 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
     internal static Problem BadIdempotencyKey { get; } = new(
         400, ProblemTypes.BadRequest, "'Idempotency-Key' must have 1 to 255 visible ASCII characters, without spaces.");
 
+    internal static Problem BadNotAfter { get; } = BadRequest(
+        $"'{KeyApi.NotAfterHeader}' must be a single cluster time, in whole milliseconds since 1970. Nothing was changed.");
+
+    internal static Problem NotAfterWithoutLinearizableWrite { get; } = BadRequest(
+        $"'{KeyApi.NotAfterHeader}' is valid only on conditional writes, overwrites and transactions that write. Nothing was changed.");
+
+    // It has no Retry-After, so that clients and proxies do not repeat the request with the same limit.
+    internal static Problem TooLate { get; } = new(
+        503,
+        ProblemTypes.TooLate,
+        $"The cluster time has reached '{KeyApi.NotAfterHeader}'. This attempt changed nothing, and a retry needs a later time.");
+
     internal static Problem IdempotencyKeyReused { get; } = new(
         422,
         ProblemTypes.IdempotencyKeyReused,
@@ -69,8 +81,8 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
         + "Set 'ttl' to a number of seconds, or omit it.");
 
     internal const string ClusterTimeUnknownReason =
-        "The request involves a TTL, but the node does not know the cluster time yet. After a start or a clock jump, the node needs "
-        + "responses from a majority of the members, and their system clocks must agree.";
+        "The request involves a TTL or a time limit, but the node does not know the cluster time yet. After a start or a clock jump, the "
+        + "node needs responses from a majority of the members, and their system clocks must agree.";
 
     internal static Problem ClusterTimeUnknown { get; } = new(
         503,

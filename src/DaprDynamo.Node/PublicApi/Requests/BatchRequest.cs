@@ -7,13 +7,13 @@ namespace DaprDynamo.Node.PublicApi.Requests;
 /// <summary>A request to <c>POST /v1</c> whose operations are parsed, but not validated yet.</summary>
 /// <param name="Items">The operations.</param>
 /// <param name="IsAtomic">Whether they form a transaction.</param>
-/// <param name="Defaults">The options in the query.</param>
+/// <param name="Defaults">The options in the query, and the time limit.</param>
 /// <param name="IdempotencyKey">The header; empty if it was not sent.</param>
 /// <param name="Rights">The caller's rights, against which each operation is checked.</param>
 internal sealed record BatchRequest(
     IReadOnlyList<BatchItem> Items, bool IsAtomic, OperationOptions Defaults, StringValues IdempotencyKey, KeyRights Rights)
 {
-    /// <summary>Fills in the options that an operation takes, but does not set, from the query.</summary>
+    /// <summary>Fills in the options that an operation takes, but does not set, from <see cref="Defaults"/>.</summary>
     internal OperationOptions OptionsOf(BatchItem item)
     {
         var own = item.Options;
@@ -31,6 +31,7 @@ internal sealed record BatchRequest(
             IsStrong = own.IsStrong || Defaults.IsStrong,
             OverwritesAllSiblings = own.OverwritesAllSiblings ?? defaultOverwrite,
             TimeToLive = own.TimeToLive ?? defaultTtl,
+            NotAfterMs = Defaults.NotAfterMs,
         };
     }
 }

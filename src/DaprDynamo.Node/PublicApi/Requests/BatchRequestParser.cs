@@ -42,6 +42,11 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
             return (null, Problem.BadIdempotencyKey);
         }
 
+        if (NotAfterHeader.Read(context.Request) is not { } notAfterMs)
+        {
+            return (null, Problem.BadNotAfter);
+        }
+
         try
         {
             var (body, problem) = await BodyReader.ReadJsonAsync(context.Request, bodies);
@@ -51,7 +56,9 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
             }
 
             var (items, isAtomic) = BatchBody.Parse(body);
-            return (new(items, isAtomic, defaults, idempotencyKey, context.GetRights()), null);
+            return notAfterMs != 0 && items.All(static item => HttpMethods.IsGet(item.Method))
+                ? (null, Problem.NotAfterWithoutLinearizableWrite)
+                : (new(items, isAtomic, defaults with { NotAfterMs = notAfterMs }, idempotencyKey, context.GetRights()), null);
         }
         catch (BadHttpRequestException tooLarge) when (tooLarge.StatusCode == StatusCodes.Status413PayloadTooLarge)
         {

@@ -160,7 +160,14 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
             return false;
         }
 
-        options = options with { Conditions = conditions, IdempotencyKey = request.Headers[KeyApi.IdempotencyKeyHeader] };
+        if (NotAfterHeader.Read(request) is not { } notAfterMs)
+        {
+            problem = Problem.BadNotAfter;
+            return false;
+        }
+
+        var idempotencyKey = request.Headers[KeyApi.IdempotencyKeyHeader];
+        options = options with { Conditions = conditions, IdempotencyKey = idempotencyKey, NotAfterMs = notAfterMs };
         return true;
     }
 }

@@ -20,13 +20,14 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
     /// <param name="method">GET, POST, PUT or DELETE.</param>
     /// <param name="operation">The incomplete operation.</param>
     /// <param name="problem">Why the request is invalid.</param>
-    /// <returns>False if the request's conditions contradict its method, so that it could never succeed.</returns>
+    /// <returns>False if the request's conditions contradict its method, or an unconditional write has a time limit.</returns>
     internal static bool TryCreateOperation(
         string method, Key key, OperationOptions options,
         [NotNullWhen(true)] out KeyOperation? operation, [NotNullWhen(false)] out Problem? problem)
     {
         operation = null;
         problem = null;
+        var isLinearizableWrite = options.OverwritesAllSiblings is true || options.Conditions.HasAnyCondition;
         if (HttpMethods.IsGet(method))
         {
             // If the read extends the key's expiry, pass If-Match to the engine, which checks the condition atomically with the extension.
@@ -39,11 +40,16 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
                 RenewalCondition = renewsIf ?? Condition.None,
             };
         }
+        else if (options.NotAfterMs != 0 && !isLinearizableWrite)
+        {
+            problem = Problem.NotAfterWithoutLinearizableWrite;
+        }
         else if (options.Conditions.CombineWith(ConditionImpliedBy(method)) is { } expected)
         {
             operation = new WriteKey(key, options.Quorum, Value: null, Seen: null, expected)
             {
-                IsLinearizable = options.OverwritesAllSiblings is true || options.Conditions.HasAnyCondition,
+                IsLinearizable = isLinearizableWrite,
+                NotAfterMs = options.NotAfterMs,
             };
         }
         else

@@ -50,4 +50,7 @@ internal readonly record struct OperationOptions
 
     /// <summary>Whether <see cref="IdempotencyKey"/> belongs to the whole batch rather than to this operation.</summary>
     internal bool IsIdempotencyKeyBatchWide { get; init; }
+
+    /// <inheritdoc cref="KeyOperation.NotAfterMs"/>
+    internal long NotAfterMs { get; init; }
 }

@@ -120,6 +120,7 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
         OperationStatus.AlreadyExists => AlreadyExists(operation, result),
         OperationStatus.QuorumNotReached => QuorumNotReached(operation, result),
         OperationStatus.Overloaded => Problem.Overloaded,
+        OperationStatus.NotServing when result.IsTooLate => Problem.TooLate,
         OperationStatus.NotServing when result.IsClusterTimeUnknown => Problem.ClusterTimeUnknown,
         OperationStatus.NotServing => Problem.NotServing(running.Node.NotServingReason),
         OperationStatus.NotSupportedYet => Problem.NotSupportedYet,

@@ -44,6 +44,7 @@ internal sealed class TransactionParser(OperationRules rules)
         var transaction = new Transaction(operations.MoveToImmutable())
         {
             Quorum = request.Defaults.Quorum,
+            NotAfterMs = request.Defaults.NotAfterMs,
             MaxReadSizeBytes = KeyApi.MaxBatchSizeBytes,
         };
         var getIndex = request.Items.Index().FirstOrDefault(static each => each.Item.IsGet, (-1, null!)).Index;

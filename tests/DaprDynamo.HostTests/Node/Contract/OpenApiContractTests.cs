@@ -151,12 +151,12 @@ public sealed class OpenApiContractTests(ContractNodes nodes) : IAsyncLifetime
     /// </summary>
     [Theory]
     [InlineData("getKey", "key quorum encoding consistency ttl wait If-None-Match If-Match")]
-    [InlineData("createKey", "key quorum encoding ttl If-None-Match Idempotency-Key")]
-    [InlineData("putKey", "key quorum encoding overwrite ttl If-Match If-None-Match Idempotency-Key")]
-    [InlineData("deleteKey", "key quorum encoding clock If-Match If-None-Match Idempotency-Key")]
+    [InlineData("createKey", "key quorum encoding ttl If-None-Match Idempotency-Key X-Dynamo-Not-After")]
+    [InlineData("putKey", "key quorum encoding overwrite ttl If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After")]
+    [InlineData("deleteKey", "key quorum encoding clock If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After")]
     [InlineData("listKeys", "prefix after limit values from Last-Event-ID allReplicas quorum consistency delimiter")]
     [InlineData("deleteKeys", "prefix after dryRun quorum")]
-    [InlineData("sendBatch", "Idempotency-Key quorum consistency overwrite ttl")]
+    [InlineData("sendBatch", "Idempotency-Key quorum consistency overwrite ttl X-Dynamo-Not-After")]
     public void OpenAPI_operation_keeps_its_released_parameter_names_and_order(string id, string parameters) => Assert.Equal(
         parameters.Split(' '),
         _strict.Operations.Single(each => each.Operation.OperationId == id).Operation.Parameters

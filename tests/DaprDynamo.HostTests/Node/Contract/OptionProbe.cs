@@ -97,7 +97,7 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
         "idempotencyKey" => _prefix,
         "prefix" => _prefix + "b",
         "after" => _prefix + "a",
-        "limit" => 1,
+        "limit" or KeyApi.NotAfterHeader => 1,
         "delimiter" => "a",
         "from" => _beforeUpdate,
         _ => throw new NotSupportedException($"Add a sample value for the new option '{option.Name}'."),
@@ -171,8 +171,8 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
             _query["prefix"] = _prefix + "a";
         }
 
-        // Add a condition when testing the idempotency key, because that key has an effect only when a conditional write is repeated.
-        if (option.Name == "idempotencyKey" && Verb != "get" && endpoint != KeyEndpoint.DeletePrefix)
+        // These options apply only to a linearizable write.
+        if (option.Name is "idempotencyKey" or KeyApi.NotAfterHeader && Verb != "get" && endpoint != KeyEndpoint.DeletePrefix)
         {
             var condition = KeyApiOptions.Find(Verb == "create" ? "ifNoneMatch" : "ifMatch")!;
             var value = Verb == "create" ? "*" : _current["etag"];

@@ -27,14 +27,16 @@ public sealed class OptionTests(ContractNodes nodes)
         "?clock Idempotency-Key ?limit ?values ?delimiter .delimiter " + ExpiryAnywhere)]
     [InlineData(
         KeyEndpoint.Create,
-        ".value ?quorum ?encoding ?ttl If-None-Match Idempotency-Key",
+        ".value ?quorum ?encoding ?ttl If-None-Match Idempotency-Key X-Dynamo-Not-After",
         "?clock .clock " + ListOptions + ExpiryProperties)]
     [InlineData(
         KeyEndpoint.Put,
-        ".value ?quorum ?encoding ?overwrite ?ttl .clock If-Match If-None-Match Idempotency-Key",
+        ".value ?quorum ?encoding ?overwrite ?ttl .clock If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After",
         ListOptions + ExpiryProperties)]
     [InlineData(
-        KeyEndpoint.Delete, "?quorum ?encoding ?clock If-Match If-None-Match Idempotency-Key", "?delimiter .delimiter " + ExpiryAnywhere)]
+        KeyEndpoint.Delete,
+        "?quorum ?encoding ?clock If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After",
+        "?delimiter .delimiter " + ExpiryAnywhere)]
     [InlineData(
         KeyEndpoint.List,
         "?quorum ?consistency ?prefix ?after ?limit ?values ?allReplicas ?delimiter",
@@ -42,7 +44,7 @@ public sealed class OptionTests(ContractNodes nodes)
     [InlineData(
         KeyEndpoint.Watch, "?prefix ?from Last-Event-ID", "If-None-Match Idempotency-Key .delimiter " + ExpiryHeadersAndProperties)]
     [InlineData(KeyEndpoint.DeletePrefix, "?quorum ?prefix ?after ?dryRun", "Idempotency-Key .delimiter " + ExpiryHeadersAndProperties)]
-    [InlineData(KeyEndpoint.Batch, "?quorum ?consistency ?overwrite ?ttl Idempotency-Key .atomic", "?encoding ?delimiter")]
+    [InlineData(KeyEndpoint.Batch, "?quorum ?consistency ?overwrite ?ttl Idempotency-Key .atomic X-Dynamo-Not-After", "?encoding ?delimiter")]
     [InlineData(KeyEndpoint.BatchGet, ".quorum .consistency .ttl .ifMatch .ifNoneMatch", ".clock")]
     [InlineData(KeyEndpoint.BatchCreate, ".value .quorum .ttl .ifNoneMatch .idempotencyKey", ".clock")]
     [InlineData(KeyEndpoint.BatchPut, ".value .quorum .overwrite .ttl .clock .ifMatch .ifNoneMatch .idempotencyKey", "")]

@@ -30,11 +30,12 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
             sendBatch: get.ttl
         changes: program at node, allowed origin, operator, own page, sidecar
         rejected: viewer, read-only portal, page at node, page at portal, page with cookie, page at sidecar
-            createKey: key, quorum, encoding, ttl, If-None-Match, Idempotency-Key
+            createKey: key, quorum, encoding, ttl, If-None-Match, Idempotency-Key, X-Dynamo-Not-After
             putKey: key, quorum, encoding, overwrite, ttl, If-Match, If-None-Match, Idempotency-Key
-            deleteKey: key, quorum, encoding, clock, If-Match, If-None-Match, Idempotency-Key
+            putKey: X-Dynamo-Not-After
+            deleteKey: key, quorum, encoding, clock, If-Match, If-None-Match, Idempotency-Key, X-Dynamo-Not-After
             deleteKeys: prefix, after, quorum
-            sendBatch: create, put, delete
+            sendBatch: X-Dynamo-Not-After, create, put, delete
         reads: everyone
             getKey: key, quorum, encoding, consistency, wait, If-None-Match, If-Match
             listKeys: prefix, after, limit, values, allReplicas, quorum, consistency, delimiter
@@ -103,6 +104,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
         "after" => key[..^1],
         "quorum" or "wait" or "limit" or "value" => 1,
         "ttl" => 90_000,
+        KeyApi.NotAfterHeader => long.MaxValue,
         "overwrite" or "values" or "allReplicas" or "dryRun" => true,
         "delimiter" => "/",
         "encoding" => "base64url",
@@ -121,6 +123,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
             "create" => new() { [option] = $"{key}-new", ["value"] = 2 },
             "put" => new() { [option] = key, ["value"] = 2, ["clock"] = state.Clock },
             "delete" => new() { [option] = key },
+            KeyApi.NotAfterHeader => new() { ["delete"] = key, ["ifMatch"] = state.ETag },
             "check" => new() { [option] = key, ["ifMatch"] = state.ETag },
             _ => new() { ["get"] = key },
         };
@@ -174,6 +177,12 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
 
         // Send allReplicas together with values. Alone it is a bad request for every caller, which shows nothing about their rights.
         query += option == "allReplicas" ? "values=true&" : "";
+        if (option == KeyApi.NotAfterHeader && operation.Id != "sendBatch")
+        {
+            // Only a linearizable write takes a time limit.
+            caller = caller with { Headers = [.. caller.Headers, ("If-None-Match", "\"another\"")] };
+        }
+
         if (operation.Parameters.SingleOrDefault(parameter => parameter.Name == option) is { Name: not "key" } described)
         {
             var sample = SampleOf(option, key, state);

@@ -31,6 +31,9 @@ public sealed class ETagOnASidecar(SidecarApi api, ITestOutputHelper output) : E
 public sealed class ConditionsOnASidecar(SidecarApi api, ITestOutputHelper output) : ConditionsContract(api, output);
 
 [Collection(SidecarApiCollection.Name)]
+public sealed class NotAfterOnASidecar(SidecarApi api, ITestOutputHelper output) : NotAfterContract(api, output);
+
+[Collection(SidecarApiCollection.Name)]
 public sealed class TimeToLiveOnASidecar(SidecarApi api, ITestOutputHelper output) : TimeToLiveContract(api, output);
 
 [Collection(SidecarApiCollection.Name)]

@@ -1,0 +1,38 @@
+using System.Globalization;
+using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Node.Hosting;
+using DaprDynamo.Node.PublicApi.Problems;
+
+namespace DaprDynamo.Node.PublicApi.Responses;
+
+/// <summary>Reports the cluster time on request, so that a client can set a write's time limit without trusting its own clock.</summary>
+internal sealed class ClusterTimeMiddleware(RequestDelegate next, RunningNode running)
+{
+    private static readonly Problem BadQuery = Problem.BadRequest(
+        $"In a request, '{KeyApi.ClusterTimeHeader}' must be '{KeyApi.ClusterTimeQuery}'. "
+        + $"Send a write's time limit in '{KeyApi.NotAfterHeader}'. Nothing was changed.");
+
+    public Task InvokeAsync(HttpContext context)
+    {
+        if (!context.Request.Headers.TryGetValue(KeyApi.ClusterTimeHeader, out var value))
+        {
+            return next(context);
+        }
+
+        if (value != KeyApi.ClusterTimeQuery)
+        {
+            return BadQuery.WriteAsync(context);
+        }
+
+        // Read the time last, because the client takes it for the time at which the response arrives.
+        context.Response.OnStarting(AddClusterTime, context.Response);
+        return next(context);
+    }
+
+    private Task AddClusterTime(object response)
+    {
+        ((HttpResponse)response).Headers[KeyApi.ClusterTimeHeader] =
+            running.Node.ClusterTimeMs?.ToString(CultureInfo.InvariantCulture) ?? KeyApi.ClusterTimeUnknown;
+        return Task.CompletedTask;
+    }
+}
