@@ -29,13 +29,19 @@ public sealed partial class DaprDynamoClient
     public Task BatchAsync(KeyBatch batch, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(batch);
-        var sender = new BatchSender(_keyConnection, Json, _time) { RetriesRejectedOperations = batch.RetriesRejectedOperations };
-        return sender.SendAsync(batch.Operations, cancellationToken);
+        return CreateSender(batch).SendAsync(batch.Operations, cancellationToken);
     }
+
+    /// <summary>Sends each read or linearizable write of a batch as a single request. Each operation then holds its result.</summary>
+    internal Task SendIndividuallyAsync(KeyBatch batch, CancellationToken cancellationToken) =>
+        CreateSender(batch).SendIndividuallyAsync(batch.Operations, cancellationToken);
 
     /// <summary>
     /// Makes this client combine concurrent reads and linearizable writes into batches. Call it before the first request. It is for hosts
     /// whose callers cannot form batches themselves, such as the Dapr state store.
     /// </summary>
     internal void EnableCoalescing() => _keyConnection.EnableCoalescing();
+
+    private BatchSender CreateSender(KeyBatch batch) =>
+        new(_keyConnection, Json, _time) { RetriesRejectedOperations = batch.RetriesRejectedOperations, Limit = batch.Limit };
 }

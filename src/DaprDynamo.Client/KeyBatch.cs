@@ -1,5 +1,6 @@
 using System.Text.Json;
 using DaprDynamo.Client.Keys;
+using DaprDynamo.Client.Routing;
 
 namespace DaprDynamo.Client;
 
@@ -23,6 +24,9 @@ public sealed partial class KeyBatch
     /// fails over to other nodes. The batch itself does not, because a node without a majority accepts it and rejects each operation.
     /// </summary>
     internal bool RetriesRejectedOperations { get; init; }
+
+    /// <inheritdoc cref="KeyRequest.Limit"/>
+    internal WriteLimit? Limit { get; init; }
 
     /// <summary>Adds a read. See <see cref="DaprDynamoClient.GetAsync{T}(string, ReadConsistency, int?, CancellationToken)"/>.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>

@@ -6,6 +6,7 @@ using DaprDynamo.ServiceDefaults.Startup;
 using DaprDynamo.StateStore.Components;
 using DaprDynamo.StateStore.Configuration;
 using DaprDynamo.StateStore.Sockets;
+using DaprDynamo.StateStore.State;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Options;
@@ -119,6 +120,7 @@ public static class StateStoreHost
         services.AddSingleton(static _ => ClusterConnector.CreateHandler());
         services.AddSingleton<ClusterConnector>();
         services.AddSingleton(static provider => new ComponentsFile(provider.GetRequiredService<ComponentSocket>().Folder));
+        services.AddSingleton(static _ => new AbandonedWrites(TimeProvider.System));
         services.AddSingleton<ComponentRegistry>();
         services.AddHostedService(static provider => provider.GetRequiredService<ComponentRegistry>());
         services.AddSingleton<StateStoreService>();

@@ -9,7 +9,7 @@ namespace DaprDynamo.StateStore;
 
 /// <summary>The gRPC service that Dapr sidecars call for the component type <c>state.daprdynamo</c>.</summary>
 [UnsupportedOSPlatform("windows")]
-internal sealed class StateStoreService(ComponentRegistry components) : Protocol.StateStore.StateStoreBase
+internal sealed class StateStoreService(ComponentRegistry components, AbandonedWrites abandoned) : Protocol.StateStore.StateStoreBase
 {
     public override async Task<Empty> Init(InitRequest request, ServerCallContext context)
     {
@@ -57,7 +57,9 @@ internal sealed class StateStoreService(ComponentRegistry components) : Protocol
 
     private async Task<Empty> WriteAsync(IReadOnlyList<StateWrite> writes, ServerCallContext context)
     {
-        await StateWriter.WriteAsync(components.Of(context).Client, writes, context.CancellationToken);
+        var client = components.Of(context).Client;
+        await abandoned.RunAsync(
+            writes, context.Deadline, (limit, stop) => StateWriter.WriteAsync(client, writes, limit, stop), context.CancellationToken);
         return new();
     }
 }

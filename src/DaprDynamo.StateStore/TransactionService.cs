@@ -8,12 +8,18 @@ namespace DaprDynamo.StateStore;
 
 /// <summary>The gRPC service for the transactions of Dapr's state API, actors, workflows and outbox.</summary>
 [UnsupportedOSPlatform("windows")]
-internal sealed class TransactionService(ComponentRegistry components) : TransactionalStateStore.TransactionalStateStoreBase
+internal sealed class TransactionService(ComponentRegistry components, AbandonedWrites abandoned)
+    : TransactionalStateStore.TransactionalStateStoreBase
 {
     public override async Task<Empty> Transact(TransactRequest request, ServerCallContext context)
     {
         var (client, outbox) = components.Of(context);
-        await StateTransaction.ExecuteAsync(client, outbox.Move(request), context.CancellationToken);
+        List<StateWrite> writes = [.. outbox.Move(request).Operations.Select(StateWrite.From)];
+        await abandoned.RunAsync(
+            writes,
+            context.Deadline,
+            (limit, stop) => StateTransaction.ExecuteAsync(client, writes, limit, stop),
+            context.CancellationToken);
         return new();
     }
 }

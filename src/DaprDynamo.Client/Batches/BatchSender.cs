@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using DaprDynamo.Client.Http;
 using DaprDynamo.Client.Keys;
+using DaprDynamo.Client.Routing;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client.Batches;
@@ -25,6 +26,13 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
 
     /// <summary>Whether a read or linearizable write that a node rejects without effect is resent as a single request.</summary>
     internal bool RetriesRejectedOperations { get; init; }
+
+    /// <inheritdoc cref="KeyRequest.Limit"/>
+    internal WriteLimit? Limit { get; init; }
+
+    /// <summary>Sends reads and linearizable writes as single requests, and stops soon after a failure.</summary>
+    internal Task SendIndividuallyAsync(IReadOnlyList<BatchOperation> operations, CancellationToken cancellationToken) =>
+        SendIndividuallyAsync([.. operations.Select(operation => (operation, CreateRequest(operation)))], cancellationToken);
 
     internal async Task SendAsync(IReadOnlyList<BatchOperation> operations, CancellationToken cancellationToken)
     {
@@ -54,7 +62,8 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
 
         if (RetriesRejectedOperations)
         {
-            await ResendIndividuallyAsync(rejected, cancellationToken).ConfigureAwait(false);
+            await SendIndividuallyAsync(rejected.ConvertAll(static pending => (pending.Operation, pending.Request)), cancellationToken)
+                .ConfigureAwait(false);
         }
     }
 
@@ -137,12 +146,12 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
         }
     }
 
-    /// <summary>Resends operations as single requests. Those that are not resent keep the failure that they got in the batch.</summary>
-    private async Task ResendIndividuallyAsync(List<PendingOperation> rejected, CancellationToken cancellationToken)
+    /// <summary>Sends operations as single requests. Those that are not sent keep any failure that they got in the batch.</summary>
+    private async Task SendIndividuallyAsync(List<(BatchOperation Operation, KeyRequest Request)> all, CancellationToken cancellationToken)
     {
-        foreach (var group in rejected.Chunk(MaxConcurrentSingleRequests))
+        foreach (var group in all.Chunk(MaxConcurrentSingleRequests))
         {
-            var responses = await Task.WhenAll(group.Select(ResendAsync)).ConfigureAwait(false);
+            var responses = await Task.WhenAll(group.Select(SendOneAsync)).ConfigureAwait(false);
             foreach (var (pending, response) in group.Zip(responses))
             {
                 using (response)
@@ -161,7 +170,7 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
             }
         }
 
-        async Task<KeyResponse?> ResendAsync(PendingOperation pending)
+        async Task<KeyResponse?> SendOneAsync((BatchOperation Operation, KeyRequest Request) pending)
         {
             try
             {
@@ -186,7 +195,7 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
         var writtenKeys = new HashSet<string>(StringComparer.Ordinal);
         foreach (var operation in operations)
         {
-            var request = operation.CreateRequest(json);
+            var request = CreateRequest(operation);
             if (request.IsLinearizableWrite)
             {
                 var isFirstWrite = writtenKeys.Add(request.Key);
@@ -199,6 +208,9 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
         return prepared;
     }
 
+    private KeyRequest CreateRequest(BatchOperation operation) =>
+        Limit is null ? operation.CreateRequest(json) : operation.CreateRequest(json) with { Limit = Limit };
+
     private async Task<IReadOnlyList<KeyResponse>> SendChunkAsync(
         IReadOnlyList<PendingOperation> chunk, CancellationToken cancellationToken)
     {
@@ -208,6 +220,7 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
             Batch = new KeyBatchRequest { Operations = [.. chunk.Select(static pending => pending.Body)] },
             IdempotencyKey = chunk is [{ IsSentAsBatchOfOne: true } alone] ? alone.Request.IdempotencyKey : _idempotencyKey,
             IsReadOnlyDespiteMethod = chunk.All(static pending => pending.Request.IsReadOnly),
+            Limit = Limit,
         };
         var isIdempotent = chunk.All(static pending => pending.Request.IsLinearizableWrite || pending.Request.Method == HttpMethod.Get);
         try

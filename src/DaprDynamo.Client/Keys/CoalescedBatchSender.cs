@@ -28,6 +28,7 @@ internal sealed class CoalescedBatchSender(
             MultiKeyPathAndQuery = KeyApi.Path,
             Batch = new KeyBatchRequest { Operations = requests.ConvertAll(static request => request.ToBatchOperation()) },
             IsReadOnlyDespiteMethod = requests[0].IsReadOnly,
+            CoalescedRequests = requests,
         };
         using var timeout = new CancellationTokenSource(Timeout, time);
         using var attempt = new Attempt(node, (to, token) => send(batch, to, token), time.GetTimestamp(), timeout.Token);

@@ -2,6 +2,7 @@ using System.Net;
 using DaprDynamo.Client.Diagnostics;
 using DaprDynamo.Client.Http;
 using DaprDynamo.Client.Routing;
+using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client.Keys;
 
@@ -19,6 +20,7 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
     private const int MaxRoundsIfNoNodeReachable = 5;
 
     private RequestCoalescer? _coalescer;
+    private LimitedWriteSender? _limitedWrites;
 
     internal ClientLog Log => cluster.Log;
 
@@ -29,6 +31,9 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
 
     /// <summary>Starts to combine concurrent requests into batches. See <see cref="RequestCoalescer"/>.</summary>
     internal void EnableCoalescing() => _coalescer = new(cluster, new(SendToNodeAsync, time), time);
+
+    /// <summary>Starts to learn the cluster time, without which <see cref="KeyRequest.Limit"/> cannot be sent.</summary>
+    internal void EnableWriteLimits() => _limitedWrites = new(SendMessageAsync, TimeSpan.FromMilliseconds(options.TimeoutMs), time);
 
     /// <summary>
     /// Sends a request, and never resends a write that may have been applied. If node discovery is enabled, reads and requests that were
@@ -122,6 +127,7 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(timeout);
         var startedAt = time.GetTimestamp();
+        request = request.Limit is null ? request : request with { StartedAt = startedAt };
         using var member = _coalescer?.TryJoin(request, cancellationToken);
         var (result, unknown) = member is null ? default : await member.WaitAsync().ConfigureAwait(false);
         if (result is not null)
@@ -132,6 +138,14 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
         var mayHaveArrived = unknown is not null;
         for (var rounds = 1; ; rounds++)
         {
+            if (request.Limit is { IsOver: true })
+            {
+                throw unknown ?? new DaprDynamoUnavailableException("The write did not succeed before the caller's deadline.")
+                {
+                    Outcome = OperationOutcome.NotApplied,
+                };
+            }
+
             var remaining = request.WithRemainingLongPollWait(time.GetElapsedTime(startedAt));
             var round =
                 await TryEachNodeOnceAsync(remaining, safety, mayHaveArrived, deadline.Token, cancellationToken).ConfigureAwait(false);
@@ -176,6 +190,12 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
         if (round.Verdict.Kind == VerdictKind.Result)
         {
             return true;
+        }
+
+        if (round.Response?.ProblemType == ProblemTypes.TooLate)
+        {
+            // A retry gets a new limit, unless the application's own handler has added the header.
+            return request.Limit is null;
         }
 
         if (isAfterUnknown && safety == RetrySafety.Idempotent)
@@ -227,6 +247,7 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
         {
             ExtraTimeout = request.ExtraTimeout,
             IsSingleKey = request.MultiKeyPathAndQuery is null,
+            Limit = request.Limit,
         };
         var sent = await cluster.Failover.SendAsync(send, deadline, cancellationToken).ConfigureAwait(false);
         var result = sent with { OtherAttemptMayHaveApplied = sent.OtherAttemptMayHaveApplied || mayHaveArrived };
@@ -271,7 +292,10 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
         };
     }
 
-    private async Task<HttpResponseMessage> SendToNodeAsync(KeyRequest request, NodeAddress node, CancellationToken cancellationToken)
+    private Task<HttpResponseMessage> SendToNodeAsync(KeyRequest request, NodeAddress node, CancellationToken cancellationToken) =>
+        _limitedWrites?.SendAsync(request, node, cancellationToken) ?? SendMessageAsync(request, node, cancellationToken);
+
+    private async Task<HttpResponseMessage> SendMessageAsync(KeyRequest request, NodeAddress node, CancellationToken cancellationToken)
     {
         using var message = request.ToHttpRequestMessage(node.Uri, options.BearerToken);
         AddHeaders?.Invoke(message, request);

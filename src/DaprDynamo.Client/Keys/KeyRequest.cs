@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using DaprDynamo.Client.Http;
+using DaprDynamo.Client.Routing;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client.Keys;
@@ -58,6 +59,21 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
 
     /// <summary>The key by which the store deduplicates retries of this write; null if the write is not retried.</summary>
     internal string? IdempotencyKey { get; init; }
+
+    /// <summary>Limits how late the request's writes are proposed, which must all be linearizable; null for no limit.</summary>
+    internal WriteLimit? Limit { get; init; }
+
+    /// <summary>When the timeout of a request with a <see cref="Limit"/> started, as a <see cref="TimeProvider"/> timestamp.</summary>
+    internal long StartedAt { get; init; }
+
+    /// <summary>The value of <see cref="KeyApi.NotAfterHeader"/> in one attempt; null to omit the header.</summary>
+    internal long? NotAfterMs { get; init; }
+
+    /// <summary>Whether the response should contain <see cref="KeyApi.ClusterTimeHeader"/>.</summary>
+    internal bool AsksForClusterTime { get; init; }
+
+    /// <summary>The requests that a coalesced batch combines; null for any other request.</summary>
+    internal IReadOnlyList<KeyRequest>? CoalescedRequests { get; init; }
 
     /// <summary>
     /// The error types (see <see cref="ProblemTypes"/>) that the caller handles itself. A response with one of these errors is returned
@@ -167,6 +183,16 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
         if (IdempotencyKey is not null)
         {
             message.Headers.Add(KeyApi.IdempotencyKeyHeader, IdempotencyKey);
+        }
+
+        if (NotAfterMs is { } notAfterMs)
+        {
+            message.Headers.TryAddWithoutValidation(KeyApi.NotAfterHeader, notAfterMs.ToString(CultureInfo.InvariantCulture));
+        }
+
+        if (AsksForClusterTime)
+        {
+            message.Headers.TryAddWithoutValidation(KeyApi.ClusterTimeHeader, KeyApi.ClusterTimeQuery);
         }
 
         return message;

@@ -143,7 +143,7 @@ internal sealed class RequestCoalescer(ClusterRouter cluster, CoalescedBatchSend
     {
         internal KeyRequest Request => request;
 
-        internal bool IsCancelled => cancellationToken.IsCancellationRequested;
+        internal bool IsCancelled => cancellationToken.IsCancellationRequested || request.Limit is { IsOver: true };
 
         internal CoalescedOutcome Outcome { get; set; }
 

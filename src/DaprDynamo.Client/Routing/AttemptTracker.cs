@@ -39,11 +39,12 @@ internal sealed class AttemptTracker(FailoverRequest request, int maxAttempts, T
     internal bool IsNewestAttemptInFlight => _inFlight.Exists(attempt => attempt.Node == request.Nodes[StartedCount - 1]);
 
     /// <summary>
-    /// Whether another attempt may start: an untried node remains, the deadline has not passed, and the attempt does not risk applying a
+    /// Whether another attempt may start: an untried node remains, the caller still waits, and the attempt does not risk applying a
     /// non-idempotent write twice.
     /// </summary>
     internal bool CanStartNext => StartedCount < Math.Min(request.Nodes.Count, maxAttempts)
         && !deadline.IsCancellationRequested
+        && request.Limit is not { IsOver: true }
         && !(request.Safety == RetrySafety.NotIdempotent && MayHaveBeenApplied);
 
     private bool MayHaveBeenApplied => _hasAttemptWithUnknownOutcome || _inFlight.Count > 0;

@@ -17,6 +17,9 @@ internal sealed record FailoverRequest(IReadOnlyList<NodeAddress> Nodes, RetrySa
     /// </summary>
     internal bool IsSingleKey { get; init; }
 
+    /// <summary>Ends the failover, but not the attempts in flight, when the caller gives up; null if the request has no limit.</summary>
+    internal WriteLimit? Limit { get; init; }
+
     /// <summary>Whether the request is also sent to a second node (hedged) if the first node responds more slowly than usual.</summary>
     internal bool IsHedged => Safety != RetrySafety.NotIdempotent && IsSingleKey && ExtraTimeout == TimeSpan.Zero;
 }

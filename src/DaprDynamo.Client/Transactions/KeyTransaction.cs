@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Text.Json;
 using DaprDynamo.Client.Keys;
+using DaprDynamo.Client.Routing;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client;
@@ -25,6 +26,9 @@ public sealed class KeyTransaction
     public int? Quorum { get; set; }
 
     internal IReadOnlyList<BatchOperation> Operations => _operations;
+
+    /// <inheritdoc cref="KeyRequest.Limit"/>
+    internal WriteLimit? Limit { get; init; }
 
     /// <summary>Adds a read. All reads of a transaction see the keys as of one moment.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using DaprDynamo.Client.Http;
 using DaprDynamo.Client.Keys;
+using DaprDynamo.Client.Routing;
 using DaprDynamo.Client.Updates;
 using DaprDynamo.Contracts.PublicApi;
 
@@ -10,6 +11,9 @@ namespace DaprDynamo.Client.Transactions;
 /// <summary>Sends transactions. Unlike a batch, a transaction is never split, and is retried as a whole.</summary>
 internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptions json, TimeProvider time)
 {
+    /// <inheritdoc cref="KeyRequest.Limit"/>
+    internal WriteLimit? Limit { get; init; }
+
     internal async Task<TransactionResult> SendAsync(
         IReadOnlyList<BatchOperation> operations, int? quorum, CancellationToken cancellationToken)
     {
@@ -21,7 +25,7 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
         List<KeyRequest> requests = [.. operations.Select(operation => operation.CreateRequest(json))];
         try
         {
-            var request = Combine(requests, quorum);
+            var request = Combine(requests, quorum) with { Limit = Limit };
             ThrowIfTooLarge(request.Batch!);
             using var response = await store.SendIdempotentAsync(request, cancellationToken).ConfigureAwait(false);
             if (response.RejectedOperationIndex is >= 0 and var index && index < requests.Count)

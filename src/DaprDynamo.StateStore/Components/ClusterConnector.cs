@@ -71,6 +71,7 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
 
         var client = new DaprDynamoClient(_http, options, router, TimeProvider.System);
         client.EnableCoalescing();
+        client.KeyConnection.EnableWriteLimits();
         client.KeyConnection.AddHeaders = CallerName.AddTo;
         return new(client, router, members);
     }

@@ -19,6 +19,7 @@ internal sealed partial class ComponentRegistry(
     ComponentsFile file,
     ClusterConnector connector,
     SidecarConnections connections,
+    AbandonedWrites abandoned,
     IHostApplicationLifetime lifetime,
     ILogger<ComponentRegistry> logger)
     : IHostedService, IDisposable
@@ -55,6 +56,12 @@ internal sealed partial class ComponentRegistry(
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw new StartupFailureException($"Cannot use {file.FullPath}. {failure.Message}", failure);
+        }
+
+        // Without saved components, no sidecar has used this folder, or it must restart before it can write again.
+        if (_loaded.Count > 0)
+        {
+            abandoned.WaitForEarlierRun();
         }
 
         return Task.CompletedTask;

@@ -36,6 +36,10 @@ internal static class StateErrors
     internal static RpcException Misconfigured(string message) =>
         ForApplication(Code.Internal, HttpStatusCode.InternalServerError, "MISCONFIGURED", message);
 
+    /// <summary>The request cannot be served now, and nothing was changed.</summary>
+    internal static RpcException Unavailable(string message) =>
+        ForApplication(Code.Unavailable, HttpStatusCode.ServiceUnavailable, "UNAVAILABLE", message);
+
     /// <summary>Converts the failure of a request to the cluster.</summary>
     /// <param name="failure">The client's exception.</param>
     /// <param name="context">Sentences to put before the message, with a trailing space; empty for none.</param>
@@ -51,8 +55,11 @@ internal static class StateErrors
         { Status: HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden } =>
             Misconfigured($"{context}DaprDynamo rejected the component's 'apiToken'. {failure.Message}"),
         DaprDynamoRequestException => InvalidRequest(context + failure.Message),
-        _ => ForApplication(Code.Unavailable, HttpStatusCode.ServiceUnavailable, "UNAVAILABLE", context + failure.Message),
+        _ => Unavailable(context + failure.Message),
     };
+
+    /// <summary>Returns whether an exception shows that none of its call's writes can still take effect.</summary>
+    internal static bool IsOutcomeKnown(Exception? failure) => failure is RpcException { StatusCode: not StatusCode.DeadlineExceeded };
 
     // A node's message advises a retry with the same idempotency key. An application has none, so its retry would be a second write.
     private static string CauseOf(DaprDynamoException unknownOutcome) =>

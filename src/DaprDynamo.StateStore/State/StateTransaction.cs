@@ -1,7 +1,7 @@
 using DaprDynamo.Client;
+using DaprDynamo.Client.Routing;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.StateStore.Configuration;
-using DaprDynamo.StateStore.Protocol;
 using Grpc.Core;
 
 namespace DaprDynamo.StateStore.State;
@@ -15,18 +15,18 @@ internal static class StateTransaction
     private const string OutboxAdvice =
         $"The outbox's keys have no prefix: set '{ClusterSettings.OutboxKeyPrefixName}' to a prefix that the token may write. ";
 
-    /// <exception cref="RpcException">An operation is invalid, a condition is false, or the transaction failed.</exception>
-    internal static async Task ExecuteAsync(DaprDynamoClient client, TransactRequest request, CancellationToken cancellationToken)
+    /// <exception cref="RpcException">A condition is false, or the transaction failed.</exception>
+    internal static async Task ExecuteAsync(
+        DaprDynamoClient client, List<StateWrite> writes, WriteLimit limit, CancellationToken cancellationToken)
     {
-        List<StateWrite> writes = [.. request.Operations.Select(StateWrite.From)];
         if (writes.Count == 1)
         {
             // Many actor turns write one key. As a single write, it can share a batch with the turns of other actors.
-            await StateWriter.WriteAsync(client, writes, cancellationToken);
+            await StateWriter.WriteAsync(client, writes, limit, cancellationToken);
             return;
         }
 
-        var transaction = new KeyTransaction();
+        var transaction = new KeyTransaction { Limit = limit };
         writes.ForEach(write => write.AddTo(transaction));
         TransactionResult result;
         try

@@ -3,6 +3,7 @@ using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.LocalCluster.Clients;
+using DaprDynamo.StateStore.State;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
@@ -17,7 +18,8 @@ public sealed class CallerNameTests
     public async Task State_store_is_named_after_the_app_whose_keys_it_sends()
     {
         using var folder = new TempFolder();
-        await using var store = await TestStateStore.StartAsync(folder.Path);
+        var withoutLateAttempts = new AbandonedWrites(TimeProvider.System) { AttemptTime = TimeSpan.FromHours(1) };
+        await using var store = await TestStateStore.StartAsync(folder.Path, handler: null, withoutLateAttempts);
         await using var cluster = await TestCluster.StartAsync(1);
         using var sidecar = store.Connect();
         await sidecar.InitAsync(cluster[1].Address);
@@ -29,13 +31,13 @@ public sealed class CallerNameTests
         await sidecar.GetAsync("no-prefix");
         await sidecar.GetAsync("caf\u00e9||a");
 
-        // The last three requests and the probe of Init name no app.
+        // The last three requests and the probe of Init name no app. The first write also asks for the cluster time.
         Assert.Equal(
             [
                 "actors (state store): 1", "bulk (state store): 1", $"daprdynamo-state-store/{ClientVersion.Current} at 127.0.0.1: 4",
-                "shop (state store): 1",
+                "shop (state store): 2",
             ],
-            await WaitForCallersAsync(cluster[1], requestCount: 7));
+            await WaitForCallersAsync(cluster[1], requestCount: 8));
     }
 
     [Fact]

@@ -114,10 +114,10 @@ internal sealed class FakeSidecar : IDisposable
     internal async Task BulkDeleteAsync(params IEnumerable<DeleteRequest> items) => await Grpc.BulkDeleteAsync(new() { Items = { items } });
 
     /// <summary>Sends a transaction of <see cref="SetRequest"/> and <see cref="DeleteRequest"/> messages.</summary>
-    internal async Task TransactAsync(params IEnumerable<IMessage> operations) => await _transactions.TransactAsync(new()
-    {
-        Operations = { operations.Select(ToOperation) },
-    });
+    internal Task TransactAsync(params IEnumerable<IMessage> operations) => TransactAsync(default(CallOptions), operations);
+
+    internal async Task TransactAsync(CallOptions options, params IEnumerable<IMessage> operations) =>
+        await _transactions.TransactAsync(new() { Operations = { operations.Select(ToOperation) } }, options);
 
     public void Dispose() => Channel.Dispose();
 

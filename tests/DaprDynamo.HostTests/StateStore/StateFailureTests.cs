@@ -36,6 +36,9 @@ public sealed class StateFailureTests(StateStoreFixture cluster) : IAsyncLifetim
             (request, send) => request.RequestUri!.AbsolutePath == KeyApi.NodesPath ? send() : _intercept(request, send)));
         _sidecar = _store.Connect();
         await _sidecar.InitAsync(cluster.NodeAddress);
+
+        // Otherwise the first write would be preceded by a read that asks for the cluster time.
+        await _sidecar.GetAsync(_key);
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using DaprDynamo.Client;
 using DaprDynamo.StateStore;
 using DaprDynamo.StateStore.Components;
+using DaprDynamo.StateStore.State;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using Microsoft.AspNetCore.Builder;
@@ -12,6 +13,9 @@ namespace DaprDynamo.HostTests.StateStore;
 /// <summary>A state store in the test's process. Its socket is always in a folder that the test owns.</summary>
 internal sealed class TestStateStore : IAsyncDisposable
 {
+    // A restart and an unknown outcome wait this long. An attempt that takes longer is repeated with the whole timeout.
+    private static readonly TimeSpan ShortAttemptTime = TimeSpan.FromMilliseconds(250);
+
     private readonly WebApplication _host;
 
     private TestStateStore(WebApplication host, CapturedOutput output)
@@ -29,7 +33,15 @@ internal sealed class TestStateStore : IAsyncDisposable
     /// <param name="folder">The sockets folder.</param>
     /// <param name="handler">Sends the requests to the nodes; null for the product's own handler.</param>
     /// <param name="settings">More command-line arguments.</param>
-    internal static async Task<TestStateStore> StartAsync(string folder, HttpMessageHandler? handler = null, params string[] settings)
+    internal static Task<TestStateStore> StartAsync(string folder, HttpMessageHandler? handler = null, params string[] settings) =>
+        StartAsync(folder, handler, new AbandonedWrites(TimeProvider.System) { AttemptTime = ShortAttemptTime }, settings);
+
+    /// <param name="folder">The sockets folder.</param>
+    /// <param name="handler">Sends the requests to the nodes; null for the product's own handler.</param>
+    /// <param name="abandoned">Sets the limit of a write's attempts, and the clock by which it passes.</param>
+    /// <param name="settings">More command-line arguments.</param>
+    internal static async Task<TestStateStore> StartAsync(
+        string folder, HttpMessageHandler? handler, AbandonedWrites abandoned, params string[] settings)
     {
         Needs.Unix("Dapr's pluggable components use Unix sockets");
         var log = new CapturedLog();
@@ -39,6 +51,7 @@ internal sealed class TestStateStore : IAsyncDisposable
             services =>
             {
                 services.AddSingleton(_ => handler ?? ClusterConnector.CreateHandler());
+                services.AddSingleton(abandoned);
 
                 // The product's timeouts are shorter than a request can take on an overloaded machine.
                 services.AddSingleton(provider => new ClusterConnector(

@@ -44,7 +44,8 @@ public sealed class OptionTests(ContractNodes nodes)
     [InlineData(
         KeyEndpoint.Watch, "?prefix ?from Last-Event-ID", "If-None-Match Idempotency-Key .delimiter " + ExpiryHeadersAndProperties)]
     [InlineData(KeyEndpoint.DeletePrefix, "?quorum ?prefix ?after ?dryRun", "Idempotency-Key .delimiter " + ExpiryHeadersAndProperties)]
-    [InlineData(KeyEndpoint.Batch, "?quorum ?consistency ?overwrite ?ttl Idempotency-Key .atomic X-Dynamo-Not-After", "?encoding ?delimiter")]
+    [InlineData(
+        KeyEndpoint.Batch, "?quorum ?consistency ?overwrite ?ttl Idempotency-Key .atomic X-Dynamo-Not-After", "?encoding ?delimiter")]
     [InlineData(KeyEndpoint.BatchGet, ".quorum .consistency .ttl .ifMatch .ifNoneMatch", ".clock")]
     [InlineData(KeyEndpoint.BatchCreate, ".value .quorum .ttl .ifNoneMatch .idempotencyKey", ".clock")]
     [InlineData(KeyEndpoint.BatchPut, ".value .quorum .overwrite .ttl .clock .ifMatch .ifNoneMatch .idempotencyKey", "")]
