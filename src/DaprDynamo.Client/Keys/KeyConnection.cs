@@ -33,7 +33,8 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
     internal void EnableCoalescing() => _coalescer = new(cluster, new(SendToNodeAsync, time), time);
 
     /// <summary>Starts to learn the cluster time, without which <see cref="KeyRequest.Limit"/> cannot be sent.</summary>
-    internal void EnableWriteLimits() => _limitedWrites = new(SendMessageAsync, TimeSpan.FromMilliseconds(options.TimeoutMs), time);
+    internal void EnableWriteLimits() =>
+        _limitedWrites = new(SendMessageAsync, cluster.OnSlow, TimeSpan.FromMilliseconds(options.TimeoutMs), time);
 
     /// <summary>
     /// Sends a request, and never resends a write that may have been applied. If node discovery is enabled, reads and requests that were

@@ -8,10 +8,14 @@ namespace DaprDynamo.Client.Keys;
 /// the time is unknown, writes are sent without a limit, so that wrong clocks or older nodes do not make them fail. Thread-safe.
 /// </summary>
 /// <param name="send">Sends a request to a node.</param>
+/// <param name="onSlow">Is called for a node that has not responded when the caller gives up.</param>
 /// <param name="timeout">The timeout of an ordinary request, for all its attempts together.</param>
 /// <param name="time">The monotonic clock.</param>
 internal sealed class LimitedWriteSender(
-    Func<KeyRequest, NodeAddress, CancellationToken, Task<HttpResponseMessage>> send, TimeSpan timeout, TimeProvider time)
+    Func<KeyRequest, NodeAddress, CancellationToken, Task<HttpResponseMessage>> send,
+    Action<NodeAddress> onSlow,
+    TimeSpan timeout,
+    TimeProvider time)
 {
     private readonly ClusterClock _clock = new(time);
 
@@ -34,6 +38,8 @@ internal sealed class LimitedWriteSender(
     private async Task<HttpResponseMessage> SendWithLimitAsync(
         KeyRequest request, List<KeyRequest> limited, NodeAddress node, CancellationToken cancellationToken)
     {
+        // The attempt outlives its caller. If the node were reported only afterwards, the caller's retry would go to it again.
+        using var slowReport = request.Limit?.CallCancelled.Register(() => onSlow(node));
         if (_clock.MustAsk(node))
         {
             using var probe = await SendAndLearnTimeAsync(CreateProbe(request), notAfterMs: null, node, cancellationToken)

@@ -9,10 +9,11 @@ namespace DaprDynamo.Client.Routing;
 /// </param>
 /// <param name="callTime">The time until the caller's deadline; <see cref="TimeSpan.MaxValue"/> if it has none.</param>
 /// <param name="time">The clock.</param>
-internal sealed class WriteLimit(TimeSpan attemptTime, TimeSpan callTime, TimeProvider time)
+/// <param name="callCancelled">Is cancelled when the caller gives up.</param>
+internal sealed class WriteLimit(TimeSpan attemptTime, TimeSpan callTime, TimeProvider time, CancellationToken callCancelled)
 {
     /// <summary>The time that a node gets after the caller's deadline to report the outcome and release a transaction's locks.</summary>
-    internal static readonly TimeSpan ResponseGrace = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan ResponseGrace = TimeSpan.FromMilliseconds(250);
 
     private static readonly TimeSpan MaxMargin = TimeSpan.FromMilliseconds(100);
 
@@ -22,22 +23,14 @@ internal sealed class WriteLimit(TimeSpan attemptTime, TimeSpan callTime, TimePr
     // Limits end this much earlier, because the nodes' cluster times differ slightly, and the caller's deadline took time to arrive.
     private readonly TimeSpan _margin = Min(MaxMargin, Min(attemptTime, callTime) / 10);
 
-    // Both are relative to the start.
-    private TimeSpan _callEnd = callTime;
+    // Relative to the start.
     private TimeSpan _attemptsEnd;
     private bool _isExtended;
 
     /// <summary>Whether the caller has given up. No attempt may start then, because the caller may have sent a later write.</summary>
-    internal bool IsOver
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return Elapsed + _margin >= _callEnd;
-            }
-        }
-    }
+    internal bool IsOver => callCancelled.IsCancellationRequested || Elapsed + _margin >= callTime;
+
+    internal CancellationToken CallCancelled => callCancelled;
 
     /// <summary>The time until no attempt can be proposed, and no response is worth waiting for; zero if that has passed.</summary>
     internal TimeSpan TimeUntilSettled
@@ -63,7 +56,7 @@ internal sealed class WriteLimit(TimeSpan attemptTime, TimeSpan callTime, TimePr
         {
             var now = Elapsed;
             var attemptEnd = now + (_isExtended ? requestTimeLeft : Min(attemptTime + extraTime, requestTimeLeft));
-            var proposalEnd = Min(attemptEnd, _callEnd);
+            var proposalEnd = callCancelled.IsCancellationRequested ? now : Min(attemptEnd, callTime);
             _attemptsEnd = Max(_attemptsEnd, Min(attemptEnd, proposalEnd + ResponseGrace + extraTime));
             return proposalEnd - _margin - now;
         }
@@ -75,15 +68,6 @@ internal sealed class WriteLimit(TimeSpan attemptTime, TimeSpan callTime, TimePr
         lock (_lock)
         {
             _isExtended = true;
-        }
-    }
-
-    /// <summary>Records that the caller has given up.</summary>
-    internal void Abandon()
-    {
-        lock (_lock)
-        {
-            _callEnd = Min(_callEnd, Elapsed);
         }
     }
 

@@ -56,7 +56,7 @@ internal sealed class AbandonedWrites(TimeProvider time)
     internal async Task RunAsync(IReadOnlyList<StateWrite> writes, DateTime deadline, Sender send, CancellationToken callCancelled)
     {
         var callTime = deadline == DateTime.MaxValue ? TimeSpan.MaxValue : deadline - time.GetUtcNow().UtcDateTime;
-        var limit = new WriteLimit(AttemptTime, callTime, time);
+        var limit = new WriteLimit(AttemptTime, callTime, time, callCancelled);
 
         // One wait is enough: a write that is abandoned from now on is concurrent with this call, so either may come last.
         await FindEarlierWrites(writes).WaitAsync(callCancelled);
@@ -89,7 +89,6 @@ internal sealed class AbandonedWrites(TimeProvider time)
         TaskCompletionSource? settled = null;
         var registration = callCancelled.Register(() =>
         {
-            limit.Abandon();
             settled = Block(writes);
             stop.CancelAfter(limit.TimeUntilSettled);
         });

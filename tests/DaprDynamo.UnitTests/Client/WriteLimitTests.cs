@@ -11,19 +11,20 @@ using Xunit;
 namespace DaprDynamo.UnitTests.Client;
 
 /// <summary>The limit that each attempt of a write carries, and the cluster time from which it is computed.</summary>
-public sealed class WriteLimitTests
+public sealed class WriteLimitTests : IDisposable
 {
     private static readonly NodeAddress A = new("a", new("http://a.invalid"));
     private static readonly NodeAddress B = new("b", new("http://b.invalid"));
 
     private readonly FakeTimeProvider _time = new();
+    private readonly CancellationTokenSource _call = new();
     private readonly List<string> _sent = [];
     private readonly LimitedWriteSender _sender;
 
     // The header of the nodes' responses; null to omit it.
     private string? _clusterTime = "1000000";
 
-    public WriteLimitTests() => _sender = new(RespondAsync, TimeSpan.FromSeconds(10), _time);
+    public WriteLimitTests() => _sender = new(RespondAsync, static _ => { }, TimeSpan.FromSeconds(10), _time);
 
     [Theory]
     [InlineData(null, "PUT 1002400")]
@@ -109,9 +110,9 @@ public sealed class WriteLimitTests
         var write = Write(deadlineMs);
         await SendAsync(write, A);
 
-        write.Limit!.Abandon();
+        await _call.CancelAsync();
 
-        Assert.Equal((true, expectedMs), (write.Limit.IsOver, (int)write.Limit.TimeUntilSettled.TotalMilliseconds));
+        Assert.Equal((true, expectedMs), (write.Limit!.IsOver, (int)write.Limit.TimeUntilSettled.TotalMilliseconds));
     }
 
     [Fact]
@@ -127,7 +128,7 @@ public sealed class WriteLimitTests
             }
 
             Interlocked.Increment(ref writeCount);
-            write.Limit!.Abandon();
+            _call.Cancel();
             throw new HttpRequestException(HttpRequestError.ResponseEnded);
         }));
         var client = new DaprDynamoClient(http, LongTimeouts.Client with { Nodes = [A.Uri.AbsoluteUri, B.Uri.AbsoluteUri] });
@@ -138,12 +139,28 @@ public sealed class WriteLimitTests
         Assert.Equal((1, OperationOutcome.Unknown), (writeCount, failure.Outcome));
     }
 
+    [Fact]
+    public async Task Node_is_reported_as_slow_as_soon_as_the_caller_gives_up()
+    {
+        var slow = new List<NodeAddress>();
+        var response = new TaskCompletionSource<HttpResponseMessage>();
+        var sender = new LimitedWriteSender((_, _, _) => response.Task, slow.Add, TimeSpan.FromSeconds(10), _time);
+        var attempt = sender.SendAsync(Write(), A, CancellationToken.None);
+
+        await _call.CancelAsync();
+
+        Assert.Equal([A], slow);
+        Assert.False(attempt.IsCompleted);
+    }
+
+    public void Dispose() => _call.Dispose();
+
     private KeyRequest Write(int? deadlineMs = null)
     {
         var callTime = deadlineMs is { } ms ? TimeSpan.FromMilliseconds(ms) : TimeSpan.MaxValue;
         return KeyRequest.Overwrite("key", ValueJson.Serialize(1, ApiJson.Options), quorum: null, ValueExpiry.Never) with
         {
-            Limit = new(TimeSpan.FromSeconds(2.5), callTime, _time),
+            Limit = new(TimeSpan.FromSeconds(2.5), callTime, _time, _call.Token),
             StartedAt = _time.GetTimestamp(),
         };
     }
