@@ -111,7 +111,9 @@ public sealed class LateStateWriteTests(StateStoreFixture cluster) : IDisposable
     public async Task Write_succeeds_on_a_cluster_that_is_slower_than_the_limit_of_an_attempt(string call)
     {
         await cluster.Sidecar.SetAsync(_key, "before");
-        var abandoned = new AbandonedWrites(TimeProvider.System) { AttemptTime = TimeSpan.Zero };
+
+        // The first attempt's limit has passed when it arrives, however fast the machine is.
+        var abandoned = new AbandonedWrites(TimeProvider.System) { AttemptTime = -Short };
         await using var store = await TestStateStore.StartAsync(_folder.Path, _node, abandoned);
         using var sidecar = await ConnectAsync(store);
 
