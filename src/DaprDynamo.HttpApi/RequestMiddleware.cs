@@ -1,3 +1,4 @@
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.HttpApi.Requests;
 using DaprDynamo.HttpApi.Watches;
 using DaprDynamo.ServiceDefaults;
@@ -27,8 +28,8 @@ internal sealed class RequestMiddleware(
         // Set the headers only when the response starts, because an exception handler clears any that were set earlier.
         context.Response.OnStarting(StandardResponseHeaders.SetAsync, context);
 
-        // Name the operation first, because later middleware rewrites the path.
-        var operation = observers.Length == 0 ? null : KeyOperationNames.Of(context.Request);
+        // Classify the request first, because later middleware rewrites the path.
+        var operation = RequestDescription.Of(context.Request).Operation;
         var startedAt = time.GetTimestamp();
         Exception? failure = null;
         try

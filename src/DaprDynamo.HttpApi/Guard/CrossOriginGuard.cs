@@ -83,7 +83,7 @@ public sealed class CrossOriginGuard
     public void RemoveTtlFromCrossOriginRead(HttpRequest request)
     {
         ArgumentNullException.ThrowIfNull(request);
-        if (!MayRenewTtl(request) && RequestEffects.Of(request) == RequestEffect.Renew)
+        if (!MayRenewTtl(request) && RequestDescription.Of(request).Effect == RequestEffect.Renew)
         {
             TtlRenewalGuard.SkipTtlRenewal(request.HttpContext, TtlRenewalGuard.CrossOriginSkipReason);
         }
@@ -125,7 +125,7 @@ public sealed class CrossOriginGuard
     /// response to a read from other origins, but not the messages of a WebSocket.
     /// </summary>
     private static bool IsOpenToAnyOrigin(HttpRequest request) =>
-        RequestEffects.Of(request) != RequestEffect.Write && !request.Headers.ContainsKey(HeaderNames.Upgrade);
+        RequestDescription.Of(request).Effect != RequestEffect.Write && !request.Headers.ContainsKey(HeaderNames.Upgrade);
 
     private bool IsAllowedOrigin(HttpRequest request) =>
         request.Headers.Origin is [{ } origin] && _allowedOrigins.Contains(origin, StringComparer.OrdinalIgnoreCase);

@@ -48,6 +48,19 @@ public readonly record struct KeyQuery
 
     private QueryChoice Delimiter { get; init; }
 
+    /// <summary>Reads the query of a request target.</summary>
+    public static KeyQuery Of(string target)
+    {
+        ArgumentNullException.ThrowIfNull(target);
+        var query = default(KeyQuery);
+        foreach (var parameter in new QueryStringEnumerable(TextOf(target)))
+        {
+            query = query.With(parameter);
+        }
+
+        return query;
+    }
+
     /// <summary>Replaces or removes a parameter of a request target. Everything else is unchanged, byte for byte.</summary>
     /// <param name="encodedValue">The new value; null to remove the parameter.</param>
     public static string ReplaceParameter(string target, string name, string? encodedValue)
@@ -64,17 +77,6 @@ public readonly record struct KeyQuery
     /// <summary>Returns a target's query, including its question mark; empty if it has none.</summary>
     internal static ReadOnlyMemory<char> TextOf(string target) =>
         target.IndexOf('?', StringComparison.Ordinal) is >= 0 and var start ? target.AsMemory(start) : default;
-
-    internal static KeyQuery Parse(ReadOnlyMemory<char> text)
-    {
-        var query = default(KeyQuery);
-        foreach (var parameter in new QueryStringEnumerable(text))
-        {
-            query = query.With(parameter);
-        }
-
-        return query;
-    }
 
     private static bool Is(ReadOnlySpan<char> text, string expected) => text.Equals(expected, StringComparison.OrdinalIgnoreCase);
 

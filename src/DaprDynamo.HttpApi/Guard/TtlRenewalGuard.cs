@@ -31,18 +31,20 @@ public static class TtlRenewalGuard
     {
         ArgumentNullException.ThrowIfNull(context);
         var request = context.Request;
-        if (RequestEffects.IsBatch(request))
+        var description = RequestDescription.Of(request);
+        if (description.IsBatch)
         {
             var body = BatchEffects.WithoutTimeToLive(((MemoryStream)request.Body).ToArray());
             request.Body = new MemoryStream(body);
             request.ContentLength = request.ContentLength is null ? null : body.Length;
-            context.Features.Set(new BatchEffects(RequestEffect.Read, []));
+            (description with { Batch = new(RequestEffect.Read, []) }).AttachTo(context);
         }
         else
         {
             var http = context.Features.GetRequiredFeature<IHttpRequestFeature>();
-            http.RawTarget = RequestEffects.WithoutTimeToLive(http.RawTarget);
-            http.QueryString = RequestEffects.QueryOf(http.RawTarget);
+            http.RawTarget = KeyQuery.ReplaceParameter(http.RawTarget, KeyApi.TimeToLiveParameter, encodedValue: null);
+            http.QueryString = KeyQuery.TextOf(http.RawTarget).ToString();
+            RequestDescription.Classify(request);
         }
 
         // Set the header only when the response starts, because error handling clears any headers that were set earlier.

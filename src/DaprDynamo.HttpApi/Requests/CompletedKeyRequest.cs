@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.HttpApi.Problems;
 using DaprDynamo.ServiceDefaults.Credentials;
 using Microsoft.AspNetCore.Http;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.HttpApi.Problems;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -11,14 +12,7 @@ namespace DaprDynamo.HttpApi.Watches;
 /// <summary>Helpers for serving a watch as server-sent events (WHATWG HTML, section 9.2). Both the node and the portal use them.</summary>
 public static class EventStream
 {
-    internal const string MediaType = "text/event-stream";
-
-    /// <summary>Returns whether a request asks for a stream.</summary>
-    public static bool IsRequested(HttpRequest request)
-    {
-        ArgumentNullException.ThrowIfNull(request);
-        return Accepts(request, MediaType);
-    }
+    internal const string MediaType = RequestDescription.StreamMediaType;
 
     /// <summary>
     /// Returns whether a request comes from a browser's <c>EventSource</c>. An <c>EventSource</c> reconnects when a stream ends, but closes
@@ -29,8 +23,8 @@ public static class EventStream
     /// The .NET client of 0.2.0 sends the same <c>Accept</c> header as an <c>EventSource</c>, but not <c>Cache-Control: no-cache</c>.
     /// </remarks>
     public static bool IsFromEventSource(HttpRequest request) =>
-        IsRequested(request)
-        && !Accepts(request, HttpProblem.ContentType)
+        RequestDescription.Of(request).IsStream
+        && !RequestDescription.Accepts(request.Headers.Accept, HttpProblem.ContentType)
         && CacheControlHeaderValue.TryParse(request.Headers.CacheControl.ToString(), out var cache)
         && cache.NoCache;
 
@@ -103,10 +97,6 @@ public static class EventStream
         ArgumentNullException.ThrowIfNull(context);
         return context.Features.Get<Rejection>()?.Problem.Status ?? context.Response.StatusCode;
     }
-
-    private static bool Accepts(HttpRequest request, string mediaType) =>
-        MediaTypeHeaderValue.TryParseList(request.Headers.Accept, out var accepted)
-        && accepted.Any(type => type.MediaType.Equals(mediaType, StringComparison.OrdinalIgnoreCase) && type.Quality != 0);
 
     private sealed record Rejection(HttpProblem Problem);
 }

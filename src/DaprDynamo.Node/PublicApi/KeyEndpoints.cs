@@ -2,6 +2,7 @@ using DaprDynamo.Cluster;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Admission;
@@ -54,16 +55,17 @@ internal sealed class KeyEndpoints(
             return;
         }
 
-        if (!LongPollHandler.TryParseWaitParameter(context.Request, out var wait, out problem))
+        var description = RequestDescription.Of(context.Request);
+        if (description is { IsLongPoll: false, Query.Wait: not QueryChoice.Absent })
         {
-            await problem.WriteAsync(context);
+            await LongPollHandler.InvalidWaitParameterProblem.WriteAsync(context);
             return;
         }
 
         hotSpots.RecordKey(parsed.Operation.Key);
         using var response = responses.CreateLease();
-        var result = wait is { } maxWait && parsed.Operation is ReadKey read
-            ? await ServeLongPollAsync(context, parsed, read, maxWait, response)
+        var result = description.IsLongPoll && parsed.Operation is ReadKey read
+            ? await ServeLongPollAsync(context, parsed, read, description.Wait, response)
             : await ExecuteAsync(context, parsed, response);
         if (result is not null)
         {

@@ -2,7 +2,6 @@ using System.Globalization;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.HttpApi.Guard;
-using DaprDynamo.HttpApi.Watches;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Listing;
@@ -28,7 +27,7 @@ internal sealed class ListEndpoints(
 
     private async Task ListAsync(HttpContext context)
     {
-        if (EventStream.IsRequested(context.Request))
+        if (RequestDescription.Of(context.Request).IsStream)
         {
             await changes.StreamAsync(context);
             return;

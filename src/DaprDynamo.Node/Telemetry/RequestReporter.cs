@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.HttpApi.Requests;
 using DaprDynamo.ServiceDefaults.Credentials;
 

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.HttpApi.Requests;
 
 namespace DaprDynamo.Node.Telemetry;

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.HttpApi.Requests;
 
 namespace DaprDynamo.Node.Telemetry;

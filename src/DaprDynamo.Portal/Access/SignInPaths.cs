@@ -1,3 +1,4 @@
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.HttpApi.Guard;
 
 namespace DaprDynamo.Portal.Access;
@@ -29,7 +30,9 @@ internal static class SignInPaths
 
         // Check again, because normalization turns /.//host into //host. Also remove any ttl parameter, so that the redirect cannot extend
         // a key's expiry (CSRF): another site can choose the return URL, and the browser may report the request as same-origin.
-        return IsLocal(target.PathAndQuery) ? RequestEffects.WithoutTimeToLive(target.PathAndQuery) : overview;
+        return IsLocal(target.PathAndQuery)
+            ? KeyQuery.ReplaceParameter(target.PathAndQuery, KeyApi.TimeToLiveParameter, encodedValue: null)
+            : overview;
     }
 
     private static bool IsLocal(string? url) => url is ['/', not ('/' or '\\'), ..] or "/";

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using DaprDynamo.Contracts.Admin;
-using DaprDynamo.HttpApi.Requests;
+using DaprDynamo.HttpApi.Guard;
 
 namespace DaprDynamo.Portal.Live;
 

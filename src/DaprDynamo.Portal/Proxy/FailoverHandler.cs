@@ -2,7 +2,6 @@ using System.Diagnostics;
 using DaprDynamo.Client;
 using DaprDynamo.Client.Http;
 using DaprDynamo.Client.Routing;
-using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.HttpApi.Requests;
 using DaprDynamo.Portal.Configuration;
@@ -10,8 +9,6 @@ using DaprDynamo.Portal.Http;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
 using DaprDynamo.Portal.Nodes;
-using Microsoft.AspNetCore.WebUtilities;
-using Microsoft.Net.Http.Headers;
 
 namespace DaprDynamo.Portal.Proxy;
 
@@ -62,10 +59,6 @@ internal sealed class FailoverHandler(
     /// <summary>The time within which this handler returns a response, or its own error, for any request except a long poll.</summary>
     internal TimeSpan Timeout { get; } = TimeSpan.FromMilliseconds(options.ProxyTimeoutMs) + TimeoutMargin;
 
-    /// <summary>Returns whether a request has a precondition on the key's ETag.</summary>
-    internal static bool IsConditional(HttpRequestMessage request) =>
-        request.Headers.Contains(HeaderNames.IfMatch) || request.Headers.Contains(HeaderNames.IfNoneMatch);
-
     /// <inheritdoc/>
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
@@ -99,41 +92,45 @@ internal sealed class FailoverHandler(
     private async Task<HttpResponseMessage> SendWithFailoverAsync(
         HttpRequestMessage request, RelayedResponse relayed, CancellationToken cancellationToken)
     {
-        var target = KeyTarget.Parse(request.RequestUri!.PathAndQuery, _throughDapr);
+        // Classify the message that nodes get: the proxy may have removed a header that makes the original request safe to resend.
+        request.Options.TryGetValue(BatchKey, out var batch);
+        var description = RequestDescription.Of(request) with { Batch = batch };
+        var target = KeyTarget.Parse(description.Target, _throughDapr);
         if (_throughDapr && target.KeyError is { } keyError)
         {
             return Problem.BadKey(keyError).ToResponse();
         }
 
         // An unsupported node would ignore the delimiter and return every key, and the portal's callers cannot choose the node.
-        if (target.Key is null && HasDelimiter(request) && UnsupportedNodes.Describe(cluster.Current) is { } unsupported)
+        if (target.Key is null && description.Query.HasDelimiter && UnsupportedNodes.Describe(cluster.Current) is { } unsupported)
         {
             return Problem.NotSupportedYet($"{unsupported}. Upgrade all nodes.").ToResponse();
         }
 
-        var isRead = IsRead(request);
-        var wait = WatchRequests.ParseLongPollWait(request.RequestUri.Query);
-        var extraTimeout = wait + (TransactionOf(request)?.ExtraTimeout ?? TimeSpan.Zero);
-        var isStream = isRead && WatchRequests.IsStream(request.Headers);
-        var forwarded = await ForwardedRequest.ReadAsync(request, cancellationToken);
+        var forwarded = await ForwardedRequest.ReadAsync(request, description, cancellationToken);
         var nodes = KeyNodes.InPreferenceOrder(cluster.Current, target.Key, SeedNodes.Of(options, local));
         var startedAt = Stopwatch.GetTimestamp();
-        var send = new FailoverRequest(isStream ? _streamRouting.OrderNodesForReconnect(nodes) : nodes, RetrySafetyOf(request), SendToAsync)
+        var safety = description switch
         {
-            ExtraTimeout = extraTimeout,
+            { IsRepeatableRead: true } => RetrySafety.ReadOnly,
+            { IsDeduplicated: true } => RetrySafety.Idempotent,
+            _ => RetrySafety.NotIdempotent,
+        };
+        var send = new FailoverRequest(description.IsStream ? _streamRouting.OrderNodesForReconnect(nodes) : nodes, safety, SendToAsync)
+        {
+            ExtraTimeout = description.ExtraTimeout,
             IsSingleKey = target.Key is not null,
         };
 
-        var mayWait = isStream || (isRead && wait > TimeSpan.Zero);
-        var interruption = mayWait ? stopping : CancellationToken.None;
-        var signInEnd = mayWait && request.Options.TryGetValue(SignInEndedTokenKey, out var end) ? end : CancellationToken.None;
+        var interruption = description.IsWatch ? stopping : CancellationToken.None;
+        var signInEnd = description.IsWatch && request.Options.TryGetValue(SignInEndedTokenKey, out var end) ? end : CancellationToken.None;
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, interruption, signInEnd);
-        deadline.CancelAfter(TimeSpan.FromMilliseconds(options.ProxyTimeoutMs) + extraTimeout);
+        deadline.CancelAfter(TimeSpan.FromMilliseconds(options.ProxyTimeoutMs) + description.ExtraTimeout);
         var result = await _failover.SendAsync(send, deadline.Token, cancellationToken);
 
         // Do not relay a node's rejection of a TTL renewal (a read that extends the key's expiry) if an earlier attempt has an unknown
         // outcome. That attempt may have extended the expiry, so a 503 would wrongly tell the caller that nothing changed.
-        var isRenewal = RequestEffects.Of(request.Method.Method, request.RequestUri.PathAndQuery) == RequestEffect.Renew;
+        var isRenewal = description.Effect == RequestEffect.Renew;
         var isMisleading = isRenewal && result is { OtherAttemptMayHaveApplied: true, Verdict.Kind: VerdictKind.Rejected };
         if (result.Response is { } response && !isMisleading)
         {
@@ -160,7 +157,7 @@ internal sealed class FailoverHandler(
         var problem = result.Verdict switch
         {
             var verdict when verdict == Verdict.NotDelivered => Problem.NoNodeReachable,
-            _ when isRead && !isRenewal => Problem.ReadTimedOut,
+            _ when description.IsRepeatableRead && !isRenewal => Problem.ReadTimedOut,
             _ when deadline.IsCancellationRequested => Problem.WriteTimedOut,
             _ => Problem.WriteResponseLost,
         };
@@ -169,33 +166,8 @@ internal sealed class FailoverHandler(
 
         Task<HttpResponseMessage> SendToAsync(NodeAddress node, CancellationToken token)
         {
-            var address = target.WithRemainingWait(wait, Stopwatch.GetElapsedTime(startedAt)).ToUriAtNode(node.Uri);
+            var address = target.WithRemainingWait(description.Wait, Stopwatch.GetElapsedTime(startedAt)).ToUriAtNode(node.Uri);
             return base.SendAsync(forwarded.CreateMessage(address), token);
         }
-    }
-
-    private static BatchEffects? TransactionOf(HttpRequestMessage request) =>
-        request.Options.TryGetValue(BatchKey, out var batch) && batch?.TransactionSize > 0 ? batch : null;
-
-    private static bool HasDelimiter(HttpRequestMessage request) =>
-        QueryHelpers.ParseQuery(request.RequestUri!.Query).GetValueOrDefault(KeyApi.DelimiterParameter) is [{ Length: > 0 }];
-
-    private static bool IsRead(HttpRequestMessage request) =>
-        RequestEffects.IsSafeMethod(request.Method.Method) || TransactionOf(request)?.Effect == RequestEffect.Read;
-
-    private static RetrySafety RetrySafetyOf(HttpRequestMessage request)
-    {
-        if (IsRead(request))
-        {
-            return RetrySafety.ReadOnly;
-        }
-
-        // Treat the write as safe to retry only if nodes deduplicate it: it must have an idempotency key, and be conditional, an
-        // overwrite or a transaction. On a batch, 'overwrite' applies only to some of the writes.
-        var headers = request.Headers;
-        var isOverwrite = request.Method == HttpMethod.Put
-            && QueryHelpers.ParseQuery(request.RequestUri!.Query).ContainsKey(KeyApi.OverwriteParameter);
-        var isLinearizable = IsConditional(request) || isOverwrite || TransactionOf(request) is not null;
-        return isLinearizable && headers.Contains(KeyApi.IdempotencyKeyHeader) ? RetrySafety.Idempotent : RetrySafety.NotIdempotent;
     }
 }

@@ -12,11 +12,13 @@ namespace DaprDynamo.Portal.Proxy;
 internal sealed class ForwardedRequest
 {
     private readonly HttpRequestMessage _original;
+    private readonly bool _isStream;
     private readonly byte[]? _body;
 
-    private ForwardedRequest(HttpRequestMessage original, byte[]? body)
+    private ForwardedRequest(HttpRequestMessage original, bool isStream, byte[]? body)
     {
         _original = original;
+        _isStream = isStream;
         _body = body;
     }
 
@@ -24,16 +26,17 @@ internal sealed class ForwardedRequest
     /// Buffers the request's body, so that it can be forwarded with a <c>Content-Length</c>. A Dapr sidecar silently truncates a chunked
     /// body that is too long.
     /// </summary>
-    internal static async Task<ForwardedRequest> ReadAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    internal static async Task<ForwardedRequest> ReadAsync(
+        HttpRequestMessage request, RequestDescription description, CancellationToken cancellationToken)
     {
         if (request.Content is { } content)
         {
-            return new ForwardedRequest(request, await content.ReadAsByteArrayAsync(cancellationToken));
+            return new ForwardedRequest(request, description.IsStream, await content.ReadAsByteArrayAsync(cancellationToken));
         }
 
         // Give a write without a body an empty one. .NET automatically resends a request without a body if a pooled connection closes
         // before the response, which could apply the write twice.
-        return new ForwardedRequest(request, RequestEffects.IsSafeMethod(request.Method.Method) ? null : []);
+        return new ForwardedRequest(request, description.IsStream, description.IsRepeatableRead ? null : []);
     }
 
     /// <summary>Creates the message for one attempt.</summary>
@@ -51,7 +54,7 @@ internal sealed class ForwardedRequest
             Copy(_original.Content?.Headers, message.Content.Headers);
         }
 
-        if (WatchRequests.IsStream(message.Headers))
+        if (_isStream)
         {
             message.Headers.Remove(HeaderNames.Accept);
             message.Headers.TryAddWithoutValidation(HeaderNames.Accept, NodeRequests.StreamAcceptHeaderValue);

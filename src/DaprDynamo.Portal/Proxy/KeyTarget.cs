@@ -1,7 +1,9 @@
 using System.Buffers.Text;
+using DaprDynamo.Client.Http;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Ring;
-using Microsoft.AspNetCore.WebUtilities;
+using DaprDynamo.HttpApi.Guard;
+using static System.FormattableString;
 
 namespace DaprDynamo.Portal.Proxy;
 
@@ -27,9 +29,8 @@ internal sealed record KeyTarget(string PathAndQuery, Key? Key, string? KeyError
             return new KeyTarget(pathAndQuery, Key: null, KeyError: null);
         }
 
-        var sent = pathAndQuery.Split('#', 2)[0];
-        var query = sent.Contains('?', StringComparison.Ordinal) ? sent.Split('?', 2)[1] : "";
-        var isBase64Url = QueryHelpers.ParseQuery(query).GetValueOrDefault(KeyApi.EncodingParameter) is [KeyApi.Base64UrlEncoding];
+        var sent = throughSidecar ? pathAndQuery.Split('#', 2)[0] : pathAndQuery;
+        var isBase64Url = KeyQuery.Of(sent).Base64UrlEncoding == QueryChoice.Chosen;
         if (!KeyPath.TryDecode(encodedKey, isBase64Url, out var utf8, out var error))
         {
             return new KeyTarget(pathAndQuery, Key: null, error);
@@ -37,6 +38,8 @@ internal sealed record KeyTarget(string PathAndQuery, Key? Key, string? KeyError
 
         if (throughSidecar)
         {
+            var query = sent.Split('?', 2) is [_, var text] ? text : "";
+
             // Add the query parameter that marks the key as base64url. If the client already sent that parameter with an unknown encoding,
             // it now appears twice, and the node correctly rejects the request.
             if (!isBase64Url)
@@ -48,6 +51,16 @@ internal sealed record KeyTarget(string PathAndQuery, Key? Key, string? KeyError
         }
 
         return new KeyTarget(pathAndQuery, Key.FromUtf8(utf8), KeyError: null);
+    }
+
+    /// <summary>Reduces a long poll's wait parameter by the time already spent on failed attempts, before the request is retried.</summary>
+    internal KeyTarget WithRemainingWait(TimeSpan wait, TimeSpan elapsed)
+    {
+        var seconds = (int)wait.TotalSeconds;
+        var remaining = LongPoll.RemainingSeconds(seconds, elapsed);
+        return remaining < seconds
+            ? this with { PathAndQuery = KeyQuery.ReplaceParameter(PathAndQuery, KeyApi.WaitParameter, Invariant($"{remaining}")) }
+            : this;
     }
 
     /// <summary>Returns the absolute URL of this target at a node.</summary>

@@ -1,6 +1,7 @@
 using System.Net;
 using DaprDynamo.Client.Http;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Portal.Access;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Live;
@@ -27,7 +28,7 @@ internal sealed class NamedClients(FailoverHandler nodes, LiveCluster cluster, P
 
     // The typed client also sends its token to /nodes, which the portal does not serve.
     public bool MayHaveSent(HttpContext context) =>
-        MayExist && (RawTargetRouting.RawTargetOf(context) is not null || context.Request.Path == KeyApi.NodesPath);
+        MayExist && (RequestDescription.Of(context.Request).IsForKeyApi || context.Request.Path == KeyApi.NodesPath);
 
     public async Task<ClientLookup> IdentifyAsync(string token, CancellationToken cancellationToken)
     {

@@ -39,7 +39,7 @@ internal static class NodeTransforms
             transform.ProxyRequest.Options.Set(RelayedResponse.OptionKey, relayed);
             transform.ProxyRequest.Options.Set(
                 FailoverHandler.SignInEndedTokenKey, signIns.GetSignInCancellationToken(transform.HttpContext.User));
-            transform.ProxyRequest.Options.Set(FailoverHandler.BatchKey, transform.HttpContext.Features.Get<BatchEffects>());
+            transform.ProxyRequest.Options.Set(FailoverHandler.BatchKey, RequestDescription.Of(transform.HttpContext.Request).Batch);
             return ValueTask.CompletedTask;
         });
         transforms.ResponseTransforms.Add(new ResponseFuncTransform(RemoveUnrequestedClusterId));
@@ -64,7 +64,7 @@ internal static class NodeTransforms
 
     private static void SetAddress(RequestTransformContext transform)
     {
-        if (RawTargetRouting.RawTargetOf(transform.HttpContext) is { } target)
+        if (RequestDescription.Of(transform.HttpContext.Request) is { IsForKeyApi: true, Target: var target })
         {
             transform.ProxyRequest.RequestUri =
                 KeyTarget.CreateUnnormalizedUri(target.StartsWith('/') ? transform.DestinationPrefix + target : target);

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.HttpApi.Requests;
 using DaprDynamo.ServiceDefaults.Credentials;
 using Microsoft.AspNetCore.Http.Features;
@@ -41,10 +41,6 @@ internal static class PageRequestTrace
         incoming.QueryString = request.RequestUri.Query;
         incoming.Headers[RequestCaller.HeaderName] = CallerName;
         context.Features.Set(relayed);
-        return new CompletedKeyRequest(context, OperationNameOf(request), status, duration);
+        return new CompletedKeyRequest(context, RequestDescription.Of(request).Operation ?? KeyOperationNames.Other, status, duration);
     }
-
-    private static string OperationNameOf(HttpRequestMessage request) => KeyPath.IsOfManyKeys(request.RequestUri!.PathAndQuery)
-        ? KeyOperationNames.OfManyKeys(request.Method.Method, WatchRequests.IsStream(request.Headers))
-        : KeyOperationNames.OfSingleKey(request.Method.Method, request.RequestUri.Query, FailoverHandler.IsConditional(request));
 }

@@ -22,20 +22,20 @@ internal sealed class ProxyAccess(PortalOptions options, IAuthorizationService a
             return isMonitor ? Problem.MonitorRole : BearerHandler.GetRejection(context);
         }
 
-        return RequestEffects.IsBatch(context.Request) ? null : await EnforceReadOnlyAccessAsync(context);
+        return RequestDescription.Of(context.Request).IsBatch ? null : await EnforceReadOnlyAccessAsync(context);
     }
 
     /// <summary>Authorizes a batch according to the operations in its body.</summary>
     /// <returns>The rejection; null if the request may continue.</returns>
     internal Task<Problem?> AdmitBatchAsync(HttpContext context, byte[] body)
     {
-        context.Features.Set(BatchEffects.Of(body));
+        (RequestDescription.Of(context.Request) with { Batch = BatchEffects.Of(body) }).AttachTo(context);
         return EnforceReadOnlyAccessAsync(context);
     }
 
     private async Task<Problem?> EnforceReadOnlyAccessAsync(HttpContext context)
     {
-        var effect = RequestEffects.Of(context.Request);
+        var effect = RequestDescription.Of(context.Request).Effect;
         if (effect == RequestEffect.Read || await MayModifyAsync(context))
         {
             return null;

@@ -36,24 +36,23 @@ internal sealed class ProxyAudit(AuditSummarizer writes, RenewalAudit renewals)
 
     internal async Task WriteAsync(HttpContext context)
     {
-        var effect = RequestEffects.Of(context.Request);
-        if (effect == RequestEffect.Read || context.User.Identity?.Name is not { } who
-            || RawTargetRouting.RawTargetOf(context) is not { } target)
+        var request = RequestDescription.Of(context.Request);
+        if (request.Effect == RequestEffect.Read || !request.IsForKeyApi || context.User.Identity?.Name is not { } who)
         {
             return;
         }
 
         var from = ClientOrigin.GetIpAddress(context.User);
-        if (RequestEffects.IsBatch(context.Request))
+        if (request.IsBatch)
         {
-            await WriteBatchAsync(context, effect, who, from);
+            await WriteBatchAsync(context, request, who, from);
         }
-        else if (effect == RequestEffect.Write)
+        else if (request.Effect == RequestEffect.Write)
         {
             var verb = RequestVerbs.OfMethod(context.Request.Method);
-            var keys = KeyPath.IsOfManyKeys(target)
+            var keys = request.IsCollection
                 ? $"keys matching {AuditLog.TruncateKey(Uri.UnescapeDataString(context.Request.QueryString.Value ?? ""))}"
-                : $"key {KeyOf(target)}";
+                : $"key {KeyOf(request)}";
             await writes.WriteAsync(who, from, $"{verb} keys through the API", $"{verb} {keys}", OutcomeOf(context, "done"));
         }
         else if (context.Response.StatusCode != StatusCodes.Status404NotFound)
@@ -61,20 +60,21 @@ internal sealed class ProxyAudit(AuditSummarizer writes, RenewalAudit renewals)
             // A ttl parameter that starts with "/" is a JSON Pointer to a TTL inside the stored value. Caches send such a renewal with
             // every read. Audit these as a separate kind of action: the number of audit entries per kind is limited, and they would
             // otherwise crowd out the caller's other renewals.
-            var ttl = RequestEffects.TimeToLiveOf(target)!;
+            var ttl = request.Query.TimeToLive!;
             var kind = ttl.StartsWith('/') ? "renew keys by their stored TTL through the API" : "renew keys through the API";
-            renewals.Record(who, from, kind, $"renew key {KeyOf(target)} with ttl={AuditLog.TruncateKey(ttl)}", OutcomeOf(context, "done"));
+            var what = $"renew key {KeyOf(request)} with ttl={AuditLog.TruncateKey(ttl)}";
+            renewals.Record(who, from, kind, what, OutcomeOf(context, "done"));
         }
     }
 
     // Every value but "false" counts, so that no spelling that a node accepts escapes the audit.
     private static bool IsBulkRead(HttpContext context) =>
         HttpMethods.IsGet(context.Request.Method)
-        && RawTargetRouting.RawTargetOf(context) is { } target && KeyPath.IsOfManyKeys(target)
+        && RequestDescription.Of(context.Request).IsCollection
         && context.Request.Query[KeyApi.ValuesParameter].Any(value => value != "false");
 
-    private static string KeyOf(string target) =>
-        AuditLog.TruncateKey(KeyTarget.Parse(target, throughSidecar: false).Key?.ToString() ?? "");
+    private static string KeyOf(RequestDescription request) =>
+        AuditLog.TruncateKey(KeyTarget.Parse(request.Target, throughSidecar: false).Key?.ToString() ?? "");
 
     private static string OutcomeOf(HttpContext context, string success)
     {
@@ -88,17 +88,17 @@ internal sealed class ProxyAudit(AuditSummarizer writes, RenewalAudit renewals)
             : string.Create(CultureInfo.InvariantCulture, $"failed with status {context.Response.StatusCode}");
     }
 
-    private async Task WriteBatchAsync(HttpContext context, RequestEffect effect, string who, string? from)
+    private async Task WriteBatchAsync(HttpContext context, RequestDescription request, string who, string? from)
     {
         // The batch is logged as "processed" and not "done", because its operations succeed or fail individually.
         var outcome = OutcomeOf(context, "processed");
-        var batch = context.Features.Get<BatchEffects>();
+        var batch = request.Batch;
         if (batch is not null && BatchChanges.Describe(batch, RequestEffect.Renew) is { } renewed)
         {
             renewals.Record(who, from, "batch renewals through the API", renewed, outcome);
         }
 
-        if (effect == RequestEffect.Write)
+        if (request.Effect == RequestEffect.Write)
         {
             // List the written keys if possible. They are unknown if the batch's body is invalid, or was rejected before it was read.
             var written = batch is null ? null : BatchChanges.Describe(batch, RequestEffect.Write);

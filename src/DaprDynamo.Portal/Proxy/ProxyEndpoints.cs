@@ -125,8 +125,8 @@ internal sealed class ProxyEndpoints(
         }
 
         // Acquire a concurrency permit only after the body has arrived, so that a slow upload cannot block other requests.
-        var waits = WatchRequests.IsLongPollOrStream(context.Request);
-        using var permit = (waits ? _watchLimiter : _requestLimiter).AttemptAcquire();
+        var description = RequestDescription.Of(context.Request);
+        using var permit = (description.IsWatch ? _watchLimiter : _requestLimiter).AttemptAcquire();
         if (body is null || !permit.IsAcquired)
         {
             await EventSourceErrors.RejectAsync(context, Problem.Overloaded);
@@ -134,7 +134,7 @@ internal sealed class ProxyEndpoints(
         }
 
         context.Request.Body = new MemoryStream(body);
-        var rejection = RequestEffects.IsBatch(context.Request) ? await access.AdmitBatchAsync(context, body) : null;
+        var rejection = description.IsBatch ? await access.AdmitBatchAsync(context, body) : null;
         if (rejection is not null)
         {
             await rejection.WriteAsync(context);
@@ -148,9 +148,9 @@ internal sealed class ProxyEndpoints(
             headers.Remove(name);
         }
 
-        var extra = context.Features.Get<BatchEffects>()?.ExtraTimeout ?? TimeSpan.Zero;
+        var extra = RequestDescription.Of(context.Request).Batch?.ExtraTimeout ?? TimeSpan.Zero;
         var config = extra > TimeSpan.Zero ? _forwarderConfig with { ActivityTimeout = nodes.Timeout + extra } : _forwarderConfig;
-        var error = waits ? await ForwardWatchAsync(context) : await ForwardAsync(context, config, CancellationToken.None);
+        var error = description.IsWatch ? await ForwardWatchAsync(context) : await ForwardAsync(context, config, CancellationToken.None);
         if (error != ForwarderError.None && !context.Response.HasStarted)
         {
             context.Response.Clear();
@@ -179,7 +179,7 @@ internal sealed class ProxyEndpoints(
     /// <returns>The rejection; null if the request may continue.</returns>
     private async Task<Problem?> CheckHeadersAsync(HttpContext context)
     {
-        if (RawTargetRouting.RawTargetOf(context) is null)
+        if (!RequestDescription.Of(context.Request).IsForKeyApi)
         {
             return Problem.NoSuchPath;
         }
@@ -208,12 +208,11 @@ internal sealed class ProxyEndpoints(
 
     private static bool IsSiblingsWrite(HttpContext context) => SiblingsWrites.IsRequested(context.Request) && !IsMultiKeyRequest(context);
 
-    private static bool IsMultiKeyRequest(HttpContext context) =>
-        RawTargetRouting.RawTargetOf(context) is { } target && KeyPath.IsOfManyKeys(target);
+    private static bool IsMultiKeyRequest(HttpContext context) => RequestDescription.Of(context.Request).IsCollection;
 
     private static Problem ProblemOf(ForwarderError error, HttpContext context) => error switch
     {
         ForwarderError.RequestCreation => Problem.NotForwardable,
-        _ => RequestEffects.Of(context.Request) == RequestEffect.Read ? Problem.ReadTimedOut : Problem.WriteResponseLost,
+        _ => RequestDescription.Of(context.Request).Effect == RequestEffect.Read ? Problem.ReadTimedOut : Problem.WriteResponseLost,
     };
 }

@@ -1,5 +1,5 @@
 using DaprDynamo.Contracts.PublicApi;
-using Microsoft.AspNetCore.Http.Features;
+using DaprDynamo.HttpApi.Guard;
 
 namespace DaprDynamo.Portal.Proxy;
 
@@ -16,18 +16,11 @@ internal static class RawTargetRouting
 
     internal static void UseRawTargetRouting(this IApplicationBuilder app) => app.Use(static (context, next) =>
     {
-        if (RawTargetOf(context) is { } target && !KeyPath.IsOfManyKeys(target))
+        if (RequestDescription.Of(context.Request).EncodedKey is not null)
         {
             context.Request.Path = PlaceholderKeyPath;
         }
 
         return next(context);
     });
-
-    /// <summary>Returns the raw request target, in origin or absolute form; null if the request is not for the key API.</summary>
-    internal static string? RawTargetOf(HttpContext context) =>
-        context.Features.Get<IHttpRequestFeature>()?.RawTarget is { } target
-        && (KeyPath.TryFind(target, out _) || KeyPath.IsOfManyKeys(target))
-            ? target
-            : null;
 }

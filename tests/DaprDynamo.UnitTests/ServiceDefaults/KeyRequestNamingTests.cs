@@ -1,5 +1,5 @@
 using System.Net;
-using DaprDynamo.HttpApi.Requests;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.ServiceDefaults.Credentials;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -37,7 +37,7 @@ public sealed class KeyRequestNamingTests
         context.Request.Method = method;
         context.Request.Path = url.AbsolutePath;
         context.Request.QueryString = new QueryString(url.Query);
-        Assert.Equal(expected, KeyOperationNames.Of(context.Request));
+        Assert.Equal(expected, RequestDescription.Of(context.Request).Operation);
     }
 
     [Theory]

@@ -7,7 +7,8 @@ namespace DaprDynamo.UnitTests.ServiceDefaults;
 /// <summary>A request line and headers, combined from valid, misspelled, encoded and repeated parts.</summary>
 internal sealed record RandomRequest(string Method, string Target, string Headers)
 {
-    private static readonly string[] Methods = ["GET", "GET", "HEAD", "POST", "PUT", "DELETE", "DELETE", "OPTIONS", "TRACE", "PATCH", "get"];
+    private static readonly string[] Methods =
+        ["GET", "GET", "HEAD", "POST", "PUT", "DELETE", "DELETE", "OPTIONS", "TRACE", "PATCH", "get"];
 
     private static readonly string[] Paths =
     [

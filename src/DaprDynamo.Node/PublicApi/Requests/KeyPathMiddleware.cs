@@ -1,5 +1,5 @@
 using DaprDynamo.Contracts.PublicApi;
-using Microsoft.AspNetCore.Http.Features;
+using DaprDynamo.HttpApi.Guard;
 
 namespace DaprDynamo.Node.PublicApi.Requests;
 
@@ -14,15 +14,11 @@ internal static class KeyPathMiddleware
 
     internal static void UseKeyPaths(this IApplicationBuilder app) => app.Use(static (context, next) =>
     {
-        if (FindEncodedKey(context) is not null)
+        if (RequestDescription.Of(context.Request).EncodedKey is not null)
         {
             context.Request.Path = PlaceholderKeyPath;
         }
 
         return next(context);
     });
-
-    /// <summary>Returns the part of the raw path after <c>/v1/</c>, still percent-encoded; null for any other path.</summary>
-    internal static string? FindEncodedKey(HttpContext context) =>
-        KeyPath.TryFind(context.Features.Get<IHttpRequestFeature>()?.RawTarget ?? "", out var encodedKey) ? encodedKey : null;
 }

@@ -79,18 +79,19 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
     {
         key = null;
         problem = null;
-        var encoding = context.Request.QueryValues(KeyApi.EncodingParameter);
-        if (KeyPathMiddleware.FindEncodedKey(context) is not { } encodedKey)
+        var description = RequestDescription.Of(context.Request);
+        var encoding = description.Query.Base64UrlEncoding;
+        if (description.EncodedKey is not { } encodedKey)
         {
             // Respond with 404, because the raw path does not start with exactly /v1/ and so names no key. Such a request can get here
             // because routing ignores case and decodes paths, as with /V1/cart.
             problem = Problem.NoSuchPath;
         }
-        else if (!QueryOptions.TryReadChoice(encoding, KeyApi.Base64UrlEncoding, out var isBase64Url))
+        else if (encoding == QueryChoice.Invalid)
         {
             problem = Problem.BadEncoding;
         }
-        else if (!KeyPath.TryDecode(encodedKey, isBase64Url, out var utf8, out var detail))
+        else if (!KeyPath.TryDecode(encodedKey, encoding == QueryChoice.Chosen, out var utf8, out var detail))
         {
             problem = Problem.BadKey(detail);
         }

@@ -1,5 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Cluster.Watches;
@@ -22,37 +20,9 @@ internal sealed class LongPollHandler(RunningNode running, WatchLimiter limiter,
     private static readonly TimeSpan WakeUpDelayAfterExpiry = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ReadRetryDelay = TimeSpan.FromMilliseconds(500);
 
-    private static readonly Problem InvalidWaitParameterProblem = Problem.BadRequest(
+    internal static Problem InvalidWaitParameterProblem { get; } = Problem.BadRequest(
         $"'wait' must be a whole number of seconds from 1 to {KeyApi.MaxWaitSeconds}. "
         + $"It is valid only on reads, and cannot be combined with 'ttl'.");
-
-    /// <summary>Parses the <c>wait</c> parameter.</summary>
-    /// <param name="wait">How long the request may wait; null if it is not a long poll.</param>
-    /// <param name="problem">Why the parameter is invalid.</param>
-    /// <returns>False if the parameter is invalid.</returns>
-    internal static bool TryParseWaitParameter(HttpRequest request, out TimeSpan? wait, [NotNullWhen(false)] out Problem? problem)
-    {
-        wait = null;
-        problem = null;
-        var text = request.QueryValues(KeyApi.WaitParameter);
-        if (text.Count == 0)
-        {
-            return true;
-        }
-
-        var isRead = HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method);
-        var seconds = text is [{ Length: > 0 and <= 3 } digits] && !digits.AsSpan().ContainsAnyExceptInRange('0', '9')
-            ? int.Parse(digits, CultureInfo.InvariantCulture)
-            : 0;
-        if (seconds is < 1 or > KeyApi.MaxWaitSeconds || !isRead || request.Query.ContainsKey(KeyApi.TimeToLiveParameter))
-        {
-            problem = InvalidWaitParameterProblem;
-            return false;
-        }
-
-        wait = TimeSpan.FromSeconds(seconds);
-        return true;
-    }
 
     /// <summary>Serves a long poll: reads a key until it differs from the version that the client has, or the wait times out.</summary>
     /// <param name="read">The read operation.</param>

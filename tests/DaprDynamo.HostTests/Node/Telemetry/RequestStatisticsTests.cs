@@ -3,6 +3,7 @@ using System.Net.Http.Json;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.HttpApi.Requests;
 using DaprDynamo.Node.Telemetry;
 using DaprDynamo.TestKit.InProcess;

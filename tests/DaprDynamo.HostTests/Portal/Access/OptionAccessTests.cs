@@ -12,7 +12,7 @@ namespace DaprDynamo.HostTests.Portal.Access;
 /// <summary>
 /// Sends each operation and option of the key API as each caller, and checks on the node which of these requests changed data.
 /// <see cref="EndpointAccessTests"/> covers access to the routes. A new option fails these tests until it has a sample value and an entry
-/// in the table. If the option itself can change data, add it to <c>RequestEffects</c> or <c>BatchEffects</c> first.
+/// in the table. If the option itself can change data, add it to <c>RequestDescription</c> or <c>BatchEffects</c> first.
 /// </summary>
 [Collection(AccessFixture.Name)]
 public sealed partial class OptionAccessTests(AccessFixture fixture)

@@ -1,4 +1,4 @@
-using DaprDynamo.HttpApi.Requests;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Portal.Components.Charts;
 using Xunit;
 

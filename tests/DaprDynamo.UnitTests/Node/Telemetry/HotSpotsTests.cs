@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.HttpApi.Requests;
 using DaprDynamo.Node.Telemetry;
 using Microsoft.AspNetCore.Http;

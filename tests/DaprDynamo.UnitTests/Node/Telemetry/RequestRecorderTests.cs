@@ -6,7 +6,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
-using DaprDynamo.HttpApi.Requests;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Telemetry;
 using DaprDynamo.ServiceDefaults.Logging;

@@ -1,13 +1,12 @@
 using System.Net.Http.Headers;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.HttpApi.Guard;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
 using Microsoft.Net.Http.Headers;
 using MediaType = Microsoft.Net.Http.Headers.MediaTypeHeaderValue;
 
-namespace DaprDynamo.HttpApi.Requests;
+namespace DaprDynamo.HttpApi.Guard;
 
 /// <summary>
 /// Classifies a request from its request line and headers: its operation, its effect, whether it may be resent, and how long it waits.
@@ -27,7 +26,7 @@ public sealed record RequestDescription
     private RequestDescription(string method, string target, PathString routedPath, HeaderFacts headers)
     {
         Target = target;
-        Query = KeyQuery.Parse(KeyQuery.TextOf(target));
+        Query = KeyQuery.Of(target);
         EncodedKey = KeyPath.TryFind(target, out var encodedKey) ? encodedKey : null;
         IsCollection = EncodedKey is null && KeyPath.IsOfManyKeys(target);
 
@@ -91,6 +90,9 @@ public sealed record RequestDescription
 
     /// <summary>Whether the request is a read with a valid <c>wait</c> parameter.</summary>
     public bool IsLongPoll { get; }
+
+    /// <summary>Whether the request waits for changes.</summary>
+    public bool IsWatch => IsStream || IsLongPoll;
 
     /// <summary>How long a long poll may wait for a change; zero for other requests.</summary>
     public TimeSpan Wait => TimeSpan.FromSeconds(IsLongPoll ? Query.WaitSeconds : 0);

@@ -1,10 +1,13 @@
 using System.Text;
 using DaprDynamo.HttpApi.Guard;
+using DaprDynamo.Node.Access;
+using DaprDynamo.Node.PublicApi.Requests;
+using DaprDynamo.TestKit;
 using Xunit;
 
 namespace DaprDynamo.UnitTests.ServiceDefaults;
 
-public sealed class RequestEffectsTests
+public sealed class RequestDescriptionTests
 {
     [Theory]
     [InlineData("GET", "/v1/a", RequestEffect.Read)]
@@ -28,7 +31,7 @@ public sealed class RequestEffectsTests
     [InlineData("PATCH", "/v1/a", RequestEffect.Write)]
     [InlineData("POST", "/admin/leave", RequestEffect.Write)]
     public void Request_is_classified_as_read_renewal_or_write(string method, string target, RequestEffect expected) =>
-        Assert.Equal(expected, RequestEffects.Of(method, target));
+        Assert.Equal(expected, EffectOf(method, target));
 
     [Theory]
     [InlineData("/v1/a?ttl=1", "/v1/a")]
@@ -39,9 +42,9 @@ public sealed class RequestEffectsTests
     [InlineData("/v1/a?x#&ttl=1", "/v1/a?x#")]
     public void Removing_the_ttl_parameter_handles_every_spelling_and_keeps_other_parameters(string target, string expected)
     {
-        Assert.Equal(RequestEffect.Renew, RequestEffects.Of("GET", target));
-        Assert.Equal(expected, RequestEffects.WithoutTimeToLive(target));
-        Assert.Equal(RequestEffect.Read, RequestEffects.Of("GET", expected));
+        Assert.Equal(RequestEffect.Renew, EffectOf("GET", target));
+        Assert.Equal(expected, KeyQuery.ReplaceParameter(target, "ttl", encodedValue: null));
+        Assert.Equal(RequestEffect.Read, EffectOf("GET", expected));
     }
 
     [Theory]
@@ -85,4 +88,60 @@ public sealed class RequestEffectsTests
             """{"operations":[{"get":"ä\u00e4"},{"get":"ttl","quorum": 1}],"atomic":false}""",
             Encoding.UTF8.GetString(BatchEffects.WithoutTimeToLive(body)));
     }
+
+    [Fact]
+    public async Task Request_counts_as_a_read_only_if_a_node_sees_no_write_in_it()
+    {
+        foreach (var sample in Samples())
+        {
+            var request = sample.ToReceived();
+            var description = RequestDescription.Of(request);
+            request.HttpContext.Features.Set(KeyRights.Unrestricted);
+            var (deletion, _) = await ListRequest.ReadAsync(request, KeyEndpoint.DeletePrefix, new RequestBodyReader());
+            var isHarmless = sample.Method.ToUpperInvariant() switch
+            {
+                "GET" or "HEAD" => description.EncodedKey is null || !request.Query.ContainsKey("ttl"),
+                "DELETE" => request.Path == "/v1" && deletion?.IsDryRun != false,
+                var method => method is "OPTIONS" or "TRACE",
+            };
+
+            Assert.True(isHarmless || description.Effect != RequestEffect.Read, sample.ToString());
+        }
+    }
+
+    [Fact]
+    public void Renewal_is_a_read_once_its_TTL_is_skipped()
+    {
+        var renewals = Samples().Select(sample => sample.ToReceived())
+            .Where(request => RequestDescription.Of(request).Effect == RequestEffect.Renew).ToList();
+
+        renewals.ForEach(request => TtlRenewalGuard.SkipTtlRenewal(request.HttpContext, TtlRenewalGuard.ReadOnlySkipReason));
+
+        Assert.NotEmpty(renewals);
+        Assert.All(renewals, request => Assert.Equal(RequestEffect.Read, RequestDescription.Of(request).Effect));
+        Assert.DoesNotContain(renewals, request => request.Query.ContainsKey("ttl"));
+    }
+
+    [Fact]
+    public void Forwarded_message_is_classified_like_the_received_request()
+    {
+        foreach (var sample in Samples())
+        {
+            using var message = sample.ToMessage();
+            var received = RequestDescription.Of(sample.ToReceived());
+            Assert.Equal((sample, Summarize(received)), (sample, Summarize(RequestDescription.Of(message))));
+        }
+
+        static object Summarize(RequestDescription request) =>
+            (request.Effect, request.IsRepeatableRead, request.IsDeduplicated, request.IsStream, request.Wait);
+    }
+
+    private static IEnumerable<RandomRequest> Samples()
+    {
+        var random = new Random(TestSeed.Value);
+        return Enumerable.Range(0, 10_000).Select(_ => RandomRequest.Next(random));
+    }
+
+    private static RequestEffect EffectOf(string method, string target) =>
+        RequestDescription.Of(new RandomRequest(method, target, Headers: "").ToReceived()).Effect;
 }
