@@ -160,8 +160,8 @@ public static class NodeHost
         services.AddSingleton<BackupReportEndpoint>();
         services.AddSingleton<StoreMetrics>();
         services.AddHostedService(provider => provider.GetRequiredService<StoreMetrics>());
-        services.AddSingleton(provider => new RequestStatistics(provider.GetRequiredService<IMeterFactory>()
-            .Create(NodeMeter.Options("DaprDynamo.Requests", provider.GetRequiredService<ServiceIdentity>()))));
+        services.AddSingleton(provider => new RequestStatistics(RequestMeterOf(provider)));
+        services.AddSingleton(provider => new ClientUsage(RequestMeterOf(provider)));
         services.AddSingleton<HotSpots>();
         services.AddSingleton<IKeyRequestObserver, RequestReporter>();
         services.AddHostedService<ActivitySummary>();
@@ -211,7 +211,7 @@ public static class NodeHost
         services.AddSingleton<LostRecordEndpoints>();
         services.AddApiDocs("DaprDynamo node", Version, KeyApiDescription.NodeOperations);
         services.AddSingleton(new RequestBodyReader(MemoryPlan.OfProcess[MemoryUse.RequestBodies]));
-        services.AddSingleton<RequestLimit>();
+        services.AddSingleton<AdmissionControl>();
         services.AddSingleton(provider => MemoryPlan.OfProcess.CreateResponseBudget(provider.GetRequiredService<TimeProvider>()));
         services.AddSingleton<LargeResponseSender>();
         services.AddSingleton<AnonymousAccess>();
@@ -219,6 +219,9 @@ public static class NodeHost
             static (provider, address) => provider.GetRequiredService<AnonymousAccess>().CheckNonLoopbackAddress(address));
         services.AddCrossOriginGuard(OwnHostNames);
     }
+
+    private static Meter RequestMeterOf(IServiceProvider provider) => provider.GetRequiredService<IMeterFactory>()
+        .Create(NodeMeter.Options("DaprDynamo.Requests", provider.GetRequiredService<ServiceIdentity>()));
 
     /// <summary>
     /// Returns the host names under which this node may be addressed. They include the seeds' names, because nodes usually share one seed

@@ -18,11 +18,22 @@ public sealed class RequestBodyReader(long? maxSizeBytes = null)
     // checked, stored and sent to its replicas.
     private const double MaxProcessMemoryFraction = 1 / 24.0;
 
+    // Small bodies may exceed the budget by this fraction, so that queued batches cannot lock out single writes.
+    private const double SmallBodyReserveFraction = 1 / 8.0;
+    private const int MaxSmallBodySizeBytes = 16 * 1024;
+
     private readonly long _maxSizeBytes = maxSizeBytes ?? ProcessLimits.ShareOfMemory(MaxProcessMemoryFraction, MaxBudgetBytes);
     private long _inFlightSizeBytes;
 
     /// <summary>The total size of the bodies of the requests in flight, in bytes.</summary>
     public long InFlightSizeBytes => Interlocked.Read(ref _inFlightSizeBytes);
+
+    /// <summary>Returns how many bytes of a request's body <see cref="ReadAsync(HttpRequest)"/> has accepted.</summary>
+    public static long ReceivedSizeBytesOf(HttpContext context)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        return context.Features.Get<Reservation>()?.SizeBytes ?? 0;
+    }
 
     /// <summary>Returns whether a request announces a body that exceeds the whole budget, so that no retry can succeed.</summary>
     public bool CanNeverRead(HttpRequest request)
@@ -44,6 +55,7 @@ public sealed class RequestBodyReader(long? maxSizeBytes = null)
 
         var reservation = new Reservation(this);
         request.HttpContext.Response.RegisterForDispose(reservation);
+        request.HttpContext.Features.Set(reservation);
         return await ReadAsync(request, reservation).ConfigureAwait(false);
     }
 
@@ -85,6 +97,8 @@ public sealed class RequestBodyReader(long? maxSizeBytes = null)
     {
         private long _sizeBytes;
 
+        internal long SizeBytes => _sizeBytes;
+
         public void Dispose()
         {
             var reserved = Interlocked.Exchange(ref _sizeBytes, 0);
@@ -95,7 +109,8 @@ public sealed class RequestBodyReader(long? maxSizeBytes = null)
         {
             var more = sizeBytes - _sizeBytes;
             var total = Interlocked.Add(ref owner._inFlightSizeBytes, more);
-            if (total > owner._maxSizeBytes)
+            var reserveBytes = sizeBytes <= MaxSmallBodySizeBytes ? (long)(owner._maxSizeBytes * SmallBodyReserveFraction) : 0;
+            if (total > owner._maxSizeBytes + reserveBytes)
             {
                 Interlocked.Add(ref owner._inFlightSizeBytes, -more);
                 return false;

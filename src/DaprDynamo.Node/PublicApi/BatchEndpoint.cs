@@ -1,7 +1,5 @@
 using DaprDynamo.Cluster.Messages;
-using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Problems;
@@ -17,19 +15,9 @@ namespace DaprDynamo.Node.PublicApi;
 /// Handles <c>POST /v1</c>, which executes many operations in one request. Each behaves as in <see cref="KeyEndpoints"/>.
 /// </summary>
 internal sealed class BatchEndpoint(
-    NodeOptions options,
-    RunningNode running,
-    BatchRequestParser parser,
-    TransactionHandler transactions,
-    RequestLimit limit,
-    MemoryBudget responses,
-    BatchResponseWriter writer,
-    HotSpots hotSpots,
-    TimeToLive timeToLive,
-    TimeProvider time)
+    RunningNode running, BatchRequestParser parser, TransactionHandler transactions, AdmissionControl admission, BatchResponseWriter writer,
+    TimeToLive timeToLive)
 {
-    private readonly TimeSpan _timeout = TimeSpan.FromMilliseconds(options.RequestTimeoutMs);
-
     /// <summary>
     /// Maps the endpoint in the <c>/v1</c> group. HTTP metrics are off, because <see cref="RequestStatistics"/> records more detail.
     /// </summary>
@@ -37,15 +25,6 @@ internal sealed class BatchEndpoint(
         .WithMetadata(new RequestSizeLimitAttribute(KeyApi.MaxBatchSizeBytes))
         .DisableHttpMetrics()
         .ExcludeFromDescription();
-
-    private static ExecutedOperation[] AllWith(RequestOutcome outcome, List<KeyOperation> operations) =>
-        [.. operations.Select(operation => ExecutedOperation.Of(operation, outcome))];
-
-    private static void AttachExecution(HttpContext context, IEnumerable<BatchPart> parts, ExecutedOperation[] executed, TimeSpan duration)
-    {
-        int[] rejected = [.. parts.Where(static part => part.Parsed is null).Select(static part => part.Problem!.Status)];
-        new RequestExecution(executed, duration) { RejectedStatuses = rejected }.AttachTo(context);
-    }
 
     private async Task HandleAsync(HttpContext context)
     {
@@ -69,60 +48,45 @@ internal sealed class BatchEndpoint(
 
         List<ParsedOperation> parsed = [.. parts.Select(static part => part.Parsed).OfType<ParsedOperation>()];
         List<KeyOperation> operations = [.. parsed.Select(static each => each.Operation)];
-        operations.ForEach(operation => hotSpots.RecordKey(operation.Key));
-        if (running.Node.NotServingReason is { } reason)
-        {
-            // Reject the batch as a whole, because clients and proxies do not fail over after a 200, whatever its results say.
-            AttachExecution(context, parts, AllWith(RequestOutcome.Of(OperationStatus.NotServing), operations), TimeSpan.Zero);
-            await Problem.NotServing(reason).WriteAsync(context);
-            return;
-        }
-
-        var deadline = Deadline.After(_timeout, time);
-        using var permit = limit.TryEnterBatch(operations.Count);
-        if (permit is null)
+        using var scope = admission.Begin(context);
+        scope.RejectedStatuses = [.. parts.Where(static part => part.Parsed is null).Select(static part => part.Problem!.Status)];
+        var isAdmitted = await scope.TryAdmitAsync(Demand.OfBatch(operations));
+        if (!isAdmitted)
         {
             await Problem.Overloaded.WriteAsync(context);
             return;
         }
 
-        var started = time.GetTimestamp();
-        using var response = responses.CreateLease();
-        response.PermitToReleaseOnWait = permit;
-        IReadOnlyList<OperationResult> results;
-        try
+        if (running.Node.NotServingReason is { } reason)
         {
-            results = await ExecuteAsync(operations, response, deadline, context.RequestAborted);
-            results = await ExtendExpiriesAsync(parsed, results, response, deadline, context.RequestAborted);
-        }
-        catch (Exception failure)
-        {
-            AttachExecution(context, parts, AllWith(RequestOutcome.Of(failure), operations), time.GetElapsedTime(started));
-            throw;
+            // Reject the batch as a whole, because clients and proxies do not fail over after a 200, whatever its results say.
+            scope.Complete(RequestOutcome.Of(OperationStatus.NotServing));
+            await Problem.NotServing(reason).WriteAsync(context);
+            return;
         }
 
-        // Release the permit and the unused memory now, so that other requests can use them while this batch waits for its client.
-        permit.Dispose();
-        response.Resize(BatchResponseWriter.ValuesSizeBytesOf(results));
+        var results = await ExecuteAsync(operations, scope, context.RequestAborted);
+        results = await ExtendExpiriesAsync(parsed, results, scope, context.RequestAborted);
+        scope.ReleasePermit();
+        scope.Response.Resize(BatchResponseWriter.ValuesSizeBytesOf(results));
 
         // Yield to the thread pool before writing the response. This code may be running on the loop that receives messages from another
         // node, which must not be blocked.
         await Task.Yield();
-        AttachExecution(context, parts, ExecutedOperation.Of(operations, results), time.GetElapsedTime(started));
+        scope.Complete(ExecutedOperation.Of(operations, results));
         await writer.WriteAsync(context, parts, results);
     }
 
     private Task<IReadOnlyList<OperationResult>> ExecuteAsync(
-        List<KeyOperation> operations, MemoryLease response, Deadline deadline, CancellationToken cancellationToken) =>
-        running.Node.Keys.ExecuteAllAsync(operations, KeyApi.MaxBatchSizeBytes, response, deadline, cancellationToken);
+        List<KeyOperation> operations, AdmissionScope scope, CancellationToken cancellationToken) =>
+        running.Node.Keys.ExecuteAllAsync(operations, KeyApi.MaxBatchSizeBytes, scope.Response, scope.Deadline, cancellationToken);
 
     /// <summary>
     /// Extends the expiry of values that store their own TTL. For each read whose <c>ttl</c> option is a JSON Pointer, this method takes
     /// the number of seconds from that location in the value that was read, and applies it with a second batch of reads.
     /// </summary>
     private async Task<IReadOnlyList<OperationResult>> ExtendExpiriesAsync(
-        List<ParsedOperation> parsed, IReadOnlyList<OperationResult> results, MemoryLease response, Deadline deadline,
-        CancellationToken cancellationToken)
+        List<ParsedOperation> parsed, IReadOnlyList<OperationResult> results, AdmissionScope scope, CancellationToken cancellationToken)
     {
         var plans = parsed.Select((each, i) => timeToLive.PlanRenewal(each, results[i])).ToList();
         OperationResult[] all = [.. plans.Select(static plan => plan.Result)];
@@ -133,7 +97,7 @@ internal sealed class BatchEndpoint(
         }
 
         List<KeyOperation> renewals = [.. pending.Select(static each => each.Read!)];
-        var renewed = await ExecuteAsync(renewals, response, deadline, cancellationToken);
+        var renewed = await ExecuteAsync(renewals, scope, cancellationToken);
         for (var i = 0; i < pending.Count; i++)
         {
             all[pending[i].Index] = TimeToLive.SelectResultAfterRenewal(all[pending[i].Index], pending[i].Read!, renewed[i]);

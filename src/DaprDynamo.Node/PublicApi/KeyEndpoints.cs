@@ -1,9 +1,7 @@
 using DaprDynamo.Cluster;
 using DaprDynamo.Cluster.Messages;
-using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.HttpApi.Guard;
-using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Problems;
@@ -19,7 +17,7 @@ namespace DaprDynamo.Node.PublicApi;
 /// <list type="number">
 /// <item><see cref="PublicAccess"/> checks the token.</item>
 /// <item><see cref="KeyRequestParser"/> parses the request into a <see cref="KeyOperation"/>.</item>
-/// <item><see cref="RequestLimit"/> grants a permit, or the request is rejected immediately as overloaded.</item>
+/// <item><see cref="AdmissionControl"/> admits the request, queues it behind others on its key, or rejects it as overloaded.</item>
 /// <item><see cref="KeyService"/> executes the operation. <c>OperationRouter</c> documents the steps from there. Before it loads a large
 /// value, it reserves memory for the response, which the request holds until the response is sent.</item>
 /// <item><see cref="KeyResponseWriter"/> writes the response.</item>
@@ -27,11 +25,9 @@ namespace DaprDynamo.Node.PublicApi;
 /// </list>
 /// </summary>
 internal sealed class KeyEndpoints(
-    NodeOptions options, RunningNode running, KeyRequestParser parser, RequestLimit limit, KeyResponseWriter writer, HotSpots hotSpots,
-    LongPollHandler waits, TimeToLive timeToLive, MemoryBudget responses, TimeProvider time)
+    RunningNode running, KeyRequestParser parser, AdmissionControl admission, KeyResponseWriter writer, LongPollHandler waits,
+    TimeToLive timeToLive)
 {
-    private readonly TimeSpan _timeout = TimeSpan.FromMilliseconds(options.RequestTimeoutMs);
-
     /// <summary>
     /// Maps the route <c>/v1/{key}</c>. ASP.NET Core's HTTP metrics are disabled for it, because <see cref="RequestStatistics"/> records
     /// the same requests in more detail.
@@ -62,11 +58,10 @@ internal sealed class KeyEndpoints(
             return;
         }
 
-        hotSpots.RecordKey(parsed.Operation.Key);
-        using var response = responses.CreateLease();
+        using var scope = admission.Begin(context);
         var result = description.IsLongPoll && parsed.Operation is ReadKey read
-            ? await ServeLongPollAsync(context, parsed, read, description.Wait, response)
-            : await ExecuteAsync(context, parsed, response);
+            ? await ServeLongPollAsync(context, parsed, read, description.Wait, scope)
+            : await ExecuteAsync(context, parsed, scope);
         if (result is not null)
         {
             await writer.WriteAsync(context, parsed, result);
@@ -79,10 +74,10 @@ internal sealed class KeyEndpoints(
     /// </summary>
     /// <returns>Null if the request was rejected. The response has then been written.</returns>
     private async Task<OperationResult?> ServeLongPollAsync(
-        HttpContext context, ParsedOperation parsed, ReadKey read, TimeSpan maxWait, MemoryLease response)
+        HttpContext context, ParsedOperation parsed, ReadKey read, TimeSpan maxWait, AdmissionScope scope)
     {
-        var result = await waits.ReadAsync(context, read, parsed.Conditions, maxWait, () => ExecuteAsync(context, parsed, response));
-        var isReserved = result is null || await response.GrowToAsync(ReservedSizeBytesOf(parsed, result), NewDeadline());
+        var result = await waits.ReadAsync(context, read, parsed.Conditions, maxWait, () => ExecuteAsync(context, parsed, scope));
+        var isReserved = result is null || await scope.Response.GrowToAsync(ReservedSizeBytesOf(parsed, result), admission.NewDeadline());
         if (!isReserved)
         {
             await Problem.Overloaded.WriteAsync(context);
@@ -92,47 +87,26 @@ internal sealed class KeyEndpoints(
         return result;
     }
 
-    private Deadline NewDeadline() => Deadline.After(_timeout, time);
-
-    /// <summary>
-    /// Executes an operation while holding a concurrency permit, which is released before the response is written to a possibly slow
-    /// client.
-    /// </summary>
     /// <returns>The result; null if the node is overloaded, in which case the error response has already been written.</returns>
-    private async Task<OperationResult?> ExecuteAsync(HttpContext context, ParsedOperation parsed, MemoryLease response)
+    private async Task<OperationResult?> ExecuteAsync(HttpContext context, ParsedOperation parsed, AdmissionScope scope)
     {
-        // Acquire the concurrency permit only now that the request body has arrived, so that a slow upload cannot hold a permit.
-        using var permit = limit.TryEnter();
-        if (permit is null)
+        var isAdmitted = await scope.TryAdmitAsync(Demand.Of(parsed.Operation));
+        if (!isAdmitted)
         {
             await Problem.Overloaded.WriteAsync(context);
             return null;
         }
 
-        response.PermitToReleaseOnWait = permit;
-        var operation = parsed.Operation;
-        var started = time.GetTimestamp();
-        var deadline = NewDeadline();
-        OperationResult result;
-        try
+        var result = await running.Node.Keys.ExecuteAsync(parsed.Operation, scope.Response, scope.Deadline, context.RequestAborted);
+        (result, var renewal) = timeToLive.PlanRenewal(parsed, result);
+        if (renewal is not null)
         {
-            result = await running.Node.Keys.ExecuteAsync(operation, response, deadline, context.RequestAborted);
-            (result, var renewal) = timeToLive.PlanRenewal(parsed, result);
-            if (renewal is not null)
-            {
-                var renewed = await running.Node.Keys.ExecuteAsync(renewal, response, deadline, context.RequestAborted);
-                result = TimeToLive.SelectResultAfterRenewal(result, renewal, renewed);
-            }
-        }
-        catch (Exception failure)
-        {
-            new RequestExecution([ExecutedOperation.Of(operation, RequestOutcome.Of(failure))], time.GetElapsedTime(started))
-                .AttachTo(context);
-            throw;
+            var renewed = await running.Node.Keys.ExecuteAsync(renewal, scope.Response, scope.Deadline, context.RequestAborted);
+            result = TimeToLive.SelectResultAfterRenewal(result, renewal, renewed);
         }
 
-        response.Resize(ReservedSizeBytesOf(parsed, result));
-        new RequestExecution([ExecutedOperation.Of(operation, result)], time.GetElapsedTime(started)).AttachTo(context);
+        scope.Response.Resize(ReservedSizeBytesOf(parsed, result));
+        scope.Complete([ExecutedOperation.Of(parsed.Operation, result)]);
         return result;
     }
 }

@@ -1,5 +1,5 @@
 using System.Globalization;
-using DaprDynamo.Cluster.Scheduling;
+using System.Text.Json;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Node.Configuration;
@@ -15,8 +15,8 @@ namespace DaprDynamo.Node.PublicApi;
 
 /// <summary>Handles the requests for a range of keys: <c>GET /v1</c> lists or watches them, and <c>DELETE /v1</c> deletes them.</summary>
 internal sealed class ListEndpoints(
-    NodeOptions options, KeyListBuilder list, PrefixDeleter deletion, ChangeStreamEndpoint changes, RequestLimit limit,
-    RequestBodyReader bodies, MemoryBudget responses, LargeResponseSender sender)
+    NodeOptions options, KeyListBuilder list, PrefixDeleter deletion, ChangeStreamEndpoint changes, AdmissionControl admission,
+    RequestBodyReader bodies, LargeResponseSender sender)
 {
     /// <summary>Maps the routes in the group <c>/v1</c>.</summary>
     internal void Map(RouteGroupBuilder api)
@@ -40,18 +40,17 @@ internal sealed class ListEndpoints(
             return;
         }
 
-        using var permit = limit.TryEnter();
-        if (permit is null)
+        using var scope = admission.Begin(context);
+        var isAdmitted = await scope.TryAdmitAsync(Demand.OfPage(request.Limit));
+        if (!isAdmitted)
         {
             await Problem.Overloaded.WriteAsync(context);
             return;
         }
 
-        (var page, problem) = await list.ScanAsync(request, context.RequestAborted);
+        (var page, problem) = await list.ScanAsync(request, scope.Deadline, context.RequestAborted);
         var sizeBytes = page is not null && request.IncludesValues ? Math.Min(page.ValuesSizeBytes, KeyApi.MaxPageSizeBytes) : 0;
-        using var reservation = responses.CreateLease();
-        reservation.PermitToReleaseOnWait = permit;
-        var isReserved = page is null || await reservation.GrowToAsync(sizeBytes, page.Deadline);
+        var isReserved = page is null || await scope.Response.GrowToAsync(sizeBytes, page.Deadline);
         if (!isReserved)
         {
             await Problem.Overloaded.WriteAsync(context);
@@ -59,9 +58,7 @@ internal sealed class ListEndpoints(
         }
 
         var response = page is null ? (default, problem) : await list.BuildAsync(request, page, context.RequestAborted);
-
-        // Release the permit before writing to a possibly slow client, so that other requests can use it.
-        permit.Dispose();
+        scope.ReleasePermit();
         await RespondAsync(context, response, isLarge: sizeBytes > MemoryPlan.MaxSmallResponseSizeBytes);
     }
 
@@ -89,7 +86,9 @@ internal sealed class ListEndpoints(
             return;
         }
 
-        var deleted = await deletion.RunAsync(request, RequestCaller.Describe(context), context.RequestAborted);
+        using var scope = admission.Begin(context);
+        var deleted = await deletion.RunAsync(request, scope, RequestCaller.Describe(context), context.RequestAborted);
+        scope.ReleasePermit();
         context.Response.Headers[KeyApi.CoordinatorHeader] = options.NodeId;
         if (deleted.Problem is { } failure)
         {
@@ -105,7 +104,8 @@ internal sealed class ListEndpoints(
             _ => "Deleted.",
         };
         var response = new PrefixDeleteResponse { Message = message, Count = deleted.Count, Next = deleted.Next?.ToString() };
-        await context.Response.WriteAsJsonAsync(response, ApiJson.Context.PrefixDeleteResponse, cancellationToken: context.RequestAborted);
+        var body = JsonSerializer.SerializeToUtf8Bytes(response, ApiJson.Context.PrefixDeleteResponse);
+        await Results.Bytes(body, "application/json; charset=utf-8").ExecuteAsync(context);
     }
 
     /// <summary>

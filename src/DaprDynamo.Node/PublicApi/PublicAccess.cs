@@ -7,10 +7,10 @@ namespace DaprDynamo.Node.PublicApi;
 
 /// <summary>
 /// Admits requests to the public routes. It authenticates the caller, if a token is required, and attaches its rights for
-/// <see cref="CallerRights"/>. It also rejects requests while the node is overloaded, before their bodies are read, so that shedding load
-/// is cheap.
+/// <see cref="CallerRights"/>. It also rejects requests while the node has no permit for their caller, before their bodies are read, so
+/// that shedding load is cheap.
 /// </summary>
-internal sealed class PublicAccess(NodeTokens tokens, RequestLimit limit) : IEndpointFilter
+internal sealed class PublicAccess(NodeTokens tokens, AdmissionControl admission) : IEndpointFilter
 {
     public ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next) =>
         Check(context.HttpContext) is { } rejection ? ValueTask.FromResult<object?>(new ProblemResult(rejection)) : next(context);
@@ -33,7 +33,7 @@ internal sealed class PublicAccess(NodeTokens tokens, RequestLimit limit) : IEnd
         }
 
         context.Features.Set(rights);
-        return limit.IsFull ? Problem.Overloaded : null;
+        return admission.IsFullFor(context) ? Problem.Overloaded : null;
     }
 
     /// <returns>Null if the request has no accepted token.</returns>

@@ -18,9 +18,7 @@ internal readonly record struct RequestOutcome(RequestStatus Status)
     internal static RequestOutcome Of(OperationStatus status) =>
         new(ContractEnumMap<OperationStatus, RequestStatus>.Of(status, RequestStatus.Unknown));
 
-    /// <summary>The outcome of an operation that ended in an exception.</summary>
-    internal static RequestOutcome Of(Exception failure) =>
-        new(failure is OperationCanceledException ? RequestStatus.GivenUp : RequestStatus.Failed);
-
-    internal static RequestOutcome Of(OperationTrace trace) => trace.Result is { } result ? Of(result.Status) : Of(trace.Failure!);
+    internal static RequestOutcome Of(OperationTrace trace) => trace.Result is { } result
+        ? Of(result.Status)
+        : new(trace.Failure is OperationCanceledException ? RequestStatus.GivenUp : RequestStatus.Failed);
 }

@@ -18,6 +18,7 @@ internal sealed class RequestReporter : IKeyRequestObserver, IDisposable
     private static readonly TimeSpan ResolveOverloadAfter = TimeSpan.FromSeconds(30);
 
     private readonly RequestStatistics _statistics;
+    private readonly ClientUsage _clients;
     private readonly HotSpots _hotSpots;
     private readonly HttpRequestRecorder _events;
     private readonly ILogger _logger;
@@ -25,9 +26,11 @@ internal sealed class RequestReporter : IKeyRequestObserver, IDisposable
     private readonly ITimer _overloadEndTimer;
 
     public RequestReporter(
-        RequestStatistics statistics, HotSpots hotSpots, HttpRequestRecorder events, TimeProvider time, ILoggerFactory loggers)
+        RequestStatistics statistics, ClientUsage clients, HotSpots hotSpots, HttpRequestRecorder events, TimeProvider time,
+        ILoggerFactory loggers)
     {
         _statistics = statistics;
+        _clients = clients;
         _hotSpots = hotSpots;
         _events = events;
 
@@ -49,10 +52,11 @@ internal sealed class RequestReporter : IKeyRequestObserver, IDisposable
         }
 
         _statistics.Add(request, execution);
+        _clients.Add(request);
         _hotSpots.RecordCaller(request.Context);
         if (request.Context.Features.Get<NamedClient>() is { } client && Activity.Current is { IsAllDataRequested: true } span)
         {
-            span.SetTag("dynamo.client", client.Name);
+            span.SetTag(ClientUsage.ClientTag, client.Name);
         }
 
         if (execution is not null)

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -40,10 +41,9 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
 
     /// <summary>Finds the keys of a page and the sizes of their values.</summary>
     /// <returns>Either the page or the problem.</returns>
-    internal async Task<(ScannedPage? Page, Problem? Problem)> ScanAsync(ListRequest request, CancellationToken cancellationToken)
+    internal async Task<(ScannedPage? Page, Problem? Problem)> ScanAsync(
+        ListRequest request, Deadline deadline, CancellationToken cancellationToken)
     {
-        var deadline = pages.NewDeadline();
-
         // For the first page of a listing, get the current position in the stream of key changes before reading any keys. A watch that
         // starts from this position reports every write that the listing may miss. A position taken for a later page would skip writes to
         // keys that were already listed.

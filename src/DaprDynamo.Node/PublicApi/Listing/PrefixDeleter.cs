@@ -21,21 +21,22 @@ internal readonly record struct PrefixDeleteResult(long Count, Key? Next, Proble
 /// Deletes or counts the keys with a prefix, page by page, until half of the request timeout has passed. The client repeats the request to
 /// continue. A repeated delete is safe, because deleted keys are no longer listed.
 /// </summary>
-internal sealed class PrefixDeleter(KeyPageReader pages, RunningNode running, RequestLimit limit, AuditEvents audit)
+internal sealed class PrefixDeleter(KeyPageReader pages, RunningNode running, AuditEvents audit)
 {
     private const int PageSize = 200;
 
     /// <summary>The number of concurrent deletes. It is low, so that a delete by prefix barely slows down other clients.</summary>
     private const int MaxConcurrentDeletes = 16;
 
-    internal async Task<PrefixDeleteResult> RunAsync(ListRequest request, string caller, CancellationToken cancellationToken)
+    internal async Task<PrefixDeleteResult> RunAsync(
+        ListRequest request, AdmissionScope scope, string caller, CancellationToken cancellationToken)
     {
         // Keep the count outside the try block, so that the audit log reports the deleted keys even if the client disconnects.
         var deleted = 0L;
         var outcome = "Interrupted";
         try
         {
-            var result = await RunPagesAsync(request, () => Interlocked.Increment(ref deleted), cancellationToken);
+            var result = await RunPagesAsync(request, scope, () => Interlocked.Increment(ref deleted), cancellationToken);
             outcome = result switch
             {
                 { Problem: not null } => "Failed",
@@ -53,21 +54,22 @@ internal sealed class PrefixDeleter(KeyPageReader pages, RunningNode running, Re
         }
     }
 
-    private async Task<PrefixDeleteResult> RunPagesAsync(ListRequest request, Action onDeleted, CancellationToken cancellationToken)
+    private async Task<PrefixDeleteResult> RunPagesAsync(
+        ListRequest request, AdmissionScope scope, Action onDeleted, CancellationToken cancellationToken)
     {
-        var deadline = pages.NewDeadline();
         var effort = request.IsDryRun ? ScanEffort.Thorough : ScanEffort.Candidates;
         var count = 0L;
         var next = request.After;
         do
         {
-            // Acquire a permit per page rather than per request, so that an overloaded node can stop the deletion between pages.
-            using var permit = limit.TryEnter();
-            if (permit is null)
+            // Acquire a permit per page rather than per request, so that other bulk work gets its turn between pages.
+            var isAdmitted = await scope.TryAdmitAsync(Demand.OfPage(PageSize));
+            if (!isAdmitted)
             {
                 return Stopped(count, next, Problem.Overloaded);
             }
 
+            var deadline = scope.Deadline;
             var (page, problem) = await pages.ReadAsync(request with { After = next }, PageSize, effort, deadline, cancellationToken);
             if (page is null)
             {
@@ -91,7 +93,7 @@ internal sealed class PrefixDeleter(KeyPageReader pages, RunningNode running, Re
 
             next = after;
         }
-        while (next is not null && !pages.IsHalfOfTimeoutUsed(deadline));
+        while (next is not null && !pages.IsHalfOfTimeoutUsed(scope.Deadline));
         return new(count, next, Problem: null);
 
         // Builds the result of a prefix delete that stopped early. If the error is a 503 and some keys were already deleted, it reports a

@@ -6,6 +6,7 @@ using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.Node.PublicApi.Requests;
+using DaprDynamo.Node.Telemetry;
 using OperationStatus = DaprDynamo.Cluster.Messages.OperationStatus;
 
 namespace DaprDynamo.Node.PublicApi.Responses;
@@ -72,6 +73,7 @@ internal sealed class BatchResponseWriter(NodeOptions options, KeyOutcomeMapper 
         async Task SendAsync()
         {
             await writer.FlushAsync(context.RequestAborted);
+            ClientUsage.AddStreamed(context, buffer.WrittenCount);
             await sender.SendAsync(context, buffer.WrittenMemory);
             buffer.ResetWrittenCount();
         }

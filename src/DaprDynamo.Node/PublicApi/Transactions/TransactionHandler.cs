@@ -1,8 +1,5 @@
 using DaprDynamo.Cluster.Messages;
-using DaprDynamo.Cluster.Scheduling;
-using DaprDynamo.Cluster.Transactions;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Problems;
@@ -14,15 +11,8 @@ namespace DaprDynamo.Node.PublicApi.Transactions;
 
 /// <summary>Handles <c>POST /v1</c> with <c>"atomic": true</c>.</summary>
 internal sealed class TransactionHandler(
-    NodeOptions options,
-    RunningNode running,
-    TransactionParser parser,
-    RequestLimit limit,
-    MemoryBudget responses,
-    TransactionOutcomeMapper outcomes,
-    BatchResponseWriter writer,
-    HotSpots hotSpots,
-    TimeProvider time)
+    RunningNode running, TransactionParser parser, AdmissionControl admission, TransactionOutcomeMapper outcomes,
+    BatchResponseWriter writer)
 {
     internal async Task HandleAsync(HttpContext context, BatchRequest request)
     {
@@ -36,32 +26,29 @@ internal sealed class TransactionHandler(
         }
 
         List<KeyOperation> operations = [.. parsed.Operations.Select(static each => each.Operation)];
-        operations.ForEach(operation => hotSpots.RecordKey(operation.Key));
-        using var permit = limit.TryEnterTransaction(operations.Count);
-        if (permit is null)
+        using var scope = admission.Begin(context);
+        var isAdmitted = await scope.TryAdmitAsync(Demand.OfTransaction(operations));
+        if (!isAdmitted)
         {
             await Problem.Overloaded.WriteAsync(context);
             return;
         }
 
-        using var response = responses.CreateLease();
-        response.PermitToReleaseOnWait = permit;
-        var started = time.GetTimestamp();
-        var result = await ExecuteAsync(context, parsed.Transaction, operations, response);
-        permit.Dispose();
+        var result = await running.Node.Keys.TransactAsync(parsed.Transaction, scope.Response, scope.Deadline);
+        scope.ReleasePermit();
 
         // This code may be running on the loop that receives messages from another node, which must not be blocked.
         await Task.Yield();
         if (!result.IsSuccess)
         {
             var rejected = ExecutedOperation.Of(operations[Math.Max(0, result.RejectedNumber - 1)], result.Outcome);
-            new RequestExecution(ListAffected(operations, rejected), time.GetElapsedTime(started)).AttachTo(context);
+            scope.Complete(ListAffected(operations, rejected));
             await outcomes.ProblemOf(parsed, result).WriteAsync(context);
             return;
         }
 
         var results = TransactionOutcomeMapper.ResultsOf(parsed.Transaction, result);
-        new RequestExecution(ExecutedOperation.Of(operations, results), time.GetElapsedTime(started)).AttachTo(context);
+        scope.Complete(ExecutedOperation.Of(operations, results));
 
         // The engine counts a key once, however many gets return it.
         var sizeBytes = BatchResponseWriter.ValuesSizeBytesOf(results);
@@ -71,7 +58,7 @@ internal sealed class TransactionHandler(
             return;
         }
 
-        response.Resize(sizeBytes);
+        scope.Response.Resize(sizeBytes);
         await writer.WriteAsync(context, results.Select((each, index) => outcomes.OutcomeOf(parsed, index, each)), sizeBytes);
     }
 
@@ -82,21 +69,4 @@ internal sealed class TransactionHandler(
     private static ExecutedOperation[] ListAffected(List<KeyOperation> operations, ExecutedOperation first) => first.Outcome.IsFailure
         ? [first, .. operations.Skip(1).Select(operation => ExecutedOperation.Of(operation, first.Outcome))]
         : [first];
-
-    private async Task<TransactionResult> ExecuteAsync(
-        HttpContext context, Transaction transaction, List<KeyOperation> operations, MemoryLease response)
-    {
-        var started = time.GetTimestamp();
-        var timeout = TimeSpan.FromMilliseconds(options.RequestTimeoutMs + (KeyApi.TransactionTimeoutMsPerOperation * operations.Count));
-        try
-        {
-            return await running.Node.Keys.TransactAsync(transaction, response, Deadline.After(timeout, time));
-        }
-        catch (Exception failure)
-        {
-            var failed = ExecutedOperation.Of(operations[0], RequestOutcome.Of(failure));
-            new RequestExecution(ListAffected(operations, failed), time.GetElapsedTime(started)).AttachTo(context);
-            throw;
-        }
-    }
 }

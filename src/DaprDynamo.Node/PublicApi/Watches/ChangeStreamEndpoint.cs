@@ -11,6 +11,7 @@ using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.Node.PublicApi.Requests;
+using DaprDynamo.Node.Telemetry;
 using DaprDynamo.ServiceDefaults;
 
 namespace DaprDynamo.Node.PublicApi.Watches;
@@ -129,6 +130,7 @@ internal sealed class ChangeStreamEndpoint(NodeOptions options, RunningNode runn
 
             Write(context.Response.BodyWriter, batch, position);
             position = batch.ResumePosition ?? position;
+            ClientUsage.AddStreamed(context, context.Response.BodyWriter.UnflushedBytes);
             await context.Response.BodyWriter.FlushAsync(cancellationToken);
             if (batch.IsGap)
             {

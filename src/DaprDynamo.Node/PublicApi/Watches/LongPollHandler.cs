@@ -11,7 +11,7 @@ namespace DaprDynamo.Node.PublicApi.Watches;
 
 /// <summary>
 /// Long polling: <c>GET /v1/{key}?wait=30</c> waits while the response would be 304 (with <c>If-None-Match</c>) or 404 (without it). A
-/// waiting request holds no permit of <see cref="RequestLimit"/>. If the node may be missing a change, it responds with 503 instead of
+/// waiting request holds no permit of <see cref="AdmissionControl"/>. If the node may be missing a change, it responds with 503 instead of
 /// "nothing changed", so that the client fails over.
 /// </summary>
 internal sealed class LongPollHandler(RunningNode running, WatchLimiter limiter, TimeProvider time)

@@ -9,6 +9,7 @@ using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Responses;
 using DaprDynamo.TestKit.InProcess;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
@@ -101,10 +102,11 @@ public sealed class ResponseMemoryTests
         using var all = ReserveAll(memory);
         using var request = new HttpRequestMessage(batch is null ? HttpMethod.Get : HttpMethod.Post, path);
         request.Content = batch is null ? null : new StringContent(batch, Encoding.UTF8, "application/json");
-        var limit = node.Host.Services.GetRequiredService<RequestLimit>();
+        var admission = node.Host.Services.GetRequiredService<AdmissionControl>();
 
         var waiting = node.Http.SendAsync(request);
-        await Poll.UntilAsync(() => memory.HasWaiters && !limit.IsFull, () => "The request does not wait without its permit.");
+        await Poll.UntilAsync(
+            () => memory.HasWaiters && !admission.IsFullFor(new DefaultHttpContext()), () => "The request does not wait without its permit.");
         using var small = await node.Http.GetAsync(new Uri("/v1/small", UriKind.Relative));
         all.Dispose();
 

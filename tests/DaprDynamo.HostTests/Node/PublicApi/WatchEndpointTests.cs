@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.TestKit.Wire;
@@ -47,10 +46,17 @@ public sealed class WatchEndpointTests
     public async Task EventSource_gets_a_retry_event_instead_of_503_when_the_node_is_unavailable(string state, string type)
     {
         var absentSeed = $"a=http://127.0.0.1:{LoopbackPorts.FindFreeRange(1)}";
-        await using var node = state == "starting"
-            ? await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:Seeds:0"] = absentSeed })
-            : await StartAsync();
-        using var load = state == "overloaded" ? node.Host.Services.GetRequiredService<RequestLimit>().TryEnter(1_000_000) : null;
+        await using var node = state switch
+        {
+            "starting" => await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:Seeds:0"] = absentSeed }),
+            "overloaded" => await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:MaxConcurrentRequests"] = "1" }),
+            _ => await StartAsync(),
+        };
+        if (state == "overloaded")
+        {
+            await node.HoldAllPermitsAsync();
+        }
+
         if (state == "stopping")
         {
             node.Host.Lifetime.StopApplication();

@@ -2,7 +2,6 @@ using System.Diagnostics.Metrics;
 using System.Text.Json;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Node.Hosting;
-using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.Telemetry;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
@@ -49,7 +48,7 @@ public sealed class ActivityLogTests
     public async Task Summary_counts_overload_under_the_operation_that_was_rejected()
     {
         await using var node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:MaxConcurrentRequests"] = "1" });
-        using var onlyPermit = node.Host.Services.GetRequiredService<RequestLimit>().TryEnter();
+        await node.HoldAllPermitsAsync();
 
         await SendAsync(node, "GET /nodes", "GET /v1/a", "GET /v1?prefix=a", "DELETE /v1?prefix=a", "POST /v1");
 

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Http.Json;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Telemetry;
-using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.Telemetry;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Wire;
@@ -19,7 +18,7 @@ public class RequestCountingTests
     public async Task Overload_rejection_counts_as_a_failure()
     {
         await using var node = await StartAsync();
-        using var onlyPermit = node.Host.Services.GetRequiredService<RequestLimit>().TryEnter();
+        await node.HoldAllPermitsAsync();
         using var rejected = await node.Http.GetAsync(new Uri("/v1/cart%2F1", UriKind.Relative));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, rejected.StatusCode);
 
@@ -35,7 +34,7 @@ public class RequestCountingTests
     public async Task Overloaded_node_rejects_a_write_before_reading_its_body()
     {
         await using var node = await StartAsync();
-        using var onlyPermit = node.Host.Services.GetRequiredService<RequestLimit>().TryEnter();
+        await node.HoldAllPermitsAsync();
         using var limit = new CancellationTokenSource(TestTimeout.Max);
         using var connection = await WireConnection.OpenAsync(node.Address, limit.Token);
 

@@ -1,0 +1,109 @@
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Node.Configuration;
+using DaprDynamo.Node.Telemetry;
+using DaprDynamo.ServiceDefaults.Credentials;
+
+namespace DaprDynamo.Node.PublicApi.Admission;
+
+/// <summary>Applies <see cref="AdmissionPolicy"/> to HTTP requests. Handlers use it through an <see cref="AdmissionScope"/>.</summary>
+internal sealed class AdmissionControl(NodeOptions options, MemoryBudget responses, HotSpots hotSpots, TimeProvider time)
+{
+    // With too little time left, writes would start only to end with unknown outcomes.
+    private const double MaxWaitFractionOfRemainingTime = 0.5;
+
+    private readonly AdmissionPolicy _policy = new(options.MaxConcurrentRequests, TimeSpan.FromMilliseconds(options.RequestTimeoutMs));
+    private readonly long _createdAt = time.GetTimestamp();
+    private readonly Lock _lock = new();
+
+    /// <summary>The time since this object was created.</summary>
+    internal TimeSpan Now => time.GetElapsedTime(_createdAt);
+
+    internal AdmissionScope Begin(HttpContext context) => new(this, context, responses.CreateLease());
+
+    /// <summary>Returns whether the caller would get no permit now, so that its request need not be read.</summary>
+    internal bool IsFullFor(HttpContext context)
+    {
+        // A stale value is harmless, because every request is checked again when it takes its permit.
+        if (!_policy.Small.IsFull)
+        {
+            return false;
+        }
+
+        var client = ClientOf(context);
+        lock (_lock)
+        {
+            _policy.ReclaimPermitsOfBlocked(Now);
+            return !_policy.Small.HasRoomFor(client);
+        }
+    }
+
+    internal Deadline NewDeadline(int extraMs = 0) => Deadline.After(TimeSpan.FromMilliseconds(options.RequestTimeoutMs + extraMs), time);
+
+    /// <summary>Admits a request until the result is disposed.</summary>
+    /// <returns>The permit; null if the request was rejected, or its turn did not come in time.</returns>
+    /// <exception cref="OperationCanceledException">The client disconnected while the request was queued.</exception>
+    internal ValueTask<IDisposable?> EnterAsync(HttpContext context, Demand demand, Deadline deadline)
+    {
+        for (var i = 0; i < demand.Operations.Count; i++)
+        {
+            hotSpots.RecordKey(demand.Operations[i].Key);
+        }
+
+        var permit = new Permit(this, ClientOf(context), demand);
+        lock (_lock)
+        {
+            _policy.Enter(permit, Now);
+            if (!permit.IsQueued)
+            {
+                return new(permit.State == TicketState.Outside ? null : permit);
+            }
+
+            permit.Dequeued = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        }
+
+        return WaitAsync(permit, deadline.Remaining(time) * MaxWaitFractionOfRemainingTime, context.RequestAborted);
+    }
+
+    private static ClientId ClientOf(HttpContext context)
+    {
+        if (context.Features.Get<NamedClient>() is { } client)
+        {
+            return new(client.Name);
+        }
+
+        Span<char> label = stackalloc char[RequestCaller.MaxLength];
+        return new(Name: null, string.GetHashCode(label[..RequestCaller.Write(context, label)], StringComparison.Ordinal));
+    }
+
+    private async ValueTask<IDisposable?> WaitAsync(Permit permit, TimeSpan maxWait, CancellationToken aborted)
+    {
+        var dequeued = permit.Dequeued!.Task;
+        await dequeued.WaitAsync(maxWait, time, aborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (dequeued.IsCompleted && permit.State != TicketState.Outside && !aborted.IsCancellationRequested)
+        {
+            return permit;
+        }
+
+        permit.Dispose();
+        aborted.ThrowIfCancellationRequested();
+        return null;
+    }
+
+    private void Leave(Ticket ticket)
+    {
+        List<Ticket>? dequeued;
+        lock (_lock)
+        {
+            dequeued = _policy.Leave(ticket, Now);
+        }
+
+        dequeued?.ForEach(static next => ((Permit)next).Dequeued!.SetResult());
+    }
+
+    private sealed class Permit(AdmissionControl owner, ClientId client, Demand demand) : Ticket(client, demand), IDisposable
+    {
+        internal TaskCompletionSource? Dequeued { get; set; }
+
+        public void Dispose() => owner.Leave(this);
+    }
+}

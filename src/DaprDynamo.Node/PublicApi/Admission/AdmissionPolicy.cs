@@ -1,0 +1,342 @@
+using System.Runtime.InteropServices;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Ring;
+
+namespace DaprDynamo.Node.PublicApi.Admission;
+
+internal enum TicketState : byte
+{
+    /// <summary>The request has not entered yet, was rejected, or has left.</summary>
+    Outside,
+
+    /// <summary>The request waits for a request on one of its keys to end.</summary>
+    QueuedForKey,
+
+    /// <summary>The request waits for bulk permits.</summary>
+    QueuedForPermits,
+
+    /// <summary>The request runs, and holds permits.</summary>
+    Running,
+
+    /// <summary>The request runs behind another one on the same key, whose permit covers it.</summary>
+    Following,
+
+    /// <summary>The request has run for so long that it presumably waits for a lock. It has given up its permits.</summary>
+    Blocked,
+}
+
+/// <summary>One request's state in <see cref="AdmissionPolicy"/>, which alone changes it.</summary>
+internal class Ticket(ClientId client, Demand demand)
+{
+    internal ClientId Client => client;
+
+    internal Demand Demand => demand;
+
+    internal TicketState State { get; set; }
+
+    internal bool IsQueued => State is TicketState.QueuedForKey or TicketState.QueuedForPermits;
+
+    internal Grant Grant { get; set; }
+
+    /// <summary>The ticket's position in a queue, or among the running requests that may become blocked.</summary>
+    internal LinkedListNode<Ticket>? Position { get; set; }
+
+    /// <summary>When the request entered its current state.</summary>
+    internal TimeSpan Since { get; set; }
+
+    internal int DecreasesAtStart { get; set; }
+
+    /// <summary>Whether other requests on the same keys may follow this one.</summary>
+    internal bool IsLeader { get; set; }
+
+    /// <summary>Whether a key was in use when the request started, so that its latency includes a wait.</summary>
+    internal bool IsContended { get; set; }
+}
+
+/// <summary>
+/// Decides which client requests run, wait or are rejected. It has no clock and no I/O, and is not thread-safe. Each request is charged to
+/// one <see cref="PermitPool"/> at a time:
+/// <list type="bullet">
+/// <item>A small request takes a permit, or is rejected immediately, because it would time out in a queue.</item>
+/// <item>Bulk work has its own permits and its own <see cref="AdaptiveLimit"/>, and queues for them.</item>
+/// <item>A key costs one permit, however many requests use it. Up to <see cref="KeyWindow"/> of them run, so that they can share proposals,
+/// and the others queue here. A hot key therefore fills neither its proposer's queue nor the link to it.</item>
+/// <item>The proposer does not report that a request from elsewhere has locked a key, so a request that could be locked out counts as
+/// blocked after twice the target latency.</item>
+/// </list>
+/// Peer requests are not limited here: they belong to operations that another node has admitted.
+/// </summary>
+internal sealed class AdmissionPolicy
+{
+    /// <summary>The load that may run on one key; see <see cref="Demand.KeyLoadOf"/>. It fills one proposal while another runs.</summary>
+    internal const int KeyWindow = 128;
+
+    internal const int MaxQueuedPerKey = 1024;
+
+    /// <summary>High enough to keep a node busy, and far enough below the timeout that requests do not time out.</summary>
+    private const double TargetLatencyFractionOfTimeout = 1 / 20.0;
+
+    private readonly AdaptiveLimit _smallLimit;
+    private readonly AdaptiveLimit _bulkLimit;
+    private readonly TimeSpan _blockedAfter;
+    private readonly TimeSpan _maxKeyQueueDelay;
+    private readonly PermitPool _waitingForKeys;
+    private readonly PermitPool _waitingForPermits;
+    private readonly Dictionary<QueueKey, KeyUse> _keys = [];
+    private readonly LinkedList<Ticket> _bulkQueue = [];
+    private readonly LinkedList<Ticket> _mayBecomeBlocked = [];
+    private List<Ticket>? _dequeued;
+    private int _blockedPermits;
+
+    internal AdmissionPolicy(int maxConcurrentRequests, TimeSpan requestTimeout)
+    {
+        var target = requestTimeout * TargetLatencyFractionOfTimeout;
+        _blockedAfter = target * 2;
+        _maxKeyQueueDelay = requestTimeout / 4;
+        _smallLimit = new(maxConcurrentRequests, target);
+
+        // Bulk work may have as many operations in flight as small requests. More could exhaust a link's or a proposer's limits.
+        _bulkLimit = new(Math.Max(1, maxConcurrentRequests / Demand.OperationsPerPermit), target);
+        Small = new(_smallLimit.Current);
+        Bulk = new(_bulkLimit.Current);
+        _waitingForKeys = new(maxConcurrentRequests);
+        _waitingForPermits = new(maxConcurrentRequests);
+    }
+
+    internal PermitPool Small { get; }
+
+    internal PermitPool Bulk { get; }
+
+    internal bool IsEmpty => Small.InUse + Bulk.InUse + _waitingForKeys.InUse + _waitingForPermits.InUse + _keys.Count == 0;
+
+    /// <summary>Starts, queues or rejects a request. The ticket's state is the result.</summary>
+    internal void Enter(Ticket ticket, TimeSpan now)
+    {
+        ReclaimPermitsOfBlocked(now);
+        var (fullKey, isContended, hasLeader) = InspectKeys(ticket.Demand);
+        ticket.IsContended = isContended;
+        if (fullKey is not null)
+        {
+            QueueForKey(ticket, fullKey.Value, now);
+        }
+        else if (ticket.Demand.IsBulk)
+        {
+            EnterBulk(ticket, now);
+        }
+        else if (hasLeader && _waitingForKeys.HasRoomFor(ticket.Client))
+        {
+            Move(ticket, TicketState.Following, now);
+            AddToKeys(ticket, isLeader: false);
+        }
+        else if (Small.HasRoomFor(ticket.Client))
+        {
+            Move(ticket, TicketState.Running, now);
+            AddToKeys(ticket, isLeader: true);
+        }
+    }
+
+    /// <summary>Ends a request, or withdraws it from its queue. Repeating the call has no effect.</summary>
+    /// <returns>The tickets that no longer wait, because they have started or were rejected; null if there are none.</returns>
+    internal List<Ticket>? Leave(Ticket ticket, TimeSpan now)
+    {
+        ReclaimPermitsOfBlocked(now);
+        var usesKeys = ticket.State is not (TicketState.Outside or TicketState.QueuedForKey);
+        RecordLatency(ticket, now);
+        Move(ticket, TicketState.Outside, now);
+        if (ticket.Demand.IsBulk)
+        {
+            StartQueuedBulk(now);
+        }
+
+        if (usesKeys)
+        {
+            RemoveFromKeys(ticket, now);
+        }
+
+        (var dequeued, _dequeued) = (_dequeued, null);
+        return dequeued;
+    }
+
+    /// <summary>
+    /// Takes the permits from the requests that have become blocked. Overload looks the same at first, so they may hold at most as many
+    /// again as the limit allows. Beyond that, slow requests keep their permits and lower the limit.
+    /// </summary>
+    internal void ReclaimPermitsOfBlocked(TimeSpan now)
+    {
+        while (_mayBecomeBlocked.First?.Value is { } oldest
+            && now - oldest.Since > _blockedAfter && _blockedPermits < Small.Limit && _waitingForKeys.HasRoomFor(oldest.Client))
+        {
+            Move(oldest, TicketState.Blocked, oldest.Since);
+        }
+    }
+
+    private void QueueForKey(Ticket ticket, QueueKey key, TimeSpan now)
+    {
+        // A request that joins a slow queue would only be rejected later.
+        var queue = CollectionsMarshal.GetValueRefOrNullRef(_keys, key).Queue ??= [];
+        var isTooSlow = queue.First is { } first && now - first.Value.Since > _maxKeyQueueDelay;
+        if (queue.Count < MaxQueuedPerKey && !isTooSlow && _waitingForKeys.HasRoomFor(ticket.Client))
+        {
+            Move(ticket, TicketState.QueuedForKey, now);
+            ticket.Position = queue.AddLast(ticket);
+        }
+    }
+
+    private void EnterBulk(Ticket ticket, TimeSpan now)
+    {
+        var mayRun = Bulk.HasRoomFor(ticket.Client);
+        if (mayRun || _waitingForPermits.HasRoomFor(ticket.Client))
+        {
+            Move(ticket, mayRun ? TicketState.Running : TicketState.QueuedForPermits, now);
+            AddToKeys(ticket, isLeader: true);
+        }
+    }
+
+    private void StartQueuedBulk(TimeSpan now)
+    {
+        for (var position = _bulkQueue.First; position is not null;)
+        {
+            var ticket = position.Value;
+            position = position.Next;
+            if (Bulk.HasRoomFor(ticket.Client))
+            {
+                Move(ticket, TicketState.Running, now);
+                (_dequeued ??= []).Add(ticket);
+            }
+        }
+    }
+
+    private void StartFromKeyQueue(Ticket ticket, TimeSpan now)
+    {
+        if (ticket.Demand.IsBulk)
+        {
+            Move(ticket, TicketState.Outside, now);
+            EnterBulk(ticket, now);
+        }
+        else
+        {
+            Move(ticket, TicketState.Following, now);
+            AddToKeys(ticket, isLeader: false);
+        }
+
+        if (!ticket.IsQueued)
+        {
+            (_dequeued ??= []).Add(ticket);
+        }
+    }
+
+    /// <summary>Changes a ticket's state, and charges it to the pool of the new state.</summary>
+    private void Move(Ticket ticket, TicketState state, TimeSpan since)
+    {
+        var demand = ticket.Demand;
+        _blockedPermits -= ticket.State == TicketState.Blocked ? ticket.Grant.Count : 0;
+        ticket.Grant.Pool?.Return(ticket.Client, ticket.Grant);
+        ticket.Position?.List!.Remove(ticket.Position);
+
+        ticket.State = state;
+        ticket.Since = since;
+        ticket.Grant = state switch
+        {
+            TicketState.Outside => default,
+            TicketState.Running => (demand.IsBulk ? Bulk : Small).Take(ticket.Client, demand.Permits),
+            TicketState.QueuedForPermits => _waitingForPermits.Take(ticket.Client, demand.QueuedPermits),
+            _ => _waitingForKeys.Take(ticket.Client, demand.QueuedPermits),
+        };
+        ticket.Position = state switch
+        {
+            TicketState.QueuedForPermits => _bulkQueue.AddLast(ticket),
+            TicketState.Running when !demand.IsBulk && demand.MayWaitForLock => _mayBecomeBlocked.AddLast(ticket),
+            _ => null,
+        };
+        _blockedPermits += state == TicketState.Blocked ? ticket.Grant.Count : 0;
+        if (state == TicketState.Running)
+        {
+            ticket.DecreasesAtStart = (demand.IsBulk ? _bulkLimit : _smallLimit).DecreaseCount;
+        }
+    }
+
+    private void RecordLatency(Ticket ticket, TimeSpan now)
+    {
+        // Under heavy overload every request ends as a blocked one, and the limit would never fall without their latencies.
+        var showsLoad = ticket.State == TicketState.Running || (ticket.State == TicketState.Blocked && _blockedPermits >= Small.Limit);
+        if (showsLoad && !ticket.IsContended)
+        {
+            var (limit, pool) = ticket.Demand.IsBulk ? (_bulkLimit, Bulk) : (_smallLimit, Small);
+            limit.RecordLatencyAndAdjustLimit((now - ticket.Since) / ticket.Demand.RoundCount, ticket.DecreasesAtStart, pool.InUse);
+            pool.Limit = limit.Current;
+        }
+    }
+
+    private (QueueKey? FullKey, bool IsContended, bool HasLeader) InspectKeys(Demand demand)
+    {
+        (QueueKey? FullKey, bool IsContended, bool HasLeader) found = default;
+        for (var i = 0; i < demand.Operations.Count; i++)
+        {
+            var key = QueueKey.Of(demand.Operations[i]);
+            if (demand.KeyLoadOf(demand.Operations[i]) > 0 && _keys.TryGetValue(key, out var use))
+            {
+                found = (use.Load >= KeyWindow ? key : found.FullKey, IsContended: true, found.HasLeader || use.LeaderCount > 0);
+            }
+        }
+
+        return found;
+    }
+
+    private void AddToKeys(Ticket ticket, bool isLeader)
+    {
+        ticket.IsLeader = isLeader;
+        var demand = ticket.Demand;
+        for (var i = 0; i < demand.Operations.Count; i++)
+        {
+            if (demand.KeyLoadOf(demand.Operations[i]) is > 0 and var load)
+            {
+                ref var use = ref CollectionsMarshal.GetValueRefOrAddDefault(_keys, QueueKey.Of(demand.Operations[i]), out _);
+                use.Load += load;
+                use.LeaderCount += isLeader ? 1 : 0;
+            }
+        }
+    }
+
+    private void RemoveFromKeys(Ticket ticket, TimeSpan now)
+    {
+        var demand = ticket.Demand;
+        for (var i = 0; i < demand.Operations.Count; i++)
+        {
+            if (demand.KeyLoadOf(demand.Operations[i]) is > 0 and var load)
+            {
+                RemoveFromKey(QueueKey.Of(demand.Operations[i]), load, ticket.IsLeader, now);
+            }
+        }
+    }
+
+    private void RemoveFromKey(QueueKey key, int load, bool isLeader, TimeSpan now)
+    {
+        var use = _keys[key];
+        use.Load -= load;
+        use.LeaderCount -= isLeader ? 1 : 0;
+        while (use is { Load: < KeyWindow, Queue.First.Value: var next })
+        {
+            _keys[key] = use;
+            StartFromKeyQueue(next, now);
+            use = _keys[key];
+        }
+
+        if (use.Load == 0)
+        {
+            _keys.Remove(key);
+        }
+        else
+        {
+            _keys[key] = use;
+        }
+    }
+
+    /// <summary>Quorum operations have a queue of their own, because they do not wait for a key's proposer or its locks.</summary>
+    private readonly record struct QueueKey(Key Key, bool IsLinearizable)
+    {
+        internal static QueueKey Of(KeyOperation operation) => new(operation.Key, operation.IsLinearizable);
+    }
+
+    /// <summary>The requests on one key. The queue is empty unless the load fills the window.</summary>
+    private record struct KeyUse(int Load, int LeaderCount, LinkedList<Ticket>? Queue);
+}
