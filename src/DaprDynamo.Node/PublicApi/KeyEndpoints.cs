@@ -59,42 +59,17 @@ internal sealed class KeyEndpoints(
         }
 
         using var scope = admission.Begin(context);
-        var result = description.IsLongPoll && parsed.Operation is ReadKey read
-            ? await ServeLongPollAsync(context, parsed, read, description.Wait, scope)
-            : await ExecuteAsync(context, parsed, scope);
-        if (result is not null)
+        if (description.IsLongPoll)
         {
-            await writer.WriteAsync(context, parsed, result);
-        }
-    }
-
-    /// <summary>
-    /// Serves a long poll, which repeats the read until the key changes or the wait is over. After a change it waits for memory with the
-    /// result already loaded: all polls of a key share that result, and reading again could miss the change.
-    /// </summary>
-    /// <returns>Null if the request was rejected. The response has then been written.</returns>
-    private async Task<OperationResult?> ServeLongPollAsync(
-        HttpContext context, ParsedOperation parsed, ReadKey read, TimeSpan maxWait, AdmissionScope scope)
-    {
-        var result = await waits.ReadAsync(context, read, parsed.Conditions, maxWait, () => ExecuteAsync(context, parsed, scope));
-        var isReserved = result is null || await scope.Response.GrowToAsync(ReservedSizeBytesOf(parsed, result), admission.NewDeadline());
-        if (!isReserved)
-        {
-            await Problem.Overloaded.WriteAsync(context);
-            return null;
+            await ServeLongPollAsync(context, parsed, description.Wait, scope);
+            return;
         }
 
-        return result;
-    }
-
-    /// <returns>The result; null if the node is overloaded, in which case the error response has already been written.</returns>
-    private async Task<OperationResult?> ExecuteAsync(HttpContext context, ParsedOperation parsed, AdmissionScope scope)
-    {
         var isAdmitted = await scope.TryAdmitAsync(Demand.Of(parsed.Operation));
         if (!isAdmitted)
         {
             await Problem.Overloaded.WriteAsync(context);
-            return null;
+            return;
         }
 
         var result = await running.Node.Keys.ExecuteAsync(parsed.Operation, scope.Response, scope.Deadline, context.RequestAborted);
@@ -107,6 +82,23 @@ internal sealed class KeyEndpoints(
 
         scope.Response.Resize(ReservedSizeBytesOf(parsed, result));
         scope.Complete([ExecutedOperation.Of(parsed.Operation, result)]);
-        return result;
+        await writer.WriteAsync(context, parsed, result);
+    }
+
+    /// <summary>
+    /// Serves a long poll, which repeats the read until the key changes or the wait is over. After a change it waits for memory with the
+    /// result already loaded: all polls of a key share that result, and reading again could miss the change.
+    /// </summary>
+    private async Task ServeLongPollAsync(HttpContext context, ParsedOperation parsed, TimeSpan maxWait, AdmissionScope scope)
+    {
+        var (result, problem) = await waits.ReadAsync(context, (ReadKey)parsed.Operation, parsed.Conditions, maxWait, scope);
+        if (result is null)
+        {
+            await problem!.WriteAsync(context);
+            return;
+        }
+
+        var isReserved = await scope.Response.GrowToAsync(ReservedSizeBytesOf(parsed, result), admission.NewDeadline());
+        await (isReserved ? writer.WriteAsync(context, parsed, result) : Problem.Overloaded.WriteAsync(context));
     }
 }

@@ -6,6 +6,7 @@ using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.Node.PublicApi.Requests;
+using DaprDynamo.Node.Telemetry;
 
 namespace DaprDynamo.Node.PublicApi.Watches;
 
@@ -28,22 +29,19 @@ internal sealed class LongPollHandler(RunningNode running, WatchLimiter limiter,
     /// <param name="read">The read operation.</param>
     /// <param name="known">The request's preconditions, which identify the version that the client has.</param>
     /// <param name="wait">How long the request may wait.</param>
-    /// <param name="readAsync">Reads the key without waiting; returns null if it has rejected the request.</param>
-    /// <returns>The result of the last read; null if the request was rejected, and the response is already written.</returns>
-    internal async Task<OperationResult?> ReadAsync(
-        HttpContext context, ReadKey read, Preconditions known, TimeSpan wait, Func<Task<OperationResult?>> readAsync)
+    /// <returns>Either the result of the last read or the problem.</returns>
+    internal async Task<(OperationResult? Result, Problem? Problem)> ReadAsync(
+        HttpContext context, ReadKey read, Preconditions known, TimeSpan wait, AdmissionScope scope)
     {
         if (limiter.RejectionProblem is { } rejection)
         {
-            await rejection.WriteAsync(context);
-            return null;
+            return (null, rejection);
         }
 
         using var permit = limiter.TryAcquire(context);
         if (permit is null)
         {
-            await Problem.Overloaded.WriteAsync(context);
-            return null;
+            return (null, Problem.Overloaded);
         }
 
         var until = Deadline.After(wait, time);
@@ -54,15 +52,15 @@ internal sealed class LongPollHandler(RunningNode running, WatchLimiter limiter,
             await watch.WaitUntilActiveAsync(permit.Ended);
             if (!watch.IsDisconnectedFromCluster)
             {
-                var first = await ReadInitialStateAsync(known, readAsync);
+                var first = await ReadInitialStateAsync(read, known, scope, context.RequestAborted);
                 if (first is null || !IsUnchanged(known, first))
                 {
-                    return first;
+                    return (first, first is null ? Problem.Overloaded : null);
                 }
 
                 if (await WaitForChangeAsync(watch, first, known, until, permit.Ended) is { } last)
                 {
-                    return last;
+                    return (last, null);
                 }
             }
         }
@@ -71,12 +69,25 @@ internal sealed class LongPollHandler(RunningNode running, WatchLimiter limiter,
             // The node is stopping, or the token was revoked. The error response below makes the client retry at another node.
         }
 
-        await limiter.InterruptionProblemOf(context).WriteAsync(context);
-        return null;
+        return (null, limiter.InterruptionProblemOf(context));
     }
 
-    private static async Task<OperationResult?> ReadInitialStateAsync(Preconditions known, Func<Task<OperationResult?>> readAsync) =>
-        await readAsync() is { } result ? WithoutValuesIfUnchanged(known, result) : null;
+    /// <returns>Null if the node is overloaded.</returns>
+    private async Task<OperationResult?> ReadInitialStateAsync(
+        ReadKey read, Preconditions known, AdmissionScope scope, CancellationToken cancellationToken)
+    {
+        var isAdmitted = await scope.TryAdmitAsync(Demand.Of(read));
+        if (!isAdmitted)
+        {
+            return null;
+        }
+
+        var result = await running.Node.Keys.ExecuteAsync(read, scope.Response, scope.Deadline, cancellationToken);
+        result = WithoutValuesIfUnchanged(known, result);
+        scope.Response.Resize(result.Versions.ValuesSizeBytes);
+        scope.Complete([ExecutedOperation.Of(read, result)]);
+        return result;
+    }
 
     /// <summary>
     /// Removes the values from a result if the client already has them. This saves memory while the request waits, because values can be
