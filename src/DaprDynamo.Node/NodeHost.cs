@@ -211,6 +211,7 @@ public static class NodeHost
         services.AddSingleton<LostRecordEndpoints>();
         services.AddApiDocs("DaprDynamo node", Version, KeyApiDescription.NodeOperations);
         services.AddSingleton(new RequestBodyReader(MemoryPlan.OfProcess[MemoryUse.RequestBodies]));
+        services.AddSingleton<RejectionPacer>();
         services.AddSingleton<AdmissionControl>();
         services.AddSingleton(provider => MemoryPlan.OfProcess.CreateResponseBudget(provider.GetRequiredService<TimeProvider>()));
         services.AddSingleton<LargeResponseSender>();

@@ -10,17 +10,28 @@ namespace DaprDynamo.Node.PublicApi;
 /// <see cref="CallerRights"/>. It also rejects requests while the node has no permit for their caller, before their bodies are read, so
 /// that shedding load is cheap.
 /// </summary>
-internal sealed class PublicAccess(NodeTokens tokens, AdmissionControl admission) : IEndpointFilter
+internal sealed class PublicAccess(NodeTokens tokens, AdmissionControl admission, RejectionPacer rejections) : IEndpointFilter
 {
     public ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next) =>
-        Check(context.HttpContext) is { } rejection ? ValueTask.FromResult<object?>(new ProblemResult(rejection)) : next(context);
+        Check(context.HttpContext) is { } rejection ? RejectAsync(context.HttpContext, rejection) : next(context);
 
     /// <summary>
     /// Wraps a handler in the same check as the endpoint filter. Frequent routes use it, because ASP.NET Core's filter pipeline allocates a
     /// context and two state machines for each request.
     /// </summary>
     internal RequestDelegate Guard(RequestDelegate handler) =>
-        context => Check(context) is { } rejection ? rejection.WriteAsync(context) : handler(context);
+        context => Check(context) is { } rejection ? RejectAsync(context, rejection).AsTask() : handler(context);
+
+    private async ValueTask<object?> RejectAsync(HttpContext context, Problem problem)
+    {
+        if (problem == Problem.Overloaded)
+        {
+            await rejections.WaitAsync(context);
+        }
+
+        await new ProblemResult(problem).ExecuteAsync(context);
+        return Results.Empty;
+    }
 
     /// <summary>Checks the token and the load.</summary>
     /// <returns>The rejection; null if the request may proceed.</returns>

@@ -6,7 +6,8 @@ using DaprDynamo.ServiceDefaults.Credentials;
 namespace DaprDynamo.Node.PublicApi.Admission;
 
 /// <summary>Applies <see cref="AdmissionPolicy"/> to HTTP requests. Handlers use it through an <see cref="AdmissionScope"/>.</summary>
-internal sealed class AdmissionControl(NodeOptions options, MemoryBudget responses, HotSpots hotSpots, TimeProvider time)
+internal sealed class AdmissionControl(
+    NodeOptions options, MemoryBudget responses, RejectionPacer rejections, HotSpots hotSpots, TimeProvider time)
 {
     // With too little time left, writes would start only to end with unknown outcomes.
     private const double MaxWaitFractionOfRemainingTime = 0.5;
@@ -50,18 +51,20 @@ internal sealed class AdmissionControl(NodeOptions options, MemoryBudget respons
         }
 
         var permit = new Permit(this, ClientOf(context), demand);
+        TicketState state;
         lock (_lock)
         {
             _policy.Enter(permit, Now);
-            if (!permit.IsQueued)
-            {
-                return new(permit.State == TicketState.Outside ? null : permit);
-            }
-
-            permit.Dequeued = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            state = permit.State;
+            permit.Dequeued = permit.IsQueued ? new(TaskCreationOptions.RunContinuationsAsynchronously) : null;
         }
 
-        return WaitAsync(permit, deadline.Remaining(time) * MaxWaitFractionOfRemainingTime, context.RequestAborted);
+        if (permit.Dequeued is not null)
+        {
+            return WaitAsync(permit, deadline.Remaining(time) * MaxWaitFractionOfRemainingTime, context.RequestAborted);
+        }
+
+        return state == TicketState.Outside ? RejectAsync(context) : new(permit);
     }
 
     private static ClientId ClientOf(HttpContext context)
@@ -73,6 +76,12 @@ internal sealed class AdmissionControl(NodeOptions options, MemoryBudget respons
 
         Span<char> label = stackalloc char[RequestCaller.MaxLength];
         return new(Name: null, string.GetHashCode(label[..RequestCaller.Write(context, label)], StringComparison.Ordinal));
+    }
+
+    private async ValueTask<IDisposable?> RejectAsync(HttpContext context)
+    {
+        await rejections.WaitAsync(context);
+        return null;
     }
 
     private async ValueTask<IDisposable?> WaitAsync(Permit permit, TimeSpan maxWait, CancellationToken aborted)
