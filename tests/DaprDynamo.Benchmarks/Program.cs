@@ -8,6 +8,7 @@ using DaprDynamo.Benchmarks.Compare;
 using DaprDynamo.Benchmarks.Deletes;
 using DaprDynamo.Benchmarks.Expiry;
 using DaprDynamo.Benchmarks.Failover;
+using DaprDynamo.Benchmarks.Fairness;
 using DaprDynamo.Benchmarks.Growth;
 using DaprDynamo.Benchmarks.Load;
 using DaprDynamo.Benchmarks.Overload;
@@ -328,7 +329,7 @@ RootCommand root = new("Benchmarks and load tests of DaprDynamo, against real no
     load, compare, growth, replication, overload, tail, rates, deletes, expiry, absent, pages, cpuComparison, peers, routing, watchers,
     listing, neighbours, coldStart, backup, codecs, bare,
     RestoreCpuRun.CreateCommand(valueSize),
-    ActorsRun.CreateCommand(), NamedClientsRun.CreateCommand(),
+    ActorsRun.CreateCommand(), NamedClientsRun.CreateCommand(), FairnessRun.CreateCommand(),
     StateStoreRun.CreateCommand(), ScaleRun.CreateCommand(), FailoverRun.CreateCommand(threeNodes, etcdPrograms),
     TransactionSizesRun.CreateCommand(), TransactionLatencyRun.CreateCommand(etcdPrograms),
 };

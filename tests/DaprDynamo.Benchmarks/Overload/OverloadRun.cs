@@ -58,11 +58,13 @@ internal sealed class OverloadRun(OverloadOptions options)
     /// <param name="connections">The number of connections.</param>
     /// <param name="rate">The total requests per second, or null to send as fast as responses arrive, with a pause after each 503.</param>
     /// <param name="duration">How long to send.</param>
-    private static async Task<OverloadStatistics> SendAsync(NodeCluster cluster, int connections, double? rate, TimeSpan duration)
+    /// <param name="header">A header line for every request; null for none.</param>
+    internal static async Task<OverloadStatistics> SendAsync(
+        NodeCluster cluster, int connections, double? rate, TimeSpan duration, string? header = null)
     {
         var addresses = cluster.Nodes.Where(node => node.IsRunning).Select(node => node.Address).ToList();
         var clients = Enumerable.Range(0, connections)
-            .Select(number => new ReadWriteClient(new KeyClient(addresses, number), $"overload/{number}"))
+            .Select(number => new ReadWriteClient(new KeyClient(addresses, number), $"overload/{number}", header))
             .ToList();
         var parallelism = new ParallelOptions { MaxDegreeOfParallelism = SetupConcurrency };
         await Parallel.ForEachAsync(clients, parallelism, async (client, _) => await client.PrepareAsync());
@@ -72,21 +74,26 @@ internal sealed class OverloadRun(OverloadOptions options)
         {
             var sent = Stopwatch.GetTimestamp();
             var status = await clients[number].SendAsync();
-            seen[number].Add((status, Stopwatch.GetTimestamp() - sent));
+
+            // The last responses trickle in after the load has ended, and would distort the rates.
+            if (Stopwatch.GetElapsedTime(started) <= duration)
+            {
+                seen[number].Add((status, Stopwatch.GetTimestamp() - sent));
+            }
+
             if (rate is null && status == OverloadStatistics.RejectedStatus)
             {
                 await Task.Delay(RetryAfter);
             }
         });
-        var took = Stopwatch.GetElapsedTime(started);
         clients.ForEach(client => client.Dispose());
-        return new OverloadStatistics([.. seen.SelectMany(answers => answers)], took);
+        return new OverloadStatistics([.. seen.SelectMany(answers => answers)], duration);
     }
 
     /// <summary>A client that alternately reads and writes one key.</summary>
-    private sealed class ReadWriteClient(KeyClient client, string key) : IDisposable
+    private sealed class ReadWriteClient(KeyClient client, string key, string? header) : IDisposable
     {
-        private readonly byte[] _get = WireRequest.ForKey("GET", key);
+        private readonly byte[] _get = WireRequest.ForKey("GET", key, json: null, header);
         private string _clock = "";
         private bool _reads;
 
@@ -97,7 +104,8 @@ internal sealed class OverloadRun(OverloadOptions options)
             {
                 // Create the key, and take its causal context from the response. Status 409 means that an earlier measurement has already
                 // created the key; that response contains the causal context too.
-                if (await client.SendAsync(WireRequest.ForKey("POST", key, """{"value":"first"}""")) is { Status: 201 or 409 } reply)
+                var reply = await client.SendAsync(WireRequest.ForKey("POST", key, """{"value":"first"}""", header));
+                if (reply is { Status: 201 or 409 })
                 {
                     _clock = ClockOf(reply);
                 }
@@ -113,7 +121,7 @@ internal sealed class OverloadRun(OverloadOptions options)
         {
             _reads = !_reads;
             var reply = await client.SendAsync(
-                _reads ? _get : WireRequest.ForKey("PUT", key, $$"""{"value":"next","clock":"{{_clock}}"}"""));
+                _reads ? _get : WireRequest.ForKey("PUT", key, $$"""{"value":"next","clock":"{{_clock}}"}""", header));
             _clock = reply is { Status: 200 } ? ClockOf(reply) : _clock;
             return reply?.Status ?? RequestStatistics.NoResponseStatus;
         }

@@ -26,8 +26,9 @@ public static class WireRequest
     /// <summary>Builds a batch request.</summary>
     /// <param name="json">The body.</param>
     /// <param name="query">The query string, such as <c>?overwrite=true</c>.</param>
-    public static byte[] ForBatch(string json, string query = "") =>
-        Build("POST", KeyApi.Path + query, json, header: null, isIdempotent: true);
+    /// <param name="header">A further header line; null for none.</param>
+    public static byte[] ForBatch(string json, string query = "", string? header = null) =>
+        Build("POST", KeyApi.Path + query, json, header, isIdempotent: true);
 
     /// <summary>Builds a request for a page of keys.</summary>
     /// <param name="query">The query string, such as <c>?limit=1000</c>.</param>
