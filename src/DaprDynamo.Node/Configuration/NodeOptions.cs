@@ -159,8 +159,9 @@ public sealed record NodeOptions : IValidatableObject
     public int RequestTimeoutMs { get; init; } = 5000;
 
     /// <summary>
-    /// Maximum number of concurrent client requests. Further requests get 503 with <c>Retry-After</c>. Under load, the node lowers this
-    /// limit to keep the average latency at about 5% of <c>RequestTimeoutMs</c>.
+    /// Maximum number of concurrent small client requests. Further requests get 503 with <c>Retry-After</c>, unless their client holds less
+    /// than its share. Under load, the node lowers this limit to keep the average latency at about 5% of <c>RequestTimeoutMs</c>. The
+    /// limits for bulk requests and for waiting requests are proportional to it.
     /// </summary>
     [Range(1, 1_000_000)]
     public int MaxConcurrentRequests { get; init; } = 2048;

@@ -5,6 +5,7 @@ using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Wire;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
@@ -69,6 +70,21 @@ public sealed class SlowBodyTests
         await Poll.UntilAsync(() => bodies.InFlightSizeBytes == 0, () => $"{bodies.InFlightSizeBytes} bytes are still counted.");
         using var accepted = await node.Http.PostAsJsonAsync(new Uri("/v1/cart", UriKind.Relative), new { value = "more than is left" });
         Assert.Equal(HttpStatusCode.Created, accepted.StatusCode);
+    }
+
+    [Fact]
+    public async Task Small_write_succeeds_while_a_large_body_fills_the_buffer()
+    {
+        const int BudgetBytes = 20_000;
+        await using var node = await StartAsync([], services => services.AddSingleton(new RequestBodyReader(BudgetBytes)));
+        var bodies = node.Host.Services.GetRequiredService<RequestBodyReader>();
+        var context = new DefaultHttpContext();
+        context.Request.Body = new MemoryStream(new byte[BudgetBytes]);
+        Assert.NotNull(await bodies.ReadAsync(context.Request));
+
+        using var response = await node.Http.PostAsJsonAsync(new Uri("/v1/cart", UriKind.Relative), new { value = 1 });
+
+        Assert.Equal(HttpStatusCode.Created, response.StatusCode);
     }
 
     [Fact]
