@@ -13,8 +13,8 @@ internal sealed class ClientUsage
     /// <summary>The tag of metrics and spans that holds the client's name.</summary>
     internal const string ClientTag = "dynamo.client";
 
-    /// <summary>Reloaded settings can add names without end. Clients beyond this number share one label.</summary>
-    internal const int MaxLabels = 1000;
+    /// <summary>Further clients share one label, before the exporter's limit of 500 series removes theirs.</summary>
+    internal const int MaxLabels = 400;
 
     // A client's name cannot contain parentheses.
     private const string UnnamedLabel = "(unnamed)";

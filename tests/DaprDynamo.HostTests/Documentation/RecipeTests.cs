@@ -130,7 +130,7 @@ public sealed class RecipeTests(ExampleServers servers) : IAsyncLifetime
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
         builder.Logging.ClearProviders();
-        builder.Services.AddDaprDynamoClient(options =>
+        builder.Services.AddLongConnectTimeout().AddDaprDynamoClient(options =>
         {
             options.Nodes = [servers.Cluster[1].Address.ToString()];
             options.TimeoutMs = LongTimeouts.ClientTimeoutMs;

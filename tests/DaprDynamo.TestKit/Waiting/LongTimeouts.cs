@@ -51,6 +51,10 @@ public static class LongTimeouts
     public static Dictionary<string, string> VariablesWith(IReadOnlyDictionary<string, string>? others) =>
         Variables.Where(variable => others?.ContainsKey(variable.Key) != true).Concat(others?.AsEnumerable() ?? []).ToDictionary();
 
+    /// <summary>Replaces the short connect timeout that a client gets from dependency injection.</summary>
+    public static IServiceCollection AddLongConnectTimeout(this IServiceCollection services) => services.ConfigureHttpClientDefaults(
+        static http => http.UseSocketsHttpHandler(static (handler, _) => handler.ConnectTimeout = TestTimeout.Max));
+
     /// <summary>Converts settings to command-line arguments.</summary>
     internal static IEnumerable<string> ToArguments(IReadOnlyDictionary<string, string> settings) =>
         settings.Select(setting => $"--{setting.Key}={setting.Value}");

@@ -76,6 +76,7 @@ public sealed class AppHostTests : IDisposable
         builder.Configuration.AddInMemoryCollection(
             variables.Select(variable => KeyValuePair.Create(variable.Name.Replace("__", ":", StringComparison.Ordinal), variable.Value)));
         builder.Configuration["Aspire:DaprDynamo:Client:TimeoutMs"] = $"{LongTimeouts.ClientTimeoutMs}";
+        builder.Services.AddLongConnectTimeout();
         builder.AddDaprDynamoClient("store");
         builder.AddKeyedDaprDynamoClient("carts");
         using var host = builder.Build();

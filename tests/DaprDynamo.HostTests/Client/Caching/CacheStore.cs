@@ -26,7 +26,7 @@ public sealed class CacheStore : IAsyncLifetime
     internal IServiceProvider Application(Action<IServiceCollection> add)
     {
         var services = new ServiceCollection();
-        services.AddLogging();
+        services.AddLogging().AddLongConnectTimeout();
         services.AddSingleton<TimeProvider>(_clock);
         services.AddDaprDynamoClient(options => (options.BaseAddress, options.TimeoutMs) = (_node!.Address, LongTimeouts.ClientTimeoutMs))
             .AddHttpMessageHandler(() => new Recorder(Sent));

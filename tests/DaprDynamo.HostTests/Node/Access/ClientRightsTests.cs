@@ -73,6 +73,7 @@ public sealed class ClientRightsTests(ScopedCluster cluster)
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Configuration.AddInMemoryCollection(
             [new("ConnectionStrings:store", $"Endpoints={cluster.Node.Address};Token={ScopedCluster.TokenOf("reader")}")]);
+        builder.Services.AddLongConnectTimeout();
         builder.AddDaprDynamoClient("store");
         using var host = builder.Build();
         var client = host.Services.GetRequiredService<DaprDynamoClient>();

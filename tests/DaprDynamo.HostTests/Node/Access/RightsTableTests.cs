@@ -31,7 +31,8 @@ public sealed class RightsTableTests(ScopedCluster cluster)
             var right = RightFor(endpoint, option, location);
             foreach (var (name, http) in callers)
             {
-                var observed = await new OptionProbe(owner, endpoint, option) { Caller = http, Folder = "in/" }.RunAsync(location);
+                var probe = new OptionProbe(owner, endpoint, option) { Caller = http, Folder = "in/", NotAfterMs = long.MaxValue };
+                var observed = await probe.RunAsync(location);
 
                 var label = $"{name} with {option.Name} in {location}: {observed}";
                 var isAllowed = name == "writer" || (name == "reader" && right == "Read");

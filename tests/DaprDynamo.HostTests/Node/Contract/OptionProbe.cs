@@ -34,6 +34,9 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
     /// <summary>The start of the keys.</summary>
     internal string Folder { get; init; } = "";
 
+    /// <summary>The value of the time limit. The default has passed, so that the option changes the response.</summary>
+    internal long NotAfterMs { get; init; } = 1;
+
     private bool IsOperation => KeyEndpoint.BatchOperation.HasFlag(endpoint);
 
     private string Verb => endpoint switch
@@ -97,7 +100,8 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
         "idempotencyKey" => _prefix,
         "prefix" => _prefix + "b",
         "after" => _prefix + "a",
-        "limit" or KeyApi.NotAfterHeader => 1,
+        "limit" => 1,
+        KeyApi.NotAfterHeader => NotAfterMs,
         "delimiter" => "a",
         "from" => _beforeUpdate,
         _ => throw new NotSupportedException($"Add a sample value for the new option '{option.Name}'."),

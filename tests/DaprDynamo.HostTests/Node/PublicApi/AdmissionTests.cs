@@ -14,9 +14,9 @@ using Xunit;
 namespace DaprDynamo.HostTests.Node.PublicApi;
 
 /// <summary>Keeps requests in flight on one of two nodes by holding its messages, and checks what other requests get.</summary>
+[Collection(WholeProcessCollection.Name)]
 public sealed class AdmissionTests : IAsyncLifetime
 {
-    // Every host in the process exports the metrics of all nodes, so no other test uses these names.
     private const string Heavy = "heavy";
     private const string Light = "light";
 
@@ -152,7 +152,8 @@ public sealed class AdmissionTests : IAsyncLifetime
         return [.. (await Task.WhenAll(requests)).Select(response => response.StatusCode).Distinct().Order()];
     }
 
-    private Task WaitForMetricsAsync(string client, Predicate<(double Requests, double Rejections, double Received, double Sent)> isExpected)
+    private Task WaitForMetricsAsync(
+        string client, Predicate<(double Requests, double Rejections, double Received, double Sent)> isExpected)
     {
         var usage = (0.0, 0.0, 0.0, 0.0);
         return Poll.UntilAsync(

@@ -47,7 +47,7 @@ public sealed class SessionTests(FiveNodes nodes, ITestOutputHelper output) : Cl
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Logging.ClearProviders();
-        builder.Services.AddDaprDynamoClient(options =>
+        builder.Services.AddLongConnectTimeout().AddDaprDynamoClient(options =>
             options.Nodes = [.. Nodes.Cluster.Nodes.Take(2).Select(static node => node.Address.GetLeftPart(UriPartial.Authority))]);
         builder.Services.AddDaprDynamoCache(options => options.KeyPrefix = $"{_prefix}/session/");
         builder.Services.AddDataProtection().SetApplicationName("shop").PersistKeysToDaprDynamo($"{_prefix}/keys");

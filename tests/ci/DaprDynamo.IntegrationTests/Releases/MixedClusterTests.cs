@@ -17,7 +17,6 @@ public sealed class MixedClusterTests
         await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions
         {
             Program = await ReleasedNode.GetAsync(Release.Previous),
-            MoreArguments = [NodeClusterOptions.LongRequestTimeout],
         });
 
         await RunThroughEveryNodeAsync(cluster);

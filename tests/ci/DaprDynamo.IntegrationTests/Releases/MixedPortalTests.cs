@@ -54,8 +54,7 @@ public sealed class MixedPortalTests
     /// </summary>
     private static async Task<JsonElement> TraceRejectedCreateAsync(IReadOnlyList<string> nodeProgram, string portalAssembly)
     {
-        await using var cluster = await NodeCluster.StartAsync(
-            new NodeClusterOptions { Nodes = 1, Program = nodeProgram, MoreArguments = [NodeClusterOptions.LongRequestTimeout] });
+        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions { Nodes = 1, Program = nodeProgram });
         var node = cluster.Nodes[0].Address;
         await CreateAsync(cluster.Http, node);
         string[] arguments = [$"--Portal:Nodes:0={node}"];

@@ -110,13 +110,7 @@ public sealed class ReleasedFolderTests
         await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions
         {
             InitialDataArchive = PathOf(release),
-            MoreArguments =
-            [
-                "--Dynamo:Partitions=16",
-                "--Dynamo:Replicas=2",
-                NodeClusterOptions.LongRequestTimeout,
-                NodeClusterOptions.LongHeartbeatTimeout,
-            ],
+            MoreArguments = ["--Dynamo:Partitions=16", "--Dynamo:Replicas=2"],
         });
 
         var api = new KeyApi(cluster.Http, cluster.Nodes[0].Address);

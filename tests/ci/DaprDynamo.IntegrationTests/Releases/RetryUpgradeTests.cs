@@ -16,7 +16,6 @@ public sealed class RetryUpgradeTests
         await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions
         {
             Program = await ReleasedNode.GetAsync(Release.Previous),
-            MoreArguments = [NodeClusterOptions.LongRequestTimeout],
         });
 
         // Use several keys, so that both old and new nodes act as proposers.
