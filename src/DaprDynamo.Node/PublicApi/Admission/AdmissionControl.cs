@@ -9,9 +9,6 @@ namespace DaprDynamo.Node.PublicApi.Admission;
 internal sealed class AdmissionControl(
     NodeOptions options, MemoryBudget responses, RejectionPacer rejections, HotSpots hotSpots, TimeProvider time)
 {
-    // With too little time left, writes would start only to end with unknown outcomes.
-    private const double MaxWaitFractionOfRemainingTime = 0.5;
-
     private readonly AdmissionPolicy _policy = new(options.MaxConcurrentRequests, TimeSpan.FromMilliseconds(options.RequestTimeoutMs));
     private readonly long _createdAt = time.GetTimestamp();
     private readonly Lock _lock = new();
@@ -61,7 +58,7 @@ internal sealed class AdmissionControl(
 
         if (permit.Dequeued is not null)
         {
-            return WaitAsync(permit, deadline.Remaining(time) * MaxWaitFractionOfRemainingTime, context.RequestAborted);
+            return WaitAsync(permit, deadline.Remaining(time) * demand.MaxWaitFraction, context.RequestAborted);
         }
 
         return state == TicketState.Outside ? RejectAsync(context) : new(permit);

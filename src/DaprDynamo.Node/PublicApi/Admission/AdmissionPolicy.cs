@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Node.PublicApi.Admission;
@@ -12,7 +13,7 @@ internal enum TicketState : byte
     /// <summary>The request waits for a request on one of its keys to end.</summary>
     QueuedForKey,
 
-    /// <summary>The request waits for bulk permits.</summary>
+    /// <summary>The request waits for the permits of its <see cref="Lane"/>.</summary>
     QueuedForPermits,
 
     /// <summary>The request runs, and holds permits.</summary>
@@ -58,7 +59,7 @@ internal class Ticket(ClientId client, Demand demand)
 /// one <see cref="PermitPool"/> at a time:
 /// <list type="bullet">
 /// <item>A small request takes a permit, or is rejected immediately, because it would time out in a queue.</item>
-/// <item>Bulk work has its own permits and its own <see cref="AdaptiveLimit"/>, and queues for them.</item>
+/// <item>Every other <see cref="WorkClass"/> has its own permits, and queues for them.</item>
 /// <item>A key costs one permit, however many requests use it. Up to <see cref="KeyWindow"/> of them run, so that they can share proposals,
 /// and the others queue here. A hot key therefore fills neither its proposer's queue nor the link to it.</item>
 /// <item>The proposer does not report that a request from elsewhere has locked a key, so a request that could be locked out counts as
@@ -76,14 +77,14 @@ internal sealed class AdmissionPolicy
     /// <summary>High enough to keep a node busy, and far enough below the timeout that requests do not time out.</summary>
     private const double TargetLatencyFractionOfTimeout = 1 / 20.0;
 
-    private readonly AdaptiveLimit _smallLimit;
-    private readonly AdaptiveLimit _bulkLimit;
+    /// <summary>Just below the longest wait; see <see cref="Demand.MaxWaitFraction"/>.</summary>
+    private const double MaxKeyQueueDelayFractionOfTimeout = 0.4;
+
+    private readonly Lane[] _lanes;
     private readonly TimeSpan _blockedAfter;
     private readonly TimeSpan _maxKeyQueueDelay;
     private readonly PermitPool _waitingForKeys;
-    private readonly PermitPool _waitingForPermits;
     private readonly Dictionary<QueueKey, KeyUse> _keys = [];
-    private readonly LinkedList<Ticket> _bulkQueue = [];
     private readonly LinkedList<Ticket> _mayBecomeBlocked = [];
     private List<Ticket>? _dequeued;
     private int _blockedPermits;
@@ -92,47 +93,30 @@ internal sealed class AdmissionPolicy
     {
         var target = requestTimeout * TargetLatencyFractionOfTimeout;
         _blockedAfter = target * 2;
-        _maxKeyQueueDelay = requestTimeout / 4;
-        _smallLimit = new(maxConcurrentRequests, target);
+        _maxKeyQueueDelay = requestTimeout * MaxKeyQueueDelayFractionOfTimeout;
+        _waitingForKeys = new(maxConcurrentRequests);
+        _lanes = new Lane[Enum.GetValues<WorkClass>().Length];
+        _lanes[(int)WorkClass.Small] = new(new AdaptiveLimit(maxConcurrentRequests, target), maxQueuedPermits: 0);
 
         // Bulk work may have as many operations in flight as small requests. More could exhaust a link's or a proposer's limits.
-        _bulkLimit = new(Math.Max(1, maxConcurrentRequests / Demand.OperationsPerPermit), target);
-        Small = new(_smallLimit.Current);
-        Bulk = new(_bulkLimit.Current);
-        _waitingForKeys = new(maxConcurrentRequests);
-        _waitingForPermits = new(maxConcurrentRequests);
+        var maxBulkPermits = Math.Max(1, maxConcurrentRequests / Demand.OperationsPerPermit);
+        _lanes[(int)WorkClass.Bulk] = new(new AdaptiveLimit(maxBulkPermits, target), maxConcurrentRequests);
+
+        // A timeout grows with a transaction's size, but assumes that the node runs little more than the largest one.
+        _lanes[(int)WorkClass.LargeTransaction] = new(KeyApi.MaxTransactionOperations / Demand.OperationsPerPermit, maxConcurrentRequests);
     }
 
-    internal PermitPool Small { get; }
+    internal PermitPool Small => PermitsOf(WorkClass.Small);
 
-    internal PermitPool Bulk { get; }
+    internal bool IsEmpty => _lanes.Sum(static lane => lane.Running.InUse + lane.Waiting.InUse) + _waitingForKeys.InUse + _keys.Count == 0;
 
-    internal bool IsEmpty => Small.InUse + Bulk.InUse + _waitingForKeys.InUse + _waitingForPermits.InUse + _keys.Count == 0;
+    internal PermitPool PermitsOf(WorkClass work) => _lanes[(int)work].Running;
 
     /// <summary>Starts, queues or rejects a request. The ticket's state is the result.</summary>
     internal void Enter(Ticket ticket, TimeSpan now)
     {
         ReclaimPermitsOfBlocked(now);
-        var (fullKey, isContended, hasLeader) = InspectKeys(ticket.Demand);
-        ticket.IsContended = isContended;
-        if (fullKey is not null)
-        {
-            QueueForKey(ticket, fullKey.Value, now);
-        }
-        else if (ticket.Demand.IsBulk)
-        {
-            EnterBulk(ticket, now);
-        }
-        else if (hasLeader && _waitingForKeys.HasRoomFor(ticket.Client))
-        {
-            Move(ticket, TicketState.Following, now);
-            AddToKeys(ticket, isLeader: false);
-        }
-        else if (Small.HasRoomFor(ticket.Client))
-        {
-            Move(ticket, TicketState.Running, now);
-            AddToKeys(ticket, isLeader: true);
-        }
+        Place(ticket, now);
     }
 
     /// <summary>Ends a request, or withdraws it from its queue. Repeating the call has no effect.</summary>
@@ -140,14 +124,10 @@ internal sealed class AdmissionPolicy
     internal List<Ticket>? Leave(Ticket ticket, TimeSpan now)
     {
         ReclaimPermitsOfBlocked(now);
-        var usesKeys = ticket.State is not (TicketState.Outside or TicketState.QueuedForKey);
+        var usesKeys = ticket.State != TicketState.Outside && !ticket.IsQueued;
         RecordLatency(ticket, now);
         Move(ticket, TicketState.Outside, now);
-        if (ticket.Demand.IsBulk)
-        {
-            StartQueuedBulk(now);
-        }
-
+        StartFromQueueOf(LaneOf(ticket), now);
         if (usesKeys)
         {
             RemoveFromKeys(ticket, now);
@@ -170,6 +150,27 @@ internal sealed class AdmissionPolicy
         }
     }
 
+    private Lane LaneOf(Ticket ticket) => _lanes[(int)ticket.Demand.Class];
+
+    private void Place(Ticket ticket, TimeSpan now)
+    {
+        var (fullKey, isContended, hasLeader) = InspectKeys(ticket.Demand);
+        ticket.IsContended = isContended;
+        if (fullKey is not null)
+        {
+            QueueForKey(ticket, fullKey.Value, now);
+        }
+        else if (ticket.Demand.IsSmall && hasLeader && _waitingForKeys.HasRoomFor(ticket.Client))
+        {
+            Move(ticket, TicketState.Following, now);
+            AddToKeys(ticket, isLeader: false);
+        }
+        else
+        {
+            EnterLane(ticket, now);
+        }
+    }
+
     private void QueueForKey(Ticket ticket, QueueKey key, TimeSpan now)
     {
         // A request that joins a slow queue would only be rejected later.
@@ -182,43 +183,48 @@ internal sealed class AdmissionPolicy
         }
     }
 
-    private void EnterBulk(Ticket ticket, TimeSpan now)
+    private void EnterLane(Ticket ticket, TimeSpan now)
     {
-        var mayRun = Bulk.HasRoomFor(ticket.Client);
-        if (mayRun || _waitingForPermits.HasRoomFor(ticket.Client))
+        var lane = LaneOf(ticket);
+        if (lane.Running.HasRoomFor(ticket.Client))
         {
-            Move(ticket, mayRun ? TicketState.Running : TicketState.QueuedForPermits, now);
+            Move(ticket, TicketState.Running, now);
             AddToKeys(ticket, isLeader: true);
+        }
+        else if (lane.Waiting.HasRoomFor(ticket.Client))
+        {
+            Move(ticket, TicketState.QueuedForPermits, now);
         }
     }
 
-    private void StartQueuedBulk(TimeSpan now)
+    private void StartFromQueueOf(Lane lane, TimeSpan now)
     {
-        for (var position = _bulkQueue.First; position is not null;)
+        while (lane.FindNextToStart() is { } ticket)
         {
-            var ticket = position.Value;
-            position = position.Next;
-            if (Bulk.HasRoomFor(ticket.Client))
-            {
-                Move(ticket, TicketState.Running, now);
-                (_dequeued ??= []).Add(ticket);
-            }
+            Move(ticket, TicketState.Outside, now);
+            Place(ticket, now);
+            ReportIfDequeued(ticket);
         }
     }
 
     private void StartFromKeyQueue(Ticket ticket, TimeSpan now)
     {
-        if (ticket.Demand.IsBulk)
-        {
-            Move(ticket, TicketState.Outside, now);
-            EnterBulk(ticket, now);
-        }
-        else
+        if (ticket.Demand.IsSmall)
         {
             Move(ticket, TicketState.Following, now);
             AddToKeys(ticket, isLeader: false);
         }
+        else
+        {
+            Move(ticket, TicketState.Outside, now);
+            EnterLane(ticket, now);
+        }
 
+        ReportIfDequeued(ticket);
+    }
+
+    private void ReportIfDequeued(Ticket ticket)
+    {
         if (!ticket.IsQueued)
         {
             (_dequeued ??= []).Add(ticket);
@@ -229,6 +235,7 @@ internal sealed class AdmissionPolicy
     private void Move(Ticket ticket, TicketState state, TimeSpan since)
     {
         var demand = ticket.Demand;
+        var lane = LaneOf(ticket);
         _blockedPermits -= ticket.State == TicketState.Blocked ? ticket.Grant.Count : 0;
         ticket.Grant.Pool?.Return(ticket.Client, ticket.Grant);
         ticket.Position?.List!.Remove(ticket.Position);
@@ -238,20 +245,20 @@ internal sealed class AdmissionPolicy
         ticket.Grant = state switch
         {
             TicketState.Outside => default,
-            TicketState.Running => (demand.IsBulk ? Bulk : Small).Take(ticket.Client, demand.Permits),
-            TicketState.QueuedForPermits => _waitingForPermits.Take(ticket.Client, demand.QueuedPermits),
+            TicketState.Running => lane.Running.Take(ticket.Client, demand.Permits),
+            TicketState.QueuedForPermits => lane.Waiting.Take(ticket.Client, demand.QueuedPermits),
             _ => _waitingForKeys.Take(ticket.Client, demand.QueuedPermits),
         };
         ticket.Position = state switch
         {
-            TicketState.QueuedForPermits => _bulkQueue.AddLast(ticket),
-            TicketState.Running when !demand.IsBulk && demand.MayWaitForLock => _mayBecomeBlocked.AddLast(ticket),
+            TicketState.QueuedForPermits => lane.Queue.AddLast(ticket),
+            TicketState.Running when demand.IsSmall && demand.MayWaitForLock => _mayBecomeBlocked.AddLast(ticket),
             _ => null,
         };
         _blockedPermits += state == TicketState.Blocked ? ticket.Grant.Count : 0;
         if (state == TicketState.Running)
         {
-            ticket.DecreasesAtStart = (demand.IsBulk ? _bulkLimit : _smallLimit).DecreaseCount;
+            ticket.DecreasesAtStart = lane.Adaptive?.DecreaseCount ?? 0;
         }
     }
 
@@ -259,9 +266,8 @@ internal sealed class AdmissionPolicy
     {
         // Under heavy overload every request ends as a blocked one, and the limit would never fall without their latencies.
         var showsLoad = ticket.State == TicketState.Running || (ticket.State == TicketState.Blocked && _blockedPermits >= Small.Limit);
-        if (showsLoad && !ticket.IsContended)
+        if (showsLoad && !ticket.IsContended && LaneOf(ticket) is { Adaptive: { } limit, Running: var pool })
         {
-            var (limit, pool) = ticket.Demand.IsBulk ? (_bulkLimit, Bulk) : (_smallLimit, Small);
             limit.RecordLatencyAndAdjustLimit((now - ticket.Since) / ticket.Demand.RoundCount, ticket.DecreasesAtStart, pool.InUse);
             pool.Limit = limit.Current;
         }

@@ -42,13 +42,23 @@ internal readonly struct Demand
     /// <summary>Empty for a page, whose keys are not known yet.</summary>
     internal IReadOnlyList<KeyOperation> Operations { get; }
 
-    internal bool IsBulk => _kind == Kind.Page || _size > MaxSmallOperations;
+    internal WorkClass Class => (_kind, _size) switch
+    {
+        (Kind.Transaction, > OperationsPerRound) => WorkClass.LargeTransaction,
+        (Kind.Page, _) or (_, > MaxSmallOperations) => WorkClass.Bulk,
+        _ => WorkClass.Small,
+    };
 
-    /// <summary>The cost while the request runs. A batch has one round in flight, but a transaction keeps all of its keys locked.</summary>
-    internal int Permits => _kind == Kind.Transaction ? QueuedPermits : 1 + (Math.Min(_size, OperationsPerRound) / OperationsPerPermit);
+    internal bool IsSmall => Class == WorkClass.Small;
+
+    /// <summary>The cost while the request runs. A page costs at most one round, because most are far below their limit.</summary>
+    internal int Permits => 1 + ((_kind == Kind.Page ? Math.Min(_size, OperationsPerRound) : _size) / OperationsPerPermit);
 
     /// <summary>The cost while the request is queued, with all of its operations in memory.</summary>
-    internal int QueuedPermits => 1 + (_size / OperationsPerPermit);
+    internal int QueuedPermits => 1 + (Operations.Count / OperationsPerPermit);
+
+    /// <summary>The part of its remaining time that the request may wait. With too little left, writes end with unknown outcomes.</summary>
+    internal double MaxWaitFraction => Operations.Count > OperationsPerRound ? 0.25 : 0.5;
 
     internal int RoundCount => 1 + ((_size - 1) / OperationsPerRound);
 
@@ -70,7 +80,7 @@ internal readonly struct Demand
     internal int KeyLoadOf(KeyOperation operation) => _kind switch
     {
         // One popular key must not hold up a batch, unless the key's proposer would do so anyway.
-        Kind.Batch when IsBulk || !operation.IsLinearizable => 0,
+        Kind.Batch when !IsSmall || !operation.IsLinearizable => 0,
         Kind.Transaction when _size > 1 => KeyLoadOfTransaction + (operation.ValuesSizeBytes / ValueSizeBytesPerKeyLoad),
         _ => 1 + (operation.ValuesSizeBytes / ValueSizeBytesPerKeyLoad),
     };

@@ -32,6 +32,8 @@ internal sealed class PermitPool(int limit)
 
     internal bool IsFull => InUse >= Limit;
 
+    internal int HeldBy(ClientId client) => _heldByClient.GetValueOrDefault(client);
+
     /// <summary>Whether a client may take permits. One free permit suffices, or small requests would starve larger ones.</summary>
     internal bool HasRoomFor(ClientId client)
     {
@@ -41,7 +43,7 @@ internal sealed class PermitPool(int limit)
         }
 
         // Callers without a name divide one share, and cannot use up the overdraft, because any of them can pose as many.
-        var held = _heldByClient.GetValueOrDefault(client);
+        var held = HeldBy(client);
         var namedCount = _heldByClient.Count - _unnamedCount + (held == 0 && client.IsNamed ? 1 : 0);
         var unnamedCount = _unnamedCount + (held == 0 && !client.IsNamed ? 1 : 0);
         var shareCount = (long)(namedCount + Math.Min(unnamedCount, 1)) * (client.IsNamed ? 1 : unnamedCount);

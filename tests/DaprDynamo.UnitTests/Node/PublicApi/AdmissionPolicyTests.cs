@@ -44,10 +44,11 @@ public sealed class AdmissionPolicyTests
 
                 inside.RemoveAll(ticket => ticket.State == TicketState.Outside);
                 reached.UnionWith(inside.Select(ticket => ticket.State));
-                Assert.Equal(PermitsOf(inside, isBulk: false), _policy.Small.InUse);
-                Assert.Equal(PermitsOf(inside, isBulk: true), _policy.Bulk.InUse);
-                Assert.DoesNotContain(inside, each => each.State == TicketState.QueuedForPermits && _policy.Bulk.HasRoomFor(each.Client));
-                Assert.InRange(inside.Count, 0, (5 * max) + 4);
+                Assert.All(Enum.GetValues<WorkClass>(), work => Assert.Equal(PermitsOf(inside, work), _policy.PermitsOf(work).InUse));
+                Assert.DoesNotContain(
+                    inside,
+                    each => each.State == TicketState.QueuedForPermits && _policy.PermitsOf(each.Demand.Class).HasRoomFor(each.Client));
+                Assert.InRange(inside.Count(each => each.Demand.Class != WorkClass.LargeTransaction), 0, (5 * max) + 4);
             }
 
             while (inside.Find(ticket => ticket is { IsQueued: false, State: not TicketState.Outside }) is { } running)
@@ -118,22 +119,37 @@ public sealed class AdmissionPolicyTests
         }
 
         Assert.Equal((InitialLimit, 0), (_policy.Small.Limit, _policy.Small.InUse));
-        Assert.InRange(_policy.Bulk.Limit, AdaptiveLimit.MinConcurrencyLimit, InitialLimit - 1);
+        Assert.InRange(_policy.PermitsOf(WorkClass.Bulk).Limit, AdaptiveLimit.MinConcurrencyLimit, InitialLimit - 1);
     }
 
     [Fact]
-    public void Largest_transactions_queue_behind_each_other_but_one_does_not_block_a_list()
+    public void Largest_transactions_queue_behind_each_other_but_block_no_other_work()
     {
-        var first = Enter(LargestTransaction());
-        var list = Enter(Demand.OfPage(100));
-        _policy.Leave(Enter(Demand.OfPage(100)), _now);
-        var others = EnterMany(2, LargestTransaction);
+        var transactions = EnterMany(3, () => Demand.OfTransaction(Writes(10_000)));
+        var keyOfQueued = transactions[^1].Demand.Operations[0];
+        Demand[] others = [Demand.OfPage(1000), Demand.OfBatch(Writes(40)), Demand.OfTransaction(Writes(40)), Demand.Of(keyOfQueued)];
 
-        Assert.Equal([true, true, true, false], new[] { first, list, others[0], others[1] }.Select(IsRunning));
-        Assert.True(IsRunning(Enter(Demand.OfPage(100), Light)));
-
-        Demand LargestTransaction() => Demand.OfTransaction([.. Enumerable.Range(0, 10_000).Select(_ => Write())]);
+        Assert.Equal([true, true, false], transactions.Select(IsRunning));
+        Assert.All(others, demand => Assert.True(IsRunning(Enter(demand))));
     }
+
+    [Fact]
+    public void Two_large_batches_run_at_a_time_and_the_client_that_holds_least_is_next()
+    {
+        var batches = EnterMany(12, () => Demand.OfBatch(Writes(1000)));
+        var overdraft = Enter(Demand.OfBatch(Writes(1000)), new("other"));
+        var list = Enter(Demand.OfPage(1000), Light);
+        Assert.Equal(2, batches.Count(IsRunning));
+        Assert.True(list.IsQueued);
+
+        _policy.Leave(batches[0], _now);
+
+        Assert.Equal(list, _policy.Leave(overdraft, _now)![0]);
+    }
+
+    [Fact]
+    public void Burst_of_lists_is_queued_whatever_their_limit() =>
+        Assert.DoesNotContain(EnterMany(500, () => Demand.OfPage(1000)), page => page.State == TicketState.Outside);
 
     [Fact]
     public void Hot_key_costs_one_permit_and_rejects_only_what_exceeds_its_queue()
@@ -154,7 +170,7 @@ public sealed class AdmissionPolicyTests
     public void Request_is_rejected_immediately_if_its_keys_queue_does_not_move()
     {
         EnterMany(AdmissionPolicy.KeyWindow + 1, () => Demand.Of(Write("hot")));
-        _now += RequestTimeout / 3;
+        _now += RequestTimeout * 0.45;
 
         Assert.Equal(TicketState.Outside, Enter(Demand.Of(Write("hot"))).State);
     }
@@ -211,8 +227,8 @@ public sealed class AdmissionPolicyTests
 
     private static bool IsRunning(Ticket ticket) => ticket.State == TicketState.Running;
 
-    private static int PermitsOf(List<Ticket> tickets, bool isBulk) =>
-        tickets.Where(ticket => IsRunning(ticket) && ticket.Demand.IsBulk == isBulk).Sum(ticket => ticket.Grant.Count);
+    private static int PermitsOf(List<Ticket> tickets, WorkClass work) =>
+        tickets.Where(ticket => IsRunning(ticket) && ticket.Demand.Class == work).Sum(ticket => ticket.Grant.Count);
 
     private static ClientId RandomClient(Random random) => random.GetItems([Heavy, Heavy, Light, new(null, 1), new(null, 2)], 1)[0];
 
@@ -237,8 +253,8 @@ public sealed class AdmissionPolicyTests
         var (smallInUse, smallLimit) = (_policy.Small.InUse, _policy.Small.Limit);
         var ticket = Enter(demand, client);
         Assert.True(IsRunning(ticket) || !wasEmpty);
-        Assert.True(_policy.Small.InUse <= smallInUse || (IsRunning(ticket) && !demand.IsBulk));
-        Assert.True(IsRunning(ticket) || demand.IsBulk || ticket.IsContended || smallInUse >= smallLimit);
+        Assert.True(_policy.Small.InUse <= smallInUse || (IsRunning(ticket) && demand.IsSmall));
+        Assert.True(IsRunning(ticket) || !demand.IsSmall || ticket.IsContended || smallInUse >= smallLimit);
         return ticket;
     }
 
@@ -246,7 +262,7 @@ public sealed class AdmissionPolicyTests
     {
         var queued = inside.Where(other => other.IsQueued && other != ticket).ToList();
         var smallLimit = _policy.Small.Limit;
-        var showsLoad = ticket is { Demand.IsBulk: false, IsContended: false };
+        var showsLoad = ticket is { Demand.IsSmall: true, IsContended: false };
 
         var dequeued = _policy.Leave(ticket, _now) ?? [];
 
@@ -270,6 +286,8 @@ public sealed class AdmissionPolicyTests
 
     private KeyOperation Write(string? key = null, int sizeBytes = 1) =>
         WriteKey.Linearizable(KeyOf(key), quorum: null, new byte[sizeBytes], Condition.None);
+
+    private KeyOperation[] Writes(int count) => [.. Enumerable.Range(0, count).Select(_ => Write())];
 
     private Key KeyOf(string? text) => Key.FromText(text ?? $"unique-{++_keyCount}");
 }
