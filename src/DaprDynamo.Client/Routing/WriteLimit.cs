@@ -44,6 +44,9 @@ internal sealed class WriteLimit(TimeSpan attemptTime, TimeSpan callTime, TimePr
         }
     }
 
+    /// <summary>Is called before each attempt is sent, with the time until its limit; null for no call.</summary>
+    internal Action<TimeSpan>? OnAttempt { get; init; }
+
     private TimeSpan Elapsed => time.GetElapsedTime(_startedAt);
 
     /// <summary>Records an attempt that is about to be sent.</summary>
@@ -52,14 +55,18 @@ internal sealed class WriteLimit(TimeSpan attemptTime, TimeSpan callTime, TimePr
     /// <returns>The time from now until the attempt's limit; zero or less if <see cref="IsOver"/>.</returns>
     internal TimeSpan BeginAttempt(TimeSpan extraTime, TimeSpan requestTimeLeft)
     {
+        TimeSpan timeAllowed;
         lock (_lock)
         {
             var now = Elapsed;
             var attemptEnd = now + (_isExtended ? requestTimeLeft : Min(attemptTime + extraTime, requestTimeLeft));
             var proposalEnd = callCancelled.IsCancellationRequested ? now : Min(attemptEnd, callTime);
             _attemptsEnd = Max(_attemptsEnd, Min(attemptEnd, proposalEnd + ResponseGrace + extraTime));
-            return proposalEnd - _margin - now;
+            timeAllowed = proposalEnd - _margin - now;
         }
+
+        OnAttempt?.Invoke(timeAllowed);
+        return timeAllowed;
     }
 
     /// <summary>Gives further attempts all the remaining time. Otherwise a slow cluster would reject every attempt as too late.</summary>

@@ -58,6 +58,8 @@ internal sealed partial class ComponentRegistry(
             throw new StartupFailureException($"Cannot use {file.FullPath}. {failure.Message}", failure);
         }
 
+        abandoned.LatestLimit = new(Path.GetDirectoryName(file.FullPath)!, logger);
+
         // Without saved components, no sidecar has used this folder, or it must restart before it can write again.
         if (_loaded.Count > 0)
         {
@@ -81,7 +83,11 @@ internal sealed partial class ComponentRegistry(
 
     /// <summary>Removes the components that sidecars initialized during this run from the file. The host must have stopped.</summary>
     /// <exception cref="IOException">The file cannot be written.</exception>
-    internal void ForgetThisRun() => Write(_loaded.Where(loaded => ReferenceEquals(loaded, _components[loaded.Saved.Name])));
+    internal void ForgetThisRun()
+    {
+        Write(_loaded.Where(loaded => ReferenceEquals(loaded, _components[loaded.Saved.Name])));
+        abandoned.LatestLimit?.Delete();
+    }
 
     /// <summary>Returns what serves a request, and records that the connection uses the component.</summary>
     /// <exception cref="RpcException">No sidecar has initialized the component.</exception>

@@ -19,6 +19,9 @@ namespace DaprDynamo.StateStore.State;
 /// </remarks>
 internal sealed class AbandonedWrites(TimeProvider time)
 {
+    /// <summary>Exceeds the limit of the largest transaction. A saved limit is further away only if the clock was set back.</summary>
+    private static readonly TimeSpan MaxWaitForEarlierRun = TimeSpan.FromMinutes(1);
+
     private readonly Lock _lock = new();
 
     // All components share the table, because two of them can name one cluster, and Init can replace a component's client.
@@ -35,15 +38,20 @@ internal sealed class AbandonedWrites(TimeProvider time)
     /// <summary>While this many abandoned writes are unsettled, new calls are rejected.</summary>
     internal int MaxUnsettledCount { get; init; } = 100_000;
 
+    /// <summary>Keeps the limits that exceed <see cref="AttemptTime"/> across a restart. Set it before the first write.</summary>
+    internal LatestLimitFile? LatestLimit { get; set; }
+
     /// <summary>The number of abandoned writes that are not settled yet.</summary>
     internal int UnsettledCount { get; private set; }
 
     /// <summary>Delays all writes until those of an earlier process are settled. Call it after that process has ended.</summary>
     internal void WaitForEarlierRun()
     {
+        var untilSavedLimit = LatestLimit?.Read() - time.GetUtcNow() ?? TimeSpan.Zero;
+        var wait = Math.Max(AttemptTime.Ticks, Math.Min(untilSavedLimit.Ticks, MaxWaitForEarlierRun.Ticks));
         lock (_lock)
         {
-            _earlierRunSettled = Task.Delay(AttemptTime, time);
+            _earlierRunSettled = Task.Delay(TimeSpan.FromTicks(wait), time);
         }
     }
 
@@ -56,7 +64,7 @@ internal sealed class AbandonedWrites(TimeProvider time)
     internal async Task RunAsync(IReadOnlyList<StateWrite> writes, DateTime deadline, Sender send, CancellationToken callCancelled)
     {
         var callTime = deadline == DateTime.MaxValue ? TimeSpan.MaxValue : deadline - time.GetUtcNow().UtcDateTime;
-        var limit = new WriteLimit(AttemptTime, callTime, time, callCancelled);
+        var limit = new WriteLimit(AttemptTime, callTime, time, callCancelled) { OnAttempt = SaveIfLong };
 
         // One wait is enough: a write that is abandoned from now on is concurrent with this call, so either may come last.
         await FindEarlierWrites(writes).WaitAsync(callCancelled);
@@ -64,6 +72,14 @@ internal sealed class AbandonedWrites(TimeProvider time)
 
         // A cancelled call returns first, because Kestrel counts a running handler against the sidecar's limit of streams.
         await SendAndSettleAsync(writes, send, limit, callCancelled).WaitAsync(callCancelled);
+    }
+
+    private void SaveIfLong(TimeSpan timeAllowed)
+    {
+        if (timeAllowed > AttemptTime)
+        {
+            LatestLimit?.RaiseTo(time.GetUtcNow() + timeAllowed);
+        }
     }
 
     /// <returns>A task that completes when no earlier write can overtake these.</returns>

@@ -3,7 +3,9 @@ using DaprDynamo.Client;
 using DaprDynamo.Client.Routing;
 using DaprDynamo.StateStore.Protocol;
 using DaprDynamo.StateStore.State;
+using DaprDynamo.TestKit.Processes;
 using Grpc.Core;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
@@ -89,16 +91,35 @@ public sealed class AbandonedWritesTests
         Assert.True(later.IsSent);
     }
 
+    [Fact]
+    public async Task Restart_waits_for_the_longer_limit_of_a_large_transaction()
+    {
+        using var folder = new TempFolder();
+        _writes.LatestLimit = new(folder.Path, NullLogger.Instance);
+        using var transaction = new Call(_writes, ["a"], extraTime: TimeSpan.FromSeconds(5));
+        var restarted = new AbandonedWrites(_time) { LatestLimit = new(folder.Path, NullLogger.Instance) };
+        restarted.WaitForEarlierRun();
+
+        _time.Advance(_writes.AttemptTime + TimeSpan.FromSeconds(4));
+        using var later = new Call(restarted, ["a"]);
+
+        Assert.False(later.IsSent);
+        _time.Advance(TimeSpan.FromSeconds(2));
+        await Poll.UntilAsync(() => later.IsSent, () => "The later write still waits.");
+    }
+
     private Call Start(params string[] keys) => new(_writes, keys);
 
     /// <summary>A call whose write makes one attempt.</summary>
     private sealed class Call : IDisposable
     {
         private readonly CancellationTokenSource _cancellation = new();
+        private readonly TimeSpan _extraTime;
         private volatile bool _isSent;
 
-        internal Call(AbandonedWrites writes, string[] keys, Exception? failure = null)
+        internal Call(AbandonedWrites writes, string[] keys, Exception? failure = null, TimeSpan extraTime = default)
         {
+            _extraTime = extraTime;
             if (failure is not null)
             {
                 Response.SetException(failure);
@@ -124,7 +145,7 @@ public sealed class AbandonedWritesTests
 
         private Task SendAsync(WriteLimit limit, CancellationToken cancellationToken)
         {
-            limit.BeginAttempt(TimeSpan.Zero, RequestTimeout);
+            limit.BeginAttempt(_extraTime, RequestTimeout);
             _isSent = true;
             return Response.Task.WaitAsync(cancellationToken);
         }
