@@ -26,16 +26,20 @@ internal sealed class PreparePhase(
     internal async Task<bool> RunAsync(PaxosSession session)
     {
         // After a failure, write nothing while the cause lasts: check for a majority with a read, and repeat the ballot if possible.
+        // An unfinished proposal shows a failure even if the key's state was evicted.
         var unused = session.State.UnusedBallot;
-        var mayReachMajority = unused is null || await read.ReachesMajorityAsync(session);
+        var stored = await registers.ReadAsync(session.Key, CancellationToken.None);
+        var followsFailure = unused is not null || stored.Accepted is not null;
+        var mayReachMajority = !followsFailure || await read.ReachesMajorityAsync(session);
         if (!mayReachMajority)
         {
             return false;
         }
 
-        var stored = await registers.ReadAsync(session.Key, CancellationToken.None);
+        // A rival may have been promised a ballot during the read. This node's own promise is missing if its disk was full.
+        stored = followsFailure ? await registers.ReadAsync(session.Key, CancellationToken.None) : stored;
         var isSettled = stored.Accepted is null && !session.State.MayHaveProposalInProgress;
-        var highest = Ballot.Max(stored.PromisedBallot, session.State.HighestRivalBallot);
+        var highest = Ballot.Max(Ballot.Max(stored.PromisedBallot, unused ?? Ballot.None), session.State.HighestRivalBallot);
         var isReused = highest == unused || (isSettled && proposerIds.MayReuse(highest.ProposerId));
         var ballot = isReused ? highest : new(highest.Number + 1, proposerIds.Next());
         if (!isReused)

@@ -80,7 +80,8 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
             return;
         }
 
-        var leftovers = interrupted.Concat(usedKeys).OrderBy(_ => random.Next()).Take(ProbesPerPhase / 2).ToList();
+        // The workload's values may have a TTL.
+        var leftovers = interrupted.Concat(AreClocksRight ? usedKeys : []).OrderBy(_ => random.Next()).Take(ProbesPerPhase / 2).ToList();
         RunAll(leftovers.Select(key => CreateProbe(random.Pick([ProbeKind.QuorumRead, ProbeKind.AtomicRead]), key)));
         RunAll(Enumerable.Range(0, ProbesPerPhase).SelectMany(_ => PrepareAndProbe(random.Pick(Enum.GetValues<KeyKind>()))));
     }

@@ -2,6 +2,7 @@ using System.Globalization;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Progress;
 using DaprDynamo.Simulation.Time;
 
 namespace DaprDynamo.Simulation.Runs;
@@ -15,7 +16,7 @@ internal sealed class IdleTrafficMonitor(Simulator simulator, SimulatedCluster c
     // that was observed from correct nodes.
     private const int MaxBurstRequests = 40;
     private const double MaxRequestsPerSecond = 4;
-    private const int MaxBurstPerTombstone = 10;
+    private const int MaxBurstPerKey = 10;
 
     private readonly Dictionary<(string From, string To, string What, Key? Key), int> _sent = [];
     private readonly List<string> _violations = [];
@@ -50,7 +51,7 @@ internal sealed class IdleTrafficMonitor(Simulator simulator, SimulatedCluster c
         foreach (var ((from, to, what, key), count) in _sent)
         {
             var pages = what == nameof(CompareRoots) ? rootPages : 1;
-            var limit = key is null ? pages * (MaxBurstRequests + (seconds * MaxRequestsPerSecond)) : MaxBurstPerTombstone + retries;
+            var limit = key is null ? pages * (MaxBurstRequests + (seconds * MaxRequestsPerSecond)) : MaxBurstPerKey + retries;
             limit += what is nameof(ReadReplica) or nameof(ReadChanges) ? WatchBacklogRequestAllowance : 0;
 
             // Exempt heartbeats from the limit, and also the probes of missing seeds, which are sent as often as heartbeats.
@@ -66,10 +67,13 @@ internal sealed class IdleTrafficMonitor(Simulator simulator, SimulatedCluster c
 
     private void Count(string from, string to, PeerRequest request)
     {
-        // Count each tombstone in a request separately, so that batching does not affect the result.
-        IEnumerable<Key?> keys = request is ConfirmTombstones confirm
-            ? confirm.Tombstones.Select(Key? (tombstone) => tombstone.Key)
-            : [null];
+        // Count each tombstone separately, so that batching does not affect the result, and so each key of an interrupted transaction.
+        IEnumerable<Key?> keys = request switch
+        {
+            ConfirmTombstones confirm => confirm.Tombstones.Select(Key? (tombstone) => tombstone.Key),
+            IAcceptorRequest { Key: var locked } when ProgressCheck.IsProbeKey(locked) => [locked],
+            _ => [null],
+        };
         foreach (var key in keys)
         {
             var sent = (from, to, request.GetType().Name, key);

@@ -58,7 +58,7 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
         }
     }
 
-    /// <summary>Runs a phase with client requests or faults, during which a proposal may stay open without being abandoned.</summary>
+    /// <summary>Runs a phase with client requests, faults or stopped nodes, during which a proposal may stay open.</summary>
     internal bool RunUnchecked(Func<bool> phase)
     {
         _isSuspended = true;

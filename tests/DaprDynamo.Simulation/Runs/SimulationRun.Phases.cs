@@ -15,7 +15,7 @@ internal sealed partial class SimulationRun
         [
             Start, RunWorkload, () => Converge("after healing"), RunQuietPeriod, () => Converge("after the quiet period"),
             () => _monitors.Registers.RunUnchecked(AuditTransactions), WaitUntilIdle,
-            () => _monitors.Registers.RunUnchecked(CheckProgressAfterReaping), Stop,
+            () => _monitors.Registers.RunUnchecked(() => CheckProgressAfterReaping() && Stop()),
         ];
         foreach (var phase in phases)
         {

@@ -61,10 +61,15 @@ public sealed class ProposalRecoveryTests : IDisposable
     {
         var ballot = new Ballot(1, 1);
         var last = _scenario.PreferenceList[2];
-        var unblock = _scenario.Cluster.Network.Conditions.Block((_, _, request) => request is PrepareRequest);
+        var hasBegun = false;
+        var unblock = _scenario.Cluster.Network.Conditions.Block((from, _, request) =>
+        {
+            hasBegun |= from == last.NodeId && request is PrepareRequest;
+            return request is PrepareRequest;
+        });
         Put(last, Scenario.SomeKey, new Register { Accepted = ProposalOf(ballot, "value") });
         SendPrepare(_scenario, last, ballot);
-        _scenario.RunUntil(() => RegisterAt(last, Scenario.SomeKey)!.PromisedBallot > ballot, "the recovery begins");
+        _scenario.RunUntil(() => hasBegun, "the recovery begins");
         _scenario.Run(TimeSpan.FromSeconds(1));
         Assert.NotNull(RegisterAt(last, Scenario.SomeKey)!.Accepted);
 
@@ -72,6 +77,38 @@ public sealed class ProposalRecoveryTests : IDisposable
         _scenario.Run(TimeSpan.FromSeconds(10));
 
         Assert.Null(RegisterAt(last, Scenario.SomeKey)!.Accepted);
+    }
+
+    [Fact]
+    public void Recovery_on_a_full_disk_makes_the_other_replicas_promise_only_once()
+    {
+        var ballot = new Ballot(1, 1);
+        var first = _scenario.PreferenceList[0];
+        Put(first, Scenario.SomeKey, new Register { Accepted = ProposalOf(ballot, "value") });
+        SendPrepare(_scenario, first, ballot);
+        first.Disk.IsFull = true;
+        _scenario.RunUntil(() => RegisterAt(Second, Scenario.SomeKey)?.PromisedBallot > ballot, "the recovery begins");
+        var promised = RegisterAt(Second, Scenario.SomeKey)!.PromisedBallot;
+
+        _scenario.Run(TimeSpan.FromSeconds(10));
+
+        Assert.Equal(promised, RegisterAt(Second, Scenario.SomeKey)!.PromisedBallot);
+    }
+
+    [Fact]
+    public void Recovery_without_a_majority_promises_nothing_even_if_its_state_is_evicted()
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions { Paxos = new() { MaxIdleQueues = 0 } }, nodes: 3);
+        var ballot = new Ballot(1, 1);
+        var survivor = scenario.PreferenceList[0];
+        Put(survivor, Scenario.SomeKey, new Register { Accepted = ProposalOf(ballot, "value") });
+        SendPrepare(scenario, survivor, ballot);
+        scenario.PreferenceList[1].Crash();
+        scenario.PreferenceList[2].Crash();
+
+        scenario.Run(TimeSpan.FromSeconds(10));
+
+        Assert.Equal(ballot, RegisterAt(survivor, Scenario.SomeKey)!.PromisedBallot);
     }
 
     [Fact]
