@@ -14,7 +14,7 @@ internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selec
     internal Task<OperationResult> RouteAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
         // The proposer checks this again, unless it runs release 0.4.0.
-        if (LateWrites.RejectionOf(operation.Operation, node) is { IsTooLate: true } rejection)
+        if (LateWrites.RejectionOf(operation.Operation.NotAfterMs, node) is { IsTooLate: true } rejection)
         {
             return Task.FromResult(rejection);
         }

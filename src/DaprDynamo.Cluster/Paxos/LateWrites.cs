@@ -6,10 +6,10 @@ namespace DaprDynamo.Cluster.Paxos;
 /// <summary>Enforces <see cref="KeyOperation.NotAfterMs"/>.</summary>
 internal static class LateWrites
 {
-    /// <returns>Why this node must not propose the operation; null if it may.</returns>
-    internal static OperationResult? RejectionOf(KeyOperation operation, NodeContext node)
+    /// <returns>Why this node must not propose a write with this limit; null if it may.</returns>
+    internal static OperationResult? RejectionOf(long notAfterMs, NodeContext node)
     {
-        if (operation.NotAfterMs == 0)
+        if (notAfterMs == 0)
         {
             return null;
         }
@@ -17,11 +17,11 @@ internal static class LateWrites
         var now = node.ClusterTime.Read();
         if (now.IsKnown)
         {
-            return now.LatestMs < operation.NotAfterMs ? null : OperationResult.TooLate(node.SelfId);
+            return now.LatestMs < notAfterMs ? null : OperationResult.TooLate(node.SelfId);
         }
 
         // After a suspend, only the wall clock shows the time that has passed. If it is wrong instead, the next proposer takes over.
         var latestMs = Math.Max(now.LatestMs, node.Time.GetUtcNow().ToUnixTimeMilliseconds());
-        return latestMs < operation.NotAfterMs ? null : OperationResult.ClusterTimeUnknown(node.SelfId);
+        return latestMs < notAfterMs ? null : OperationResult.ClusterTimeUnknown(node.SelfId);
     }
 }

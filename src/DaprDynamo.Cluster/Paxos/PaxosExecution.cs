@@ -98,7 +98,7 @@ internal abstract class PaxosExecution(NodeContext node, PaxosSession session, R
     /// </summary>
     protected void RejectIfLate(QueuedOperation queued)
     {
-        if (LateWrites.RejectionOf(queued.Operation.Operation, node) is { } rejection)
+        if (LateWrites.RejectionOf(queued.Operation.Operation.NotAfterMs, node) is { } rejection)
         {
             queued.Reject(rejection);
         }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Operations;
+using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
@@ -85,6 +86,12 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     {
         foreach (var (index, keys) in run.Plan.Others.Chunk(steps.KeysPerRenewal).Index())
         {
+            // A late attempt cannot be decided, and would only compete with its client's retry for the locks.
+            if (LateWrites.RejectionOf(run.Transaction.NotAfterMs, node) is { IsTooLate: true } late)
+            {
+                return late;
+            }
+
             // Only progress renews the attempt. With a timer, it could wait forever for memory that blocked operations hold.
             var renewed = index == 0 ? null : await steps.SendAsync(new RenewAttempt(Anchor.Key, _id), run.Deadline);
 

@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Transactions;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Scenarios;
 using DaprDynamo.SimulationTests.Scenarios;
 using Xunit;
@@ -31,6 +32,19 @@ public sealed class LateWriteTests
 
         Assert.Equal((OperationStatus.NotServing, true, true), (result.Status, result.IsTooLate, result.HadNoEffect));
         Assert.Equal(["old", "old"], scenario.ReadAll(keys[..2]));
+    }
+
+    [Fact]
+    public void Transaction_that_arrives_after_its_limit_locks_no_key()
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
+        var acceptCount = 0;
+        scenario.Cluster.Network.OnRequestSending += (_, _, request) => acceptCount += request.Unbundle().OfType<AcceptRequest>().Count();
+        var transaction = new Transaction([.. ManyKeys.Of(20).Select(key => Put(key, "late"))]) { NotAfterMs = 1 };
+
+        var result = scenario.Transact(scenario.Cluster.Nodes[0], transaction).Outcome;
+
+        Assert.Equal((true, 0), (result.IsTooLate, acceptCount));
     }
 
     [Theory]
