@@ -114,7 +114,7 @@ internal sealed class PeerRequestHandler(
 
                 // Heartbeats, membership and ring changes.
                 Ping ping => watermarks.ExchangeWatermarks(
-                    ping, ring.HeartbeatResponse with { Health = readiness.CreateHealthReportFor(request.SenderId), IsUpgraded = true }),
+                    ping, ring.HeartbeatResponse with { Health = readiness.CreateHealthReportFor(request.SenderId) }),
                 FindCluster find => gossip.Respond(find),
                 SyncMembers sync => await memberSync.RespondAsync(sync),
                 PrepareChange prepare => ring.Leases.Respond(prepare),

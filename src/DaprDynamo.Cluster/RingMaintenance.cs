@@ -66,7 +66,12 @@ internal sealed class RingMaintenance
     /// This node's response to a heartbeat. The caller adds the health report and the counters that detect a restored backup (disk
     /// watermarks).
     /// </summary>
-    internal Pong HeartbeatResponse => new(_node.Clock.Now, Status) { WallClockUnixMs = _node.Time.GetUtcNow().ToUnixTimeMilliseconds() };
+    internal Pong HeartbeatResponse => new(_node.Clock.Now, Status)
+    {
+        WallClockUnixMs = _node.Time.GetUtcNow().ToUnixTimeMilliseconds(),
+        IsUpgraded = true,
+        HoldsUpgrade = _node.Members.Options.HoldsUpgrade,
+    };
 
     /// <summary>The node's progress in ring changes, which it reports in every heartbeat response.</summary>
     internal MemberStatus Status => new(

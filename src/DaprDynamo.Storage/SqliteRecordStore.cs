@@ -246,8 +246,11 @@ public sealed class SqliteRecordStore : IRecordStore
     }
 
     /// <inheritdoc/>
-    public ValueTask FinalizeUpgradeAsync(CancellationToken cancellationToken) =>
-        new(_components.DatabaseWriter.WriteAsync(static session => session.FinalizeUpgrade(), cancellationToken));
+    public ValueTask FinalizeUpgradeAsync(string name, ReadOnlyMemory<byte> value, CancellationToken cancellationToken)
+    {
+        var copy = value.ToArray();
+        return new(_components.DatabaseWriter.WriteAsync(session => session.FinalizeUpgrade(name, copy), cancellationToken));
+    }
 
     /// <inheritdoc/>
     public ValueTask<bool> IsFullAsync(CancellationToken cancellationToken) =>

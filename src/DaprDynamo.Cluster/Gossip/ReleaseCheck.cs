@@ -26,6 +26,7 @@ public sealed class ReleaseCheck(MembershipOptions options, IReplicaTransport tr
     /// <param name="metadata">The stored value of <see cref="MetadataName"/>.</param>
     /// <param name="waitForTransportAsync">Completes when the transport can send. It is called only if members must be asked.</param>
     /// <param name="cancellationToken">Cancels the check.</param>
+    /// <exception cref="Records.StoreMismatchException">The data directory belongs to another node.</exception>
     public async Task<Approval> CheckBeforeFirstStartAsync(
         byte[] metadata, Func<Task> waitForTransportAsync, CancellationToken cancellationToken)
     {
@@ -59,6 +60,11 @@ public sealed class ReleaseCheck(MembershipOptions options, IReplicaTransport tr
         }
 
         var responses = await SendToOthersAsync(view, Ping.Instance, cancellationToken);
+        if (responses.OfType<PeerFailure>().FirstOrDefault(static failure => failure.Kind == PeerFailureKind.Refused) is { } rejection)
+        {
+            return Approval.Denied(
+                $"{options.NodeId} has not changed its data, because it cannot ask a running member for its release. {rejection.Detail}");
+        }
 
         // The first build of 0.1.0 has no peer links, so it responds like another service.
         var mayBeFirstBuild = oldIds.Exists(nodeId => view.Members[nodeId].NewestSupportedFeature == Feature.None);

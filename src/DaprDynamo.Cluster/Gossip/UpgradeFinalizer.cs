@@ -43,8 +43,9 @@ internal sealed class UpgradeFinalizer(NodeContext node, PeerStatusTable statuse
 
     // A staged member that is down may have been rolled back, or may have crashed because of the new release.
     private bool IsRunningWith(ClusterView view, string nodeId) => nodeId == node.SelfId
-        || (!detector.IsSuspect(nodeId) && statuses.LatestOf(nodeId) is { IsUpgraded: true } pong
-            && pong.Status.ViewDigest == view.MembershipDigest);
+        ? !node.Members.Options.HoldsUpgrade
+        : !detector.IsSuspect(nodeId) && statuses.LatestOf(nodeId) is { IsUpgraded: true, HoldsUpgrade: false } pong
+            && pong.Status.ViewDigest == view.MembershipDigest;
 
     private void ReportLateHold(ClusterView view)
     {

@@ -89,13 +89,6 @@ internal sealed class MemberTable : IMembership
         MembershipOptions options, IRecordStore store, AsyncPulse changed, ILogger logger, CancellationToken cancellationToken)
     {
         var saved = await SavedMembership.ReadAsync(store, options.NodeId, cancellationToken);
-        if (saved is not null && saved.SelfId != options.NodeId)
-        {
-            throw new StoreMismatchException(
-                $"The data directory belongs to {saved.SelfId}, but this node's ID is {options.NodeId}. "
-                + $"Set Dynamo:NodeId to {saved.SelfId}, or use a different directory.");
-        }
-
         var isPredefined = saved is null && options.InitialMembers is not null;
         var clusterId = isPredefined ? PredefinedClusterId : saved?.ClusterId;
         var view = new ClusterView(options.Settings, saved?.Members ?? options.InitialMembers ?? []);
@@ -261,13 +254,11 @@ internal sealed class MemberTable : IMembership
 
     private async Task PersistAsync(ClusterView view, string clusterId)
     {
-        // Mark the store first, because peers send new formats as soon as this node's record allows it.
-        if (HasFinalUpgrade(view) && !HasFinalUpgrade(_persistedView))
-        {
-            await _store.FinalizeUpgradeAsync(CancellationToken.None);
-        }
-
-        await SavedMembership.WriteAsync(_store, SelfId, clusterId, view.Members.Values, MayRejoin);
+        var saved = SavedMembership.Encode(SelfId, clusterId, view.Members.Values, MayRejoin);
+        var becomesFinal = HasFinalUpgrade(view) && !HasFinalUpgrade(_persistedView);
+        await (becomesFinal
+            ? _store.FinalizeUpgradeAsync(SavedMembership.MetadataName, saved, CancellationToken.None)
+            : _store.WriteMetadataAsync(SavedMembership.MetadataName, saved, CancellationToken.None));
         _persistedView = view;
     }
 

@@ -5,12 +5,11 @@ using DaprDynamo.Core.Membership;
 namespace DaprDynamo.Cluster.Membership;
 
 /// <summary>The membership state that a node persists across restarts.</summary>
-/// <param name="SelfId">The ID of the node that owns the data directory. No other node may use the directory.</param>
 /// <param name="Members">The member records.</param>
 /// <param name="MayRejoin">
 /// Whether the node started with this directory after it had left or been removed, and has not rejoined yet.
 /// </param>
-internal sealed record SavedMembership(string SelfId, string ClusterId, IReadOnlyList<MemberRecord> Members, bool MayRejoin)
+internal sealed record SavedMembership(string ClusterId, IReadOnlyList<MemberRecord> Members, bool MayRejoin)
 {
     internal const string MetadataName = "membership";
 
@@ -18,16 +17,25 @@ internal sealed record SavedMembership(string SelfId, string ClusterId, IReadOnl
     /// <param name="selfId">This node's ID. The old format does not record which node saved the state, so this ID is assumed for
     /// it.</param>
     /// <returns>The state; null if none was saved.</returns>
+    /// <exception cref="StoreMismatchException">Another node has saved the state.</exception>
     internal static async Task<SavedMembership?> ReadAsync(IRecordStore store, string selfId, CancellationToken cancellationToken)
     {
         var saved = await store.ReadMetadataAsync(MetadataName, cancellationToken);
         return saved is null ? null : Decode(saved, selfId);
     }
 
+    /// <exception cref="StoreMismatchException">Another node has saved the state.</exception>
     internal static SavedMembership Decode(byte[] saved, string selfId)
     {
         using var reader = new BinaryReader(new MemoryStream(saved), Encoding.UTF8);
         var ownerId = UsesCurrentFormat(saved) ? reader.ReadString() : selfId;
+        if (ownerId != selfId)
+        {
+            throw new StoreMismatchException(
+                $"The data directory belongs to {ownerId}, but this node's ID is {selfId}. "
+                + $"Set Dynamo:NodeId to {ownerId}, or use a different directory.");
+        }
+
         var clusterId = reader.ReadString();
         var members = new List<MemberRecord>();
         for (var remaining = reader.Read7BitEncodedInt(); remaining > 0; remaining--)
@@ -36,7 +44,7 @@ internal sealed record SavedMembership(string SelfId, string ClusterId, IReadOnl
         }
 
         // Read the MayRejoin flag only if it is present, because earlier releases did not write it.
-        return new(ownerId, clusterId, members, MayRejoin: reader.BaseStream.Position < saved.Length && reader.ReadBoolean());
+        return new(clusterId, members, MayRejoin: reader.BaseStream.Position < saved.Length && reader.ReadBoolean());
     }
 
     // Returns whether the saved bytes use the current format, which starts with two strings (owner and cluster ID). The old format starts
@@ -51,8 +59,7 @@ internal sealed record SavedMembership(string SelfId, string ClusterId, IReadOnl
         return !char.IsControl((char)reader.ReadByte());
     }
 
-    internal static async Task WriteAsync(
-        IRecordStore store, string selfId, string clusterId, IEnumerable<MemberRecord> members, bool mayRejoin)
+    internal static byte[] Encode(string selfId, string clusterId, IEnumerable<MemberRecord> members, bool mayRejoin)
     {
         using var bytes = new MemoryStream();
         using var writer = new BinaryWriter(bytes, Encoding.UTF8);
@@ -68,6 +75,6 @@ internal sealed record SavedMembership(string SelfId, string ClusterId, IReadOnl
 
         writer.Write(mayRejoin);
         writer.Flush();
-        await store.WriteMetadataAsync(MetadataName, bytes.ToArray(), CancellationToken.None);
+        return bytes.ToArray();
     }
 }

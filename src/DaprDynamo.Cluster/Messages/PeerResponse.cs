@@ -54,6 +54,7 @@ public abstract record PeerResponse
             MayBeRolledBack = f.Flag(25, m?.MayBeRolledBack),
             BlocksRequesterRecords = f.Flag(26, m?.BlocksRequesterRecords),
             IsUpgraded = f.Flag(27, m?.IsUpgraded),
+            HoldsUpgrade = f.Flag(28, m?.HoldsUpgrade),
         })
         ?? VariantField(ref f, 6, m as RootsCompared, (ref f, m) =>
             new(f.List(1, m?.Different, PartitionLeavesFields), f.PackedIntegers(2, m?.NotReady)))

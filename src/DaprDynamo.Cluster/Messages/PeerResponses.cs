@@ -105,6 +105,9 @@ internal sealed record Pong(ClockEcho Clock, MemberStatus Status) : PeerResponse
     /// <summary>Whether the responder runs release 0.5.0 or later. Its member record shows that only once it has started.</summary>
     public bool IsUpgraded { get; init; }
 
+    /// <summary>Whether the responder is configured to hold the upgrade. Its record cannot show that while its disk is full.</summary>
+    public bool HoldsUpgrade { get; init; }
+
     /// <summary>What the responder remembers of the requester's disk.</summary>
     public RememberedWatermarks Remembered { get; init; } = RememberedWatermarks.None;
 

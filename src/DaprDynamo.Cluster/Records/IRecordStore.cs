@@ -65,9 +65,10 @@ public interface IRecordStore : IAsyncDisposable
 
     /// <summary>
     /// Durably marks the store so that the previous release rejects it. Until then, the store holds only formats that this release shares
-    /// with the previous one. Repeating the call has no effect.
+    /// with the previous one. An item of metadata is written atomically with the mark, so that the node always knows of it.
     /// </summary>
-    ValueTask FinalizeUpgradeAsync(CancellationToken cancellationToken) => ValueTask.CompletedTask;
+    ValueTask FinalizeUpgradeAsync(string name, ReadOnlyMemory<byte> value, CancellationToken cancellationToken) =>
+        WriteMetadataAsync(name, value, cancellationToken);
 
     /// <summary>Reads a key's durable record; null if there is none.</summary>
     ValueTask<StoredRecord?> ReadAsync(Key key, CancellationToken cancellationToken);

@@ -46,8 +46,9 @@ internal sealed partial class MonitoredStore(IRecordStore store, DiskHealth disk
         await TrackDiskHealth(
             AwaitAndReturnTrueAsync(store.SetStorageGenerationAsync(generation, cancellationToken)), disk.NonRecordWriteActivity);
 
-    public async ValueTask FinalizeUpgradeAsync(CancellationToken cancellationToken) =>
-        await TrackDiskHealth(AwaitAndReturnTrueAsync(store.FinalizeUpgradeAsync(cancellationToken)), disk.NonRecordWriteActivity);
+    public async ValueTask FinalizeUpgradeAsync(string name, ReadOnlyMemory<byte> value, CancellationToken cancellationToken) =>
+        await TrackDiskHealth(
+            AwaitAndReturnTrueAsync(store.FinalizeUpgradeAsync(name, value, cancellationToken)), disk.NonRecordWriteActivity);
 
     public ValueTask<StoredRecord?> ReadAsync(Key key, CancellationToken cancellationToken) =>
         TrackDiskHealth(store.ReadAsync(key, cancellationToken), disk.ReadActivity);

@@ -62,6 +62,10 @@ public readonly record struct UpgradeState(bool IsFinal, Feature OldestFeature, 
     /// <summary>Returns whether a member's record shows that it runs this release, and holds the upgrade.</summary>
     public static bool IsHeldBy(MemberRecord member) => member is { NewestSupportedFeature: Feature.Release5Held };
 
+    /// <summary>Returns whether a new member runs the previous release, which does not join a ring of only upgraded members.</summary>
+    public static bool RefusesToJoin(MemberRecord newcomer, IEnumerable<MemberRecord> records) => !IsUpgraded(newcomer)
+        && records.Where(static record => record is { IsInCluster: true, State: not MemberState.New }).All(IsUpgraded);
+
     /// <summary>Returns whether this release exchanges data with a member. Any other member counts as down until it is upgraded.</summary>
     public bool IsCompatible(MemberRecord member) => member?.NewestSupportedFeature >= OldestCompatibleFeature(IsFinal);
 

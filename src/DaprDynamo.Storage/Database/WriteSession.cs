@@ -266,10 +266,10 @@ internal sealed class WriteSession : IWriteSession
         TrackWrittenBytes(value.Length);
     }
 
-    public void FinalizeUpgrade()
+    public void FinalizeUpgrade(string name, byte[] value)
     {
+        WriteMetadata(name, value);
         SqliteSchema.FinalizeUpgrade(_connection);
-        TrackWrittenBytes(sizeof(int));
     }
 
     public void WriteGeneration(ulong generation)

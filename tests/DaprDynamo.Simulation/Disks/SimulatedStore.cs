@@ -188,8 +188,11 @@ internal sealed partial class SimulatedStore(
             ? ValueTask.FromResult<byte[]?>(null)
             : Read(() => disk.DurableStore.ReadMetadataAsync(name, CancellationToken.None), cancellationToken);
 
-    public async ValueTask WriteMetadataAsync(
-        string name, ReadOnlyMemory<byte> value, CancellationToken cancellationToken) => await Change<bool>(
+    public ValueTask WriteMetadataAsync(string name, ReadOnlyMemory<byte> value, CancellationToken cancellationToken) =>
+        WriteMetadataAsync([(name, value)], cancellationToken);
+
+    private async ValueTask WriteMetadataAsync(
+        (string Name, ReadOnlyMemory<byte> Value)[] items, CancellationToken cancellationToken) => await Change<bool>(
         async () =>
         {
             if (disk.IsFull)
@@ -197,7 +200,11 @@ internal sealed partial class SimulatedStore(
                 throw disk.CreateFullException();
             }
 
-            await disk.WriteMetadataAsync(name, value);
+            foreach (var (name, value) in items)
+            {
+                await disk.WriteMetadataAsync(name, value);
+            }
+
             return true;
         },
         cancellationToken);
@@ -214,8 +221,8 @@ internal sealed partial class SimulatedStore(
         await WriteMetadataAsync("generation", Array.Empty<byte>(), cancellationToken);
     }
 
-    public ValueTask FinalizeUpgradeAsync(CancellationToken cancellationToken) =>
-        WriteMetadataAsync(FinalUpgradeMark, Array.Empty<byte>(), cancellationToken);
+    public ValueTask FinalizeUpgradeAsync(string name, ReadOnlyMemory<byte> value, CancellationToken cancellationToken) =>
+        WriteMetadataAsync([(name, value), (FinalUpgradeMark, ReadOnlyMemory<byte>.Empty)], cancellationToken);
 
     public ValueTask<StoreStatistics> ReadStatisticsAsync(CancellationToken cancellationToken) =>
         Read(() => disk.DurableStore.ReadStatisticsAsync(CancellationToken.None), cancellationToken);

@@ -2,12 +2,12 @@ using DaprDynamo.Cluster.Gossip;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Simulation.Nodes;
-using DaprDynamo.Storage;
 using Xunit;
 
 namespace DaprDynamo.SimulationTests.Cluster;
@@ -18,6 +18,7 @@ public class ReleaseCheckTests
     private const Feature Release3 = (Feature)6;
 
     private static readonly ClusterSettings Settings = new("test", new PartitionSpace(16), new QuorumSettings(3, 2, 2));
+    private static readonly PeerFailure Down = new(PeerFailureKind.Unreachable, "Down.");
 
     /// <param name="own">The saved feature of "a".</param>
     /// <param name="saved">The saved feature of "b".</param>
@@ -34,31 +35,52 @@ public class ReleaseCheckTests
     [InlineData(Feature.Release5Staged, Release3, Release3, false, false)]
     public async Task First_start_is_refused_only_beside_a_running_member_that_is_too_old(
         Feature own, Feature saved, Feature? announced, bool isUpgraded, bool isRefused) =>
-        Assert.Equal(isRefused, await IsRefusedAsync(own, saved, announced, isUpgraded, isOtherService: false));
+        Assert.Equal(isRefused, await IsRefusedAsync(own, saved, announced, isUpgraded, Down));
 
     [Theory]
     [InlineData(Feature.None, true)]
     [InlineData(Release3, false)]
     public async Task Other_service_at_an_address_counts_as_a_member_only_if_it_may_be_the_first_build(Feature saved, bool isRefused) =>
-        Assert.Equal(isRefused, await IsRefusedAsync(saved, saved, announced: null, isUpgraded: false, isOtherService: true));
+        Assert.Equal(
+            isRefused, await IsRefusedAsync(saved, saved, announced: null, isUpgraded: false, Down with { IsFromNonNodeService = true }));
 
-    private static async Task<bool> IsRefusedAsync(Feature own, Feature saved, Feature? announced, bool isUpgraded, bool isOtherService)
+    [Fact]
+    public async Task First_start_is_refused_if_a_member_rejects_the_token_or_the_cluster_name() =>
+        Assert.True(await IsRefusedAsync(Release3, Release3, announced: null, isUpgraded: false, new(PeerFailureKind.Refused, "No.")));
+
+    [Fact]
+    public Task First_start_is_refused_with_another_node_ID() => Assert.ThrowsAsync<StoreMismatchException>(
+        () => IsRefusedAsync(Release3, Release3, announced: null, isUpgraded: false, Down, nodeId: "c"));
+
+    [Theory]
+    [InlineData(Feature.Release4, Feature.Release5Held, true)]
+    [InlineData(Feature.Release4, Feature.Release4, false)]
+    [InlineData(Feature.Release5Staged, Feature.Release5Held, false)]
+    public void Old_newcomer_is_passed_over_only_if_the_whole_ring_is_upgraded(
+        Feature newcomer, Feature member, bool isPassedOver)
     {
         var ring = InitialRing.Of(Settings, [("a", new Uri("http://a"), ""), ("b", new Uri("http://b"), "")]);
-        await using var store = new MemoryRecordStore(Settings.Space);
-        MemberRecord[] records = [ring[0] with { NewestSupportedFeature = own }, ring[1] with { NewestSupportedFeature = saved }];
-        await SavedMembership.WriteAsync(store, "a", "cluster", records, mayRejoin: false);
-        var metadata = await store.ReadMetadataAsync(ReleaseCheck.MetadataName, CancellationToken.None);
-        var latest = announced is { } feature ? ring[1].WithNextVersion() with { NewestSupportedFeature = feature } : null;
-        var options = new MembershipOptions { Settings = Settings, NodeId = "a", Address = ring[0].Address };
+        var joiner = ring[1] with { State = MemberState.New, NewestSupportedFeature = newcomer };
 
-        var verdict = await new ReleaseCheck(options, new Peer(latest, isUpgraded, isOtherService), TimeProvider.System)
-            .CheckBeforeFirstStartAsync(metadata!, () => Task.CompletedTask, CancellationToken.None);
+        Assert.Equal(isPassedOver, UpgradeState.RefusesToJoin(joiner, [ring[0] with { NewestSupportedFeature = member }, joiner]));
+    }
+
+    private static async Task<bool> IsRefusedAsync(
+        Feature own, Feature saved, Feature? announced, bool isUpgraded, PeerFailure failure, string nodeId = "a")
+    {
+        var ring = InitialRing.Of(Settings, [("a", new Uri("http://a"), ""), ("b", new Uri("http://b"), "")]);
+        MemberRecord[] records = [ring[0] with { NewestSupportedFeature = own }, ring[1] with { NewestSupportedFeature = saved }];
+        var metadata = SavedMembership.Encode("a", "cluster", records, mayRejoin: false);
+        var latest = announced is { } feature ? ring[1].WithNextVersion() with { NewestSupportedFeature = feature } : null;
+        var options = new MembershipOptions { Settings = Settings, NodeId = nodeId, Address = ring[0].Address };
+
+        var verdict = await new ReleaseCheck(options, new Peer(latest, isUpgraded, failure), TimeProvider.System)
+            .CheckBeforeFirstStartAsync(metadata, () => Task.CompletedTask, CancellationToken.None);
 
         return verdict.IsDenied;
     }
 
-    private sealed class Peer(MemberRecord? self, bool isUpgraded, bool isOtherService) : IReplicaTransport
+    private sealed class Peer(MemberRecord? self, bool isUpgraded, PeerFailure failure) : IReplicaTransport
     {
         public string? NotReadyReason => null;
 
@@ -66,7 +88,7 @@ public class ReleaseCheckTests
             MemberRecord target, PeerRequest request, Deadline deadline, CancellationToken cancellationToken) =>
             Task.FromResult<PeerResponse>(request switch
             {
-                _ when self is null => new PeerFailure(PeerFailureKind.Unreachable, "Down.") { IsFromNonNodeService = isOtherService },
+                _ when self is null => failure,
                 SyncMembers sync => new MembersSynced(sync.ClusterId, [self], []),
                 _ => new Pong(default, new MemberStatus(0, 0, 0, 0, TransferProgress.None)) { IsUpgraded = isUpgraded },
             });

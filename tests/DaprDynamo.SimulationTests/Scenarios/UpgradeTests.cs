@@ -70,6 +70,24 @@ public class UpgradeTests
     }
 
     [Fact]
+    public void Member_holds_the_upgrade_although_its_disk_is_too_full_to_record_that()
+    {
+        using var scenario = Scenario.CreateStopped(Engine, Feature.Release4);
+        var nodes = scenario.Cluster.Nodes;
+        StartAndWait(scenario, nodes[0], nodes[1]);
+        nodes[0].Crash();
+        scenario.Run(LongEnough);
+        StartAndWait(scenario, nodes[2]);
+        nodes[0].HoldsUpgrade = true;
+        nodes[0].Disk.IsFull = true;
+
+        StartAndWait(scenario, nodes[0]);
+
+        Assert.True(nodes[0].IsUp);
+        Assert.DoesNotContain(nodes, IsMarked);
+    }
+
+    [Fact]
     public void New_formats_wait_for_a_member_that_cannot_mark_its_store()
     {
         using var scenario = Scenario.CreateStopped(Engine, Feature.Release4);

@@ -154,10 +154,14 @@ public sealed class SqliteDurabilityTests : IDisposable
 
         await using (var store = await OpenAsync())
         {
-            await store.FinalizeUpgradeAsync(CancellationToken.None);
+            await store.FinalizeUpgradeAsync("item", new byte[] { 1 }, CancellationToken.None);
         }
 
-        await (await OpenAsync()).DisposeAsync();
+        await using (var store = await OpenAsync())
+        {
+            Assert.Equal([1], await store.ReadMetadataAsync("item", CancellationToken.None));
+        }
+
         Assert.Equal(9, ReadFormat());
 
         // The last byte of user_version in SQLite's file header.

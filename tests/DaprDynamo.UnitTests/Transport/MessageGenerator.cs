@@ -105,6 +105,7 @@ internal sealed class MessageGenerator(ulong seed)
             Remembered = new(Number(), ListOf(() => new DiskVersion(Number(), Number()))) { LatestRingEpoch = Number() },
             StorageGeneration = Number(),
             IsUpgraded = Flag(),
+            HoldsUpgrade = Flag(),
             HasUnsettledWrites = Flag(),
             DiskHistoryId = Number(),
             MayBeRolledBack = Flag(),
@@ -126,7 +127,12 @@ internal sealed class MessageGenerator(ulong seed)
         new PrepareRequest(
             Key(), Ballot()) { RequestIds = ListOf(Number), ProposerRecordSummary = new(Record().Context, Record().Context) },
         new AcceptRequest(Key(), Proposal() with { Receipts = ListOf(Receipt) }, new(Record().Context, Record().Context), Echo()),
-        new AcceptorResponse(Flag(), Ballot()) { Receipts = ListOf(Receipt), HasReceipts = Flag(), ReapedContext = Maybe(Record().Context) },
+        new AcceptorResponse(Flag(), Ballot())
+        {
+            Receipts = ListOf(Receipt),
+            HasReceipts = Flag(),
+            ReapedContext = Maybe(Record().Context),
+        },
         new PullReceipts(Small(), Number(), Number()),
         new PushPaxosState(new KeyStates
         {
