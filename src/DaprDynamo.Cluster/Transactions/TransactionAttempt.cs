@@ -31,8 +31,10 @@ internal sealed record TransactionRun(
 /// <summary>Takes one attempt through the steps that <see cref="TransactionCoordinator"/> lists.</summary>
 internal sealed class TransactionAttempt(NodeContext node, StepClient steps, BackgroundWork background, TransactionRun run)
 {
+    /// <summary>How long the keys are committed or unlocked after the response. Recovery then does the rest.</summary>
+    internal static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(5);
+
     private const int MaxDecideRequests = 3;
-    private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(5);
 
     private readonly List<IntentReference> _intents = [];
     private readonly List<Key> _possiblyLockedKeys = [];

@@ -192,6 +192,10 @@ internal sealed class SimulatedDisk(PartitionSpace space, Random random, DiskOpt
     /// <summary>Whether a record or hint is corrupt.</summary>
     internal bool IsCorrupt(string? ownerId, Key key) => _corrupt.Count > 0 && _corrupt.Contains((ownerId ?? OwnRecordOwnerId, key));
 
+    /// <summary>Whether the key's own record or its Paxos register is corrupt.</summary>
+    internal bool HasCorruptCopyOf(Key key) => IsCorrupt(ownerId: null, key)
+        || StoredPages.ResultOf(DurableStore.ReadRegisterAsync(key, CancellationToken.None)) is { Bytes.IsEmpty: true };
+
     /// <summary>Clears the corruption of a record or hint that is being overwritten or deleted.</summary>
     internal void ClearCorruption(string? ownerId, Key key)
     {

@@ -80,8 +80,9 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
             return;
         }
 
-        // The workload's values may have a TTL.
-        var leftovers = interrupted.Concat(AreClocksRight ? usedKeys : []).OrderBy(_ => random.Next()).Take(ProbesPerPhase / 2).ToList();
+        // The workload's values may have a TTL. A corrupt copy is not part of a healthy majority.
+        var servable = AreClocksRight ? usedKeys.Where(key => !Core.Exists(node => node.Disk.HasCorruptCopyOf(key))) : [];
+        var leftovers = interrupted.Concat(servable).OrderBy(_ => random.Next()).Take(ProbesPerPhase / 2).ToList();
         RunAll(leftovers.Select(key => CreateProbe(random.Pick([ProbeKind.QuorumRead, ProbeKind.AtomicRead]), key)));
         RunAll(Enumerable.Range(0, ProbesPerPhase).SelectMany(_ => PrepareAndProbe(random.Pick(Enum.GetValues<KeyKind>()))));
     }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Transactions;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -27,7 +28,7 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
     private readonly Dictionary<(Key Key, ProposalId Id), Proposal> _proposals = [];
     private readonly Dictionary<(Key Key, ProposalId Id), HashSet<string>> _peerVotes = [];
     private readonly List<string> _violations = [];
-    private bool _isSuspended;
+    private TimeSpan _suspendedUntil;
 
     internal RegisterLog Log { get; } = new();
 
@@ -61,9 +62,11 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
     /// <summary>Runs a phase with client requests, faults or stopped nodes, during which a proposal may stay open.</summary>
     internal bool RunUnchecked(Func<bool> phase)
     {
-        _isSuspended = true;
+        _suspendedUntil = TimeSpan.MaxValue;
         var result = phase();
-        _isSuspended = false;
+
+        // The last transaction may commit its keys after its response. They count as abandoned only when its coordinator gives up.
+        _suspendedUntil = simulator.Now + TransactionAttempt.CleanupTimeout;
         return result;
     }
 
@@ -170,7 +173,7 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
 
     private void Poll()
     {
-        if (_isSuspended || !cluster.IsRingStable || !cluster.Nodes.All(node => node.Engine!.NotServingReason is null))
+        if (simulator.Now < _suspendedUntil || !cluster.IsRingStable || !cluster.Nodes.All(node => node.Engine!.NotServingReason is null))
         {
             _uncommittedProposals.Clear();
         }
