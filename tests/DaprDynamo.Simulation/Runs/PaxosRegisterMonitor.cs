@@ -194,8 +194,8 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
         {
             foreach (var (key, stored) in StoredPages.RegistersOf(node.Disk.DurableStore, partition))
             {
-                if (ReadRegister(stored) is not { Accepted.Id: var id } || !cluster.View.IsReplica(node.NodeId, partition)
-                    || !CanRecover(partition))
+                if (ReadRegister(stored) is not { Accepted: { Id: var id } proposal } || !cluster.View.IsReplica(node.NodeId, partition)
+                    || !CanRecover(proposal, partition))
                 {
                     _uncommittedProposals.Remove((node.NodeId, key));
                 }
@@ -214,7 +214,11 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
         }
     }
 
-    private bool CanRecover(int partition) => Majority.IsReachedBy(
+    // A transaction's proposal also waits for its other keys, which may be in any partition.
+    private bool CanRecover(Proposal proposal, int partition) =>
+        proposal.Role is null ? HasCompleteMajority(partition) : Enumerable.Range(0, options.Partitions).All(HasCompleteMajority);
+
+    private bool HasCompleteMajority(int partition) => Majority.IsReachedBy(
         [cluster.View.ReadPlacement.PreferenceListOf(partition).ReplicaIds],
         nodeId => cluster.Nodes.Any(node => node.NodeId == nodeId && node.Engine!.Admin.HasCompleteCopy(partition)));
 
