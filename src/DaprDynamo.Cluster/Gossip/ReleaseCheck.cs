@@ -75,8 +75,12 @@ public sealed class ReleaseCheck(MembershipOptions options, IReplicaTransport tr
             : Approval.Granted;
     }
 
+    // An old node that only waits to join is no part of the ring, and must not keep others out.
     private List<string> FindOldMembers(ClusterView view) =>
-        [.. view.MemberIds.Where(nodeId => nodeId != options.NodeId && UpgradeState.PredatesPreviousRelease(view.Members[nodeId]))];
+    [
+        .. view.MemberIds.Remove(options.NodeId)
+            .Where(nodeId => view.Members[nodeId] is { State: not MemberState.New } member && UpgradeState.PredatesPreviousRelease(member)),
+    ];
 
     private Task<PeerResponse[]> SendToOthersAsync(ClusterView view, PeerRequest request, CancellationToken cancellationToken) =>
         Task.WhenAll(view.MemberIds.Remove(options.NodeId).Select(nodeId => transport.SendAsync(
