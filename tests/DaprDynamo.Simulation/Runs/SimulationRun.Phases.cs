@@ -227,6 +227,13 @@ internal sealed partial class SimulationRun
     {
         var busyIds = TrackBusyNodes();
         _simulator.RunFor(IdleTime, _options.MaxEvents);
+        if (_transactions?.FindLocks().Any() == true)
+        {
+            // If a seed lets few steps run at once, the audit unlocks its keys in many rounds, and each may lose a message.
+            var extraRounds = _transactions.Keys.Count / _options.Engine.Capacity.ConcurrentBatchOperations;
+            _simulator.RunFor(MaxTimePerRound * extraRounds, _options.MaxEvents);
+        }
+
         _idleNodes =
         [
             .. _cluster.Nodes.Select(

@@ -51,13 +51,15 @@ internal sealed class TransactionMonitor(Simulator simulator, SimulatedCluster c
             return [];
         }
 
-        var locked =
-            from node in cluster.Nodes
-            from key in Keys
-            where cluster.View.IsReplica(node.NodeId, key) && StoredPages.RegisterOf(node.Disk.DurableStore, key).Accepted?.Role is not null
-            select $"key '{key}' is still locked on {node.NodeId}.";
+        var locked = FindLocks();
         return audit.HasSucceeded ? locked : locked.Prepend($"{audit} failed, although all faults had healed.");
     }
+
+    internal IEnumerable<string> FindLocks() =>
+        from node in cluster.Nodes
+        from key in Keys
+        where cluster.View.IsReplica(node.NodeId, key) && StoredPages.RegisterOf(node.Disk.DurableStore, key).Accepted?.Role is not null
+        select $"key '{key}' is still locked on {node.NodeId}.";
 
     private void Watch(SimulatedNode node)
     {
