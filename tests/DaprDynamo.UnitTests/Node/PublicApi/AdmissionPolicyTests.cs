@@ -48,7 +48,11 @@ public sealed class AdmissionPolicyTests
                 Assert.DoesNotContain(
                     inside,
                     each => each.State == TicketState.QueuedForPermits && _policy.PermitsOf(each.Demand.Class).HasRoomFor(each.Client));
-                Assert.InRange(inside.Count(each => each.Demand.Class != WorkClass.LargeTransaction), 0, (5 * max) + 4);
+
+                // The limit of running large transactions is fixed, so it has a bound of its own.
+                var large = _policy.PermitsOf(WorkClass.LargeTransaction);
+                Assert.InRange(inside.Count(each => each.Grant.Pool != large), 0, (5 * max) + 4);
+                Assert.InRange(large.InUse, 0, 2 * large.Limit);
             }
 
             while (inside.Find(ticket => ticket is { IsQueued: false, State: not TicketState.Outside }) is { } running)
