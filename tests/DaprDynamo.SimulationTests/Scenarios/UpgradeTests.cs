@@ -59,11 +59,8 @@ public class UpgradeTests
     {
         using var scenario = Scenario.CreateStopped(Engine, Feature.Release4);
         var nodes = scenario.Cluster.Nodes;
-        StartAndWait(scenario, nodes[0], nodes[1]);
-        nodes[0].Crash();
-        scenario.Run(LongEnough);
 
-        StartAndWait(scenario, nodes[2]);
+        UpgradeAllWithFirstNodeDown(scenario);
 
         Assert.True(nodes[2].Engine!.Membership.Current.Upgrade.MayBecomeFinal);
         Assert.DoesNotContain(nodes, IsMarked);
@@ -74,10 +71,7 @@ public class UpgradeTests
     {
         using var scenario = Scenario.CreateStopped(Engine, Feature.Release4);
         var nodes = scenario.Cluster.Nodes;
-        StartAndWait(scenario, nodes[0], nodes[1]);
-        nodes[0].Crash();
-        scenario.Run(LongEnough);
-        StartAndWait(scenario, nodes[2]);
+        UpgradeAllWithFirstNodeDown(scenario);
         nodes[0].HoldsUpgrade = true;
         nodes[0].Disk.IsFull = true;
 
@@ -174,6 +168,16 @@ public class UpgradeTests
     {
         Array.ForEach(nodes, node => node.Start());
         scenario.Run(LongEnough);
+    }
+
+    /// <summary>Upgrades every member, but stops the first before the last one starts.</summary>
+    private static void UpgradeAllWithFirstNodeDown(Scenario scenario)
+    {
+        var nodes = scenario.Cluster.Nodes;
+        StartAndWait(scenario, nodes[0], nodes[1]);
+        nodes[0].Crash();
+        scenario.Run(LongEnough);
+        StartAndWait(scenario, nodes[2]);
     }
 
     private static void RunUntilNewFormatsAreUsed(Scenario scenario) => scenario.RunUntil(

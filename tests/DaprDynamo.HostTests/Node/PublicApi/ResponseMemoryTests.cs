@@ -106,7 +106,8 @@ public sealed class ResponseMemoryTests
 
         var waiting = node.Http.SendAsync(request);
         await Poll.UntilAsync(
-            () => memory.HasWaiters && !admission.IsFullFor(new DefaultHttpContext()), () => "The request does not wait without its permit.");
+            () => memory.HasWaiters && !admission.IsFullFor(new DefaultHttpContext()),
+            () => "The request does not wait without its permit.");
         using var small = await node.Http.GetAsync(new Uri("/v1/small", UriKind.Relative));
         all.Dispose();
 
