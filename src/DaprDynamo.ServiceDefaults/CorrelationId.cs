@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using DaprDynamo.ServiceDefaults.Options;
+using DaprDynamo.ServiceDefaults.Telemetry;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Primitives;
 using Serilog.Context;
@@ -23,7 +24,7 @@ public static class CorrelationId
     {
         var sent = ReadIfValid(context.Request.Headers[HeaderName]);
         context.TraceIdentifier = sent ?? (Activity.Current?.TraceId ?? ActivityTraceId.CreateRandom()).ToHexString();
-        if (Activity.Current is { IsAllDataRequested: true } span)
+        if (ObservedSpan.Current is { } span)
         {
             // Tag the span with the node's ID, because several nodes may run in one process.
             span.SetTag("service.instance.id", identity.InstanceId).SetTag("correlation.id", context.TraceIdentifier);

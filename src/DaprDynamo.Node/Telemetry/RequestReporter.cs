@@ -1,9 +1,9 @@
-using System.Diagnostics;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.HttpApi.Requests;
 using DaprDynamo.ServiceDefaults.Credentials;
+using DaprDynamo.ServiceDefaults.Telemetry;
 
 namespace DaprDynamo.Node.Telemetry;
 
@@ -54,7 +54,7 @@ internal sealed class RequestReporter : IKeyRequestObserver, IDisposable
         _statistics.Add(request, execution);
         _clients.Add(request);
         _hotSpots.RecordCaller(request.Context);
-        if (request.Context.Features.Get<NamedClient>() is { } client && Activity.Current is { IsAllDataRequested: true } span)
+        if (request.Context.Features.Get<NamedClient>() is { } client && ObservedSpan.Current is { } span)
         {
             span.SetTag(ClientUsage.ClientTag, client.Name);
         }
@@ -76,7 +76,7 @@ internal sealed class RequestReporter : IKeyRequestObserver, IDisposable
 
     private static void TagSpan(in CompletedKeyRequest request, RequestExecution execution)
     {
-        if (Activity.Current is not { IsAllDataRequested: true } span)
+        if (ObservedSpan.Current is not { } span)
         {
             return;
         }
