@@ -1,6 +1,7 @@
 using DaprDynamo.Node.Access;
 using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Problems;
+using DaprDynamo.Node.Telemetry;
 using DaprDynamo.ServiceDefaults.Credentials;
 
 namespace DaprDynamo.Node.PublicApi;
@@ -43,7 +44,7 @@ internal sealed class PublicAccess(NodeTokens tokens, AdmissionControl admission
             return Problem.Unauthorized;
         }
 
-        context.Features.Set(rights);
+        PublicRequest.Attach(context, rights);
         return admission.IsFullFor(context) ? Problem.Overloaded : null;
     }
 

@@ -36,11 +36,11 @@ internal sealed class HotSpots : IDisposable
     public void Dispose() => _timer.Dispose();
 
     /// <summary>Counts one request for its caller.</summary>
-    internal void RecordCaller(HttpContext context)
+    /// <param name="label">The result of <see cref="RequestCaller.Describe"/>.</param>
+    internal void RecordCaller(string label)
     {
-        Span<char> name = stackalloc char[RequestCaller.MaxLength];
         Span<byte> utf8Name = stackalloc byte[RequestCaller.MaxLength];
-        Ascii.FromUtf16(name[..RequestCaller.Write(context, name)], utf8Name, out var length);
+        Ascii.FromUtf16(label, utf8Name, out var length);
         _periods.Current.Callers.Add(utf8Name[..length]);
     }
 

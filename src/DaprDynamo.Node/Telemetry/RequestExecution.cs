@@ -14,8 +14,6 @@ internal sealed record RequestExecution(ExecutedOperation[] Operations, TimeSpan
     internal int[] RejectedStatuses { get; init; } = [];
 
     internal int FailureCount => Operations.Count(static operation => operation.Outcome.IsFailure);
-
-    internal void AttachTo(HttpContext context) => context.Features.Set(this);
 }
 
 /// <summary>A key operation and its outcome. It holds no values, because a long poll retains it while it waits.</summary>

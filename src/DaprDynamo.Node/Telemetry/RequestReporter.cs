@@ -2,7 +2,6 @@ using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.HttpApi.Requests;
-using DaprDynamo.ServiceDefaults.Credentials;
 using DaprDynamo.ServiceDefaults.Telemetry;
 
 namespace DaprDynamo.Node.Telemetry;
@@ -43,7 +42,8 @@ internal sealed class RequestReporter : IKeyRequestObserver, IDisposable
 
     public void OnCompleted(in CompletedKeyRequest request)
     {
-        var execution = request.Context.Features.Get<RequestExecution>();
+        var state = PublicRequest.Of(request.Context);
+        var execution = state.Execution;
 
         // A request can fail after its operations have succeeded, as an interrupted long poll does. The failure must not be lost.
         if (ResponseStatuses.IsFailed(request.Status) && execution is { FailureCount: 0 })
@@ -53,8 +53,8 @@ internal sealed class RequestReporter : IKeyRequestObserver, IDisposable
 
         _statistics.Add(request, execution);
         _clients.Add(request);
-        _hotSpots.RecordCaller(request.Context);
-        if (request.Context.Features.Get<NamedClient>() is { } client && ObservedSpan.Current is { } span)
+        _hotSpots.RecordCaller(state.CallerLabel);
+        if (state.Client is { } client && ObservedSpan.Current is { } span)
         {
             span.SetTag(ClientUsage.ClientTag, client.Name);
         }

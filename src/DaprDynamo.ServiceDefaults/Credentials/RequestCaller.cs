@@ -28,6 +28,7 @@ public static class RequestCaller
     /// <summary>Returns the caller's name.</summary>
     public static string Describe(HttpContext context)
     {
+        ArgumentNullException.ThrowIfNull(context);
         Span<char> buffer = stackalloc char[MaxLength];
         return new string(buffer[..Write(context, buffer)]);
     }
@@ -40,12 +41,8 @@ public static class RequestCaller
         return new string(buffer[..WriteLabel(context, buffer)]);
     }
 
-    /// <summary>Writes the caller's name without allocating a string.</summary>
-    /// <param name="destination">A buffer of <see cref="MaxLength"/> characters.</param>
-    /// <returns>The number of characters written; at least 1.</returns>
-    public static int Write(HttpContext context, Span<char> destination)
+    private static int Write(HttpContext context, Span<char> destination)
     {
-        ArgumentNullException.ThrowIfNull(context);
         if (context.Features.Get<NamedClient>() is not { } client)
         {
             return WriteLabel(context, destination);

@@ -2,6 +2,7 @@ using System.Text;
 using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Node.Access;
 using DaprDynamo.Node.PublicApi.Requests;
+using DaprDynamo.Node.Telemetry;
 using DaprDynamo.TestKit;
 using Xunit;
 
@@ -96,7 +97,7 @@ public sealed class RequestDescriptionTests
         {
             var request = sample.ToReceived();
             var description = RequestDescription.Of(request);
-            request.HttpContext.Features.Set(KeyRights.Unrestricted);
+            PublicRequest.Attach(request.HttpContext, KeyRights.Unrestricted);
             var (deletion, _) = await ListRequest.ReadAsync(request, KeyEndpoint.DeletePrefix, new RequestBodyReader());
             var isHarmless = sample.Method.ToUpperInvariant() switch
             {

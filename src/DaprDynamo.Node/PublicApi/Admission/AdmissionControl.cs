@@ -1,7 +1,6 @@
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Telemetry;
-using DaprDynamo.ServiceDefaults.Credentials;
 
 namespace DaprDynamo.Node.PublicApi.Admission;
 
@@ -66,13 +65,8 @@ internal sealed class AdmissionControl(
 
     private static ClientId ClientOf(HttpContext context)
     {
-        if (context.Features.Get<NamedClient>() is { } client)
-        {
-            return new(client.Name);
-        }
-
-        Span<char> label = stackalloc char[RequestCaller.MaxLength];
-        return new(Name: null, string.GetHashCode(label[..RequestCaller.Write(context, label)], StringComparison.Ordinal));
+        var request = PublicRequest.Of(context);
+        return request.Client is { } client ? new(client.Name) : new(Name: null, request.CallerLabel.GetHashCode(StringComparison.Ordinal));
     }
 
     private async ValueTask<IDisposable?> RejectAsync(HttpContext context)

@@ -49,7 +49,7 @@ internal sealed class AdmissionScope(AdmissionControl control, HttpContext conte
     {
         ReleasePermit();
         _unreported = [];
-        new RequestExecution(executed, control.Now - _startedAt) { RejectedStatuses = RejectedStatuses }.AttachTo(context);
+        PublicRequest.Of(context).Execution = new(executed, control.Now - _startedAt) { RejectedStatuses = RejectedStatuses };
     }
 
     /// <summary>Completes a request whose operations all have the same outcome, and no result.</summary>

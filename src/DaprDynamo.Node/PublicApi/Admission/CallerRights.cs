@@ -3,7 +3,7 @@ using DaprDynamo.Core.Ring;
 using DaprDynamo.Node.Access;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.PublicApi.Problems;
-using Microsoft.AspNetCore.Http.Features;
+using DaprDynamo.Node.Telemetry;
 
 namespace DaprDynamo.Node.PublicApi.Admission;
 
@@ -14,7 +14,8 @@ namespace DaprDynamo.Node.PublicApi.Admission;
 internal static class CallerRights
 {
     /// <summary>Returns the rights that <c>PublicAccess</c> has established. It throws for a route that lacks that check.</summary>
-    internal static KeyRights GetRights(this HttpContext context) => context.Features.GetRequiredFeature<KeyRights>();
+    internal static KeyRights GetRights(this HttpContext context) =>
+        PublicRequest.Of(context).Rights ?? throw new InvalidOperationException("The route does not check the caller's token.");
 
     /// <returns>The denial; null if the caller has the right.</returns>
     internal static Problem? CheckKey(this KeyRights rights, KeyRight right, Key key) =>

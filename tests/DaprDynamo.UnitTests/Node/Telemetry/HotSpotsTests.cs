@@ -87,7 +87,7 @@ public sealed class HotSpotsTests : IDisposable
         void Count()
         {
             _hotSpots.RecordKey(key);
-            _hotSpots.RecordCaller(request.Context);
+            _hotSpots.RecordCaller("curl/8.5.0 at 10.0.0.7");
             statistics.Add(request, execution);
         }
     }
