@@ -23,7 +23,7 @@ public static class KeyPath
     public static bool TryFind(string target, [NotNullWhen(true)] out string? encodedKey)
     {
         var path = PathOf(target);
-        encodedKey = path.StartsWith(KeyApi.PathPrefix, StringComparison.Ordinal) ? path[KeyApi.PathPrefix.Length..] : null;
+        encodedKey = path.StartsWith(KeyApi.PathPrefix, StringComparison.Ordinal) ? path[KeyApi.PathPrefix.Length..].ToString() : null;
         return encodedKey is not null;
     }
 
@@ -74,15 +74,16 @@ public static class KeyPath
     public static bool IsOfManyKeys(string target) => PathOf(target) is KeyApi.Path;
 
     /// <summary>Returns the path of a request target, without decoding or normalizing it.</summary>
-    private static string PathOf(string target)
+    private static ReadOnlySpan<char> PathOf(string target)
     {
         ArgumentNullException.ThrowIfNull(target);
         var end = target.AsSpan().IndexOfAny('?', '#');
-        var path = end < 0 ? target : target[..end];
-        if (!path.StartsWith('/') && path.IndexOf("://", StringComparison.Ordinal) is > 0 and var scheme)
+        var path = target.AsSpan(0, end < 0 ? target.Length : end);
+        if (path is not ['/', ..] && path.IndexOf("://", StringComparison.Ordinal) is > 0 and var scheme)
         {
-            var slash = path.IndexOf('/', scheme + "://".Length);
-            path = slash < 0 ? "/" : path[slash..];
+            var afterScheme = path[(scheme + "://".Length)..];
+            var slash = afterScheme.IndexOf('/');
+            path = slash < 0 ? "/" : afterScheme[slash..];
         }
 
         return path;
@@ -133,7 +134,7 @@ public static class KeyPath
             }
         }
 
-        bytes = raw[..size];
+        bytes = size == raw.Length ? raw : raw[..size];
         return true;
     }
 

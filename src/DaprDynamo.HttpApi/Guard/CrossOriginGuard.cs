@@ -108,7 +108,7 @@ public sealed class CrossOriginGuard
     /// </summary>
     private bool IsAllowedHost(HostString host) =>
         !host.HasValue
-        || IPAddress.TryParse(host.Host, out _)
+        || IPAddress.IsValid(host.Host)
         || HostString.MatchesAny(host.Host, _allowedHostNames)
         || (_listensOnNonLoopbackAddress && IsPrivateNetworkName(host.Host));
 

@@ -119,13 +119,14 @@ public static class KeyApiOptions
     ];
 
     // Declared after All, because static initializers run in the order of the source.
-    private static readonly FrozenDictionary<string, KeyApiOption> OptionsBySpelling = All
+    private static readonly FrozenDictionary<string, KeyApiOption>.AlternateLookup<ReadOnlySpan<char>> OptionsBySpelling = All
         .SelectMany(SpellingsOf, static (option, spelling) => KeyValuePair.Create(spelling, option))
-        .ToFrozenDictionary(StringComparer.OrdinalIgnoreCase);
+        .ToFrozenDictionary(StringComparer.OrdinalIgnoreCase)
+        .GetAlternateLookup<ReadOnlySpan<char>>();
 
     /// <summary>Finds the option that a caller meant. It ignores case, and knows spellings such as <c>dry_run</c>.</summary>
     /// <returns>Null if the name is not that of an option.</returns>
-    public static KeyApiOption? Find(string name) => OptionsBySpelling.GetValueOrDefault(name);
+    public static KeyApiOption? Find(ReadOnlySpan<char> name) => OptionsBySpelling.TryGetValue(name, out var option) ? option : null;
 
     /// <summary>
     /// Declares a name under which responses report an expiry. A write rejects it, because ignoring it would store a value that never

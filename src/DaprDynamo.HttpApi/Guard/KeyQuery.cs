@@ -30,6 +30,9 @@ public readonly record struct KeyQuery
     /// <summary>The decoded <c>ttl</c>, with repeated values joined by commas; null if there is none.</summary>
     public string? TimeToLive { get; private init; }
 
+    /// <summary>The decoded <c>quorum</c>, with repeated values joined by commas; null if there is none.</summary>
+    public string? Quorum { get; private init; }
+
     public QueryChoice StrongConsistency { get; private init; }
 
     public QueryChoice Overwrite { get; private init; }
@@ -86,6 +89,7 @@ public readonly record struct KeyQuery
     private KeyQuery With(QueryStringEnumerable.EncodedNameValuePair parameter) => parameter.DecodeName().Span switch
     {
         var name when Is(name, KeyApi.TimeToLiveParameter) => WithTimeToLive(parameter.DecodeValue().ToString()),
+        var name when Is(name, KeyApi.QuorumParameter) => WithQuorum(parameter.DecodeValue().ToString()),
         var name when Is(name, KeyApi.WaitParameter) => WithWait(parameter.DecodeValue().Span),
         var name when Is(name, KeyApi.OverwriteParameter) => WithOverwrite(parameter.DecodeValue().Span),
         var name when Is(name, KeyApi.ConsistencyParameter) =>
@@ -101,6 +105,8 @@ public readonly record struct KeyQuery
 
     private KeyQuery WithTimeToLive(string value) =>
         this with { TimeToLive = StringValues.Concat(TimeToLive, new StringValues(value)).ToString() };
+
+    private KeyQuery WithQuorum(string value) => this with { Quorum = Quorum is null ? value : $"{Quorum},{value}" };
 
     // Python and .NET format a Boolean as "False".
     private KeyQuery WithOverwrite(ReadOnlySpan<char> value) => this with

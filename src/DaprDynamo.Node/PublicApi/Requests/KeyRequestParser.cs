@@ -46,7 +46,7 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
 
         if (endpoint == KeyEndpoint.Delete)
         {
-            var clock = request.QueryValues(KeyApi.ClockParameter);
+            var clock = request.QueryString.HasValue ? request.Query[KeyApi.ClockParameter] : default;
             return rules.ApplyBodyAndOptionsToWrite(
                 request.Method, write, options, new WriteBody(Value: null, clock.Count == 0 ? null : clock.ToString()));
         }

@@ -3,6 +3,7 @@ using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Node.PublicApi.Problems;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.WebUtilities;
 using Microsoft.Extensions.Primitives;
 
 namespace DaprDynamo.Node.PublicApi.Requests;
@@ -27,19 +28,16 @@ internal static class OptionValidator
             }
         }
 
-        if (!request.QueryString.HasValue)
+        foreach (var parameter in new QueryStringEnumerable(request.QueryString.Value))
         {
-            return null;
-        }
-
-        foreach (var (name, value) in request.Query)
-        {
-            if (KeyApiOptions.Find(name) is not { } option || (option.IsFlag && IsFalse(value)))
+            if (KeyApiOptions.Find(parameter.DecodeName().Span) is not { } option || option.IsAccepted(endpoint, OptionLocation.Query))
             {
                 continue;
             }
 
-            if (!option.IsAccepted(endpoint, OptionLocation.Query))
+            // Use HttpRequest.Query only now, because it copies the whole query into a dictionary.
+            var name = parameter.DecodeName().ToString();
+            if (!option.IsFlag || !IsFalse(request.Query[name]))
             {
                 return OptionProblems.Misplaced(option, name, endpoint, OptionLocation.Query);
             }

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Node.PublicApi.Problems;
 
@@ -16,17 +15,16 @@ internal static class QueryOptions
         HttpRequest request, KeyEndpoint endpoint, out OperationOptions options, [NotNullWhen(false)] out Problem? problem)
     {
         var query = RequestDescription.Of(request).Query;
-        var quorumText = request.QueryValues(KeyApi.QuorumParameter);
         options = new()
         {
-            Quorum = quorumText is [var only] ? WholeNumber.ParsePositive(only) : null,
+            Quorum = WholeNumber.ParsePositive(query.Quorum),
             IsStrong = query.StrongConsistency == QueryChoice.Chosen,
             OverwritesAllSiblings = query.Overwrite == QueryChoice.Absent ? null : query.Overwrite == QueryChoice.Chosen,
             TimeToLive = query.TimeToLive is { } ttl ? WholeNumber.Normalize(ttl) : null,
         };
         problem = query switch
         {
-            _ when quorumText.Count > 0 && options.Quorum is null => Problem.BadQuorum,
+            { Quorum: not null } when options.Quorum is null => Problem.BadQuorum,
             { StrongConsistency: QueryChoice.Invalid } => Problem.BadConsistency,
             { Overwrite: QueryChoice.Invalid } => Problem.BadOverwrite,
 
