@@ -45,7 +45,7 @@ public sealed class RequestBodyReader(long? maxSizeBytes = null)
     /// <summary>Reads a request's whole body, which counts against the budget until the request completes.</summary>
     /// <returns>The body; null if it would exceed the budget.</returns>
     /// <exception cref="IOException">The body is malformed, incomplete, or larger than the server allows.</exception>
-    public async Task<byte[]?> ReadAsync(HttpRequest request)
+    public async ValueTask<byte[]?> ReadAsync(HttpRequest request)
     {
         ArgumentNullException.ThrowIfNull(request);
         if (request.HttpContext.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false })
@@ -64,7 +64,7 @@ public sealed class RequestBodyReader(long? maxSizeBytes = null)
     /// long-lived request does not keep its share.
     /// </summary>
     /// <inheritdoc cref="ReadAsync(HttpRequest)"/>
-    public async Task<byte[]?> ReadAndReleaseReservationAsync(HttpRequest request)
+    public async ValueTask<byte[]?> ReadAndReleaseReservationAsync(HttpRequest request)
     {
         ArgumentNullException.ThrowIfNull(request);
         using var share = new Reservation(this);

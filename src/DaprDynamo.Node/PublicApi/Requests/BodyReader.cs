@@ -10,19 +10,24 @@ namespace DaprDynamo.Node.PublicApi.Requests;
 /// <summary>The steps of reading a JSON request body that single writes and batches share.</summary>
 internal static class BodyReader
 {
+    private const int MaxReusedBufferSizeBytes = 16 * 1024;
+
+    [ThreadStatic]
+    private static ArrayBufferWriter<byte>? _valueBuffer;
+
     /// <summary>Reads a body whose content type must be JSON.</summary>
     /// <returns>Either the body or the problem.</returns>
-    internal static Task<(byte[]? Body, Problem? Problem)> ReadJsonAsync(HttpRequest request, RequestBodyReader bodies) =>
+    internal static ValueTask<(byte[]? Body, Problem? Problem)> ReadJsonAsync(HttpRequest request, RequestBodyReader bodies) =>
         IsJson(request)
             ? AwaitBodyOrProblemAsync(bodies.ReadAsync(request))
-            : Task.FromResult<(byte[]?, Problem?)>((null, Problem.WrongContentType));
+            : new((null, Problem.WrongContentType));
 
     /// <summary>
     /// Waits until <see cref="RequestBodyReader"/> has read a request body. A broken body or an exhausted memory budget is converted to an
     /// error response.
     /// </summary>
     /// <returns>Either the body or the problem.</returns>
-    internal static async Task<(byte[]? Body, Problem? Problem)> AwaitBodyOrProblemAsync(Task<byte[]?> reading)
+    internal static async ValueTask<(byte[]? Body, Problem? Problem)> AwaitBodyOrProblemAsync(ValueTask<byte[]?> reading)
     {
         try
         {
@@ -89,11 +94,17 @@ internal static class BodyReader
     /// <summary>Copies the value at the reader's position in the form in which it is stored: without insignificant white space.</summary>
     internal static ReadOnlyMemory<byte> CopyValue(ref Utf8JsonReader reader)
     {
-        var buffer = new ArrayBufferWriter<byte>();
-        CompactJson.Copy(ref reader, buffer);
-
-        // Copy to an array of the exact size, because the value may stay in memory for a long time, and the buffer is up to twice as large.
-        return buffer.WrittenSpan.ToArray();
+        var buffer = _valueBuffer ??= new();
+        try
+        {
+            CompactJson.Copy(ref reader, buffer);
+            return buffer.WrittenSpan.ToArray();
+        }
+        finally
+        {
+            buffer.ResetWrittenCount();
+            _valueBuffer = buffer.Capacity <= MaxReusedBufferSizeBytes ? buffer : null;
+        }
     }
 
     private static bool IsJson(HttpRequest request)

@@ -17,6 +17,8 @@ namespace DaprDynamo.Node.PublicApi.Requests;
 /// </summary>
 internal static class IdempotencyKey
 {
+    private const int MaxStackSizeBytes = 512;
+
     /// <summary>Returns whether an idempotency key is either absent or valid.</summary>
     internal static bool IsValid(StringValues key) => key.Count == 0
         || (key is [{ Length: > 0 and <= KeyApi.MaxIdempotencyKeyLength } text] && !text.AsSpan().ContainsAnyExceptInRange('!', '~'));
@@ -87,7 +89,9 @@ internal static class IdempotencyKey
     /// <summary>Joins the hashed fields with spaces. The result is unambiguous, because no field contains a space.</summary>
     private static string HashInputFor(string verb, Key key, Condition expected) =>
         $"{verb} {key.HashText} {HashInputFor(expected.Requirement)} "
-        + $"{string.Join(',', expected.IfMatchTags)} {string.Join(',', expected.IfNoneMatchTags)} ";
+        + $"{HashInputFor(expected.IfMatchTags)} {HashInputFor(expected.IfNoneMatchTags)} ";
+
+    private static string HashInputFor(ImmutableArray<RecordTag> tags) => tags.IsEmpty ? "" : string.Join(',', tags);
 
     private static string HashInputForTtl(string? timeToLive) => timeToLive is null ? "" : $"ttl={Uri.EscapeDataString(timeToLive)} ";
 
@@ -103,7 +107,12 @@ internal static class IdempotencyKey
     };
 
     /// <summary>Hashes the text. Never returns 0, which means "no request ID".</summary>
-    private static ulong Hash(string text, ulong seed) => Math.Max(1, XxHash3.HashToUInt64(Encoding.ASCII.GetBytes(text), (long)seed));
+    private static ulong Hash(string text, ulong seed)
+    {
+        var ascii = text.Length <= MaxStackSizeBytes ? stackalloc byte[text.Length] : new byte[text.Length];
+        var sizeBytes = Encoding.ASCII.GetBytes(text, ascii);
+        return Math.Max(1, XxHash3.HashToUInt64(ascii[..sizeBytes], (long)seed));
+    }
 
     private static uint FingerprintOf(ulong hash) => Math.Max(1, (uint)hash);
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using DaprDynamo.Core.Versioning;
 using Microsoft.Extensions.Primitives;
 using Microsoft.Net.Http.Headers;
@@ -65,16 +66,23 @@ internal readonly record struct Preconditions(Condition? Match, Condition? NoneM
             : method;
     }
 
-    private static Condition ToIfMatchCondition(IList<EntityTagHeaderValue> tags) => IsWildcard(tags)
-        ? Condition.AnyValue
-        : Condition.None with { IfMatchTags = [.. ParseRecordTags(tags.Where(static tag => !tag.IsWeak)).DefaultIfEmpty(UnmatchableTag)] };
+    private static Condition ToIfMatchCondition(IList<EntityTagHeaderValue> tags)
+    {
+        if (IsWildcard(tags))
+        {
+            return Condition.AnyValue;
+        }
+
+        var strongTags = ParseRecordTags(tags, includesWeak: false);
+        return Condition.None with { IfMatchTags = strongTags.IsEmpty ? [UnmatchableTag] : strongTags };
+    }
 
     private static Condition ToIfNoneMatchCondition(IList<EntityTagHeaderValue> tags) =>
-        IsWildcard(tags) ? Condition.NoValue : Condition.None with { IfNoneMatchTags = [.. ParseRecordTags(tags)] };
+        IsWildcard(tags) ? Condition.NoValue : Condition.None with { IfNoneMatchTags = ParseRecordTags(tags, includesWeak: true) };
 
     private static bool TryReadTags(StringValues header, out IList<EntityTagHeaderValue> tags)
     {
-        tags = [];
+        tags = Array.Empty<EntityTagHeaderValue>();
         return header.Count == 0
             || (EntityTagHeaderValue.TryParseStrictList(header!, out tags!)
                 && (tags.Count == 1 || !tags.Contains(EntityTagHeaderValue.Any)));
@@ -86,14 +94,17 @@ internal readonly record struct Preconditions(Condition? Match, Condition? NoneM
     /// Converts HTTP ETags to the engine's <see cref="RecordTag"/> values. An ETag that is not in this store's format cannot match any key,
     /// and is dropped.
     /// </summary>
-    private static IEnumerable<RecordTag> ParseRecordTags(IEnumerable<EntityTagHeaderValue> tags)
+    private static ImmutableArray<RecordTag> ParseRecordTags(IList<EntityTagHeaderValue> tags, bool includesWeak)
     {
+        var records = ImmutableArray.CreateBuilder<RecordTag>(tags.Count);
         foreach (var tag in tags)
         {
-            if (RecordTag.TryParse(tag.Tag.AsSpan().Trim('"'), out var record))
+            if ((includesWeak || !tag.IsWeak) && RecordTag.TryParse(tag.Tag.AsSpan().Trim('"'), out var record))
             {
-                yield return record;
+                records.Add(record);
             }
         }
+
+        return records.DrainToImmutable();
     }
 }
