@@ -59,14 +59,15 @@ internal sealed class CausalContextCodec(NodeOptions options, NodeTokens tokens,
         var cached = _signers;
         if (cached?.ClusterId != clusterId || !ReferenceEquals(cached.Tokens, accepted))
         {
-            var signers = accepted.DefaultIfEmpty()
-                .Select(token => new Signer(token, new(options.ClusterName, clusterId, token?.Secret ?? "")));
-            cached = new(clusterId, accepted, [.. signers]);
+            cached = new(clusterId, accepted, CreateSigners(clusterId, accepted));
             _signers = cached;
         }
 
         return cached.All;
     }
+
+    private Signer[] CreateSigners(string clusterId, IReadOnlyList<AcceptedToken<object>> accepted) =>
+        [.. accepted.DefaultIfEmpty().Select(token => new Signer(token, new(options.ClusterName, clusterId, token?.Secret ?? "")))];
 
     private readonly record struct Signer(AcceptedToken<object>? Token, ContextTokens Codec);
 

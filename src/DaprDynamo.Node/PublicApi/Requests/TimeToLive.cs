@@ -106,8 +106,7 @@ internal sealed class TimeToLive(RunningNode running, NodeOptions options)
             return (OperationResult.ClusterTimeUnknown(found.Coordinator), null);
         }
 
-        var seconds = found.Versions.Values.Max(value =>
-            pointer.FindNumberIn(value.Span) is { } number and > 0 and <= KeyApi.MaxTimeToLiveSeconds ? (long)Math.Ceiling(number) : 0);
+        var seconds = LongestTimeToLiveSecondsIn(found.Versions, pointer);
         var expiryMs = RoundedExpiry(nowMs, seconds);
         var isUnchanged = seconds == 0 || ReferenceEquals(found.Versions.ExtendExpiry(expiryMs), found.Versions);
         return (found, isUnchanged ? null : read with { ExtendExpiryToMs = expiryMs });
@@ -141,4 +140,8 @@ internal sealed class TimeToLive(RunningNode running, NodeOptions options)
     private static Problem ExpiryOutOfRange(long expiryMs, long nowMs) => Problem.BadRequest(
         $"The time in 'ttl' is {(expiryMs < nowMs ? "in the past" : "more than ten years ahead")}. "
         + $"The cluster time is {DateTimeOffset.FromUnixTimeMilliseconds(nowMs):s}Z.");
+
+    /// <returns>Zero if no value has a valid number of seconds at the pointer.</returns>
+    private static long LongestTimeToLiveSecondsIn(DottedVersionVectorSet record, JsonPointer pointer) => record.Values.Max(value =>
+        pointer.FindNumberIn(value.Span) is { } number and > 0 and <= KeyApi.MaxTimeToLiveSeconds ? (long)Math.Ceiling(number) : 0);
 }

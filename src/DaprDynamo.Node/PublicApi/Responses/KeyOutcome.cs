@@ -5,7 +5,7 @@ using DaprDynamo.Node.PublicApi.Problems;
 namespace DaprDynamo.Node.PublicApi.Responses;
 
 /// <summary>An operation's result in HTTP terms. It is written either as a single response or as one result of a batch.</summary>
-internal sealed record KeyOutcome(int Status)
+internal readonly record struct KeyOutcome(int Status)
 {
     /// <summary>The ETag of the key's values; null if the key has no value, or has values that the client has not seen.</summary>
     internal RecordTag? Tag { get; init; }
