@@ -48,6 +48,9 @@ internal sealed class ClusterGuard(string probePath, TimeProvider time)
         Foreign,
     }
 
+    /// <summary>Is called before a request fails with <see cref="WrongClusterException"/>; null for no call.</summary>
+    internal Action<NodeAddress>? OnOtherCluster { get; init; }
+
     /// <summary>
     /// Adds the header that names the cluster to which the node must belong. Does nothing if <see cref="NodeAddress.ClusterId"/> is null,
     /// as it is for an address that the user configured.
@@ -124,7 +127,7 @@ internal sealed class ClusterGuard(string probePath, TimeProvider time)
             RecordClusterIdEcho(node, response);
             if (IsWrongClusterRejection(response))
             {
-                throw new WrongClusterException(node);
+                throw ReportOtherCluster(node);
             }
 
             if (!EchoesClusterId(response) && response.StatusCode < HttpStatusCode.InternalServerError)
@@ -171,8 +174,14 @@ internal sealed class ClusterGuard(string probePath, TimeProvider time)
         var result = await probe.Completion.WaitAsync(cancellationToken).ConfigureAwait(false);
         if (result == ProbeResult.Foreign)
         {
-            throw new WrongClusterException(node);
+            throw ReportOtherCluster(node);
         }
+    }
+
+    private WrongClusterException ReportOtherCluster(NodeAddress node)
+    {
+        OnOtherCluster?.Invoke(node);
+        return new(node);
     }
 
     private bool CanReuseProbe(Probe probe) => !probe.Completion.IsCompleted

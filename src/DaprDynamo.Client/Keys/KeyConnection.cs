@@ -19,6 +19,8 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
     // not running fails well before its timeout.
     private const int MaxRoundsIfNoNodeReachable = 5;
 
+    private readonly ClusterGuard.Sender _sendBuffered = http.SendAsync;
+
     private RequestCoalescer? _coalescer;
     private LimitedWriteSender? _limitedWrites;
 
@@ -303,7 +305,7 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
         var sentAt = time.GetTimestamp();
         try
         {
-            return await cluster.SendAsync(node, message, http.SendAsync, cancellationToken).ConfigureAwait(false);
+            return await cluster.SendAsync(node, message, _sendBuffered, cancellationToken).ConfigureAwait(false);
         }
         catch (OperationCanceledException timeout) when (
             !cancellationToken.IsCancellationRequested && http.Timeout > TimeSpan.Zero && time.GetElapsedTime(sentAt) >= http.Timeout * 0.9)

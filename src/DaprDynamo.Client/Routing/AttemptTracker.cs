@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using DaprDynamo.Client.Http;
 
 namespace DaprDynamo.Client.Routing;
@@ -73,14 +74,18 @@ internal sealed class AttemptTracker(FailoverRequest request, int maxAttempts, T
         }
     }
 
-    /// <summary>Waits for any attempt in flight.</summary>
-    /// <returns>An attempt that has completed; null if none did within <paramref name="timeout"/>.</returns>
-    internal async Task<Attempt?> WaitForAnyAttemptAsync(TimeSpan timeout)
+    /// <summary>Waits for any attempt in flight. The task fails if none completes within <paramref name="timeout"/>.</summary>
+    internal Task WaitForAnyAttemptAsync(TimeSpan timeout)
     {
-        Task any = Task.WhenAny(_inFlight.Select(static attempt => attempt.Completion));
-        await any.WaitAsync(timeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return _inFlight.Find(static attempt => attempt.Completion.IsCompleted);
+        Task any = _inFlight is [var only] ? only.Completion : Task.WhenAny(_inFlight.Select(static attempt => attempt.Completion));
+        return any.WaitAsync(timeout, time);
     }
+
+    /// <returns>The oldest attempt that has completed, but is not recorded yet; null if there is none.</returns>
+    internal Attempt? FindCompleted() => _inFlight.Find(static attempt => attempt.Completion.IsCompleted);
+
+    /// <summary>Returns the attempts in flight that were started before this one, oldest first.</summary>
+    internal Attempt[] ListOlderThan(Attempt attempt) => CollectionsMarshal.AsSpan(_inFlight)[.._inFlight.IndexOf(attempt)].ToArray();
 
     /// <summary>
     /// Records and returns the result of a completed attempt. This object keeps ownership of the response, so the caller must not dispose

@@ -38,7 +38,7 @@ internal sealed class ClusterRouter : INodeObserver
         Failover = new Failover(TimeSpan.FromMilliseconds(options.TimeoutMs * PerNodeTimeoutFraction), time, this);
         StreamRouting = new StreamRouting(time);
         _nodeHealth = new NodeHealthTracker(options.ConfiguredNodes, time);
-        _guard = new ClusterGuard(KeyApi.NodesPath, time);
+        _guard = new ClusterGuard(KeyApi.NodesPath, time) { OnOtherCluster = ExcludeNodeOfOtherCluster };
         _discovery = new NodeDiscovery(_nodeHealth, http, options, _guard, Log, time, () => OnMapChanged?.Invoke());
     }
 
@@ -94,18 +94,13 @@ internal sealed class ClusterRouter : INodeObserver
 
     /// <summary>Sends a request to one node, and stops routing to that node if it belongs to another cluster.</summary>
     /// <exception cref="WrongClusterException">The node belongs to another cluster.</exception>
-    internal async Task<HttpResponseMessage> SendAsync(
-        NodeAddress node, HttpRequestMessage request, ClusterGuard.Sender send, CancellationToken cancellationToken)
+    internal Task<HttpResponseMessage> SendAsync(
+        NodeAddress node, HttpRequestMessage request, ClusterGuard.Sender send, CancellationToken cancellationToken) =>
+        _guard.SendAsync(node, request, send, cancellationToken);
+
+    private void ExcludeNodeOfOtherCluster(NodeAddress node)
     {
-        try
-        {
-            return await _guard.SendAsync(node, request, send, cancellationToken).ConfigureAwait(false);
-        }
-        catch (WrongClusterException)
-        {
-            _nodeHealth.MarkAsInOtherCluster(node);
-            Log.WarnNodeOfOtherCluster(node);
-            throw;
-        }
+        _nodeHealth.MarkAsInOtherCluster(node);
+        Log.WarnNodeOfOtherCluster(node);
     }
 }

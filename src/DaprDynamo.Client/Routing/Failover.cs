@@ -55,7 +55,8 @@ internal sealed class Failover(TimeSpan nodeTimeout, TimeProvider time, INodeObs
         var delay = DelayBeforeNextAttempt(request, attempts.StartedCount);
         while (attempts.InFlight.Count > 0)
         {
-            var completed = await attempts.WaitForAnyAttemptAsync(delay).ConfigureAwait(false);
+            await attempts.WaitForAnyAttemptAsync(delay).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var completed = attempts.FindCompleted();
             if (cancellationToken.IsCancellationRequested)
             {
                 // Report the nodes that have not responded yet as slow, even though the caller has cancelled. Otherwise, callers with short
@@ -77,7 +78,7 @@ internal sealed class Failover(TimeSpan nodeTimeout, TimeProvider time, INodeObs
             }
             else
             {
-                var overtaken = attempts.InFlight.TakeWhile(attempt => attempt != completed).ToList();
+                var overtaken = attempts.ListOlderThan(completed);
                 var result = await attempts.RecordResultAsync(completed).ConfigureAwait(false);
                 ReportAttemptResult(request, completed, result);
                 var timeLeft = overtaken is [var first, ..] ? fullDelay - time.GetElapsedTime(first.StartedAt) : TimeSpan.Zero;
