@@ -40,6 +40,11 @@ internal static class NodeRequests
     /// <summary>Appends a path and query to a base address, and keeps the base address's own path, which a proxy may need.</summary>
     /// <param name="address">The address of a node or the portal.</param>
     /// <param name="pathAndQuery">The path and query, starting with a slash.</param>
-    internal static Uri AppendPath(this Uri address, string pathAndQuery) =>
-        new(address.GetLeftPart(UriPartial.Path).TrimEnd('/') + pathAndQuery);
+    internal static Uri AppendPath(this Uri address, string pathAndQuery)
+    {
+        // Uri caches AbsoluteUri, but not the result of GetLeftPart.
+        var text = address.AbsoluteUri.AsSpan();
+        var pathEnd = text.IndexOfAny('?', '#');
+        return new(string.Concat((pathEnd < 0 ? text : text[..pathEnd]).TrimEnd('/'), pathAndQuery));
+    }
 }

@@ -1,4 +1,6 @@
+using System.Buffers;
 using System.Buffers.Text;
+using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
 using DaprDynamo.Contracts.PublicApi;
@@ -8,6 +10,11 @@ namespace DaprDynamo.Client.Keys;
 /// <summary>Validates keys, and builds their URLs.</summary>
 internal static class KeyAddress
 {
+    private const int TypicalAddressLength = 256;
+
+    private static readonly SearchValues<char> UnreservedCharacters =
+        SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_~.");
+
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <summary>Returns the path and query of a key, relative to the base address.</summary>
@@ -16,19 +23,24 @@ internal static class KeyAddress
     internal static string Of(string key, params ReadOnlySpan<(string Name, string? Value)> parameters)
     {
         var isPlain = IsSafeInUrlPath(key);
-        var address = new StringBuilder(KeyApi.PathPrefix).Append(isPlain ? key : Base64Url.EncodeToString(StrictUtf8.GetBytes(key)));
-        var encoding = (KeyApi.EncodingParameter, isPlain ? null : KeyApi.Base64UrlEncoding);
-        var separator = '?';
-        foreach (var (name, value) in (ReadOnlySpan<(string, string?)>)[encoding, .. parameters])
+        var address = new DefaultInterpolatedStringHandler(0, 0, CultureInfo.InvariantCulture, stackalloc char[TypicalAddressLength]);
+        address.AppendLiteral(KeyApi.PathPrefix);
+        address.AppendLiteral(isPlain ? key : Base64Url.EncodeToString(StrictUtf8.GetBytes(key)));
+        address.AppendLiteral(isPlain ? "" : $"?{KeyApi.EncodingParameter}={KeyApi.Base64UrlEncoding}");
+        var separator = isPlain ? "?" : "&";
+        foreach (var (name, value) in parameters)
         {
             if (value is not null)
             {
-                address.Append(separator).Append(name).Append('=').Append(Uri.EscapeDataString(value));
-                separator = '&';
+                address.AppendLiteral(separator);
+                address.AppendLiteral(name);
+                address.AppendLiteral("=");
+                address.AppendLiteral(Uri.EscapeDataString(value));
+                separator = "&";
             }
         }
 
-        return address.ToString();
+        return address.ToStringAndClear();
     }
 
     /// <summary>Throws if the store would reject a key.</summary>
@@ -66,5 +78,5 @@ internal static class KeyAddress
     /// sent in base64url.
     /// </summary>
     private static bool IsSafeInUrlPath(string key) =>
-        key.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '~' or '.') && !key.All(letter => letter == '.');
+        !key.AsSpan().ContainsAnyExcept(UnreservedCharacters) && key.AsSpan().ContainsAnyExcept('.');
 }

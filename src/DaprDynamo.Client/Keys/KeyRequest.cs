@@ -128,7 +128,7 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
         new(HttpMethod.Delete, key, quorum) { IfMatch = tag };
 
     internal static KeyRequest Overwrite(string key, RawJson value, int? quorum, ValueExpiry expiry) =>
-        Put(key, value, clock: null, quorum, expiry) with { IsOverwrite = true };
+        new(HttpMethod.Put, key, quorum) { Value = value, IsOverwrite = true, TimeToLive = expiry.TtlParameter };
 
     /// <summary>
     /// Returns a copy of this read with <c>If-Match: *</c>, to detect nodes of release 0.1.0. Those nodes would silently serve a strong

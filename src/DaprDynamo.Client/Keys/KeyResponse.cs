@@ -73,15 +73,16 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
     /// </summary>
     private bool IsRejectionAfterUnknownOutcome => followsUnknownAttempt && Verdict.IsRejection;
 
-    private string? Coordinator => response.Headers.TryGetValues(KeyApi.CoordinatorHeader, out var values) ? values.FirstOrDefault() : null;
+    private string? Coordinator { get; init; }
 
     /// <summary>Parses a response whose body is already buffered.</summary>
-    internal static async Task<KeyResponse> ReadAsync(
+    internal static async ValueTask<KeyResponse> ReadAsync(
         HttpResponseMessage response, bool isReadOnly, bool followsUnknownAttempt, CancellationToken cancellationToken)
     {
         var body = await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false);
         var error = response.IsSuccessStatusCode ? null : ErrorBody.Parse(body);
-        return new(response, body, error, isReadOnly, followsUnknownAttempt);
+        var coordinator = response.Headers.TryGetValues(KeyApi.CoordinatorHeader, out var values) ? values.FirstOrDefault() : null;
+        return new(response, body, error, isReadOnly, followsUnknownAttempt) { Coordinator = coordinator };
     }
 
     /// <summary>Deserializes the body of a response with status 200.</summary>
@@ -184,19 +185,16 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
     /// <inheritdoc/>
     public void Dispose() => response.Dispose();
 
-    private static IReadOnlyList<T> Deserialize<T>(IReadOnlyList<RawJson> values, JsonSerializerOptions json) =>
-        [.. values.Select(value => ValueJson.Deserialize<T>(value, json))];
+    private static IReadOnlyList<T> Deserialize<T>(IReadOnlyList<RawJson> values, JsonSerializerOptions json) => values is [var only]
+        ? [ValueJson.Deserialize<T>(only, json)]
+        : [.. values.Select(value => ValueJson.Deserialize<T>(value, json))];
 
-    private KeyResponse ToBatchOperationResult(BatchOperationResponse result, KeyRequest operation)
-    {
-        var equivalent = new HttpResponseMessage((HttpStatusCode)result.Status);
-        if (Coordinator is { } coordinator)
+    private KeyResponse ToBatchOperationResult(BatchOperationResponse result, KeyRequest operation) =>
+        new(new((HttpStatusCode)result.Status), body: [], ErrorBody.Of(result), operation.IsReadOnly, followsUnknownAttempt)
         {
-            equivalent.Headers.Add(KeyApi.CoordinatorHeader, coordinator);
-        }
-
-        return new KeyResponse(equivalent, body: [], ErrorBody.Of(result), operation.IsReadOnly, followsUnknownAttempt) { _state = result };
-    }
+            _state = result,
+            Coordinator = Coordinator,
+        };
 
     private Versioned<T> ToVersioned<T>(IReadOnlyList<T> values, KeyStateResponse? state, string? etag)
     {
