@@ -27,13 +27,14 @@ internal static class IdempotencyKey
     /// <param name="idempotencyKey">A valid idempotency key.</param>
     /// <param name="isShared">Whether the idempotency key covers a whole batch. The ID then depends on the write's content too, so
     /// different content counts as a different write rather than as a reuse of the idempotency key.</param>
-    /// <param name="write">The write, before its TTL is applied.</param>
+    /// <param name="write">The write, of which only the key and the condition are hashed.</param>
+    /// <param name="value">The value; null for a delete.</param>
     /// <param name="timeToLive">The <c>ttl</c> as the client sent it; null for none.</param>
     internal static RequestIdentity ComputeRequestIdentity(
-        string idempotencyKey, bool isShared, string method, WriteKey write, string? timeToLive)
+        string idempotencyKey, bool isShared, string method, WriteKey write, ReadOnlyMemory<byte>? value, string? timeToLive)
     {
         var options = HashInputFor(method, write.Key, write.Expected) + HashInputForTtl(timeToLive);
-        var content = Hash(options, seed: write.Value is { } value ? JsonFingerprint.Of(value.Span) : 0);
+        var content = Hash(options, seed: value is { } json ? JsonFingerprint.Of(json.Span) : 0);
         var ownId = IdOf(idempotencyKey, write.Key);
         var sharedId = Hash(idempotencyKey, seed: content);
         return new(isShared ? sharedId : ownId, FingerprintOf(content)) { AlternateRequestId = isShared ? ownId : sharedId };
@@ -48,8 +49,8 @@ internal static class IdempotencyKey
     {
         // Hash the write as if its only value were an array with one hash for each sibling and its TTL.
         var hashes = siblings.Select(static each => Hash(ExpiryTime.Normalize(each.TimeToLive) ?? "", JsonFingerprint.Of(each.Value.Span)));
-        var summary = write with { Value = Encoding.ASCII.GetBytes($"[{string.Join(',', hashes)}]") };
-        return ComputeRequestIdentity(idempotencyKey, isShared: false, HttpMethods.Put, summary, timeToLive: null);
+        var summary = Encoding.ASCII.GetBytes($"[{string.Join(',', hashes)}]");
+        return ComputeRequestIdentity(idempotencyKey, isShared: false, HttpMethods.Put, write, summary, timeToLive: null);
     }
 
     /// <summary>

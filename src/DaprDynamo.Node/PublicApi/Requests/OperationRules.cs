@@ -96,10 +96,9 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
             return (null, rejection);
         }
 
-        write = write with { Value = value, Seen = write.IsLinearizable ? null : seen };
         if (!write.IsLinearizable)
         {
-            return ApplyTimeToLive(write, options);
+            return ApplyTimeToLive(write with { Value = value, Seen = seen }, options);
         }
 
         if (!IdempotencyKey.IsValid(options.IdempotencyKey))
@@ -107,14 +106,11 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
             return (null, Problem.BadIdempotencyKey);
         }
 
-        if (options.IdempotencyKey is [{ } key])
-        {
-            var ttl = ExpiryTime.Normalize(options.TimeToLive);
-            var identity = IdempotencyKey.ComputeRequestIdentity(key, options.IsIdempotencyKeyBatchWide, method, write, ttl);
-            write = write with { IdempotencyIdentity = identity };
-        }
-
-        return ApplyTimeToLive(write, options);
+        var identity = options.IdempotencyKey is [{ } key]
+            ? IdempotencyKey.ComputeRequestIdentity(
+                key, options.IsIdempotencyKeyBatchWide, method, write, value, ExpiryTime.Normalize(options.TimeToLive))
+            : default;
+        return ApplyTimeToLive(write with { Value = value, IdempotencyIdentity = identity }, options);
     }
 
     /// <summary>Adds several values, their expiries and the idempotency identity to a linearizable PUT.</summary>

@@ -106,5 +106,5 @@ public class IdempotencyKeyTests
 
     private static RequestIdentity Identify(
         string key, bool isShared = false, WriteKey? write = null, string method = "PUT", string? ttl = null) =>
-        IdempotencyKey.ComputeRequestIdentity(key, isShared, method, write ?? Write, ttl);
+        IdempotencyKey.ComputeRequestIdentity(key, isShared, method, write ?? Write, (write ?? Write).Value, ttl);
 }
