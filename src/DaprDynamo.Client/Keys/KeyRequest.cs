@@ -24,6 +24,9 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     /// <summary>The operations of a batch; null for any other request.</summary>
     internal KeyBatchRequest? Batch { get; init; }
 
+    /// <summary><see cref="Batch"/> as JSON; null if each attempt serializes it.</summary>
+    internal byte[]? BatchJson { get; init; }
+
     /// <summary>The values of a write that sets several siblings; null for any other request.</summary>
     internal KeySiblingsRequest? Siblings { get; init; }
 
@@ -216,7 +219,7 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     {
         if (Batch is not null)
         {
-            return JsonContent(JsonSerializer.SerializeToUtf8Bytes(Batch, ApiJson.Context.KeyBatchRequest));
+            return JsonContent(BatchJson ?? JsonSerializer.SerializeToUtf8Bytes(Batch, ApiJson.Context.KeyBatchRequest));
         }
 
         if (Siblings is not null)

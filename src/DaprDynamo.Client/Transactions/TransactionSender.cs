@@ -25,8 +25,8 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
         List<KeyRequest> requests = [.. operations.Select(operation => operation.CreateRequest(json))];
         try
         {
-            var request = Combine(requests, quorum) with { Limit = Limit };
-            ThrowIfTooLarge(request.Batch!);
+            var request = Combine(requests, quorum);
+            ThrowIfTooLarge(request.BatchJson!.Length);
             using var response = await store.SendIdempotentAsync(request, cancellationToken).ConfigureAwait(false);
             if (response.RejectedOperationIndex is >= 0 and var index && index < requests.Count)
             {
@@ -106,22 +106,27 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
         return reads.ToDictionary(static read => read.Key, static read => read.Value.Result, StringComparer.Ordinal);
     }
 
-    private static KeyRequest Combine(List<KeyRequest> requests, int? quorum) => new(HttpMethod.Post, AnchorOf(requests), Quorum: null)
+    private KeyRequest Combine(List<KeyRequest> requests, int? quorum)
     {
-        MultiKeyPathAndQuery =
-            quorum is null ? KeyApi.Path : FormattableString.Invariant($"{KeyApi.Path}?{KeyApi.QuorumParameter}={quorum}"),
-        Batch = new() { Atomic = true, Operations = [.. requests.Select(static request => request.ToBatchOperation())] },
-        IsReadOnlyDespiteMethod = requests.TrueForAll(static request => request.IsReadOnly),
-    };
+        var batch = new KeyBatchRequest { Atomic = true, Operations = requests.ConvertAll(static request => request.ToBatchOperation()) };
+        return new(HttpMethod.Post, AnchorOf(requests), Quorum: null)
+        {
+            MultiKeyPathAndQuery =
+                quorum is null ? KeyApi.Path : FormattableString.Invariant($"{KeyApi.Path}?{KeyApi.QuorumParameter}={quorum}"),
+            Batch = batch,
+            BatchJson = JsonSerializer.SerializeToUtf8Bytes(batch, ApiJson.Context.KeyBatchRequest),
+            IsReadOnlyDespiteMethod = requests.TrueForAll(static request => request.IsReadOnly),
+            Limit = Limit,
+        };
+    }
 
     /// <summary>Returns the key that will store the outcome. A request to its first replica saves three forwarded steps.</summary>
     private static string AnchorOf(List<KeyRequest> requests) =>
         (requests.Find(static request => request.IfMatch is not null || request.IfNoneMatch is not null) ?? requests[0]).Key;
 
     /// <summary>A node closes the connection during an oversized upload, which would leave the outcome unknown.</summary>
-    private static void ThrowIfTooLarge(KeyBatchRequest body)
+    private static void ThrowIfTooLarge(int sizeBytes)
     {
-        var sizeBytes = JsonSerializer.SerializeToUtf8Bytes(body, ApiJson.Context.KeyBatchRequest).Length;
         if (sizeBytes > KeyApi.MaxBatchSizeBytes)
         {
             throw new DaprDynamoRequestException(
