@@ -79,8 +79,9 @@ internal sealed class AdaptiveTraceSampler(TimeProvider time, int targetPerSecon
     /// <summary>Hashes a trace ID. The result is the same on every node, and is uniform even if a client's IDs are sequential.</summary>
     private static ulong HashOf(ActivityTraceId traceId)
     {
+        // ActivityTraceId.CopyTo returns the same bytes, but decodes its text one digit at a time.
         Span<byte> bytes = stackalloc byte[16];
-        traceId.CopyTo(bytes);
+        Convert.FromHexString(traceId.ToHexString(), bytes, out _, out _);
         var hash = BitConverter.ToUInt64(bytes) ^ BitOperations.RotateLeft(BitConverter.ToUInt64(bytes[8..]), 32);
 
         // The SplitMix64 finalizer: every input bit affects every output bit.
