@@ -14,7 +14,8 @@ internal sealed class HealthMonitoring
     {
         var catchUp = new CatchUpTracker(node, local.Ledger, peers.Statuses, maintenance.ExchangeScheduler);
         Readiness = new ReadinessMonitor(
-            node, gossip, local.Ledger, local.Hints, peers.Detector, peers.Statuses, ring.OwnershipTransfer, ring.Coordinator, catchUp);
+            node, gossip, local.Ledger, local.Hints, peers.Detector, peers.Statuses, peers.Links, ring.OwnershipTransfer, ring.Coordinator,
+            catchUp);
         StopCheck = new StopCheck(node, gossip, ring.Coordinator, local.Hints, local.Losses, peers.Client, maintenance.ExchangeScheduler);
         Loops = [backupCheck.RunAfterCheck(Readiness.RunAsync), new DiskMonitor(node, store, peers.Statuses).RunAsync];
     }

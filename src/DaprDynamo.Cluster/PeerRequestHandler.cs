@@ -32,25 +32,69 @@ internal sealed class PeerRequestHandler(
     ReadinessMonitor readiness) : IPeerRequestHandler
 {
     /// <inheritdoc/>
-    public Task<PeerResponse> HandleAsync(PeerRequest request, Deadline deadline, CancellationToken cancellationToken) =>
-        request is RequestBundle bundle
-            ? bundles.RespondAsync(bundle, deadline, (one, bundler) => HandleAsync(one, bundler, deadline, cancellationToken))
-            : HandleAsync(request, bundler: null, deadline, cancellationToken);
+    public Task<PeerResponse> HandleAsync(PeerRequest request, Deadline deadline, CancellationToken cancellationToken) => request switch
+    {
+        RequestBundle bundle when IsOneUnit(bundle) => gate.Check(bundle.Requests[0] with { SenderId = bundle.SenderId }) is { } rejection
+            ? Task.FromResult<PeerResponse>(rejection)
+            : gate.AcknowledgeUnlessFencedAsync(bundle.Requests[0], acceptor.HandleAsync(bundle)),
+        RequestBundle bundle => RespondSeparatelyAsync(bundle, deadline, cancellationToken),
+        _ => HandleAsync(request, bundler: null, deadline, cancellationToken),
+    };
+
+    /// <summary>Returns whether all requests are for the acceptor, have the same ring epoch, and need no memory reservation.</summary>
+    private bool IsOneUnit(RequestBundle bundle)
+    {
+        foreach (var request in bundle.Requests)
+        {
+            if (request is not IAcceptorRequest || request.RingEpoch != bundle.Requests[0].RingEpoch || NeedsReservation(request))
+            {
+                return false;
+            }
+        }
+
+        return !bundle.Requests.IsEmpty;
+    }
+
+    /// <summary>A forwarded operation reserves its own memory, once it knows the size of the record.</summary>
+    private bool NeedsReservation(PeerRequest request) => request switch
+    {
+        CoordinateOperation => false,
+        ReadReplica or PrepareRequest => request.EffectiveMaxRecordSizeBytes > memory.SmallSizeBytes,
+        _ => request.MaxRecordSizeBytes > memory.SmallSizeBytes,
+    };
+
+    private Task<PeerResponse> RespondSeparatelyAsync(RequestBundle bundle, Deadline deadline, CancellationToken cancellationToken) =>
+        bundles.RespondAsync(bundle, deadline, (one, bundler) => HandleAsync(one, bundler, deadline, cancellationToken));
 
     private Task<PeerResponse> HandleAsync(
+        PeerRequest request, RequestBundler? bundler, Deadline deadline, CancellationToken cancellationToken) => NeedsReservation(request)
+        ? ReserveAndExecuteAsync(request, deadline, cancellationToken)
+        : ExecuteAsync(request, bundler, deadline, cancellationToken);
+
+    private async Task<PeerResponse> ReserveAndExecuteAsync(PeerRequest request, Deadline deadline, CancellationToken cancellationToken)
+    {
+        var sizeBytes = request.MaxRecordSizeBytes;
+        if (request is ReadReplica or PrepareRequest)
+        {
+            // The sender states only a limit, so first try without a reservation. That reveals the size of a large record.
+            var small = request with { MaxRecordSizeBytes = memory.SmallSizeBytes };
+            var response = await ExecuteAsync(small, bundler: null, deadline, cancellationToken);
+            if (response is not RecordTooLarge large || large.SizeBytes > request.EffectiveMaxRecordSizeBytes)
+            {
+                return response;
+            }
+
+            sizeBytes = large.SizeBytes;
+        }
+
+        using var lease = memory.PeerRequests.CreateLease();
+        var isReserved = await lease.GrowToAsync(sizeBytes, deadline);
+        return isReserved ? await ExecuteAsync(request, bundler: null, deadline, cancellationToken) : RecordMemory.ExhaustedFailure;
+    }
+
+    private Task<PeerResponse> ExecuteAsync(
         PeerRequest request, RequestBundler? bundler, Deadline deadline, CancellationToken cancellationToken)
     {
-        if (request is PrepareRequest { MaxRecordSizeBytes: > 0 } limited)
-        {
-            return MeasureAndHandleAsync(limited, bundler, deadline, cancellationToken);
-        }
-
-        // Reads and forwarded operations reserve memory themselves, once they know the size of the record.
-        if (request.MaxRecordSizeBytes > memory.SmallSizeBytes && request is not (ReadReplica or CoordinateOperation))
-        {
-            return ReserveAndHandleAsync(request, request.MaxRecordSizeBytes, bundler, deadline, cancellationToken);
-        }
-
         if (gate.Check(request) is { } rejection)
         {
             return Task.FromResult<PeerResponse>(rejection);
@@ -59,36 +103,11 @@ internal sealed class PeerRequestHandler(
         // The most frequent requests bypass the state machine of DispatchAsync. Their handlers report store failures themselves.
         return request switch
         {
-            ReadReplica read => local.HandleReadAsync(read, deadline, cancellationToken),
+            ReadReplica read => local.HandleReadAsync(read, cancellationToken),
             MergeReplica merge => gate.AcknowledgeUnlessFencedAsync(merge, local.HandleMergeAsync(merge)),
-            IAcceptorRequest paxos => gate.AcknowledgeUnlessFencedAsync(request, acceptor.HandleAsync(paxos)),
+            IAcceptorRequest => gate.AcknowledgeUnlessFencedAsync(request, acceptor.HandleAsync(request)),
             _ => DispatchAsync(request, bundler, deadline, cancellationToken),
         };
-    }
-
-    // A proposer that has missed writes does not know how large the record is that the response would contain.
-    private async Task<PeerResponse> MeasureAndHandleAsync(
-        PrepareRequest request, RequestBundler? bundler, Deadline deadline, CancellationToken cancellationToken)
-    {
-        var sizeBytes = await local.ReadSizeAsync(request.Key, isForPaxos: true);
-        if (sizeBytes > request.MaxRecordSizeBytes)
-        {
-            return new RecordTooLarge(sizeBytes);
-        }
-
-        return sizeBytes > memory.SmallSizeBytes
-            ? await ReserveAndHandleAsync(request, sizeBytes, bundler, deadline, cancellationToken)
-            : gate.Check(request) ?? await gate.AcknowledgeUnlessFencedAsync(request, acceptor.HandleAsync(request));
-    }
-
-    private async Task<PeerResponse> ReserveAndHandleAsync(
-        PeerRequest request, int sizeBytes, RequestBundler? bundler, Deadline deadline, CancellationToken cancellationToken)
-    {
-        using var lease = memory.PeerRequests.CreateLease();
-        var isReserved = await lease.GrowToAsync(sizeBytes, deadline);
-        return isReserved
-            ? await HandleAsync(request with { MaxRecordSizeBytes = 0 }, bundler, deadline, cancellationToken)
-            : RecordMemory.ExhaustedFailure;
     }
 
     private async Task<PeerResponse> DispatchAsync(

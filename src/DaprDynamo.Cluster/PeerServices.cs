@@ -11,7 +11,8 @@ namespace DaprDynamo.Cluster;
 /// <param name="Detector">Tracks which peers respond, and how fast.</param>
 /// <param name="Statuses">The peers' latest heartbeat responses.</param>
 /// <param name="RoundTrips">The round-trip times of recent heartbeats.</param>
-internal sealed record PeerServices(ReplicaClient Client, FailureDetector Detector, PeerStatusTable Statuses, RoundTripTable RoundTrips)
+internal sealed record PeerServices(
+    ReplicaClient Client, FailureDetector Detector, PeerStatusTable Statuses, RoundTripTable RoundTrips, BrokenLinkDetector Links)
 {
     internal static PeerServices Create(NodeContext node, LocalReplica local, IReplicaTransport transport)
     {
@@ -22,6 +23,6 @@ internal sealed record PeerServices(ReplicaClient Client, FailureDetector Detect
             TimeSpan.FromMilliseconds(node.Options.MaxHedgeDelayMs));
         var statuses = new PeerStatusTable(node.Time);
         var client = new ReplicaClient(node, local, transport, detector, statuses);
-        return new PeerServices(client, detector, statuses, new RoundTripTable(node.Time));
+        return new PeerServices(client, detector, statuses, new RoundTripTable(node.Time), new(node, detector, statuses));
     }
 }

@@ -28,7 +28,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     private readonly ChangeLogStore _changeLog;
     private readonly PeerRequestHandler _peerRequestHandler;
     private readonly BackgroundWork _background;
-    private readonly StepScheduler _stepScheduler;
+    private readonly Proposer _proposer;
     private readonly BackgroundLoops _loops;
 
     private StorageNode(NodeContext node, LocalState local, ActorEpochAllocator epochs, ChangeLogStore changeLog, NodePorts ports)
@@ -71,14 +71,13 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var writes = new WriteCoordinator(
             node, replicas, peers.Detector, local.Records, local.Hints, epochs, maintenance.CorruptRecordRepair, _background);
         var acceptor = new Acceptor(node, local.Ledger, local.Records, local.Registers, local.Pending, local.Fences);
-        var acceptors = new AcceptorClient(node, acceptor, replicas, peers.Detector);
-        var phases = new PaxosPhases(node, local.Registers, acceptors);
+        var acceptors = new AcceptorClient(node, acceptor, replicas);
         var forProposals = new Random(random.Next());
-        var proposer = new Proposer(
-            node, ringEpochs, localReplica, local.Records, phases, epochs, _background, forProposals,
-            (queue, batch) => _stepScheduler!.RunAsync(queue, batch));
-        var operations = new KeyOperationCoordinator(node, reads, writes, proposer, new VoteReader(node, acceptors));
-        var selector = new CoordinatorSelector(node, peers.Detector, peers.Statuses);
+        var loader = new LocalCopyLoader(node, local.Records, local.Registers, epochs, acceptor);
+        _proposer = new Proposer(
+            new(node, ringEpochs, acceptors, replicas, peers.Detector, loader, new(node.Clock.ProcessRunId), new(node.Time)), forProposals);
+        var operations = new KeyOperationCoordinator(node, reads, writes, _proposer, new VoteReader(node, acceptors, peers.Detector));
+        var selector = new CoordinatorSelector(node, peers.Detector, peers.Statuses, peers.Links);
         var localCoordinator = new LocalCoordinator(node, operations, localReplica, memory);
         var coordinators = new CoordinatorClient(node, replicas, memory);
         var writeRouter = new QuorumWriteRouter(node, selector, localCoordinator, coordinators);
@@ -87,8 +86,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
             node, ringEpochs, _gossip, selector, localCoordinator, writeRouter, proposerRouter, ports.Observer);
         var batches = new BatchExecutor(node, router, replicas);
         var steps = new StepClient(node, router, batches);
-        var resolver = new BlockerResolver(node, proposer, steps, _background);
-        _stepScheduler = new StepScheduler(node, proposer, resolver, new(phases, epochs, new(node, _background), forProposals));
+        var resolver = new BlockerResolver(node, _proposer, steps, _background);
         var transactions = new TransactionCoordinator(node, router, steps, peers.Detector, _background, forProposals, ports.Observer);
         var lister = new KeyLister(local.Records, local.Pending, local.Ledger, node.Space, node.Time, node.Options.Capacity);
         var scan = new ClusterScan(node, ringEpochs, new KeyCoverage(node, replicas, peers.Detector, lister), router.ExecuteAsync);
@@ -103,12 +101,12 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         _peerRequestHandler = new PeerRequestHandler(
             gate, router, new BundleResponder(node, replicas, memory), localReplica, memory, acceptor,
             lister, hintCounter, Watches.ChangeLogServer, _gossip, sync, watermarks, ring, maintenance, _health.Readiness);
-        var recovery = new ProposalRecovery(node, local.Registers, local.Pending, proposer, peers.Detector, steps);
+        var recovery = new ProposalRecovery(node, local.Registers, local.Pending, _proposer, peers.Detector, steps);
         var heartbeats = new HeartbeatSender(node, replicas, peers.Detector, peers.RoundTrips, forHeartbeats);
         _loops = new BackgroundLoops(node.Time, node.Logger, [
             _gossip.RunAsync, heartbeats.RunAsync, .. ring.Loops, .. maintenance.Loops, backupCheck.RunAfterCheck(recovery.RunAsync),
             .. Watches.Loops, backupCheck.RunAfterCheck(_gossip.SeedSync.RunAsync), .. _health.Loops, local.Registers.Retention.RunAsync,
-            _gossip.RemovedMembers.RunAsync,
+            _gossip.RemovedMembers.RunAsync, resolver.RunAsync,
         ]);
     }
 
@@ -238,7 +236,11 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
 
     /// <summary>
     /// Completes when all background work that continues after a request's response, such as read repair and waiting for late
-    /// acknowledgements, has finished.
+    /// acknowledgements, has finished. Commits that wait for another message are sent at once.
     /// </summary>
-    public Task WhenIdleAsync() => _background.WhenIdleAsync();
+    public async Task WhenIdleAsync()
+    {
+        await _background.WhenIdleAsync();
+        await _proposer.WhenIdleAsync();
+    }
 }

@@ -126,25 +126,27 @@ internal sealed class RecordSession(
     {
         var before = new StoredKey(FindRecord(key), FindRegister(key));
         var after = change(before);
-        var storedNewValues = _storesNewValues;
-        if (!ReferenceEquals(before.Record, after.Record))
-        {
-            PutRecord(key, before.Record, after.Record);
-        }
-
-        if (!ReferenceEquals(before.Register, after.Register))
-        {
-            Put(key, CachedKeyState.Of(after.Register), _uncommittedCounts);
-        }
-
-        if (before.Register?.MayHaveProposal == true && SizeBytesOf(after) <= SizeBytesOf(before) + RowOverheadSizeBytes)
-        {
-            // The change only moves or repeats an accepted proposal, which readers of the key may be waiting for.
-            _storesNewValues = storedNewValues;
-        }
-
-        AddReceipts(after.NewReceipts ?? []);
+        PutKey(key, before, after);
         return after;
+    }
+
+    /// <summary>Applies changes in order. One that fails has changed nothing, and does not affect the others.</summary>
+    public void UpdateAll(IReadOnlyList<IKeyChange> changes)
+    {
+        for (var i = 0; i < changes.Count; i++)
+        {
+            var change = changes[i];
+            try
+            {
+                var before = new StoredKey(FindRecord(change.Key), FindRegister(change.Key));
+                PutKey(change.Key, before, change.Apply(before));
+                change.Failure = null;
+            }
+            catch (Exception error) when (TranslateError(error) is StoreException failure)
+            {
+                change.Failure = failure;
+            }
+        }
     }
 
     public void AddReceipts(IReadOnlyList<StoredReceipt> receipts)
@@ -234,6 +236,28 @@ internal sealed class RecordSession(
         {
             totals.Apply(key, before, after);
         }
+    }
+
+    private void PutKey(Key key, StoredKey before, StoredKey after)
+    {
+        var storedNewValues = _storesNewValues;
+        if (!ReferenceEquals(before.Record, after.Record))
+        {
+            PutRecord(key, before.Record, after.Record);
+        }
+
+        if (!ReferenceEquals(before.Register, after.Register))
+        {
+            Put(key, CachedKeyState.Of(after.Register), _uncommittedCounts);
+        }
+
+        if (before.Register?.MayHaveProposal == true && SizeBytesOf(after) <= SizeBytesOf(before) + RowOverheadSizeBytes)
+        {
+            // The change only moves or repeats an accepted proposal, which readers of the key may be waiting for.
+            _storesNewValues = storedNewValues;
+        }
+
+        AddReceipts(after.NewReceipts ?? []);
     }
 
     private void PutRecord(Key key, StoredRecord? before, StoredRecord? after)

@@ -143,6 +143,28 @@ public sealed class SqliteRecordStore : IRecordStore
     }
 
     /// <inheritdoc/>
+    public async ValueTask ChangeRegistersAsync(IReadOnlyList<IKeyChange> changes)
+    {
+        ArgumentNullException.ThrowIfNull(changes);
+        try
+        {
+            await _components.RecordWriter.WriteAsync(session => session.UpdateAll(changes), CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (StoreFullException) when (changes.Count > 1)
+        {
+            // A delete or a commit must not fail together with a value that does not fit.
+            await IRecordStore.ChangeSeparatelyAsync(this, changes).ConfigureAwait(false);
+        }
+        catch (StoreException failure)
+        {
+            foreach (var change in changes)
+            {
+                change.Failure ??= failure;
+            }
+        }
+    }
+
+    /// <inheritdoc/>
     public ValueTask<StoredRegister?> ReadRegisterAsync(Key key, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(key);

@@ -31,6 +31,11 @@ public sealed record StorageNodeOptions
     /// <summary>The limits of linearizable operations.</summary>
     public PaxosLimits Paxos { get; init; } = new();
 
+    /// <summary>
+    /// How many drivers share a proposer's keys. Each uses at most one core, and bundles only its own keys' requests, so few are best.
+    /// </summary>
+    public int ProposerDriverCount { get; init; } = 1;
+
     /// <summary>The capacities and retention times of watches.</summary>
     public WatchLimits Watches { get; init; } = new();
 

@@ -209,4 +209,7 @@ public enum TransactionPhase
 
     /// <summary>Unlocks the keys without changing them.</summary>
     Abort,
+
+    /// <summary>Reads the keys without locking them.</summary>
+    Read,
 }

@@ -159,10 +159,10 @@ internal sealed class RestoredDataPurger(
         {
             await records.RemoveAsync(key, stored => reference.Purge(stored) is null);
             await records.UpdateRecordAsync(key, stored => reference.Purge(stored) ?? stored, MergeCause.Transfer);
-            await registers.ChangeAsync(key, (register, _) =>
+            await registers.ChangeAsync(key, register =>
             {
                 var isReaped = register.Accepted is { NewRecord: var proposed } && !reference.Purge(proposed).Equals(proposed);
-                return new RegisterUpdate<bool>(isReaped ? register with { Accepted = null } : register, isReaped);
+                return isReaped ? register with { Accepted = null } : register;
             });
         }
         catch (StoreCorruptException corruption) when (corruption.Key is not null)

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using DaprDynamo.Cluster.Gossip;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
@@ -20,6 +21,7 @@ internal sealed class ReadinessMonitor(
     HintStore hints,
     FailureDetector detector,
     PeerStatusTable statuses,
+    BrokenLinkDetector links,
     OwnershipTransfer transfer,
     RingChangeCoordinator ringChanges,
     CatchUpTracker catchUp)
@@ -38,17 +40,23 @@ internal sealed class ReadinessMonitor(
     internal Task RunAsync(CancellationToken stopping) => catchUp.RunAsync(() => DescribeMembershipProblem() is null, stopping);
 
     /// <summary>Builds the health report that this node includes in its response to a peer's heartbeat.</summary>
-    internal NodeHealth CreateHealthReportFor(string senderId) => new(
-        node.Disk.State,
-        IsReady: NotReadyReason is null,
-        IsCatchingUp: catchUp.WaitReason is not null,
-        ledger.IsRefillingAfterDataLoss,
-        hints.HadHintsAtLastCount(senderId))
+    internal NodeHealth CreateHealthReportFor(string senderId)
     {
-        SuspectIds = [.. node.Members.Current.MemberIds.Where(detector.IsSuspect)],
-        RingChangeWaitReason = ringChanges.WaitReason,
-        IsDiskSlow = node.Disk.IsSlow,
-    };
+        ImmutableArray<string> suspectIds = [.. node.Members.Current.MemberIds.Where(detector.IsSuspect)];
+        var hasBrokenLink = links.Check(suspectIds);
+        return new(
+            node.Disk.State,
+            IsReady: NotReadyReason is null,
+            IsCatchingUp: catchUp.WaitReason is not null,
+            ledger.IsRefillingAfterDataLoss,
+            hints.HadHintsAtLastCount(senderId))
+        {
+            SuspectIds = suspectIds,
+            RingChangeWaitReason = ringChanges.WaitReason,
+            IsDiskSlow = node.Disk.IsSlow,
+            HasBrokenLink = hasBrokenLink,
+        };
+    }
 
     /// <summary>
     /// Returns a message for the operator if this node reaches too few members for any read or write quorum; otherwise null.

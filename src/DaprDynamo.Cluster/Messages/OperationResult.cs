@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using DaprDynamo.Core.Paxos;
-using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Messages;
@@ -57,12 +56,16 @@ public enum OperationStatus
 
     /// <summary>The read's values do not fit in the response to its batch. The client can send the read again.</summary>
     LeftOut = 15,
+
+    /// <summary>A step of a transaction was executed, and has its own outcome. Clients never see this status.</summary>
+    StepExecuted = 16,
 }
 
 /// <summary>The result of an operation.</summary>
 /// <param name="Status">The outcome.</param>
 /// <param name="Coordinator">The node that coordinated it.</param>
-public sealed record OperationResult(OperationStatus Status, string Coordinator)
+/// <param name="Effect">Whether the operation has changed its key.</param>
+public sealed record OperationResult(OperationStatus Status, string Coordinator, OperationEffect Effect) : AttemptResult(Effect)
 {
     /// <summary>The versions that were read, or the key's versions after a write.</summary>
     public DottedVersionVectorSet Versions { get; init; } = DottedVersionVectorSet.Empty;
@@ -85,8 +88,9 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator)
     /// <summary>Whether the operation is a write that succeeded.</summary>
     public bool HasWritten => Status is OperationStatus.Created or OperationStatus.Written or OperationStatus.Deleted;
 
-    /// <summary>Whether a failed write certainly had no effect, so that it is safe to retry.</summary>
-    public bool HadNoEffect { get; init; }
+    /// <summary>Whether the result holds, whatever another attempt of the same operation does.</summary>
+    public bool IsFinal => HasWritten
+        || Status is OperationStatus.Found or OperationStatus.NotFound or OperationStatus.ConditionFailed or OperationStatus.StepExecuted;
 
     /// <summary>
     /// Whether, and how, an idempotent write matched an earlier request. If its idempotency key was used for a different request, the
@@ -114,33 +118,13 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator)
     public bool AreValuesOmitted { get; init; }
 
     /// <summary>
-    /// The size of the key's record, if the operation stopped before loading it because too little memory was reserved; otherwise 0. The
-    /// router reserves the memory and starts the operation again, so such a result never reaches a client.
+    /// Whether the status is <see cref="OperationStatus.Overloaded"/> only because a step is still queued behind other transactions; see
+    /// <see cref="EvaluatingStep.ReportsWaiting"/>.
     /// </summary>
-    internal int SizeBytesToReserve { get; init; }
+    internal bool IsQueued { get; init; }
 
-    /// <summary>
-    /// Why the operation stopped after its quorum read, before it changed anything. The router resolves the pending write and starts the
-    /// operation again, so such a result never leaves the node.
-    /// </summary>
-    internal PendingWrite PendingWrite { get; init; }
-
-    /// <summary>
-    /// When to try again, if a transaction blocks an operation that has reserved memory. Such a result never leaves the coordinator.
-    /// </summary>
-    internal Task? BlockedUntil { get; init; }
-
-    /// <summary>The result of a <see cref="TransactionStep"/> that has succeeded; otherwise null.</summary>
+    /// <summary>The outcome if the status is <see cref="OperationStatus.StepExecuted"/>; otherwise null.</summary>
     internal StepReply? Step { get; init; }
-
-    internal static OperationResult NotExecuted(OperationStatus status, string coordinator) =>
-        new(status, coordinator) { HadNoEffect = true };
-
-    internal static OperationResult TooLate(string coordinator) =>
-        new(OperationStatus.NotServing, coordinator) { IsTooLate = true, HadNoEffect = true };
-
-    internal static OperationResult NeedsMemory(int recordSizeBytes, string coordinator) =>
-        new(OperationStatus.LeftOut, coordinator) { HadNoEffect = true, SizeBytesToReserve = recordSizeBytes };
 
     /// <summary>
     /// Creates the result for an operation that is rejected because it depends on an expiry while the cluster time is unknown; see
@@ -148,5 +132,35 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator)
     /// </summary>
     /// <param name="coordinator">The node that does not know the time.</param>
     public static OperationResult ClusterTimeUnknown(string coordinator) =>
-        new(OperationStatus.NotServing, coordinator) { IsClusterTimeUnknown = true, HadNoEffect = true };
+        new(OperationStatus.NotServing, coordinator, OperationEffect.None) { IsClusterTimeUnknown = true };
+
+    /// <summary>Returns the effect that a status implies, unless the coordinator knows that a failure has changed nothing.</summary>
+    internal static OperationEffect EffectOf(OperationStatus status) => status switch
+    {
+        OperationStatus.Created or OperationStatus.Written or OperationStatus.Deleted or OperationStatus.StepExecuted =>
+            OperationEffect.Applied,
+        OperationStatus.QuorumNotReached or OperationStatus.Failed => OperationEffect.Unknown,
+        _ => OperationEffect.None,
+    };
+
+    internal static OperationResult NotExecuted(OperationStatus status, string coordinator) =>
+        new(status, coordinator, OperationEffect.None);
+
+    internal static OperationResult TooLate(string coordinator) =>
+        new(OperationStatus.NotServing, coordinator, OperationEffect.None) { IsTooLate = true };
+
+    /// <summary>
+    /// Combines this result with another attempt of the same operation. If that one may take effect, a failure of this one must not promise
+    /// that nothing was changed.
+    /// </summary>
+    /// <param name="replicaCount">How many replicas the key has, in case this attempt has failed before it knew that.</param>
+    internal OperationResult After(OperationEffect earlier, int replicaCount) => earlier == OperationEffect.None || IsFinal
+        ? this
+        : new(OperationStatus.QuorumNotReached, Coordinator, OperationEffect.Unknown)
+        {
+            Responders = Responders,
+            RequiredResponses = RequiredResponses > 0 ? RequiredResponses : Majority.Of(replicaCount),
+            ReplicaCount = Math.Max(ReplicaCount, replicaCount),
+            RetryKind = RetryKind,
+        };
 }

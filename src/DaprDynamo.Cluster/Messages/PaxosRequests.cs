@@ -40,6 +40,13 @@ internal sealed record AcceptRequest(Key Key, Proposal Proposal, ProposalBasis? 
 {
     /// <summary>The <see cref="PeerVote.PeerCount"/> of the receiver's vote; 0 if readers must not count it.</summary>
     public int PeerCount { get; init; }
+
+    /// <summary>
+    /// The key's previous proposal, if every replica has accepted it but a majority may not have committed it yet; otherwise the default.
+    /// The acceptor commits it first, so that this proposal never replaces an uncommitted write. It needs
+    /// <see cref="Core.Membership.Feature.Release5"/>.
+    /// </summary>
+    public ProposalId Predecessor { get; init; }
 }
 
 /// <summary>

@@ -143,7 +143,9 @@ public abstract record PeerRequest
                 var context = f.OptionalContext(3, m?.Basis?.Context);
                 var echo = f.PeerClockReading(4, m?.ReceiverClockReading);
                 var basis = ProposalBasis.Of(context, f.OptionalContext(5, m?.Basis?.ValueDots));
-                return new(key, proposal, basis, echo) { PeerCount = f.Number(6, m?.PeerCount) };
+                var peerCount = f.Number(6, m?.PeerCount);
+                var predecessor = new ProposalId(CoreTypeCodecs.Ballot(ref f, 7, m?.Predecessor.Ballot), f.Number(8, m?.Predecessor.Step));
+                return m ?? new(key, proposal, basis, echo) { PeerCount = peerCount, Predecessor = predecessor };
             })
             ?? VariantField(ref f, 22, m as CommitRequest, (ref f, m) => new(
                 f.Key(1, m?.Key), CoreTypeCodecs.Proposal(ref f, 2, m?.Proposal), f.PeerClockReading(3, m?.ReceiverClockReading)))

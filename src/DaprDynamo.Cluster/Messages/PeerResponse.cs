@@ -35,7 +35,7 @@ public abstract record PeerResponse
     private static PeerResponse VariantFields(ref FieldCodec f, PeerResponse? m, bool mayBeBundle) =>
         VariantField(ref f, 1, m as ReplicaRead, (ref f, m) => new(CoreTypeCodecs.Record(ref f, m?.Versions)))
         ?? VariantField(ref f, 2, m as ReplicaMerged, (ref f, m) => ReplicaMerged.Instance)
-        ?? VariantField(ref f, 3, m as OperationCoordinated, (ref f, m) => new(OperationResultFields(ref f, m?.Result)))
+        ?? VariantField(ref f, 3, m as OperationCoordinated, (ref f, m) => new(AttemptResultFields.Result(ref f, m?.Result)))
         ?? VariantField(ref f, 4, m as PeerFailure, (ref f, m) =>
             new(f.EnumValue(1, m?.Kind), f.Text(2, m?.Detail))
             {
@@ -121,22 +121,6 @@ public abstract record PeerResponse
     private static PeerResponse? VariantField<T>(ref FieldCodec f, int number, T? m, FieldLayout<T> fields)
         where T : PeerResponse => f.LengthDelimitedField(number, m, fields);
 
-    private static OperationResult OperationResultFields(
-        ref FieldCodec f, OperationResult? m) => new(f.EnumValue(1, m?.Status), f.Text(2, m?.Coordinator))
-        {
-            Versions = f.Record(3, m?.Versions),
-            Responders = f.List(4, m?.Responders, CoreTypeCodecs.Text),
-            RequiredResponses = f.Number(5, m?.RequiredResponses),
-            ReplicaCount = f.Number(6, m?.ReplicaCount),
-            CausalContext = f.OptionalContext(7, m?.CausalContext) ?? VersionVector.Empty,
-            HadNoEffect = f.Flag(8, m?.HadNoEffect),
-            RetryKind = f.EnumValue(9, m?.RetryKind),
-            IsClusterTimeUnknown = f.Flag(10, m?.IsClusterTimeUnknown),
-            SizeBytesToReserve = f.Number(11, m?.SizeBytesToReserve),
-            Step = f.LengthDelimitedField(12, m?.Step, TransactionStepFields.Result),
-            IsTooLate = f.Flag(13, m?.IsTooLate),
-        };
-
     internal static KeyValuePair<ulong, Receipt> PositionedReceiptFields(ref FieldCodec f, KeyValuePair<ulong, Receipt> m) =>
         new(f.Fixed64(1, m.Key), f.LengthDelimitedField(2, m.Value, CoreTypeCodecs.Receipt));
 
@@ -170,6 +154,7 @@ public abstract record PeerResponse
         SuspectIds = f.List(6, m?.SuspectIds, CoreTypeCodecs.Text),
         RingChangeWaitReason = f.OptionalText(12, m?.RingChangeWaitReason),
         IsDiskSlow = f.Flag(13, m?.IsDiskSlow),
+        HasBrokenLink = f.Flag(14, m?.HasBrokenLink),
     };
 
     private static PartitionLeaves PartitionLeavesFields(ref FieldCodec f, PartitionLeaves m) =>

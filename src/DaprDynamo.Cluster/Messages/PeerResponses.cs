@@ -79,14 +79,73 @@ internal sealed record HintsCounted(long Count) : PeerResponse
 }
 
 /// <summary>The response to <see cref="CoordinateOperation"/>.</summary>
-internal sealed record OperationCoordinated(OperationResult Result) : PeerResponse;
+internal sealed record OperationCoordinated(AttemptResult Result) : PeerResponse;
 
 /// <summary>The response to <see cref="RequestBundle"/>.</summary>
 /// <param name="Responses">The responses, in the order of the requests, without the omitted ones.</param>
 /// <param name="OmittedIndexes">
 /// The zero-based indexes of the requests whose responses were omitted, because they were late or too large. The sender may repeat them.
 /// </param>
-internal sealed record ResponseBundle(ImmutableArray<PeerResponse> Responses, ImmutableArray<int> OmittedIndexes) : PeerResponse;
+internal sealed record ResponseBundle(ImmutableArray<PeerResponse> Responses, ImmutableArray<int> OmittedIndexes) : PeerResponse
+{
+    /// <summary>Combines the responses to a bundle's requests, and omits those that exceed a size limit. One is always included.</summary>
+    /// <param name="responses">Null for a response that is late.</param>
+    internal static ResponseBundle Of(ReadOnlySpan<PeerResponse?> responses, long maxSizeBytes)
+    {
+        var included = ImmutableArray.CreateBuilder<PeerResponse>(responses.Length);
+        ImmutableArray<int> omitted = [];
+        var totalBytes = 0L;
+        for (var i = 0; i < responses.Length; i++)
+        {
+            var sizeBytes = SizeBytesOf(responses[i]);
+            if (responses[i] is { } response && (totalBytes == 0 || sizeBytes == 0 || totalBytes + sizeBytes <= maxSizeBytes))
+            {
+                included.Add(response);
+                totalBytes += sizeBytes;
+            }
+            else
+            {
+                omitted = omitted.Add(i);
+            }
+        }
+
+        return new(included.DrainToImmutable(), omitted);
+    }
+
+    /// <summary>Returns the size of the values in a response.</summary>
+    internal static long SizeBytesOf(PeerResponse? response) => response switch
+    {
+        ReplicaRead { Versions: var versions } => versions.ValuesSizeBytes,
+        AcceptorResponse vote => vote.Versions.ValuesSizeBytes + (vote.Register.Accepted?.SizeBytes ?? 0),
+        OperationCoordinated { Result: OperationResult result } => result.Versions.ValuesSizeBytes,
+        _ => 0,
+    };
+
+    /// <summary>
+    /// Returns the response to each request of a message, or null if it was omitted. If the whole message has failed, so has each request.
+    /// </summary>
+    internal static PeerResponse?[] Split(PeerResponse response, int requestCount)
+    {
+        var responses = new PeerResponse?[requestCount];
+        if (response is not ResponseBundle bundle)
+        {
+            Array.Fill(responses, response);
+            return responses;
+        }
+
+        var next = 0;
+        for (var i = 0; i < requestCount && next < bundle.Responses.Length; i++)
+        {
+            if (!bundle.OmittedIndexes.Contains(i))
+            {
+                responses[i] = bundle.Responses[next];
+                next++;
+            }
+        }
+
+        return responses;
+    }
+}
 
 /// <summary>The response to a heartbeat (<see cref="Ping"/>).</summary>
 /// <param name="Clock">

@@ -21,6 +21,7 @@ internal static class TransactionStepFields
                 f.Key(4, m?.Anchor))
             {
                 MayRespondEarly = f.Flag(5, m?.MayRespondEarly),
+                ReportsWaiting = f.Flag(6, m?.ReportsWaiting),
             })
             ?? Variant(ref f, 8, m as Decide, (ref f, m) =>
                 new(key, f.Fixed64(1, m?.AttemptId), f.Fixed64(2, m?.StartOrder), f.List(3, m?.Operations, OperationOn(key)))
@@ -30,12 +31,15 @@ internal static class TransactionStepFields
                     MayRespondEarly = f.Flag(6, m?.MayRespondEarly),
                     Window = new(f.Number(7, m?.Window.FromMs), f.Number(8, m?.Window.UntilMs)),
                     NotAfterMs = f.Number(9, m?.NotAfterMs),
+                    ReportsWaiting = f.Flag(10, m?.ReportsWaiting),
                 })
             ?? Variant(ref f, 9, m as AskOutcome, (ref f, m) =>
                 new(key, f.Fixed64(1, m?.AttemptId), f.Fixed64(2, m?.IntentId), f.EnumValue(3, m?.Challenger)))
             ?? Variant(ref f, 10, m as Resolve, (ref f, m) =>
                 new(key, f.Fixed64(1, m?.AttemptId), f.Fixed64(2, m?.IntentId), f.Flag(3, m?.IsCommitted)))
             ?? Variant(ref f, 11, m as ConfirmWrite, (ref f, m) => new(key))
+            ?? Variant(ref f, 12, m as Observe, (ref f, m) =>
+                new(key, f.List(1, m?.Operations, OperationOn(key)), f.Number(2, m?.ExpiredUpToMs)))
             ?? throw new InvalidDataException("Unknown step of a transaction from a peer.");
         return m ?? step with { Quorum = quorum > 0 ? quorum : null, Identity = new(requestId, fingerprint) };
     }

@@ -41,10 +41,28 @@ internal abstract record EvaluatingStep(Key Key, ulong AttemptId, ulong StartOrd
     /// <summary>Whether the coordinator wants to respond before the commits; see <see cref="StepReply.NeedsNoCommit"/>.</summary>
     public bool MayRespondEarly { get; init; }
 
+    /// <summary>
+    /// Whether the proposer ends a long wait behind other transactions with <see cref="OperationResult.IsQueued"/>. The coordinator then
+    /// renews its attempt, and sends the step again. It keeps its place, because that depends only on <see cref="StartOrder"/>.
+    /// </summary>
+    public bool ReportsWaiting { get; init; }
+
     public override int ValuesSizeBytes => Operations.Sum(static operation => operation.Value.Length);
 
     internal override bool MayReturnValues => !Operations.All(static operation => operation.IsBlindPut);
 }
+
+/// <summary>
+/// Reads a key linearizably without locking it, and evaluates gets and checks. The reply's <see cref="StepReply.Id"/> identifies the key's
+/// state: two steps return the same one only if no linearizable write took effect in between. It needs
+/// <see cref="Core.Membership.Feature.Release5"/>.
+/// </summary>
+/// <param name="ExpiredUpToMs">
+/// The cluster time by which values have expired for the operations, in milliseconds since 1970; 0 to ignore expiry. The ID describes the
+/// state before the proposer removes those values.
+/// </param>
+internal sealed record Observe(Key Key, ImmutableArray<TransactionOperation> Operations, long ExpiredUpToMs)
+    : EvaluatingStep(Key, AttemptId: 0, StartOrder: 0, Operations);
 
 /// <summary>Locks a key with an <see cref="Intent"/>, unless a condition fails.</summary>
 internal sealed record WriteIntent(Key Key, ulong AttemptId, ulong StartOrder, ImmutableArray<TransactionOperation> Operations, Key Anchor)
@@ -120,7 +138,7 @@ internal enum StepOutcome
 
 /// <summary>The result of a <see cref="TransactionStep"/>.</summary>
 /// <param name="Outcome">The state of the attempt.</param>
-/// <param name="Id">The ID of the new attempt or intent; 0 for other steps.</param>
+/// <param name="Id">The ID of the new attempt or intent, or of the observed state; 0 for other steps.</param>
 /// <param name="RejectedNumber">The number of the operation whose condition has failed; 0 for none.</param>
 internal sealed record StepReply(StepOutcome Outcome, ulong Id = 0, int RejectedNumber = 0)
 {

@@ -58,12 +58,12 @@ internal sealed class BatchExecutor(NodeContext node, OperationRouter router, Re
         }
         catch (OperationCanceledException)
         {
-            results.Set(index, new OperationResult(OperationStatus.Failed, node.SelfId));
+            results.Set(index, new OperationResult(OperationStatus.Failed, node.SelfId, OperationEffect.Unknown));
         }
         catch (Exception failure)
         {
             node.Logger.LogError(failure, "An operation of a batch failed, on key {KeyHash}", results.Operations[index].Key.HashText);
-            results.Set(index, new OperationResult(OperationStatus.Failed, node.SelfId));
+            results.Set(index, new OperationResult(OperationStatus.Failed, node.SelfId, OperationEffect.Unknown));
         }
     }
 

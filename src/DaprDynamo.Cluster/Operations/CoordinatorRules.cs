@@ -39,8 +39,9 @@ internal static class CoordinatorRules
     /// </summary>
     internal static bool MayTryNextReplica(KeyOperation operation, OperationResult result) => result.Status switch
     {
-        OperationStatus.StoreFull => !operation.IsLinearizable || result.HadNoEffect,
-        OperationStatus.Failed or OperationStatus.QuorumNotReached => result.HadNoEffect,
+        // Release 0.4.0 does not report the effect of a quorum write on a full disk, which has none.
+        OperationStatus.StoreFull when !operation.IsLinearizable => true,
+        OperationStatus.StoreFull or OperationStatus.Failed or OperationStatus.QuorumNotReached => result.Effect == OperationEffect.None,
         OperationStatus.NotServing => result.IsClusterTimeUnknown,
 
         // Do not fail over a linearizable operation after overload: a second Paxos proposer for the busy key would only compete with the
@@ -60,8 +61,4 @@ internal static class CoordinatorRules
 
     /// <summary>Returns whether a late duplicate of an operation is harmless, even if the first execution has failed.</summary>
     internal static bool MayExecuteTwice(KeyOperation operation) => operation.IsRead || operation is TransactionStep and not Decide;
-
-    /// <summary>Returns whether the result of a hedged operation holds, whatever the other proposer does.</summary>
-    internal static bool IsFinal(OperationResult result) => result.HasWritten
-        || result.Status is OperationStatus.Found or OperationStatus.NotFound or OperationStatus.ConditionFailed;
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
@@ -7,14 +8,15 @@ using DaprDynamo.Core.Quorum;
 namespace DaprDynamo.Cluster.Operations;
 
 /// <summary>Ranks a key's replicas as coordinators, by their reachability and by the health and speed of their disks.</summary>
-internal sealed class CoordinatorSelector(NodeContext node, FailureDetector detector, PeerStatusTable statuses)
+internal sealed class CoordinatorSelector(NodeContext node, FailureDetector detector, PeerStatusTable statuses, BrokenLinkDetector links)
 {
     private readonly FullDiskTracker _fullDisks = new(node.Time);
 
-    private enum DiskCondition
+    private enum ReplicaCondition
     {
         Good,
         Slow,
+        BrokenLink,
         Full,
         Faulty,
     }
@@ -24,28 +26,39 @@ internal sealed class CoordinatorSelector(NodeContext node, FailureDetector dete
     internal bool IsReachable(string nodeId) => !detector.IsSuspect(nodeId);
 
     /// <summary>
-    /// Returns the key's reachable replicas in the order in which they are asked to act as Paxos proposer: by the condition of their disks,
-    /// and then in ring order. A failover could not replace this, because only the proposer that has begun a transaction can decide it.
-    /// Each replica's own report counts, rather than this node's measurements, so that all nodes choose the same proposer.
+    /// Returns the key's reachable replicas in the order in which they are asked to act as Paxos proposer: by the condition of their disks
+    /// and links, and then in ring order. A failover could not replace this, because only the proposer that has begun a transaction can
+    /// decide it. Each replica's own report counts, rather than this node's measurements, so that all nodes choose the same proposer.
     /// </summary>
-    internal IEnumerable<string> RankProposers(RunningOperation operation)
+    internal ImmutableArray<string> RankProposers(RunningOperation operation)
     {
         var replicaIds = operation.PreferenceList.ReplicaIds;
-        var reachable = replicaIds.Where(IsReachable);
-        return replicaIds.All(nodeId => ConditionOf(nodeId) == DiskCondition.Good) ? reachable : reachable.OrderBy(ConditionOf);
+        foreach (var nodeId in replicaIds)
+        {
+            if (!IsReachable(nodeId) || ConditionOf(nodeId) != ReplicaCondition.Good)
+            {
+                return [.. replicaIds.Where(IsReachable).OrderBy(ConditionOf)];
+            }
+        }
+
+        return replicaIds;
     }
 
-    private DiskCondition ConditionOf(string nodeId)
+    private ReplicaCondition ConditionOf(string nodeId)
     {
-        var (state, isSlow) = nodeId == node.SelfId ? (node.Disk.State, node.Disk.IsSlow) : ReportOf(statuses.HealthOf(nodeId));
+        var (state, isSlow, hasBrokenLink) = nodeId == node.SelfId
+            ? (node.Disk.State, node.Disk.IsSlow, links.HasBrokenLink)
+            : ReportOf(statuses.HealthOf(nodeId));
         return state switch
         {
-            DiskState.Stalled or DiskState.Failing => DiskCondition.Faulty,
-            _ when state == DiskState.Full || _fullDisks.Contains(nodeId) => DiskCondition.Full,
-            _ => isSlow ? DiskCondition.Slow : DiskCondition.Good,
+            DiskState.Stalled or DiskState.Failing => ReplicaCondition.Faulty,
+            _ when state == DiskState.Full || _fullDisks.Contains(nodeId) => ReplicaCondition.Full,
+            _ when hasBrokenLink => ReplicaCondition.BrokenLink,
+            _ => isSlow ? ReplicaCondition.Slow : ReplicaCondition.Good,
         };
 
-        static (DiskState, bool) ReportOf(NodeHealth? health) => (health?.Disk ?? DiskState.Healthy, health?.IsDiskSlow == true);
+        static (DiskState, bool, bool) ReportOf(NodeHealth? health) =>
+            health is null ? (DiskState.Healthy, false, false) : (health.Disk, health.IsDiskSlow, health.HasBrokenLink);
     }
 
     internal bool ShouldCoordinateWrite(RunningOperation operation) =>
@@ -77,7 +90,7 @@ internal sealed class CoordinatorSelector(NodeContext node, FailureDetector dete
 
     private int RankOf(string nodeId)
     {
-        if (ConditionOf(nodeId) >= DiskCondition.Full)
+        if (ConditionOf(nodeId) >= ReplicaCondition.Full)
         {
             return 2;
         }

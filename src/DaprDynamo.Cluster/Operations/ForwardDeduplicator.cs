@@ -132,7 +132,7 @@ internal sealed class ForwardDeduplicator(NodeClock clock, CapacityLimits limits
     /// </summary>
     private PeerResponse TrimForRetention(KeyOperation operation, PeerResponse response)
     {
-        if (response is not OperationCoordinated { Result: var result }
+        if (response is not OperationCoordinated { Result: OperationResult result }
             || result.Versions.ValuesSizeBytes <= limits.MaxDeduplicationValuesSizeBytes)
         {
             return response;

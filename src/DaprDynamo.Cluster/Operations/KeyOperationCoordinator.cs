@@ -17,7 +17,7 @@ namespace DaprDynamo.Cluster.Operations;
 internal sealed class KeyOperationCoordinator(
     NodeContext node, ReadCoordinator reads, WriteCoordinator writes, Proposer proposer, VoteReader votes)
 {
-    internal Task<OperationResult> ExecuteAsync(RunningOperation operation, CancellationToken cancellationToken) =>
+    internal Task<AttemptResult> ExecuteAsync(RunningOperation operation, CancellationToken cancellationToken) =>
         operation.Operation switch
         {
             { IsLinearizable: true } => proposer.ExecuteAsync(operation),
@@ -27,7 +27,7 @@ internal sealed class KeyOperationCoordinator(
             _ => ReadAsync(operation, cancellationToken),
         };
 
-    private async Task<OperationResult> ReadAsync(RunningOperation operation, CancellationToken cancellationToken)
+    private async Task<AttemptResult> ReadAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
         var outcome = await reads.ReadAsync(operation, cancellationToken);
         if (await FindReasonToStartAgainAsync(operation, outcome) is { } stopped)
@@ -51,13 +51,12 @@ internal sealed class KeyOperationCoordinator(
         return ResultOf(operation, read, found, found.IsLive ? OperationStatus.Found : OperationStatus.NotFound);
     }
 
-    /// <summary>Checks whether the router must start the operation again, with more memory or because of a pending write.</summary>
-    /// <returns>The result that says so; null if the operation can use what it has read.</returns>
-    private async ValueTask<OperationResult?> FindReasonToStartAgainAsync(RunningOperation operation, QuorumReadOutcome read)
+    /// <returns>Null if the operation can use what it has read.</returns>
+    private async ValueTask<AttemptResult?> FindReasonToStartAgainAsync(RunningOperation operation, QuorumReadOutcome read)
     {
         if (read.SizeBytesToReserve > 0)
         {
-            return OperationResult.NeedsMemory(read.SizeBytesToReserve, node.SelfId);
+            return new NeedsMemory(read.SizeBytesToReserve);
         }
 
         var pending = read.Progress.FindPendingWrite(Majority.Of(operation.PreferenceList.ReplicaIds.Length));
@@ -71,7 +70,7 @@ internal sealed class KeyOperationCoordinator(
             : await votes.ReadAsync(operation);
         if (sizeBytesToReserve > 0)
         {
-            return OperationResult.NeedsMemory(sizeBytesToReserve, node.SelfId);
+            return new NeedsMemory(sizeBytesToReserve);
         }
 
         // A second read could be served by a majority, and would then promise an intersection although the write is still unresolved.
@@ -80,19 +79,21 @@ internal sealed class KeyOperationCoordinator(
             return null;
         }
 
-        return ResultOf(operation, read.Progress, record ?? DottedVersionVectorSet.Empty, OperationStatus.QuorumNotReached) with
-        {
-            Responders = [],
-            PendingWrite = record is null ? PendingWrite.MustResolve : PendingWrite.ReadAgain,
-        };
+        var failure = ResultOf(operation, read.Progress, DottedVersionVectorSet.Empty, OperationStatus.QuorumNotReached);
+        return new MetPendingWrite(record, failure with { Responders = [] });
     }
 
     /// <summary>Reads a key and extends the expiry of its values. The values keep their dots, so the renewal creates no sibling.</summary>
-    private async Task<OperationResult> ReadAndRenewAsync(RunningOperation operation, long untilMs, CancellationToken cancellationToken)
+    private async Task<AttemptResult> ReadAndRenewAsync(RunningOperation operation, long untilMs, CancellationToken cancellationToken)
     {
-        var found = await ReadAsync(operation, cancellationToken);
+        var read = await ReadAsync(operation, cancellationToken);
+        if (read is not OperationResult { Status: OperationStatus.Found } found)
+        {
+            return read;
+        }
+
         var renewed = found.Versions.ExtendExpiry(untilMs);
-        if (found.Status != OperationStatus.Found || ReferenceEquals(renewed, found.Versions))
+        if (ReferenceEquals(renewed, found.Versions))
         {
             return found;
         }
@@ -106,12 +107,12 @@ internal sealed class KeyOperationCoordinator(
             : result;
     }
 
-    private async Task<OperationResult> ReportStoreFailuresAsync(RunningOperation operation, Func<Task<OperationResult>> change)
+    private async Task<AttemptResult> ReportStoreFailuresAsync(RunningOperation operation, Func<Task<AttemptResult>> change)
     {
         var stalled = node.Disk.CancelledOnStall;
         if (stalled.IsCancellationRequested)
         {
-            return new OperationResult(OperationStatus.Overloaded, node.SelfId) { HadNoEffect = true };
+            return OperationResult.NotExecuted(OperationStatus.Overloaded, node.SelfId);
         }
 
         try
@@ -128,24 +129,25 @@ internal sealed class KeyOperationCoordinator(
             node.Logger.LogWarning("Storage failed for key {KeyHash}: {Reason}", operation.Key.HashText, failure.Message);
             return failure switch
             {
-                StoreFullException => new(OperationStatus.StoreFull, node.SelfId),
-                StoreBusyException => new(OperationStatus.Overloaded, node.SelfId),
+                StoreFullException => OperationResult.NotExecuted(OperationStatus.StoreFull, node.SelfId),
+                StoreBusyException => OperationResult.NotExecuted(OperationStatus.Overloaded, node.SelfId),
 
                 // Report an unknown outcome: after an I/O error the write may still be in the write-ahead log, and reappear when the node
                 // restarts.
                 StoreCorruptException { Key: null } => CreateUnknownOutcomeResult(operation),
-                _ => new(OperationStatus.Failed, node.SelfId),
+                _ => new(OperationStatus.Failed, node.SelfId, OperationEffect.Unknown),
             };
         }
     }
 
-    private OperationResult CreateUnknownOutcomeResult(RunningOperation operation) => new(OperationStatus.QuorumNotReached, node.SelfId)
-    {
-        RequiredResponses = Math.Min(operation.WriteQuorum, operation.PreferenceList.ReplicaIds.Length),
-        ReplicaCount = operation.PreferenceList.ReplicaIds.Length,
-    };
+    private OperationResult CreateUnknownOutcomeResult(RunningOperation operation) =>
+        new(OperationStatus.QuorumNotReached, node.SelfId, OperationEffect.Unknown)
+        {
+            RequiredResponses = Math.Min(operation.WriteQuorum, operation.ReplicaCount),
+            ReplicaCount = operation.ReplicaCount,
+        };
 
-    private async Task<OperationResult> WriteAsync(RunningOperation operation, WriteKey write, CancellationToken cancellationToken)
+    private async Task<AttemptResult> WriteAsync(RunningOperation operation, WriteKey write, CancellationToken cancellationToken)
     {
         // 1. If the write has a condition, check it against a quorum read.
         ReadProgress? read = null;
@@ -204,27 +206,26 @@ internal sealed class KeyOperationCoordinator(
 
         var current = now.WithoutExpired(outcome.Versions);
         return plan.IsConditionMetBy(outcome.Versions)
-            ? new OperationResult(OperationStatus.TooManySiblings, node.SelfId) { Versions = current }
+            ? new OperationResult(OperationStatus.TooManySiblings, node.SelfId, OperationEffect.None) { Versions = current }
             : ResultOf(outcome, current.IsLive ? OperationStatus.AlreadyExists : OperationStatus.NotFound, current.Context, current);
     }
 
     private OperationResult ResultOf(
         RunningOperation operation, ReadProgress read, DottedVersionVectorSet found, OperationStatus statusOnQuorum) =>
-        new(read.Verdict == QuorumVerdict.Reached ? statusOnQuorum : OperationStatus.QuorumNotReached, node.SelfId)
+        new(read.Verdict == QuorumVerdict.Reached ? statusOnQuorum : OperationStatus.QuorumNotReached, node.SelfId, OperationEffect.None)
         {
             Versions = found,
             CausalContext = found.Context,
             Responders = ImmutableArray.CreateRange(read.Responses, static answer => answer.NodeId),
             RequiredResponses = read.RequiredResponses,
             ReplicaCount = operation.PreferenceList.ReplicaIds.Length,
-            HadNoEffect = operation.Operation is WriteKey,
         };
 
     private OperationResult ResultOf(
-        QuorumWriteOutcome write, OperationStatus statusOnQuorum, VersionVector seen, DottedVersionVectorSet versions) =>
-        new(
-            write.Progress.Verdict == QuorumVerdict.Reached || !write.Applied ? statusOnQuorum : OperationStatus.QuorumNotReached,
-            node.SelfId)
+        QuorumWriteOutcome write, OperationStatus statusOnQuorum, VersionVector seen, DottedVersionVectorSet versions)
+    {
+        var status = write.Progress.Verdict == QuorumVerdict.Reached || !write.Applied ? statusOnQuorum : OperationStatus.QuorumNotReached;
+        return new(status, node.SelfId, OperationResult.EffectOf(status))
         {
             Versions = versions,
             CausalContext = seen,
@@ -232,4 +233,5 @@ internal sealed class KeyOperationCoordinator(
             RequiredResponses = Math.Min(write.Progress.RequiredAcknowledgements, write.Progress.ReplicaCount),
             ReplicaCount = write.Progress.ReplicaCount,
         };
+    }
 }

@@ -8,6 +8,7 @@ using DaprDynamo.Cluster.Replication;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Quorum;
+using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Operations;
 
@@ -30,12 +31,11 @@ namespace DaprDynamo.Cluster.Operations;
 /// <item>On each of those nodes, <see cref="LocalReplica"/> merges the record, and acknowledges it once it is durable.</item>
 /// </list>
 /// <para>
-/// A GET uses <see cref="ReadCoordinator"/> and <see cref="QuorumRead"/> instead of steps 3 and 4.
+/// A GET uses <see cref="ReadCoordinator"/> and <see cref="QuorumRead"/> instead of steps 3 and 4. A linearizable operation continues in
+/// <see cref="ProposerRouter"/>.
 /// </para>
 /// <para>
-/// An operation first assumes that the key's record is small. If it is not, the operation stops before it loads or changes anything, and
-/// <see cref="ExecuteOnLargeRecordAsync"/> starts it again with memory reserved; see <see cref="RecordMemory"/>. It also starts
-/// again if its quorum read meets an uncommitted linearizable write; see <see cref="PendingWrite"/>.
+/// An attempt may end with a reason to start again instead of a result (<see cref="AttemptResult"/>). Only this class restarts operations.
 /// </para>
 /// </summary>
 internal sealed class OperationRouter(
@@ -57,13 +57,14 @@ internal sealed class OperationRouter(
     /// <summary>Executes a client's request for a single key.</summary>
     internal Task<OperationResult> ExecuteAsync(
         KeyOperation operation, MemoryLease? response, Deadline deadline, CancellationToken cancellationToken) =>
-        ExecuteAsync(epochs.AcquireViewLease(), operation, new Origin { Response = response }, deadline, cancellationToken);
+        ExecuteAsync<OperationResult>(
+            epochs.AcquireViewLease(), operation, new Origin { Response = response }, deadline, cancellationToken);
 
     internal Task<OperationResult> ExecuteInBatchAsync(
         BatchResults batch, int index, RequestBundler bundler, Deadline deadline, CancellationToken cancellationToken)
     {
         var origin = new Origin { Bundler = bundler, Batch = batch, IndexInBatch = index };
-        return ExecuteAsync(epochs.AcquireViewLease(), batch.Operations[index], origin, deadline, cancellationToken);
+        return ExecuteAsync<OperationResult>(epochs.AcquireViewLease(), batch.Operations[index], origin, deadline, cancellationToken);
     }
 
     /// <summary>
@@ -85,7 +86,8 @@ internal sealed class OperationRouter(
             }
 
             var origin = new Origin { Bundler = bundler, SenderLimitBytes = request.EffectiveMaxRecordSizeBytes };
-            return new OperationCoordinated(await ExecuteAsync(viewLease, request.Operation, origin, deadline, cancellationToken));
+            var result = await ExecuteAsync<AttemptResult>(viewLease, request.Operation, origin, deadline, cancellationToken);
+            return new OperationCoordinated(result);
         }
     }
 
@@ -106,20 +108,21 @@ internal sealed class OperationRouter(
     /// Coordinates a forwarded operation. If this node cannot reach a quorum, it fails before it writes anything, so that the forwarding
     /// node can safely try another replica.
     /// </summary>
-    private Task<OperationResult> CoordinateForPeerAsync(RunningOperation operation, CancellationToken cancellationToken) =>
+    private Task<AttemptResult> CoordinateForPeerAsync(RunningOperation operation, CancellationToken cancellationToken) =>
         CoordinatorRules.ReachesQuorum(operation.View, operation.Operation, node.Options.SloppyQuorum, selector.IsReachable)
             ? local.CoordinateAsync(operation, cancellationToken)
-            : Task.FromResult(local.CreateFailureResult(operation, OperationStatus.QuorumNotReached) with
+            : Task.FromResult<AttemptResult>(operation.CreateResult(OperationStatus.QuorumNotReached, node.SelfId, OperationEffect.None) with
             {
                 Responders = operation.Operation.IsLinearizable ? [] : [node.SelfId],
-                HadNoEffect = true,
             });
 
     /// <summary>
     /// Executes and traces an operation, using the same leased snapshot of the ring throughout. Releases the lease afterwards.
     /// </summary>
-    private async Task<OperationResult> ExecuteAsync(
+    /// <typeparam name="TResult"><see cref="OperationResult"/>, unless the operation was forwarded and its sender may lack memory.</typeparam>
+    private async Task<TResult> ExecuteAsync<TResult>(
         RingEpochTracker.ViewLease viewLease, KeyOperation requested, Origin origin, Deadline deadline, CancellationToken cancellationToken)
+        where TResult : AttemptResult
     {
         using var _ = viewLease;
         var trace = requested is TransactionStep
@@ -128,38 +131,31 @@ internal sealed class OperationRouter(
         var operation = new RunningOperation(viewLease.View, requested, deadline, trace) { Bundler = origin.Bundler };
         try
         {
-            var result = await AttemptAsync(operation, origin, cancellationToken);
-            var mayHaveApplied = false;
-            while (result.SizeBytesToReserve > 0 || result.PendingWrite != PendingWrite.None)
+            var attempt = await AttemptAsync(operation, origin, cancellationToken);
+            var earlierEffect = OperationEffect.None;
+            while (attempt is not OperationResult)
             {
-                if (result.PendingWrite != PendingWrite.None)
+                earlierEffect = earlierEffect == OperationEffect.None ? attempt.Effect : earlierEffect;
+                switch (attempt)
                 {
-                    var failure = result.PendingWrite == PendingWrite.MustResolve
-                        ? await CommitPendingWriteAsync(operation, result, cancellationToken)
-                        : null;
-                    operation = operation with { FirstRead = failure is null ? result.Versions : null };
-                    result = failure ?? await AttemptAsync(operation, origin, cancellationToken);
-                    continue;
+                    case NeedsMemory large when origin.IsForwarded && large.RecordSizeBytes > origin.SenderLimitBytes:
+                        // The sender reserves memory for the result and forwards the operation again. Only that attempt is traced.
+                        return (TResult)attempt;
+                    case NeedsMemory large:
+                        operation = operation with { RecordSizeBytes = large.RecordSizeBytes };
+                        attempt = await ExecuteOnLargeRecordAsync(operation, origin, cancellationToken);
+                        break;
+                    case MetPendingWrite pending:
+                        var obstacle = pending.FirstRead is null ? await SettleAsync(operation, pending, cancellationToken) : null;
+                        operation = operation with { FirstRead = obstacle is null ? pending.FirstRead ?? DottedVersionVectorSet.Empty : null };
+                        attempt = obstacle ?? await AttemptAsync(operation, origin, cancellationToken);
+                        break;
                 }
-
-                if (origin.IsForwarded && result.SizeBytesToReserve > origin.SenderLimitBytes)
-                {
-                    // The sender reserves memory for the result and forwards the operation again. Only that attempt is traced.
-                    return result;
-                }
-
-                mayHaveApplied |= !result.HadNoEffect;
-                operation = operation with { RecordSizeBytes = result.SizeBytesToReserve };
-                result = await ExecuteOnLargeRecordAsync(operation, origin, cancellationToken);
             }
 
-            if (mayHaveApplied && !CoordinatorRules.IsFinal(result))
-            {
-                result = local.CreateFailureResult(operation, OperationStatus.QuorumNotReached);
-            }
-
+            var result = ((OperationResult)attempt).After(earlierEffect, operation.ReplicaCount);
             trace?.Complete(result);
-            return result;
+            return (TResult)(AttemptResult)result;
         }
         catch (Exception failure)
         {
@@ -169,21 +165,20 @@ internal sealed class OperationRouter(
     }
 
     /// <summary>Runs a strong read, which waits for the proposer's commit, or recovers the proposal if the proposer has failed.</summary>
-    /// <returns>Null if the operation may start again; otherwise its result.</returns>
-    private async Task<OperationResult?> CommitPendingWriteAsync(
-        RunningOperation operation, OperationResult stopped, CancellationToken cancellationToken)
+    /// <returns>Null if the operation may read again.</returns>
+    private async Task<AttemptResult?> SettleAsync(RunningOperation operation, MetPendingWrite pending, CancellationToken cancellationToken)
     {
         var strongRead = operation with { Operation = new ReadKey(operation.Key, Quorum: null) { IsLinearizable = true } };
         var result = await proposers.RouteAsync(strongRead, cancellationToken);
         return result switch
         {
-            { Status: OperationStatus.Found or OperationStatus.NotFound } => null,
-            { SizeBytesToReserve: > 0 } or { IsClusterTimeUnknown: true } or { Status: OperationStatus.Overloaded } => result,
-            _ => stopped with { PendingWrite = PendingWrite.None },
+            OperationResult { IsFinal: true } => null,
+            NeedsMemory or OperationResult { IsClusterTimeUnknown: true } or OperationResult { Status: OperationStatus.Overloaded } => result,
+            _ => pending.Failure,
         };
     }
 
-    private async Task<OperationResult> ExecuteOnLargeRecordAsync(
+    private async Task<AttemptResult> ExecuteOnLargeRecordAsync(
         RunningOperation operation, Origin origin, CancellationToken cancellationToken)
     {
         var isReserved = await ReserveResponseAsync(operation, origin);
@@ -206,17 +201,17 @@ internal sealed class OperationRouter(
         _ => new(true),
     };
 
-    private Task<OperationResult> AttemptAsync(RunningOperation operation, Origin origin, CancellationToken cancellationToken) =>
+    private Task<AttemptResult> AttemptAsync(RunningOperation operation, Origin origin, CancellationToken cancellationToken) =>
         origin.IsForwarded ? CoordinateForPeerAsync(operation, cancellationToken) : RouteAsync(operation, cancellationToken);
 
-    private Task<OperationResult> RouteAsync(RunningOperation operation, CancellationToken cancellationToken)
+    private Task<AttemptResult> RouteAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
         // Reject the operation unless this node is a member that serves clients. Check the ring view for whether the node has left, because
         // the view shows that sooner than the gossip loop's serving state, and a node that has left must not accept writes.
         var view = operation.View;
         if (!gossip.MayServe || view.ReadPlacement.Members.IsEmpty || GetOwnMemberState(view) == MemberState.Left)
         {
-            return Task.FromResult(new OperationResult(OperationStatus.NotServing, node.SelfId));
+            return Task.FromResult<AttemptResult>(OperationResult.NotExecuted(OperationStatus.NotServing, node.SelfId));
         }
 
         if (operation.Operation.IsLinearizable)

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Paxos;
@@ -11,83 +12,87 @@ namespace DaprDynamo.Cluster.Operations;
 /// </summary>
 internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selector, LocalCoordinator local, CoordinatorClient coordinators)
 {
-    internal Task<OperationResult> RouteAsync(RunningOperation operation, CancellationToken cancellationToken)
+    internal Task<AttemptResult> RouteAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
         // The proposer checks this again, unless it runs release 0.4.0.
         if (LateWrites.RejectionOf(operation.Operation.NotAfterMs, node) is { IsTooLate: true } rejection)
         {
-            return Task.FromResult(rejection);
+            return Task.FromResult<AttemptResult>(rejection);
         }
 
         var mayHedge = CoordinatorRules.MayHedge(operation.Operation);
         return TryProposersAsync(operation, selector.RankProposers(operation), mayHedge, cancellationToken);
     }
 
-    private async Task<OperationResult> TryProposersAsync(
-        RunningOperation operation, IEnumerable<string> proposerIds, bool mayHedge, CancellationToken cancellationToken)
+    private async Task<AttemptResult> TryProposersAsync(
+        RunningOperation operation, ImmutableArray<string> proposerIds, bool mayHedge, CancellationToken cancellationToken)
     {
-        var last = local.CreateFailureResult(operation, OperationStatus.QuorumNotReached) with { HadNoEffect = true };
+        AttemptResult? last = null;
         foreach (var nodeId in proposerIds)
         {
-            var response = nodeId == node.SelfId
-                ? new OperationCoordinated(await local.CoordinateAsync(operation, cancellationToken))
+            var attempt = nodeId == node.SelfId
+                ? await local.CoordinateAsync(operation, cancellationToken)
                 : await ForwardAsync(operation, nodeId, mayHedge, cancellationToken);
-            if (response is OperationCoordinated { Result: var result })
+            if (attempt is null)
             {
-                last = result;
-                if (result.Status == OperationStatus.StoreFull)
-                {
-                    selector.OnStoreFull(nodeId);
-                }
-
-                if (CoordinatorRules.MayTryNextReplica(operation.Operation, result) && coordinators.HasTimeForAttempt(operation))
-                {
-                    continue;
-                }
-
-                return result;
+                continue;
             }
 
-            if (response is not PeerFailure { CertainlyNotApplied: true } && !operation.Operation.IsRead)
+            last = attempt;
+            if (attempt is OperationResult { Status: OperationStatus.StoreFull })
             {
-                return local.CreateFailureResult(operation, OperationStatus.QuorumNotReached);
+                selector.OnStoreFull(nodeId);
+            }
+
+            var mayTryNext = attempt is OperationResult result && CoordinatorRules.MayTryNextReplica(operation.Operation, result);
+            if (!mayTryNext || !coordinators.HasTimeForAttempt(operation))
+            {
+                break;
             }
         }
 
-        return last;
+        return last ?? operation.CreateResult(OperationStatus.QuorumNotReached, node.SelfId, OperationEffect.None);
     }
 
-    private async ValueTask<PeerResponse> ForwardAsync(
+    /// <returns>Null if the proposer has not responded, and the operation has had no effect.</returns>
+    private async ValueTask<AttemptResult?> ForwardAsync(
         RunningOperation operation, string nodeId, bool mayHedge, CancellationToken cancellationToken)
     {
         var forwarded = await coordinators.ForwardAsync(operation, nodeId, mayHedge, cancellationToken);
         return mayHedge && forwarded.Response is PeerFailure { CertainlyNotApplied: false }
             ? await HedgeAsync(operation, nodeId, forwarded, cancellationToken)
-            : forwarded.Response;
+            : ResultOf(operation, forwarded.Response);
     }
 
     /// <summary>Asks the other proposers in place of a silent one. If they fail, it waits for that one after all.</summary>
-    private async Task<PeerResponse> HedgeAsync(
+    private async Task<AttemptResult?> HedgeAsync(
         RunningOperation operation, string silentId, ForwardedOperation forwarded, CancellationToken cancellationToken)
     {
-        var otherIds = coordinators.HasTimeForAttempt(operation) ? selector.RankProposers(operation).Where(id => id != silentId) : [];
+        var otherIds = coordinators.HasTimeForAttempt(operation) ? selector.RankProposers(operation).Remove(silentId) : [];
         var hedged = await TryProposersAsync(operation, otherIds, mayHedge: false, cancellationToken);
-        if (CoordinatorRules.IsFinal(hedged))
+        if (hedged is OperationResult { IsFinal: true })
         {
-            return new OperationCoordinated(hedged);
+            return hedged;
         }
 
-        if (hedged.SizeBytesToReserve > 0)
+        if (hedged is NeedsMemory)
         {
             // The operation starts again with more memory, while the silent proposer may still apply it.
-            return new OperationCoordinated(hedged with { HadNoEffect = operation.Operation.IsRead });
+            return operation.Operation.IsRead ? hedged : hedged with { Effect = OperationEffect.Unknown };
         }
 
-        // The first proposer's failure must not hide that the hedge may have taken effect.
-        var response = await coordinators.WaitAgainAsync(silentId, forwarded);
-        var isFinal = response is OperationCoordinated { Result: var result } && CoordinatorRules.IsFinal(result);
-        return isFinal || hedged.HadNoEffect || operation.Operation.IsRead
-            ? response
-            : new OperationCoordinated(local.CreateFailureResult(operation, OperationStatus.QuorumNotReached));
+        var first = ResultOf(operation, await coordinators.WaitAgainAsync(silentId, forwarded));
+        return first switch
+        {
+            OperationResult result => result.After(hedged.Effect, operation.ReplicaCount),
+            _ => hedged.Effect == OperationEffect.None ? first : hedged,
+        };
     }
+
+    private AttemptResult? ResultOf(RunningOperation operation, PeerResponse response) => response switch
+    {
+        OperationCoordinated coordinated => coordinated.Result,
+        _ when response is PeerFailure { CertainlyNotApplied: true } || operation.Operation.IsRead => null,
+        _ => operation.CreateResult(OperationStatus.QuorumNotReached, node.SelfId, OperationEffect.Unknown),
+    };
 }

@@ -12,19 +12,19 @@ namespace DaprDynamo.Cluster.Operations;
 internal sealed class QuorumWriteRouter(
     NodeContext node, CoordinatorSelector selector, LocalCoordinator local, CoordinatorClient coordinators)
 {
-    internal Task<OperationResult> RouteAsync(RunningOperation operation, CancellationToken cancellationToken) =>
+    internal Task<AttemptResult> RouteAsync(RunningOperation operation, CancellationToken cancellationToken) =>
         selector.ShouldCoordinateWrite(operation)
             ? WriteAsync(operation, cancellationToken)
             : ForwardAsync(operation, isLocalDiskFull: false, cancellationToken);
 
     /// <summary>Coordinates a write on this node, and forwards it if the local disk is full.</summary>
-    private async Task<OperationResult> WriteAsync(RunningOperation operation, CancellationToken cancellationToken)
+    private async Task<AttemptResult> WriteAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
         var result = await local.CoordinateAsync(operation, cancellationToken);
 
         // If the write failed because the local disk is full, forward it to another replica. That is safe, because nothing has been
         // replicated yet.
-        return result.Status == OperationStatus.StoreFull
+        return result is OperationResult { Status: OperationStatus.StoreFull }
             ? await ForwardAsync(operation, isLocalDiskFull: true, cancellationToken)
             : result;
     }
@@ -36,7 +36,7 @@ internal sealed class QuorumWriteRouter(
     /// <param name="operation">The write.</param>
     /// <param name="isLocalDiskFull">Whether this node is a replica that has already failed the write because its disk is full.</param>
     /// <param name="cancellationToken">Cancelled when the client disconnects.</param>
-    private async Task<OperationResult> ForwardAsync(RunningOperation operation, bool isLocalDiskFull, CancellationToken cancellationToken)
+    private async Task<AttemptResult> ForwardAsync(RunningOperation operation, bool isLocalDiskFull, CancellationToken cancellationToken)
     {
         var isAnyDiskFull = isLocalDiskFull;
         var isAnyOverloaded = false;
@@ -48,7 +48,12 @@ internal sealed class QuorumWriteRouter(
         {
             node.Statistics.CountForwardedWrite();
             var (response, _) = await coordinators.ForwardAsync(operation, nodeId, mayHedge: false, cancellationToken);
-            if (response is OperationCoordinated { Result: var result })
+            if (response is OperationCoordinated { Result: NeedsMemory large })
+            {
+                return large;
+            }
+
+            if (response is OperationCoordinated { Result: OperationResult result })
             {
                 if (result.Status == OperationStatus.StoreFull)
                 {
@@ -72,7 +77,7 @@ internal sealed class QuorumWriteRouter(
             {
                 // Stop and report an unknown outcome, because the replica may have applied the write. Sending it to another replica could
                 // store it twice, as siblings.
-                return local.CreateFailureResult(operation, OperationStatus.QuorumNotReached);
+                return operation.CreateResult(OperationStatus.QuorumNotReached, node.SelfId, OperationEffect.Unknown);
             }
         }
 
@@ -95,13 +100,12 @@ internal sealed class QuorumWriteRouter(
         var isLeaving = operation.View.Members.GetValueOrDefault(node.SelfId)?.State == MemberState.Leaving;
         if (isAnyOverloaded || isLocalDiskFull || !node.Options.SloppyQuorum || isLeaving)
         {
-            var failure = (isAnyOverloaded, isAnyDiskFull) switch
+            return (isAnyOverloaded, isAnyDiskFull) switch
             {
-                (true, _) => local.CreateFailureResult(operation, OperationStatus.Overloaded),
-                (_, true) => local.CreateFailureResult(operation, OperationStatus.StoreFull),
-                _ => withoutQuorum ?? local.CreateFailureResult(operation, OperationStatus.QuorumNotReached),
+                (true, _) => operation.CreateResult(OperationStatus.Overloaded, node.SelfId, OperationEffect.None),
+                (_, true) => operation.CreateResult(OperationStatus.StoreFull, node.SelfId, OperationEffect.None),
+                _ => withoutQuorum ?? operation.CreateResult(OperationStatus.QuorumNotReached, node.SelfId, OperationEffect.None),
             };
-            return failure with { HadNoEffect = true };
         }
 
         node.Statistics.CountFallbackCoordination();

@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -9,157 +10,67 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Cluster.Paxos;
 
 /// <summary>
-/// The Paxos acceptor for the keys that this node replicates. It persists every promise and accept before it responds. Readers learn only
-/// that a key has an accepted proposal (<see cref="PendingProposals"/>), and see its write once that is committed to the key's record.
+/// The Paxos acceptor for the keys that this node replicates. It handles a message as one unit: one pass over the requests, one change of
+/// the store, and one response, which leaves only when every vote in it is durable. Readers learn only that a key has an accepted proposal
+/// (<see cref="PendingProposals"/>), and see its write once that is committed to the key's record.
 /// </summary>
 internal sealed class Acceptor(
     NodeContext node, TransferLedger ledger, LocalRecords records, RegisterStore registers, PendingProposals pending,
     TombstoneFences fences)
 {
-    /// <summary>The response to a proposal for which <see cref="HasSpaceForAsync"/> is false.</summary>
+    /// <summary>
+    /// The response to a new value on a full disk. Its commit would have to use the space that is reserved for deletes, and reads of the
+    /// key wait for that commit.
+    /// </summary>
     internal static readonly PeerFailure NoSpaceFailure = new(PeerFailureKind.StoreFull, "The disk is full.");
 
     private static readonly PeerFailure StaleProposalFailure = new(PeerFailureKind.Stale, "The proposal arrived too late.");
 
-    internal async Task<PeerResponse> HandleAsync(IAcceptorRequest request)
-    {
-        var key = request.Key;
-        if (Admit(key) is not { } replica)
-        {
-            return new PeerFailure(PeerFailureKind.Refused, $"{node.SelfId} is not a replica of the key.");
-        }
+    /// <summary>How long finished responses wait for keys that are read from the disk. The sender then repeats those requests.</summary>
+    private static readonly TimeSpan MaxWaitForDiskReads = TimeSpan.FromMilliseconds(20);
 
-        try
+    /// <param name="message">An <see cref="IAcceptorRequest"/>, or a <see cref="RequestBundle"/> of them.</param>
+    internal async Task<PeerResponse> HandleAsync(PeerRequest message)
+    {
+        var requests = message is RequestBundle bundle ? bundle.Requests : [message];
+        var responses = new PeerResponse?[requests.Length];
+        var isDiskFull = await IsDiskFullAsync();
+        List<Change>? changes = null;
+        List<Task>? diskReads = null;
+        for (var i = 0; i < requests.Length; i++)
         {
-            return await (request switch
+            var request = (IAcceptorRequest)requests[i];
+            var replica = Admit(request.Key);
+            var answering = RespondWithoutChangeAsync(request, replica, isDiskFull);
+            if (!answering.IsCompleted)
             {
-                PrepareRequest prepare => PrepareAsync(prepare, replica),
-                AcceptRequest accept => AcceptAsync(accept, replica),
-                CommitRequest commit => CommitAsync(new(key, commit.Proposal.Id, commit.Proposal, commit.ReceiverClockReading), replica),
-                CommitByIdRequest commit => CommitAsync(new(key, commit.Id, Sent: null, commit.ReceiverClockReading), replica),
-                _ => throw new ArgumentException($"{request.GetType().Name} is not a Paxos request.", nameof(request)),
-            });
-        }
-        catch (StoreException failure)
-        {
-            return LocalReplica.FailureOf(failure);
-        }
-    }
-
-    /// <summary>
-    /// Returns whether a new proposal with this record may be accepted. On a full disk, one with a value may not. Its commit would have to
-    /// use the space that is reserved for deletes, and reads of the key wait for that commit.
-    /// </summary>
-    internal async ValueTask<bool> HasSpaceForAsync(DottedVersionVectorSet proposed) =>
-        !proposed.IsLive || node.Disk.State != DiskState.Full || !await records.IsFullAsync();
-
-    /// <summary>
-    /// Handles Paxos phase 1, or a plain read if the request has no ballot. Returns the key's register, its record, and the requested
-    /// receipts. Repeating a promise writes nothing.
-    /// </summary>
-    private async ValueTask<PeerResponse> PrepareAsync(PrepareRequest request, Replica replica)
-    {
-        // Read the register first, and only then the record and the receipts. A concurrent commit moves a proposal from the register
-        // into the other two, so the opposite order could miss the proposal everywhere.
-        var register = await registers.ReadAsync(request.Key, CancellationToken.None);
-        var response = request.Ballot == Ballot.None || request.Ballot == register.PromisedBallot
-            ? CreateReadResponse(request, replica, register, await records.ReadAsync(request.Key, CancellationToken.None))
-            : await PromiseAsync(request, replica);
-        if (request.RequestIds.IsEmpty || !response.IsGranted)
-        {
-            return response;
-        }
-
-        var receipts = await registers.Receipts.FindAsync(request.Key, request.RequestIds, CancellationToken.None);
-        return response with { Receipts = receipts.Matches, HasReceipts = receipts.KeyHasAnyReceipt };
-    }
-
-    private ValueTask<AcceptorResponse> PromiseAsync(PrepareRequest request, Replica replica) =>
-        registers.ChangeAsync(request.Key, (register, record) =>
-        {
-            var promised = register.Promise(request.Ballot);
-            var response = CreateResponse(request.Key, replica, isGranted: promised is not null, promised ?? register, record);
-            return new RegisterUpdate<AcceptorResponse>(promised ?? register, response);
-        });
-
-    /// <summary>
-    /// Phase 2: persists a proposal unless a higher ballot is promised. It also rejects a proposal whose proposer missed an unconditional
-    /// write or delete, and then returns the local record, so that the proposer can catch up.
-    /// </summary>
-    private async ValueTask<PeerResponse> AcceptAsync(AcceptRequest request, Replica replica)
-    {
-        if (request.Basis is not null && !await HasSpaceForAsync(request.Proposal.NewRecord))
-        {
-            return NoSpaceFailure;
-        }
-
-        var vote = await registers.ChangeAsync(request.Key, (register, record) => DecideAccept(request, replica, register, record));
-        if (request.PeerCount > 0 && vote is AcceptorResponse { IsGranted: true })
-        {
-            registers.InProgress.AddVote(request.Key, new(request.Proposal.Id, request.PeerCount));
-        }
-
-        return vote;
-    }
-
-    /// <summary>Merges a chosen proposal into the key's record, and stores its receipts.</summary>
-    private ValueTask<PeerResponse> CommitAsync(Commit commit, Replica replica)
-    {
-        var nowMs = node.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        return registers.ChangeRegisterAndRecordAsync(
-            commit.Key, (register, record) => DecideCommit(commit, nowMs, replica, register, record));
-    }
-
-    private RegisterUpdate<PeerResponse> DecideAccept(AcceptRequest request, Replica replica, Register register, StoredRecord? record)
-    {
-        if (FilterReapedValues(request.Key, request.Proposal.NewRecord, request.ReceiverClockReading) is null)
-        {
-            return new(register, StaleProposalFailure);
-        }
-
-        // Load the record that is checked for writes and deletes that the proposer missed. Merge in the key's in-memory tombstone from
-        // TombstoneFences, because a tombstone that is being purged may already be gone from the store.
-        var stored = (record?.Versions ?? DottedVersionVectorSet.Empty).Merge(fences.TombstoneOf(request.Key));
-        if (request.Basis is { } basis && basis.HasMissedWritesIn(stored))
-        {
-            // A rejection lets the proposer abandon the proposal, and a vote lets readers trust it. So duplicates of a request must never
-            // get both, in either order.
-            if (register.Accepted?.Id == request.Proposal.Id)
-            {
-                return new(register, StaleProposalFailure);
+                diskReads ??= [];
+                diskReads.Add(FinishAloneAsync(answering, new(this, registers, request, replica, i), responses));
+                continue;
             }
 
-            fences.Prolong(request.Key);
-            return new(register, CreateVote(replica, isGranted: false, register.PromisedBallot) with { Versions = stored });
+            responses[i] = await answering;
+            if (responses[i] is null)
+            {
+                changes ??= new(requests.Length - i);
+                changes.Add(new(this, registers, request, replica, i));
+            }
         }
 
-        // A new proposal implies its promise, because phase 1 may have asked only a majority. A repeated one has no basis that would
-        // reveal a reaped delete, so it needs the promise; see Register.Accept.
-        var promised = request.Basis is null ? register : register.WithPromise(request.Proposal.Id.Ballot);
-        var accepted = promised.Accept(request.Proposal);
-        return new(accepted ?? register, CreateVote(replica, isGranted: accepted is not null, promised.PromisedBallot));
+        if (changes is not null)
+        {
+            await StoreAsync(changes, responses);
+        }
+
+        if (diskReads is not null)
+        {
+            await WaitForDiskReadsAsync(diskReads, hasOtherResponses: diskReads.Count < requests.Length);
+        }
+
+        return message is RequestBundle ? ResponseBundle.Of(responses, node.Options.Capacity.MaxBundleResponseSizeBytes) : responses[0]!;
     }
 
-    private RegisterAndRecordUpdate<PeerResponse> DecideCommit(
-        Commit commit, long nowMs, Replica replica, Register register, StoredRecord? record)
-    {
-        var promised = register.PromisedBallot;
-        var proposal = commit.Sent ?? register.Accepted;
-        if (proposal?.Id != commit.Id)
-        {
-            return new(register, record, CreateVote(replica, isGranted: register.LastCommittedProposalId == commit.Id, promised));
-        }
-
-        if (FilterReapedValues(commit.Key, proposal.NewRecord, commit.Echo) is not { } change)
-        {
-            return new(register, record, StaleProposalFailure);
-        }
-
-        return new(
-            register.Commit(proposal.Id, proposal.ReceiptsToCommit),
-            LocalReplica.MergeIntoRecord(record, change, nowMs),
-            CreateVote(replica, isGranted: true, promised));
-    }
+    internal ValueTask<bool> IsDiskFullAsync() => node.Disk.State == DiskState.Full ? records.IsFullAsync() : new(false);
 
     private static AcceptorResponse CreateVote(Replica replica, bool isGranted, Ballot promised) => new(isGranted, promised)
     {
@@ -167,12 +78,180 @@ internal sealed class Acceptor(
         TracksPendingProposals = replica.TracksProposals,
     };
 
-    private AcceptorResponse CreateReadResponse(PrepareRequest request, Replica replica, Register register, StoredRecord? record)
+    /// <returns>Null if the request needs a <see cref="Change"/>.</returns>
+    private ValueTask<PeerResponse?> RespondWithoutChangeAsync(IAcceptorRequest request, Replica replica, bool isDiskFull) => request switch
     {
-        var isNeeded = record is not null && request.ProposerRecordSummary?.HasMissedWritesIn(record.Versions) != false;
-        var response = CreateResponse(request.Key, replica, isGranted: true, register, isNeeded ? record : null);
-        return register.Accepted is null ? response : response with { LastPeerVote = registers.InProgress.LastPeerVoteOf(request.Key) };
+        _ when !replica.IsReplica => new(new PeerFailure(PeerFailureKind.Refused, $"{node.SelfId} is not a replica of the key.")),
+        PrepareRequest prepare => ReadAsync(prepare, replica),
+        AcceptRequest { Basis: not null, Proposal.NewRecord.IsLive: true } when isDiskFull => new(NoSpaceFailure),
+        _ => default,
+    };
+
+    /// <summary>Returns a key's register, record and receipts for a plain read, or for a ballot that is already promised.</summary>
+    /// <returns>Null if the ballot must be promised first.</returns>
+    private async ValueTask<PeerResponse?> ReadAsync(PrepareRequest request, Replica replica)
+    {
+        try
+        {
+            // Read the register first, and only then the record and the receipts. A concurrent commit moves a proposal from the register
+            // into the other two, so the opposite order could miss the proposal everywhere.
+            var register = await registers.ReadAsync(request.Key, CancellationToken.None);
+            var stored = await records.ReadUpToAsync(request.Key, request.EffectiveMaxRecordSizeBytes, CancellationToken.None);
+            var sizeBytes = Math.Max(stored.SizeBytes, register.Accepted?.SizeBytes ?? 0);
+            if (sizeBytes > request.EffectiveMaxRecordSizeBytes)
+            {
+                return new RecordTooLarge(sizeBytes);
+            }
+
+            if (request.Ballot != Ballot.None && request.Ballot != register.PromisedBallot)
+            {
+                return null;
+            }
+
+            var isNeeded = stored.Record is { } record && request.ProposerRecordSummary?.HasMissedWritesIn(record.Versions) != false;
+            var response = CreateResponse(request.Key, replica, isGranted: true, register, isNeeded ? stored.Record : null);
+            return await AddReceiptsAsync(
+                request, register.Accepted is null ? response : response with { LastPeerVote = registers.InProgress.LastPeerVoteOf(request.Key) });
+        }
+        catch (StoreException failure)
+        {
+            return LocalReplica.FailureOf(failure);
+        }
     }
+
+    private async ValueTask<PeerResponse> AddReceiptsAsync(PrepareRequest request, AcceptorResponse response)
+    {
+        if (request.RequestIds.IsEmpty || !response.IsGranted)
+        {
+            return response;
+        }
+
+        try
+        {
+            var receipts = await registers.Receipts.FindAsync(request.Key, request.RequestIds, CancellationToken.None);
+            return response with { Receipts = receipts.Matches, HasReceipts = receipts.KeyHasAnyReceipt };
+        }
+        catch (StoreException failure)
+        {
+            return LocalReplica.FailureOf(failure);
+        }
+    }
+
+    /// <summary>Completes a request that waits for the disk apart from its message, so that it delays no other request's change.</summary>
+    private async Task FinishAloneAsync(ValueTask<PeerResponse?> answering, Change change, PeerResponse?[] responses)
+    {
+        responses[change.Index] = await answering;
+        if (responses[change.Index] is null)
+        {
+            await StoreAsync([change], responses);
+        }
+    }
+
+    private async Task WaitForDiskReadsAsync(List<Task> reads, bool hasOtherResponses)
+    {
+        if (!hasOtherResponses)
+        {
+            await await Task.WhenAny(reads);
+        }
+
+        var all = Task.WhenAll(reads);
+        await ResponseSignal.WaitForAsync(all, Deadline.After(MaxWaitForDiskReads, node.Time), node.TimeoutTimer);
+        await (all.IsCompleted ? all : Task.CompletedTask);
+    }
+
+    private async ValueTask StoreAsync(List<Change> changes, PeerResponse?[] responses)
+    {
+        await registers.ChangeAllAsync(changes);
+        foreach (var change in changes)
+        {
+            var response = change.Failure is { } failure ? LocalReplica.FailureOf(failure) : change.Response!;
+            if (change.Request is AcceptRequest { PeerCount: > 0 } accept && response is AcceptorResponse { IsGranted: true })
+            {
+                registers.InProgress.AddVote(accept.Key, new(accept.Proposal.Id, accept.PeerCount));
+            }
+
+            responses[change.Index] = change.Request is PrepareRequest prepare && response is AcceptorResponse promise
+                ? await AddReceiptsAsync(prepare, promise)
+                : response;
+        }
+    }
+
+    private Outcome Decide(IAcceptorRequest request, Replica replica, Register register, StoredRecord? record) => request switch
+    {
+        PrepareRequest prepare => Promise(prepare, replica, register, record),
+        AcceptRequest accept => AcceptAfterPredecessor(accept, replica, register, record),
+        CommitRequest commit => Commit(commit.Key, commit.Proposal, commit.ReceiverClockReading, replica, register, record),
+        CommitByIdRequest commit when register.Accepted?.Id == commit.Id =>
+            Commit(commit.Key, register.Accepted, commit.ReceiverClockReading, replica, register, record),
+        CommitByIdRequest commit =>
+            new(register, record, CreateVote(replica, isGranted: register.LastCommittedProposalId == commit.Id, register.PromisedBallot)),
+        _ => throw new ArgumentException($"{request.GetType().Name} is not a Paxos request.", nameof(request)),
+    };
+
+    /// <summary>Phase 1: promises a ballot, unless a higher one is promised.</summary>
+    private Outcome Promise(PrepareRequest request, Replica replica, Register register, StoredRecord? record)
+    {
+        var promised = register.Promise(request.Ballot);
+        var response = CreateResponse(request.Key, replica, isGranted: promised is not null, promised ?? register, record);
+        return new(promised ?? register, record, response);
+    }
+
+    private Outcome AcceptAfterPredecessor(AcceptRequest request, Replica replica, Register register, StoredRecord? record)
+    {
+        if (register.Accepted is { } previous && previous.Id == request.Predecessor)
+        {
+            (register, record, _) = Commit(request.Key, previous, request.ReceiverClockReading, replica, register, record);
+        }
+
+        return register.LastCommittedProposalId < request.Predecessor
+            ? new(register, record, StaleProposalFailure)
+            : Accept(request, replica, register, record);
+    }
+
+    /// <summary>
+    /// Phase 2: persists a proposal unless a higher ballot is promised. It also rejects a proposal whose proposer missed an unconditional
+    /// write or delete, and then returns the local record, so that the proposer can catch up.
+    /// </summary>
+    private Outcome Accept(AcceptRequest request, Replica replica, Register register, StoredRecord? record)
+    {
+        if (FilterReapedValues(request.Key, request.Proposal.NewRecord, request.ReceiverClockReading) is null)
+        {
+            return new(register, record, StaleProposalFailure);
+        }
+
+        // A tombstone that is being reaped may already be gone from the store.
+        var stored = (record?.Versions ?? DottedVersionVectorSet.Empty).Merge(fences.TombstoneOf(request.Key));
+        if (request.Basis is { } basis && basis.HasMissedWritesIn(stored))
+        {
+            // A rejection lets the proposer abandon the proposal, and a vote lets readers trust it. So duplicates of a request must never
+            // get both, in either order.
+            if (register.Accepted?.Id == request.Proposal.Id)
+            {
+                return new(register, record, StaleProposalFailure);
+            }
+
+            fences.Prolong(request.Key);
+            return new(register, record, CreateVote(replica, isGranted: false, register.PromisedBallot) with { Versions = stored });
+        }
+
+        // A new proposal implies its promise, because phase 1 may have asked only a majority. A repeated one has no basis that would
+        // reveal a reaped delete, so it needs the promise; see Register.Accept.
+        var promised = request.Basis is null ? register : register.WithPromise(request.Proposal.Id.Ballot);
+        var accepted = promised.Accept(request.Proposal);
+        return new(accepted ?? register, record, CreateVote(replica, isGranted: accepted is not null, promised.PromisedBallot));
+    }
+
+    /// <summary>
+    /// Merges a chosen proposal into the key's record, stores its receipts, and clears it from the register. That is one transaction, so an
+    /// acceptor that has accepted the proposal always holds it, either in the register or in the record.
+    /// </summary>
+    private Outcome Commit(Key key, Proposal proposal, ClockEcho echo, Replica replica, Register register, StoredRecord? record) =>
+        FilterReapedValues(key, proposal.NewRecord, echo) is { } change
+            ? new(
+                register.Commit(proposal.Id, proposal.ReceiptsToCommit),
+                LocalReplica.MergeIntoRecord(record, change, node.Time.GetUtcNow().ToUnixTimeMilliseconds()),
+                CreateVote(replica, isGranted: true, register.PromisedBallot))
+            : new(register, record, StaleProposalFailure);
 
     private AcceptorResponse CreateResponse(Key key, Replica replica, bool isGranted, Register register, StoredRecord? record) =>
         new(isGranted, register.PromisedBallot)
@@ -192,19 +271,37 @@ internal sealed class Acceptor(
         node.Clock.IsFresh(echo) ? fences.RemoveDeletedValues(key, change, echo) : null;
 
     /// <summary>
-    /// Describes this node's copy of a key's partition; null if it is not a replica. Call it before handling a request. If a transfer
-    /// completed the copy in the meantime, the response would be marked complete although it lacks the transferred data.
+    /// Describes this node's copy of a key's partition. Call it before handling a request. If a transfer completed the copy in the
+    /// meantime, the response would be marked complete although it lacks the transferred data.
     /// </summary>
-    private Replica? Admit(Key key)
+    private Replica Admit(Key key)
     {
         var view = node.Members.Current;
         var partition = view.Settings.Space.PartitionOf(key);
         return view.IsReplica(node.SelfId, partition)
-            ? new(ledger.HasCompleteCopy(view, node.SelfId, partition), pending.IsTracking(partition))
-            : null;
+            ? new(IsReplica: true, ledger.HasCompleteCopy(view, node.SelfId, partition), pending.IsTracking(partition))
+            : default;
     }
 
-    private readonly record struct Replica(bool HasCompleteCopy, bool TracksProposals);
+    private readonly record struct Replica(bool IsReplica, bool HasCompleteCopy, bool TracksProposals);
 
-    private readonly record struct Commit(Key Key, ProposalId Id, Proposal? Sent, ClockEcho Echo);
+    private readonly record struct Outcome(Register Register, StoredRecord? Record, PeerResponse Response);
+
+    /// <param name="index">The request's position in its message.</param>
+    private sealed class Change(Acceptor acceptor, RegisterStore registers, IAcceptorRequest request, Replica replica, int index)
+        : RegisterTransaction(registers, request.Key)
+    {
+        internal IAcceptorRequest Request => request;
+
+        internal int Index => index;
+
+        internal PeerResponse? Response { get; private set; }
+
+        protected override (Register, StoredRecord?) Decide(Register register, StoredRecord? record)
+        {
+            var outcome = acceptor.Decide(request, replica, register, record);
+            Response = outcome.Response;
+            return (outcome.Register, outcome.Record);
+        }
+    }
 }

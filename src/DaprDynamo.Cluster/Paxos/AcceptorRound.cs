@@ -1,21 +1,29 @@
 using System.Collections.Immutable;
+using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Paxos;
 
-/// <summary>Sends a round's request to one acceptor.</summary>
-/// <param name="nodeId">The acceptor.</param>
-/// <param name="isHedge">Whether the request is sent because another acceptor is slow.</param>
-internal delegate Task<PeerResponse> AcceptorCall(string nodeId, bool isHedge);
+internal enum RoundState
+{
+    Pending,
+
+    /// <summary>Enough acceptors have granted the request.</summary>
+    Reached,
+
+    /// <summary>The quorum has become impossible, or the time is up.</summary>
+    Failed,
+}
 
 /// <summary>
-/// Sends one request to the acceptors of a key, and collects their responses until a majority has granted it. Fallback nodes take no part,
-/// and an acceptor that is suspected to be down is awaited only for the maximum hedge delay. Only one task may wait at a time.
+/// One request to the acceptors of a key, and their responses so far. It never waits: its owner adds each response, and polls it. Fallback
+/// nodes take no part, and an acceptor that is suspected to be down is awaited only for the maximum hedge delay.
 /// </summary>
 internal sealed class AcceptorRound
 {
@@ -26,289 +34,255 @@ internal sealed class AcceptorRound
     /// </summary>
     internal static readonly TimeSpan VoteTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long a proposer waits for the remaining acceptors, if their responses can save it a proposal.</summary>
-    private static readonly TimeSpan MaxWaitBeyondMajority = TimeSpan.FromMilliseconds(100);
+    private static readonly PeerFailure Abandoned = new(PeerFailureKind.NoAnswer, "The acceptor did not respond in time.");
 
-    private readonly NodeContext _node;
-    private readonly FailureDetector _detector;
-    private readonly ClusterView _view;
-    private readonly ImmutableArray<string> _oldOwners;
-    private readonly List<(string NodeId, Task<PeerResponse> Response)> _pending = [];
-    private readonly List<(string NodeId, PeerResponse Response)> _responses = [];
-    private readonly ResponseSignal _responseSignal;
+    private readonly IProposerHost _host;
+    private readonly Slot[] _slots;
     private readonly long _sentAt;
     private readonly Deadline _voteDeadline;
-    private readonly AcceptorCall _send;
-
-    // The acceptors that are contacted only if another one fails or is slow, best first.
-    private List<string> _spares = [];
     private Deadline _hedgeDeadline = Deadline.Never;
-    private bool _isBundled;
+    private RoundState _majority;
 
-    /// <summary>Creates a round of requests to a key's Paxos acceptors.</summary>
-    /// <param name="node">The proposing node.</param>
-    /// <param name="detector">Reports which replicas are suspected of being down.</param>
-    /// <param name="view">The proposer's view of the cluster.</param>
-    /// <param name="isVote">Whether the acceptors are asked to promise or accept, so that <see cref="VoteTimeout"/> applies.</param>
-    /// <param name="send">Sends the request to one acceptor.</param>
-    internal AcceptorRound(NodeContext node, FailureDetector detector, ClusterView view, Key key, bool isVote, AcceptorCall send)
+    // The acceptors after these are contacted only if another one fails or is slow.
+    private int _sentCount;
+
+    /// <param name="acceptorIds">The acceptors, in the order in which to contact them.</param>
+    internal AcceptorRound(IProposerHost host, RoundContext context, PaxosPhase phase, PeerRequest request, ReadOnlySpan<string> acceptorIds)
     {
-        _send = send;
-        _node = node;
-        _detector = detector;
-        _view = view;
-        _responseSignal = new(node.TimeoutTimer);
-        _oldOwners = view.Ring.OldRing.PreferenceListOf(view.Settings.Space.PartitionOf(key)).ReplicaIds;
-        _sentAt = node.Time.GetTimestamp();
-        _voteDeadline = isVote ? Deadline.After(VoteTimeout, node.Time) : Deadline.Never;
-        ReplicaSets = view.WriteGroupsOf(key);
+        _host = host;
+        Context = context;
+        Phase = phase;
+        Request = request;
+        ReplicaSets = context.View.WriteGroupsOf(context.Key);
+        _sentAt = Time.GetTimestamp();
+        _voteDeadline = phase is PaxosPhase.Prepare or PaxosPhase.Accept ? Deadline.After(VoteTimeout, Time) : Deadline.Never;
+        _slots = new Slot[acceptorIds.Length];
+        for (var i = 0; i < _slots.Length; i++)
+        {
+            _slots[i].NodeId = acceptorIds[i];
+        }
     }
+
+    internal RoundContext Context { get; }
+
+    internal PaxosPhase Phase { get; }
+
+    /// <summary>The request, before <see cref="AcceptorClient"/> adapts it to each acceptor.</summary>
+    internal PeerRequest Request { get; }
+
+    /// <summary>Whether the acceptors are expected to respond without writing, so that the request must not wait for an fsync.</summary>
+    internal bool IsReadOnly { get; init; }
+
+    /// <summary>Whether the request is a commit for which no client waits; see <see cref="AcceptorLane"/>.</summary>
+    internal bool IsDeferred { get; init; }
 
     /// <summary>The replica sets that each need a majority: one, or two during a ring change.</summary>
     internal ImmutableArray<ImmutableArray<string>> ReplicaSets { get; }
 
+    /// <summary>The IDs of the acceptors that have granted the request; see <see cref="GrantOf"/>.</summary>
+    internal ImmutableArray<string> GrantingNodeIds => CollectGrants(static (nodeId, _) => nodeId);
+
+    internal ImmutableArray<AcceptorResponse> Grants => CollectGrants(static (_, grant) => grant);
+
     /// <summary>The responses so far, including rejections.</summary>
-    internal IEnumerable<AcceptorResponse> Responses => _responses.Select(static each => each.Response).OfType<AcceptorResponse>();
+    internal IEnumerable<AcceptorResponse> Responses => _slots.Select(static slot => slot.Response).OfType<AcceptorResponse>();
 
-    /// <summary>
-    /// The IDs of the acceptors that granted the request and count towards the majority; see <see cref="GrantingResponseOf"/>.
-    /// </summary>
-    internal ImmutableArray<string> GrantingNodeIds { get; private set; } = [];
+    /// <summary>The highest ballot that any responding acceptor has promised.</summary>
+    internal Ballot HighestPromise
+    {
+        get
+        {
+            var highest = Ballot.None;
+            foreach (var slot in _slots)
+            {
+                highest = Ballot.Max(highest, (slot.Response as AcceptorResponse)?.Promised ?? Ballot.None);
+            }
 
-    /// <summary>The responses of the acceptors in <see cref="GrantingNodeIds"/>.</summary>
-    internal ImmutableArray<AcceptorResponse> GrantingResponses { get; private set; } = [];
-
-    /// <summary>The highest ballot that a rejecting acceptor has promised; <see cref="Ballot.None"/> if none has rejected.</summary>
-    internal Ballot HighestRejectingBallot =>
-        Responses.Where(static response => !response.IsGranted).Select(static response => response.Promised).DefaultIfEmpty().Max();
+            return highest;
+        }
+    }
 
     /// <summary>Whether an acceptor on another node has rejected the request. A failed request does not count.</summary>
-    internal bool IsRejectedByPeer =>
-        _responses.Exists(each => each.NodeId != _node.SelfId && each.Response is AcceptorResponse { IsGranted: false });
+    internal bool IsRejectedByPeer => _slots.Any(slot => slot.NodeId != SelfId && slot.Response is AcceptorResponse { IsGranted: false });
 
     /// <summary>The size of the largest record that an acceptor has withheld because of the request's limit; 0 for none.</summary>
-    internal int WithheldSizeBytes => _responses.Select(static each => RecordMemory.SizeBytesOf(each.Response)).DefaultIfEmpty().Max();
+    internal int WithheldSizeBytes => _slots.Max(static slot => (slot.Response as RecordTooLarge)?.SizeBytes ?? 0);
 
-    /// <summary>The IDs of the acceptors in all <see cref="ReplicaSets"/>.</summary>
-    internal ImmutableArray<string> AcceptorIds => ReplicaSets is [var only]
+    /// <summary>Whether this node's acceptor has yet to respond. It is never abandoned, however long its disk takes.</summary>
+    internal bool IsOwnResponsePending => IsPending(SelfId);
+
+    /// <summary>Whether every acceptor has granted an accept, and marks the key for readers; see <see cref="PendingWrite"/>.</summary>
+    internal bool IsMarkedEverywhere =>
+        HasQuorum(int.MaxValue) && Array.TrueForAll(_slots, static slot => slot.Response is AcceptorResponse { TracksPendingProposals: true });
+
+    internal TimeSpan Elapsed => Time.GetElapsedTime(_sentAt);
+
+    private string SelfId => _host.Node.SelfId;
+
+    private TimeProvider Time => _host.Node.Time;
+
+    /// <summary>Returns the IDs of a key's acceptors in all replica sets.</summary>
+    internal static ImmutableArray<string> AcceptorIdsOf(ClusterView view, Key key) => view.WriteGroupsOf(key) is [var only]
         ? only
-        : [.. ReplicaSets.SelectMany(static group => group).Distinct(StringComparer.Ordinal)];
+        : [.. view.WriteGroupsOf(key).SelectMany(static group => group).Distinct(StringComparer.Ordinal)];
 
-    /// <summary>The number of acceptors that are suspected to be down.</summary>
-    internal int SuspectCount => AcceptorIds.Count(_detector.IsSuspect);
-
-    /// <summary>Sends the request to all acceptors concurrently. Call it or <see cref="SendToMajority"/> once, before waiting.</summary>
+    /// <summary>Sends the request to every acceptor that has no response yet. Otherwise, polling contacts as few as a quorum needs.</summary>
     internal AcceptorRound SendToAll()
     {
-        foreach (var nodeId in AcceptorIds)
+        while (_sentCount < _slots.Length)
         {
-            Send(nodeId, isHedge: false);
+            SendToNext(isHedge: false);
         }
 
         return this;
     }
 
-    /// <summary>
-    /// Sends a read to as few acceptors as a majority needs. While the caller waits, further acceptors replace those that fail or are slow.
-    /// </summary>
-    /// <param name="acceptorIds">All acceptors, in the order in which to contact them. The round takes ownership of the list.</param>
-    /// <param name="isBundled">Whether the requests share messages with others, and so take longer.</param>
-    internal AcceptorRound SendToMajority(List<string> acceptorIds, bool isBundled)
+    internal void Add(string nodeId, PeerResponse response)
     {
-        _spares = acceptorIds;
-        _isBundled = isBundled;
-        SendUntilQuorumIsPossible(needed: 1);
-        return this;
+        ref var slot = ref _slots[IndexOf(nodeId)];
+        foreach (var call in slot.TracedCalls ?? [])
+        {
+            call.Response = response;
+            call.Dispose();
+        }
+
+        if (response is ReplicaMerged && Request is MergeReplica merge)
+        {
+            // A replica that stores the record counts, even if it has not copied the rest of the partition yet.
+            response = new AcceptorResponse(IsGranted: true, Ballot.None) { Versions = merge.Versions, HasCompletePartitionCopy = true };
+        }
+
+        slot.Response ??= nodeId != SelfId && _voteDeadline.HasPassed(Time) ? Abandoned : response;
     }
 
-    /// <summary>Returns an acceptor's response; null if the request to it has failed or is still pending.</summary>
-    internal AcceptorResponse? ResponseOf(string nodeId) => CollectedResponseOf(nodeId) as AcceptorResponse;
+    /// <returns>Null if the request to the acceptor is pending, or was not sent.</returns>
+    internal PeerResponse? ResponseOf(string nodeId) => IndexOf(nodeId) is >= 0 and var index ? _slots[index].Response : null;
 
     /// <summary>
     /// Returns an acceptor's response if it granted the request and counts towards the majority; otherwise null. An acceptor that has not
     /// fully copied the partition does not count, because it may lack earlier promises and accepts. The exception is a new owner during a
     /// ring change, because the round then also needs a majority of the old owners.
     /// </summary>
-    internal AcceptorResponse? GrantingResponseOf(string nodeId)
-    {
-        if (ResponseOf(nodeId) is not { IsGranted: true } grant)
-        {
-            return null;
-        }
-
-        var isNewOwner = _view.Ring.IsChanging && !_oldOwners.Contains(nodeId);
-        return grant.HasCompletePartitionCopy || isNewOwner ? grant : null;
-    }
+    internal AcceptorResponse? GrantOf(string nodeId) =>
+        ResponseOf(nodeId) is AcceptorResponse { IsGranted: true } grant && (grant.HasCompletePartitionCopy || IsNewOwner(nodeId))
+            ? grant
+            : null;
 
     /// <summary>
-    /// Returns the Paxos register that an acceptor reported; null if the acceptor has not granted the request, or may lack earlier promises
-    /// and accepts because it has not fully copied the partition.
+    /// Returns the register that an acceptor reported; null if the acceptor has not granted the request, or may lack earlier promises and
+    /// accepts because it has not fully copied the partition.
     /// </summary>
-    internal Register? RegisterOf(string nodeId) => ResponseOf(nodeId) is { IsGranted: true, HasCompletePartitionCopy: true } grant
-        ? grant.Register
-        : null;
+    internal Register? RegisterOf(string nodeId) => GrantOf(nodeId) is { HasCompletePartitionCopy: true } grant ? grant.Register : null;
 
-    /// <summary>
-    /// Returns whether the acceptors that have granted the request are a majority of each replica set, and also reach the given quorum
-    /// size.
-    /// </summary>
+    /// <summary>Returns whether the granting acceptors are a majority of each replica set, and also reach a quorum size.</summary>
     internal bool HasQuorum(int needed) =>
-        Majority.IsReachedBy(ReplicaSets, this, static (round, nodeId) => round.GrantingNodeIds.Contains(nodeId), needed);
+        Majority.IsReachedBy(ReplicaSets, this, static (round, nodeId) => round.GrantOf(nodeId) is not null, needed);
 
-    /// <summary>Waits until a majority of the acceptors has granted the request.</summary>
-    /// <returns>False if a majority has become impossible, or the deadline has passed.</returns>
-    internal Task<bool> WaitForMajorityAsync(Deadline deadline) => WaitForQuorumAsync(needed: 1, deadline);
+    /// <summary>Like <see cref="Poll"/>, for a majority within the attempt's deadline. Once that is decided, the result stays.</summary>
+    internal RoundState PollMajority()
+    {
+        _majority = _majority == RoundState.Pending ? Poll(needed: 1, Context.Deadline) : _majority;
+        return _majority;
+    }
 
-    /// <summary>Like <see cref="WaitForQuorumAsync"/>, for further responses that are useful but not required.</summary>
-    internal Task<bool> WaitBrieflyForQuorumAsync(int needed, Deadline deadline) =>
-        WaitForQuorumAsync(needed, deadline.Min(Deadline.After(MaxWaitBeyondMajority, _node.Time)));
-
-    /// <summary>Waits until the acceptors that have granted the request satisfy <see cref="HasQuorum"/>.</summary>
+    /// <summary>Checks for a quorum. While it is pending, this contacts further acceptors as needed, and asks to be polled again.</summary>
     /// <param name="needed">The quorum size; <see cref="int.MaxValue"/> for all acceptors.</param>
-    /// <param name="deadline">When to stop waiting.</param>
-    /// <param name="interruption">Also ends the wait when it completes; null for none.</param>
-    /// <returns>False if that has become impossible, or the wait has ended.</returns>
-    internal async Task<bool> WaitForQuorumAsync(int needed, Deadline deadline, Task? interruption = null)
+    internal RoundState Poll(int needed, Deadline deadline)
     {
+        if (HasQuorum(needed) && !_voteDeadline.HasPassed(Time))
+        {
+            return RoundState.Reached;
+        }
+
         deadline = deadline.Min(_voteDeadline);
-        if (interruption is not null)
+        if (deadline.HasPassed(Time))
         {
-            _responseSignal.RaiseOnCompletion(interruption);
+            return RoundState.Failed;
         }
 
-        while (true)
+        AbandonSuspects();
+        while (_sentCount < _slots.Length && !IsQuorumPossible(needed))
         {
-            await CollectResponsesAsync();
-            if (!_voteDeadline.HasPassed(_node.Time) && HasQuorum(needed))
-            {
-                return true;
-            }
-
-            if (deadline.HasPassed(_node.Time) || interruption?.IsCompleted == true)
-            {
-                return false;
-            }
-
-            SendUntilQuorumIsPossible(needed);
-            HedgeIfDue();
-            if (!IsQuorumPossible(needed))
-            {
-                return false;
-            }
-
-            if (!_pending.Exists(static pending => pending.Response.IsCompleted))
-            {
-                await _responseSignal.WaitAsync(deadline.Min(_hedgeDeadline).Min(Deadline.After(FailureDetector.PollInterval, _node.Time)));
-            }
+            SendToSpare(isHedge: false);
         }
-    }
 
-    /// <summary>Waits for the pending responses of a round that can no longer reach a majority.</summary>
-    internal async Task WaitForRemainingAsync(Deadline deadline)
-    {
-        while (_pending.Count > 0 && !deadline.HasPassed(_node.Time))
+        if (_hedgeDeadline.HasPassed(Time))
         {
-            await ResponseSignal.WaitForAsync(Task.WhenAny(_pending.Select(static each => each.Response)), deadline, _node.TimeoutTimer);
-            await CollectResponsesAsync();
+            _host.Node.Statistics.CountHedge();
+            SendToSpare(isHedge: true);
         }
-    }
 
-    /// <summary>
-    /// Waits for this node's own acceptor, however long its disk takes, without adding the response to the collected ones.
-    /// </summary>
-    /// <returns>Null if the round did not contact it.</returns>
-    internal async ValueTask<PeerResponse?> WaitForOwnResponseAsync() =>
-        PendingResponseOf(_node.SelfId) is { } inFlight ? await inFlight : CollectedResponseOf(_node.SelfId);
-
-    private void Send(string nodeId, bool isHedge)
-    {
-        var response = _send(nodeId, isHedge);
-        _pending.Add((nodeId, response));
-        _responseSignal.RaiseOnCompletion(response);
-    }
-
-    private void SendUntilQuorumIsPossible(int needed)
-    {
-        while (_spares.Count > 0 && !IsQuorumPossible(needed))
+        if (!IsQuorumPossible(needed))
         {
-            SendToNextSpare(isHedge: false);
+            return RoundState.Failed;
+        }
+
+        _host.WakeBy(deadline.Min(_hedgeDeadline).Min(Deadline.After(FailureDetector.PollInterval, Time)));
+        return RoundState.Pending;
+    }
+
+    private void SendToSpare(bool isHedge)
+    {
+        var isLast = _sentCount == _slots.Length - 1;
+        _hedgeDeadline = isLast ? Deadline.Never : Deadline.After(_host.HedgeDelayOf(_slots[_sentCount].NodeId), Time);
+        SendToNext(isHedge);
+    }
+
+    private void SendToNext(bool isHedge)
+    {
+        ref var slot = ref _slots[_sentCount];
+        _sentCount++;
+        if (slot.Response is null)
+        {
+            slot.TracedCalls = Context.BeginCalls(slot.NodeId, Phase, isHedge);
+            _host.Send(this, slot.NodeId);
         }
     }
 
-    private void HedgeIfDue()
+    private void AbandonSuspects()
     {
-        if (_hedgeDeadline.HasPassed(_node.Time))
+        if (Elapsed.TotalMilliseconds < _host.Node.Options.MaxHedgeDelayMs)
         {
-            _node.Statistics.CountHedge();
-            SendToNextSpare(isHedge: true);
+            return;
+        }
+
+        for (var i = 0; i < _sentCount; i++)
+        {
+            _slots[i].Response ??= _host.IsSuspect(_slots[i].NodeId) ? Abandoned : null;
         }
     }
 
-    private void SendToNextSpare(bool isHedge)
+    private bool IsNewOwner(string nodeId) => Context.View is { Ring.IsChanging: true } view
+        && !view.Ring.OldRing.PreferenceListOf(view.Settings.Space.PartitionOf(Context.Key)).ReplicaIds.Contains(nodeId);
+
+    private bool IsQuorumPossible(int needed) => Majority.IsReachedBy(
+        ReplicaSets, this, static (round, nodeId) => round.IsPending(nodeId) || round.GrantOf(nodeId) is not null, needed);
+
+    private bool IsPending(string nodeId) => IndexOf(nodeId) is >= 0 and var index && index < _sentCount && _slots[index].Response is null;
+
+    private int IndexOf(string nodeId)
     {
-        var nodeId = _spares[0];
-        _spares.RemoveAt(0);
-        var hedgeDelay = _isBundled ? _detector.BundleHedgeDelay(nodeId) : _detector.HedgeDelay(nodeId);
-        _hedgeDeadline = _spares.Count == 0 ? Deadline.Never : Deadline.After(hedgeDelay, _node.Time);
-        Send(nodeId, isHedge);
-    }
-
-    private bool IsQuorumPossible(int needed) =>
-        Majority.IsReachedBy(ReplicaSets, this, static (round, nodeId) => round.MayGrant(nodeId), needed);
-
-    private bool MayGrant(string nodeId) => GrantingNodeIds.Contains(nodeId) || PendingResponseOf(nodeId) is not null;
-
-    private Task<PeerResponse>? PendingResponseOf(string nodeId)
-    {
-        foreach (var pending in _pending)
+        for (var i = 0; i < _slots.Length; i++)
         {
-            if (pending.NodeId == nodeId)
+            if (_slots[i].NodeId == nodeId)
             {
-                return pending.Response;
+                return i;
             }
         }
 
-        return null;
+        return -1;
     }
 
-    private PeerResponse? CollectedResponseOf(string nodeId)
+    private ImmutableArray<T> CollectGrants<T>(Func<string, AcceptorResponse, T> select)
     {
-        foreach (var collected in _responses)
+        ImmutableArray<T> selected = [];
+        foreach (var slot in _slots)
         {
-            if (collected.NodeId == nodeId)
-            {
-                return collected.Response;
-            }
+            selected = GrantOf(slot.NodeId) is { } grant ? selected.Add(select(slot.NodeId, grant)) : selected;
         }
 
-        return null;
+        return selected;
     }
 
-    private void AddResponse(string nodeId, PeerResponse response)
-    {
-        _responses.Add((nodeId, response));
-        if (GrantingResponseOf(nodeId) is { } grant)
-        {
-            GrantingNodeIds = GrantingNodeIds.Add(nodeId);
-            GrantingResponses = GrantingResponses.Add(grant);
-        }
-    }
-
-    private async Task CollectResponsesAsync()
-    {
-        var isLate = _node.Time.GetElapsedTime(_sentAt) >= _detector.MaxHedgeDelay;
-        for (var i = _pending.Count - 1; i >= 0; i--)
-        {
-            var (nodeId, response) = _pending[i];
-            if (response.IsCompleted)
-            {
-                AddResponse(nodeId, await response);
-                _pending.RemoveAt(i);
-            }
-            else if (isLate && _detector.IsSuspect(nodeId))
-            {
-                _pending.RemoveAt(i);
-            }
-        }
-    }
+    private record struct Slot(string NodeId, PeerResponse? Response, OperationTrace.InFlightCall[]? TracedCalls);
 }

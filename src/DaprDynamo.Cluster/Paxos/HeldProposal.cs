@@ -1,37 +1,55 @@
 using System.Collections.Immutable;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Transactions;
 
 namespace DaprDynamo.Cluster.Paxos;
 
 /// <summary>
 /// A transaction's proposal that is chosen under this proposer's ballot, and locks the key until it is committed or aborted.
 /// </summary>
-/// <param name="readAt">A timestamp from before its content was read. Replicas reject its commit once that is too long ago.</param>
-internal sealed class HeldProposal(Proposal proposal, long readAt)
+/// <param name="context">The attempt that has proposed it.</param>
+internal sealed class HeldProposal(Proposal proposal, RoundContext context)
 {
-    private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    /// <summary>How long a coordinator has to release a key by itself, and the pause between inquiries.</summary>
+    internal static readonly TimeSpan InquiryDelay = TimeSpan.FromMilliseconds(200);
+
+    private ImmutableArray<IntentReference> _uncommittedIntents = (proposal.Role as Decision)?.Intents ?? [];
+    private int _runningInquiryCount;
+    private bool _wasChallenged;
 
     internal Proposal Proposal => proposal;
 
     internal TransactionRole Role => proposal.Role!;
 
-    internal long ReadAt => readAt;
+    /// <summary>A timestamp from before its content was read. Replicas reject its commit once that is too long ago.</summary>
+    internal long ReadAt { get; } = context.StartedAt;
 
-    /// <summary>Completes when the proposal is resolved, or the ballot is lost.</summary>
-    internal Task Released => _released.Task;
+    /// <inheritdoc cref="RoundContext.RecordSizeBytes"/>
+    internal int RecordSizeBytes { get; } = context.RecordSizeBytes;
 
     /// <summary>Until when blocked operations leave the proposal to its coordinator. After a takeover, that time has passed.</summary>
     internal Deadline InquiryDueAt { get; set; }
 
-    /// <summary>The latest inquiry about the transaction's outcome. Only the key's worker uses it.</summary>
-    internal Task Inquiry { get; set; } = Task.CompletedTask;
+    /// <summary>Returns when to start the next inquiry. An older transaction's first one starts at once, even while another runs.</summary>
+    internal Deadline NextInquiryFor(Challenger challenger) => challenger switch
+    {
+        Challenger.OlderTransaction when !_wasChallenged => default,
+        _ => _runningInquiryCount > 0 ? Deadline.Never : InquiryDueAt,
+    };
 
-    /// <summary>Whether an older transaction has asked for the abort. Only the key's worker uses it.</summary>
-    internal bool WasChallenged { get; set; }
+    internal Inquiry BeginInquiry(Key key, Challenger challenger)
+    {
+        _runningInquiryCount++;
+        _wasChallenged |= challenger == Challenger.OlderTransaction;
+        return new(key, this, challenger, _uncommittedIntents);
+    }
 
-    /// <summary>The intents of a decision that no inquiry has committed yet. Only the running inquiry uses it.</summary>
-    internal ImmutableArray<IntentReference> UncommittedIntents { get; set; } = (proposal.Role as Decision)?.Intents ?? [];
-
-    internal void Release() => _released.TrySetResult();
+    internal void OnInquiryEnded(ImmutableArray<IntentReference> uncommittedIntents, TimeProvider time)
+    {
+        _runningInquiryCount--;
+        _uncommittedIntents = uncommittedIntents;
+        InquiryDueAt = Deadline.After(InquiryDelay, time);
+    }
 }

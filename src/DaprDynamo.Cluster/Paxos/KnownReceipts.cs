@@ -9,13 +9,14 @@ namespace DaprDynamo.Cluster.Paxos;
 /// </summary>
 internal sealed class KnownReceipts
 {
-    private readonly Dictionary<ulong, Receipt> _receipts = [];
+    // Most requests are no retries.
+    private Dictionary<ulong, Receipt>? _receipts;
 
     /// <summary>The IDs of the idempotent requests whose receipts are looked up. Receipts of other requests are ignored.</summary>
     internal ImmutableArray<ulong> RequestIdsToLookUp { get; set; } = [];
 
     /// <summary>Returns the receipt of an idempotent request; null if none was found.</summary>
-    internal Receipt? Find(ulong requestId) => _receipts.TryGetValue(requestId, out var receipt) ? receipt : null;
+    internal Receipt? Find(ulong requestId) => _receipts is not null && _receipts.TryGetValue(requestId, out var receipt) ? receipt : null;
 
     internal void Add(ImmutableArray<Receipt> receipts)
     {
@@ -25,26 +26,11 @@ internal sealed class KnownReceipts
             var isMissing = Find(receipt.RequestId) is null or { IsOutcomeUnknown: true, RequestFingerprint: 0 };
             if (isMissing && RequestIdsToLookUp.Contains(receipt.RequestId))
             {
+                _receipts ??= [];
                 _receipts[receipt.RequestId] = receipt;
             }
         }
     }
-
-    internal void Add(AcceptorRound round)
-    {
-        foreach (var response in round.GrantingResponses)
-        {
-            Add(response.Receipts);
-            Add(response.Register.Receipts);
-        }
-    }
-
-    /// <summary>
-    /// Returns whether any acceptor that granted the round's request stores a receipt (the outcome of an idempotent write) for the key, for
-    /// any request ID.
-    /// </summary>
-    internal static bool KeyHasReceipts(AcceptorRound round) =>
-        round.GrantingResponses.Any(static response => response.HasReceipts);
 
     /// <summary>
     /// Returns the receipts (outcomes of idempotent writes) that are in the merged Paxos register, but that fewer than a majority of the
@@ -52,14 +38,14 @@ internal sealed class KnownReceipts
     /// </summary>
     internal static ImmutableArray<Receipt> SelectReceiptsNotOnMajority(Register joined, AcceptorRound round)
     {
-        if (joined.Receipts.IsEmpty || round.GrantingResponses.All(grant => grant.Register.Receipts.SequenceEqual(joined.Receipts)))
+        if (joined.Receipts.IsEmpty || round.Grants.All(grant => grant.Register.Receipts.SequenceEqual(joined.Receipts)))
         {
             return [];
         }
 
         var idsByNode = round.GrantingNodeIds.ToDictionary(
             static nodeId => nodeId,
-            nodeId => round.GrantingResponseOf(nodeId)!.Register.Receipts.Select(static receipt => receipt.RequestId).ToHashSet(),
+            nodeId => round.GrantOf(nodeId)!.Register.Receipts.Select(static receipt => receipt.RequestId).ToHashSet(),
             StringComparer.Ordinal);
         return joined.Receipts.RemoveAll(receipt =>
             Majority.IsReachedBy(

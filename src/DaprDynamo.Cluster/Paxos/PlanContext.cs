@@ -1,5 +1,4 @@
 using DaprDynamo.Cluster.Scheduling;
-using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Paxos;
@@ -8,14 +7,9 @@ namespace DaprDynamo.Cluster.Paxos;
 /// <param name="MergedRecord">The key's record, merged from all replicas that were read.</param>
 /// <param name="Now">The cluster time.</param>
 /// <param name="Actor">The writer identity to use in the dots (version IDs) of the batch's writes.</param>
-/// <param name="FindReceipt">Returns the receipt of the idempotent request with a given ID; null if there is none.</param>
-internal sealed record PlanContext(DottedVersionVectorSet MergedRecord, TimeReading Now, Actor Actor, Func<ulong, Receipt?> FindReceipt)
+/// <param name="Receipts">The outcomes of earlier requests.</param>
+internal readonly record struct PlanContext(DottedVersionVectorSet MergedRecord, TimeReading Now, Actor Actor, KnownReceipts Receipts)
 {
-    /// <summary>
-    /// <see cref="MergedRecord"/> without the values that are known to have expired; the same object if there are no such values.
-    /// </summary>
-    internal DottedVersionVectorSet UnexpiredRecord { get; } = Now.WithoutExpired(MergedRecord);
-
     /// <summary>The highest dot counter that is already used or reserved. The plan's new dots get higher counters.</summary>
     internal ulong LastDotCounter { get; init; }
 
@@ -25,4 +19,10 @@ internal sealed record PlanContext(DottedVersionVectorSet MergedRecord, TimeRead
     /// contains its dots, so filling those gaps would make an unchosen proposal look chosen.
     /// </summary>
     internal bool MayFillDotCounterGaps { get; init; }
+
+    /// <summary>An unused ID, for an intent. It also stands in for a missing <see cref="PromiseDigest"/>.</summary>
+    internal ulong UnusedId { get; init; }
+
+    /// <inheritdoc cref="ProposalBatch.PromiseDigest"/>
+    internal ulong? PromiseDigest { get; init; }
 }

@@ -1,7 +1,10 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Merkle;
 using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Transactions;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Paxos;
@@ -10,30 +13,47 @@ namespace DaprDynamo.Cluster.Paxos;
 /// The result that an operation gets if the Paxos proposal for its batch is committed. Here, the status NotServing means that the cluster
 /// time is unknown.
 /// </summary>
-internal sealed record PlannedResult(QueuedOperation Queued, OperationStatus Status, DottedVersionVectorSet Versions, RetryKind Retry)
+internal readonly record struct PlannedResult(
+    QueuedOperation Queued, OperationStatus Status, DottedVersionVectorSet Versions, RetryKind Retry = RetryKind.FirstAttempt)
 {
     internal StepReply? Step { get; init; }
 
+    /// <summary>Whether the proposal makes the operation take effect, so that a failure from then on has an unknown outcome.</summary>
+    internal bool TakesEffect { get; init; }
+
+    /// <summary>The dot and the expiry of a new write; null for any other operation.</summary>
+    internal ProposedWrite? Write { get; init; }
+
+    /// <summary>Whether the plan replaces <see cref="Versions"/> with the record after all operations of the batch.</summary>
+    internal bool ShowsFinalRecord { get; init; }
+
     internal bool IsSuccessfulWrite => Status is OperationStatus.Created or OperationStatus.Written or OperationStatus.Deleted;
+
+    /// <summary>Whether the result holds as soon as the proposal is chosen, because a failed condition needs no commit.</summary>
+    internal bool IsRejection => Status == OperationStatus.ConditionFailed || Step?.Outcome == StepOutcome.Rejected;
+
+    internal static PlannedResult OfStep(QueuedOperation queued, StepReply reply, DottedVersionVectorSet? record = null) =>
+        new(queued, OperationStatus.StepExecuted, record ?? DottedVersionVectorSet.Empty) { Step = reply };
 }
 
 /// <summary>
-/// Evaluates a batch of operations on one key, without side effects, to compute the record to propose and each operation's result. The
-/// writes are applied in order, and then the TTL extensions. Reads and rejected writes report the record after all of them.
+/// Evaluates a batch of operations on one key, without side effects, to compute the proposal and each operation's result. Writes and the
+/// steps of transactions share one set of rules. The writes are applied in order, and then the TTL extensions. Reads and rejected writes
+/// report the record after all of them.
 /// </summary>
 internal sealed class ProposalPlan
 {
     private readonly PlanContext _context;
-    private readonly List<PlannedResult> _results = [];
-    private readonly List<(QueuedOperation Queued, OperationStatus Status, RetryKind Retry)> _failures = [];
-    private readonly List<(QueuedOperation Queued, ProposedWrite? Write)> _recordChangingOperations = [];
-    private readonly List<Receipt> _receipts = [];
+    private readonly PlannedResult[] _results;
     private bool _hasWriteThatKeepsExpiry;
+    private bool _hasRemovedExpiredValues;
+    private bool _hasEvaluatedStep;
 
-    private ProposalPlan(PlanContext context)
+    private ProposalPlan(PlanContext context, int count)
     {
         _context = context;
-        NewRecord = context.UnexpiredRecord;
+        _results = new PlannedResult[count];
+        NewRecord = context.MergedRecord;
     }
 
     /// <summary>The key's record before this plan's operations are applied, merged from the replicas that were read.</summary>
@@ -42,6 +62,14 @@ internal sealed class ProposalPlan
     /// <summary>The record after all operations of the batch. This is the value that is proposed.</summary>
     internal DottedVersionVectorSet NewRecord { get; private set; }
 
+    /// <summary>The receipts that the proposal adds. Each records the outcome of an idempotent request, for its retries.</summary>
+    internal ImmutableArray<Receipt> Receipts { get; private set; } = [];
+
+    /// <inheritdoc cref="Proposal.Role"/>
+    internal TransactionRole? Role { get; private set; }
+
+    internal ReadOnlySpan<PlannedResult> Results => _results;
+
     internal bool HasWrites { get; private set; }
 
     /// <summary>
@@ -49,33 +77,16 @@ internal sealed class ProposalPlan
     /// a majority, because another replica may hold an extended TTL. That replica would not reject the outdated proposal: acceptors compare
     /// only version metadata, which a TTL extension does not change.
     /// </summary>
-    internal bool DependsOnExpiry => _hasWriteThatKeepsExpiry || !ReferenceEquals(_context.MergedRecord, _context.UnexpiredRecord);
+    internal bool DependsOnExpiry => _hasWriteThatKeepsExpiry || _hasRemovedExpiredValues;
 
     /// <summary>
-    /// The receipts that the proposal adds. Each records the outcome of an idempotent write of the batch, so that a retry gets the same
-    /// result.
+    /// Whether the batch changes the key's record, stores receipts, or has evaluated a step that locks or decides. Dropping an expired value
+    /// counts as a change: node clocks differ, and a value that one client saw as expired must not reappear for the next.
     /// </summary>
-    internal ImmutableArray<Receipt> Receipts => [.. _receipts];
+    internal bool NeedsProposal => _hasEvaluatedStep || !Receipts.IsEmpty || !NewRecord.Equals(BaseRecord);
 
-    /// <summary>
-    /// The operations that change the key's stored record, each paired with the dot and expiry that were assigned to its write.
-    /// <c>Write</c> is null for an operation that only extends a TTL.
-    /// </summary>
-    internal IReadOnlyList<(QueuedOperation Queued, ProposedWrite? Write)> RecordChangingOperations => _recordChangingOperations;
-
-    internal IReadOnlyList<PlannedResult> Results => _results;
-
-    /// <summary>
-    /// Whether the batch needs a Paxos proposal, because it changes the key's record or stores the outcomes of idempotent writes
-    /// (receipts). Dropping an expired value counts as a change: node clocks differ, and a value that one client saw as expired must not
-    /// reappear for the next.
-    /// </summary>
-    internal bool NeedsProposal => _receipts.Count > 0 || !NewRecord.Equals(BaseRecord);
-
-    /// <summary>
-    /// Whether any operation of the batch is reported as a successful write, whether this attempt or an earlier one performed it.
-    /// </summary>
-    internal bool HasSuccessfulWriteResult => _results.Exists(static result => result.IsSuccessfulWrite);
+    /// <summary>Whether any operation is reported as a successful write, whether this attempt or an earlier one performed it.</summary>
+    internal bool HasSuccessfulWriteResult => Array.Exists(_results, static result => result.IsSuccessfulWrite);
 
     /// <summary>
     /// Whether the key has a value with a TTL while the cluster time is unknown, so that the value may or may not have expired. Such a
@@ -84,183 +95,57 @@ internal sealed class ProposalPlan
     /// </summary>
     private bool NeedsClusterTimeForExpiry => !HasWrites && !_context.Now.CanDetermineExpiry(BaseRecord);
 
+    /// <param name="batch">Reads and writes, or observations, or one other <see cref="EvaluatingStep"/>.</param>
     internal static ProposalPlan Of(List<QueuedOperation> batch, PlanContext context)
     {
-        var plan = new ProposalPlan(context);
-        List<QueuedOperation> reads = [];
-        foreach (var queued in batch)
+        var plan = new ProposalPlan(context, batch.Count);
+        if (batch[0].Step is null)
         {
-            if (queued.Write is { } write)
-            {
-                plan.EvaluateWrite(queued, write);
-            }
-            else
-            {
-                reads.Add(queued);
-            }
+            plan.EvaluateReadsAndWrites(batch);
+            return plan;
         }
 
-        foreach (var queued in reads)
+        for (var i = 0; i < batch.Count; i++)
         {
-            plan.ApplyTtlExtension(queued);
-        }
-
-        foreach (var queued in reads)
-        {
-            plan.AddResultWithFinalRecord(queued, plan.StatusOfRead(queued), RetryKind.FirstAttempt);
-        }
-
-        foreach (var (queued, status, retry) in plan._failures)
-        {
-            plan.AddResultWithFinalRecord(queued, status, retry);
+            plan._results[i] = batch[i].Step is Observe observation
+                ? plan.EvaluateObservation(batch[i], observation)
+                : plan.EvaluateStep(batch[i], (EvaluatingStep)batch[i].Step!);
         }
 
         return plan;
     }
 
-    private OperationStatus StatusOfRead(QueuedOperation queued)
+    /// <summary>Creates a plan that changes nothing, for a step whose result holds once any proposal is committed.</summary>
+    internal static ProposalPlan WithResult(PlannedResult result, DottedVersionVectorSet record)
     {
-        if (!NewRecord.IsLive)
-        {
-            return OperationStatus.NotFound;
-        }
-
-        // Report an unknown outcome if an earlier attempt proposed this TTL extension and its condition is no longer met. That attempt may
-        // have taken effect, so "condition failed" (HTTP 412) would wrongly claim that nothing changed.
-        var isOutcomeUnknown = queued is { WasProposed: true, Operation.Operation: ReadKey renewal }
-            && !renewal.RenewalCondition.IsMetBy(NewRecord);
-        return isOutcomeUnknown ? OperationStatus.QuorumNotReached : OperationStatus.Found;
+        var plan = new ProposalPlan(default(PlanContext) with { MergedRecord = record }, count: 1);
+        plan._results[0] = result;
+        return plan;
     }
 
-    private void AddResultWithFinalRecord(QueuedOperation queued, OperationStatus status, RetryKind retry)
+    /// <summary>Returns when a step's evaluation of a record holds.</summary>
+    internal static EvaluationWindow WindowOf(EvaluatingStep step, DottedVersionVectorSet record, TimeReading now) =>
+        new(now.IsKnown ? now.UnixTimeMs : 0, step.Operations is [{ IsBlindWrite: false }, ..] ? record.EarliestExpiresAtMs : 0);
+
+    /// <summary>Returns the part of a record that a successful step's coordinator needs.</summary>
+    internal static DottedVersionVectorSet RecordFor(EvaluatingStep step, DottedVersionVectorSet record) =>
+        step.Operations.Any(static operation => operation.Verb == TransactionVerb.Get) ? record : record.WithoutValues();
+
+    private static OperationStatus StatusOfRejection(WriteKey write) =>
+        write is { Value: null, Expected.IsAlwaysMet: true } ? OperationStatus.NotFound : OperationStatus.ConditionFailed;
+
+    private static OperationStatus StatusOfSuccess(WriteKey write) => write.Verb switch
     {
-        var isShownToClient = !queued.IsProposalRecovery && retry is not (RetryKind.KeyReused or RetryKind.Ambiguous);
-        _results.Add(new(queued, isShownToClient && NeedsClusterTimeForExpiry ? OperationStatus.NotServing : status, NewRecord, retry));
-    }
-
-    private void EvaluateWrite(QueuedOperation queued, WriteKey write)
-    {
-        // Check whether an earlier attempt to propose this write has taken effect after all. If so, the record's causal context contains
-        // that attempt's dot, and the write must not be applied again.
-        var chosen = queued.ProposedWrites.FirstOrDefault(proposed => BaseRecord.Context.Contains(proposed.Dot));
-        if (chosen != default)
-        {
-            AddSuccessResult(queued, write, chosen, RetryKind.FirstAttempt);
-            return;
-        }
-
-        var (retry, receipt) = write.IdempotencyIdentity.ClassifyRetry(FindReceipt);
-        switch (retry)
-        {
-            case RetryKind.Replay when receipt.Write is { } dot:
-                AddSuccessResult(queued, write, new(dot, receipt.ExpiresAtMs), retry);
-                break;
-            case RetryKind.Replay when queued.RejectedAgainst is { } shown:
-                // The receipt is from this operation's own earlier attempt. The key's newer state might not explain the rejection.
-                _results.Add(new(queued, StatusOfRejection(write), shown, RetryKind.FirstAttempt));
-                break;
-            case RetryKind.Replay:
-                _failures.Add((queued, StatusOfRejection(write), retry));
-                break;
-            case RetryKind.KeyReused:
-                _failures.Add((queued, OperationStatus.ConditionFailed, retry));
-                break;
-            case RetryKind.Ambiguous:
-                _failures.Add((queued, OperationStatus.QuorumNotReached, retry));
-                break;
-            default:
-                ApplyNewWrite(queued, write);
-                break;
-        }
-    }
-
-    private void ApplyNewWrite(QueuedOperation queued, WriteKey write)
-    {
-        var isOverwrite = write is { Value: not null, KeepsExpiry: false, Expected.IsAlwaysMet: true };
-        if (NeedsClusterTimeForExpiry && !isOverwrite)
-        {
-            // Reject the write, because this node does not know the cluster time and so cannot tell which values have expired. Do not store
-            // the rejection as the request's outcome, so that a retry can succeed once the time is known.
-            _failures.Add((queued, OperationStatus.NotServing, RetryKind.FirstAttempt));
-            return;
-        }
-
-        var request = write.IdempotencyIdentity;
-        var deletesNothing = write.Value is null && !NewRecord.IsLive;
-        if (deletesNothing || !write.Expected.IsMetBy(NewRecord))
-        {
-            // Store the rejection as the request's outcome (a receipt). Otherwise a delayed duplicate of the request could succeed after
-            // the client was told that the write failed.
-            _receipts.AddRange(request.ReceiptsFor(write: null, expiresAtMs: 0).AsSpan());
-            _failures.Add((queued, StatusOfRejection(write), RetryKind.FirstAttempt));
-            return;
-        }
-
-        var dot = new Dot(_context.Actor, Math.Max(_context.LastDotCounter, NewRecord.Context.HighestCounterOf(_context.Actor)) + 1);
-        HasWrites = true;
-        var proposed = new ProposedWrite(dot, write.KeepsExpiry ? NewRecord.ExpiresAtMs : write.ExpiresAtMs);
-        var causalContext = NewRecord.Context.With(dot);
-        if (_context.MayFillDotCounterGaps)
-        {
-            causalContext = causalContext.Merge(VersionVector.FromRanges([new DotRange(dot.Actor, First: 1, dot.Counter)]));
-        }
-
-        _hasWriteThatKeepsExpiry |= write.KeepsExpiry && proposed.ExpiresAtMs != 0;
-        NewRecord = CreateRecordAfterWrite(causalContext, write, proposed);
-        _recordChangingOperations.Add((queued, proposed));
-        _receipts.AddRange(request.ReceiptsFor(dot, proposed.ExpiresAtMs).AsSpan());
-        AddSuccessResult(queued, write, proposed, RetryKind.FirstAttempt);
-    }
-
-    private void ApplyTtlExtension(QueuedOperation queued)
-    {
-        if (queued.Operation.Operation is not ReadKey { ExtendExpiryToMs: not 0 } renewal
-            || NeedsClusterTimeForExpiry
-            || !renewal.RenewalCondition.IsMetBy(NewRecord))
-        {
-            return;
-        }
-
-        var renewed = NewRecord.ExtendExpiry(renewal.ExtendExpiryToMs);
-        if (!ReferenceEquals(renewed, NewRecord))
-        {
-            _recordChangingOperations.Add((queued, null));
-            NewRecord = renewed;
-        }
-    }
-
-    /// <summary>
-    /// Adds the result of a successful write to the plan. The result shows the value as it was written, even if the value has since
-    /// expired, been replaced or had its TTL extended.
-    /// </summary>
-    private void AddSuccessResult(QueuedOperation queued, WriteKey write, ProposedWrite written, RetryKind retry)
-    {
-        var status = write.Verb switch
-        {
-            Verb.Create => OperationStatus.Created,
-            Verb.Delete => OperationStatus.Deleted,
-            _ => OperationStatus.Written,
-        };
-
-        var seen = NewRecord.ContextForWriter(written.Dot);
-        _results.Add(new(queued, status, CreateRecordAfterWrite(seen, write, written), retry));
-    }
-
-    /// <summary>
-    /// Finds the receipt of an idempotent request; null if there is none. This plan's new receipts are searched first, because a request
-    /// and its retry can be in the same batch.
-    /// </summary>
-    private Receipt? FindReceipt(ulong requestId)
-    {
-        var index = _receipts.FindIndex(receipt => receipt.RequestId == requestId);
-        return index >= 0 ? _receipts[index] : _context.FindReceipt(requestId);
-    }
+        Verb.Create => OperationStatus.Created,
+        Verb.Delete => OperationStatus.Deleted,
+        _ => OperationStatus.Written,
+    };
 
     /// <summary>
     /// Returns the record that holds only a write's values. Further siblings get the dots that follow the write's own, so that one dot
     /// still identifies the whole write when it is retried.
     /// </summary>
-    private static DottedVersionVectorSet CreateRecordAfterWrite(VersionVector context, WriteKey write, ProposedWrite written)
+    private static DottedVersionVectorSet RecordAfter(WriteKey write, ProposedWrite written, VersionVector context)
     {
         if (write.Value is not { } value)
         {
@@ -280,8 +165,219 @@ internal sealed class ProposalPlan
         return DottedVersionVectorSet.FromParts(context, ImmutableCollectionsMarshal.AsImmutableArray(siblings));
     }
 
-    private static OperationStatus StatusOfRejection(WriteKey write) =>
-        write is { Value: null, Expected.IsAlwaysMet: true }
-            ? OperationStatus.NotFound
-            : OperationStatus.ConditionFailed;
+    private void EvaluateReadsAndWrites(List<QueuedOperation> batch)
+    {
+        RemoveValuesExpiredAt(_context.Now);
+        for (var i = 0; i < batch.Count; i++)
+        {
+            _results[i] = batch[i].Write is { } write ? EvaluateWrite(batch[i], write) : _results[i];
+        }
+
+        for (var i = 0; i < batch.Count; i++)
+        {
+            _results[i] = batch[i].Operation.Operation is ReadKey read ? ExtendExpiry(batch[i], read) : _results[i];
+        }
+
+        for (var i = 0; i < batch.Count; i++)
+        {
+            _results[i] = _results[i].ShowsFinalRecord ? WithFinalRecord(_results[i]) : _results[i];
+        }
+    }
+
+    private void RemoveValuesExpiredAt(TimeReading now)
+    {
+        var unexpired = now.WithoutExpired(NewRecord);
+        _hasRemovedExpiredValues |= !ReferenceEquals(unexpired, NewRecord);
+        NewRecord = unexpired;
+    }
+
+    /// <summary>Applies operations to <see cref="NewRecord"/>, unless one of their conditions fails.</summary>
+    /// <returns>Null if that depends on whether a value has expired, and the cluster time is unknown.</returns>
+    private KeyEffect? Apply(ReadOnlySpan<TransactionOperation> operations)
+    {
+        if (NeedsClusterTimeForExpiry && operations is [{ IsBlindPut: false }, ..])
+        {
+            return null;
+        }
+
+        var dot = new Dot(_context.Actor, Math.Max(_context.LastDotCounter, NewRecord.Context.HighestCounterOf(_context.Actor)) + 1);
+        var effect = KeyEffect.Of(operations, NewRecord, dot, _context.MayFillDotCounterGaps);
+        NewRecord = effect.Record;
+        HasWrites |= effect.Write is not null;
+        return effect;
+    }
+
+    private PlannedResult EvaluateWrite(QueuedOperation queued, WriteKey write)
+    {
+        // If an earlier attempt to propose this write has taken effect after all, the causal context contains that attempt's dot.
+        foreach (var proposed in queued.ProposedWrites)
+        {
+            if (BaseRecord.Context.Contains(proposed.Dot))
+            {
+                return RepeatSuccess(queued, write, proposed, RetryKind.FirstAttempt);
+            }
+        }
+
+        var (retry, receipt) = write.IdempotencyIdentity.ClassifyRetry(FindReceipt);
+        return retry switch
+        {
+            RetryKind.Replay when receipt.Write is { } dot => RepeatSuccess(queued, write, new(dot, receipt.ExpiresAtMs), retry),
+
+            // The receipt is from this operation's own earlier attempt. The key's newer state might not explain the rejection.
+            RetryKind.Replay when queued.RejectedAgainst is { } shown => new(queued, StatusOfRejection(write), shown),
+            RetryKind.Replay => Failure(queued, StatusOfRejection(write), retry),
+            RetryKind.KeyReused => Failure(queued, OperationStatus.ConditionFailed, retry),
+            RetryKind.Ambiguous => Failure(queued, OperationStatus.QuorumNotReached, retry),
+            _ => ApplyNewWrite(queued, write),
+        };
+    }
+
+    private PlannedResult ApplyNewWrite(QueuedOperation queued, WriteKey write)
+    {
+        var operation = new TransactionOperation(write.Key, write.Value is null ? TransactionVerb.Delete : TransactionVerb.Put, write.Expected)
+        {
+            Value = write.Value.GetValueOrDefault(),
+            ExpiresAtMs = write.ExpiresAtMs,
+            KeepsExpiry = write.KeepsExpiry,
+        };
+        if (Apply([operation]) is not { } effect)
+        {
+            // Store no receipt, so that a retry can succeed once the time is known.
+            return Failure(queued, OperationStatus.NotServing, RetryKind.FirstAttempt);
+        }
+
+        // A rejection needs a receipt too. Otherwise a delayed duplicate could succeed after the client was told that the write failed.
+        Receipts = Receipts.AddRange(write.IdempotencyIdentity.ReceiptsFor(effect.Write, effect.ExpiresAtMs));
+        if (effect.Write is not { } dot)
+        {
+            return Failure(queued, StatusOfRejection(write), RetryKind.FirstAttempt);
+        }
+
+        var written = new ProposedWrite(dot, effect.ExpiresAtMs);
+        _hasWriteThatKeepsExpiry |= write.KeepsExpiry && written.ExpiresAtMs != 0;
+        NewRecord = write.FurtherSiblings.IsEmpty ? NewRecord : RecordAfter(write, written, NewRecord.Context);
+        return new(queued, StatusOfSuccess(write), NewRecord) { TakesEffect = true, Write = written };
+    }
+
+    /// <summary>Shows the value as it was written, even if it has since expired, been replaced or had its TTL extended.</summary>
+    private PlannedResult RepeatSuccess(QueuedOperation queued, WriteKey write, ProposedWrite written, RetryKind retry) =>
+        new(queued, StatusOfSuccess(write), RecordAfter(write, written, NewRecord.ContextForWriter(written.Dot)), retry);
+
+    private PlannedResult ExtendExpiry(QueuedOperation queued, ReadKey read)
+    {
+        var before = NewRecord;
+        if (read.ExtendExpiryToMs != 0 && !NeedsClusterTimeForExpiry && read.RenewalCondition.IsMetBy(before))
+        {
+            NewRecord = before.ExtendExpiry(read.ExtendExpiryToMs);
+        }
+
+        // If an earlier attempt proposed the extension, "condition failed" (HTTP 412) would wrongly claim that nothing changed.
+        var isOutcomeUnknown = queued.WasProposed && !read.RenewalCondition.IsMetBy(NewRecord);
+        var status = isOutcomeUnknown ? OperationStatus.QuorumNotReached : OperationStatus.Found;
+        return new(queued, NewRecord.IsLive ? status : OperationStatus.NotFound, NewRecord)
+        {
+            ShowsFinalRecord = true,
+            TakesEffect = !ReferenceEquals(before, NewRecord),
+        };
+    }
+
+    private static PlannedResult Failure(QueuedOperation queued, OperationStatus status, RetryKind retry) =>
+        new(queued, status, DottedVersionVectorSet.Empty, retry) { ShowsFinalRecord = true };
+
+    private PlannedResult WithFinalRecord(PlannedResult result)
+    {
+        var isShownToClient = !result.Queued.IsProposalRecovery && result.Retry is not (RetryKind.KeyReused or RetryKind.Ambiguous);
+        var status = isShownToClient && NeedsClusterTimeForExpiry ? OperationStatus.NotServing : result.Status;
+        return result with { Status = status, Versions = NewRecord };
+    }
+
+    /// <summary>Uses the coordinator's time instead of this node's, so that all keys of a transaction expire by one clock reading.</summary>
+    private PlannedResult EvaluateObservation(QueuedOperation queued, Observe step)
+    {
+        var now = new TimeReading(step.ExpiredUpToMs, IsKnown: true);
+        RemoveValuesExpiredAt(now);
+        var effect = KeyEffect.Of(step.Operations.AsSpan(), now.WithoutExpired(BaseRecord), dot: default, fillsCounterGaps: false);
+        var stateId = BaseRecord.IsEmpty ? _context.PromiseDigest ?? _context.UnusedId : RecordDigest.Of(step.Key, BaseRecord);
+        return effect.IsRejected
+            ? PlannedResult.OfStep(queued, new(StepOutcome.Rejected, stateId, effect.RejectedNumber), effect.Record)
+            : PlannedResult.OfStep(queued, new(StepOutcome.Committed, stateId), step.Operations.IsEmpty ? null : RecordFor(step, effect.Record));
+    }
+
+    private PlannedResult EvaluateStep(QueuedOperation queued, EvaluatingStep step)
+    {
+        // Only the anchor can reject a request for its idempotency key, but any key can prove that the transaction has taken effect.
+        var (retry, receipt) = step.Identity.ClassifyRetry(FindReceipt);
+        if (step is Decide ? retry != RetryKind.FirstAttempt : retry == RetryKind.Replay && receipt.Write is not null)
+        {
+            return RepeatOutcome(queued, retry, receipt);
+        }
+
+        var window = WindowOf(step, _context.Now.WithoutExpired(BaseRecord), _context.Now);
+        if (step is Decide decide && decide.Window.Intersect(window).IsEmpty)
+        {
+            return PlannedResult.OfStep(queued, new(StepOutcome.Aborted));
+        }
+
+        RemoveValuesExpiredAt(_context.Now);
+        var applied = step is Decide { RejectedNumber: > 0 and var number }
+            ? new KeyEffect(NewRecord, Write: null, number)
+            : Apply(step.Operations.AsSpan());
+        if (applied is not { } effect)
+        {
+            return new(queued, OperationStatus.NotServing, DottedVersionVectorSet.Empty);
+        }
+
+        _hasEvaluatedStep = true;
+        var own = effect.ReceiptFor(step.Identity);
+        Receipts = step is Decide && own is { } outcome ? [outcome] : [];
+        Role = RoleOf(step, effect, own);
+        var reply = Role switch
+        {
+            _ when effect.IsRejected => new(StepOutcome.Rejected, RejectedNumber: effect.RejectedNumber),
+            Intent intent => new(StepOutcome.Running, intent.Id) { Window = window, NeedsNoCommit = effect.Write is null },
+            _ => new StepReply(StepOutcome.Committed),
+        };
+        var shown = effect.IsRejected ? effect.Record : RecordFor(step, effect.Record);
+
+        // An intent has no effect by itself, so its failure never leaves the outcome unknown.
+        return PlannedResult.OfStep(queued, reply, step.Operations.IsEmpty ? null : shown) with { TakesEffect = step is Decide };
+    }
+
+    private static PlannedResult RepeatOutcome(QueuedOperation queued, RetryKind retry, Receipt receipt)
+    {
+        if (retry == RetryKind.Ambiguous)
+        {
+            return new(queued, OperationStatus.QuorumNotReached, DottedVersionVectorSet.Empty, retry);
+        }
+
+        var number = retry == RetryKind.KeyReused ? 0 : receipt.RejectedOperationNumber;
+        var outcome = retry == RetryKind.KeyReused || number > 0 ? StepOutcome.Rejected : StepOutcome.Replayed;
+        var isOwnReceipt = queued.WasProposed && retry == RetryKind.Replay;
+        return PlannedResult.OfStep(queued, new(outcome, RejectedNumber: number)) with { Retry = isOwnReceipt ? RetryKind.FirstAttempt : retry };
+    }
+
+    private TransactionRole? RoleOf(EvaluatingStep step, KeyEffect effect, Receipt? receipt) => step switch
+    {
+        _ when effect.IsRejected || step.AttemptId == 0 => null,
+        WriteIntent write => new Intent(step.AttemptId, _context.UnusedId, write.Anchor, step.StartOrder)
+        {
+            Receipt = effect.Write is null ? null : receipt,
+            MayBeAcknowledged = step.MayRespondEarly && effect.Write is not null,
+        },
+        _ => new Decision(step.AttemptId, ((Decide)step).Intents) { MayBeAcknowledged = step.MayRespondEarly },
+    };
+
+    /// <summary>Searches this plan's new receipts first, because a request and its retry can be in the same batch.</summary>
+    private Receipt? FindReceipt(ulong requestId)
+    {
+        foreach (var receipt in Receipts)
+        {
+            if (receipt.RequestId == requestId)
+            {
+                return receipt;
+            }
+        }
+
+        return _context.Receipts.Find(requestId);
+    }
 }

@@ -1,144 +1,188 @@
-using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
-using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Transactions;
 
 namespace DaprDynamo.Cluster.Paxos;
 
-internal enum EnqueueResult
+/// <summary>
+/// The operations that wait for one key, for an earlier batch or for a transaction alike. While a transaction locks the key, only the steps
+/// that can end a transaction run. Once it is free, the operations that lock nothing go first, and then the oldest transaction. Later
+/// arrivals are considered only when none of the earlier ones can run, so neither kind starves the other.
+/// </summary>
+internal sealed class ProposalQueue(NodeContext node, ProposerState state)
 {
-    /// <summary>The operation is queued, and the caller must start a worker.</summary>
-    WorkerNeeded,
+    /// <summary>How long a step waits before it reports that. It is well below <see cref="OpenAttempts.MaxSilence"/>.</summary>
+    internal static readonly TimeSpan WaitReportInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The operation was queued, and a worker is already processing the queue.</summary>
-    WorkerRunning,
+    private readonly List<QueuedOperation> _operations = [];
+    private int _consideredCount;
 
-    /// <summary>The queue is full.</summary>
-    Full,
+    // No operation times out before this.
+    private Deadline _nextTimeout = Deadline.Never;
 
-    /// <summary>
-    /// The operation was not queued, because the queue had been evicted as idle. The caller must retry with a new queue for the key.
-    /// </summary>
-    Evicted,
-}
+    internal bool IsEmpty => _operations.Count == 0;
 
-/// <summary>The linearizable operations that wait for one key. Any thread may enqueue; at most one worker dequeues.</summary>
-/// <param name="limits">The limits of the queue and of a batch.</param>
-internal sealed class ProposalQueue(Key key, PaxosLimits limits)
-{
-    private readonly Lock _lock = new();
-    private readonly Queue<QueuedOperation> _waiting = new();
+    internal Deadline NextTimeout => IsEmpty ? Deadline.Never : _nextTimeout;
 
-    // An operation that times out stays in the queue or in the running batch, so its memory must stay reserved until the next dequeue.
-    private List<MemoryLease>? _dequeuedLeases;
-    private List<QueuedOperation>? _parked;
-    private bool _isWakeRequested;
-    private bool _isWorkerRunning;
-    private bool _isEvicted;
-
-    internal Key Key => key;
-
-    internal ProposerState State { get; } = new();
-
-    /// <summary>Whether the queue was looked up again since its creation or last eviction check. A lost update is harmless.</summary>
-    internal bool WasRecentlyReused { get; set; }
-
-    internal EnqueueResult Enqueue(QueuedOperation operation)
+    /// <summary>Returns whether a step makes progress while a transaction locks its key.</summary>
+    internal bool MayRunWhileLocked(TransactionStep? step) => step switch
     {
-        lock (_lock)
-        {
-            if (_isEvicted)
-            {
-                return EnqueueResult.Evicted;
-            }
+        BeginAttempt or RenewAttempt or AskOutcome or Resolve => true,
+        Decide { AttemptId: not 0 } decide => state.Attempts?.StateOf(decide.AttemptId) != AttemptState.Running,
 
-            if (_waiting.Count >= limits.MaxQueuedOperationsPerKey)
-            {
-                return EnqueueResult.Full;
-            }
+        // A hedge finds the intent of the first request. If it waited for that intent, it would abort its own attempt.
+        WriteIntent write => state.Held?.Role.AttemptId == write.AttemptId,
+        _ => false,
+    };
 
-            var result = _isWorkerRunning ? EnqueueResult.WorkerRunning : EnqueueResult.WorkerNeeded;
-            _waiting.Enqueue(operation);
-            operation.Operation.Memory?.Retain();
-            _isWorkerRunning = true;
-            return result;
-        }
-    }
-
-    /// <summary>Sets aside blocked operations, which must hold no memory lease. They come first in the next batch.</summary>
-    internal void Park(List<QueuedOperation> blocked)
+    /// <summary>Adds an operation, or fails it as overloaded. Blocked operations cannot crowd out the steps that would unblock them.</summary>
+    internal void Add(QueuedOperation queued)
     {
-        lock (_lock)
+        var capacity = node.Options.Paxos.MaxQueuedOperationsPerKey * (MayRunWhileLocked(queued.Step) ? 2L : 1);
+        if (_operations.Count >= capacity)
         {
-            _parked = blocked;
-        }
-    }
-
-    /// <summary>Requests a batch for the parked operations, even if no other operation arrives.</summary>
-    /// <returns>Whether the caller must start a worker.</returns>
-    internal bool Wake()
-    {
-        lock (_lock)
-        {
-            var needsWorker = _parked is not null && !_isWorkerRunning;
-            _isWakeRequested = true;
-            _isWorkerRunning |= needsWorker;
-            return needsWorker;
-        }
-    }
-
-    /// <summary>Dequeues the next operations that have not timed out. With parked ones, they may exceed the limit of a proposal.</summary>
-    /// <returns>The batch. If it is empty, the worker must exit: the next <see cref="Enqueue"/> asks for a new one.</returns>
-    internal List<QueuedOperation> DequeueBatch()
-    {
-        lock (_lock)
-        {
-            _dequeuedLeases?.ForEach(static lease => lease.Dispose());
-            _dequeuedLeases = null;
-            var batch = new List<QueuedOperation>();
-            if (_parked is not null && (_isWakeRequested || _waiting.Count > 0))
-            {
-                _parked.ForEach(operation => AddUnlessCompleted(batch, operation));
-                _parked = null;
-            }
-
-            var maxCount = batch.Count + limits.MaxOperationsPerProposal;
-            while (batch.Count < maxCount && _waiting.Count > 0)
-            {
-                AddUnlessCompleted(batch, _waiting.Dequeue());
-            }
-
-            _isWakeRequested = false;
-            _isWorkerRunning = batch.Count > 0;
-            return batch;
-        }
-    }
-
-    /// <summary>Marks the queue as evicted, unless it has operations or a recent transaction needs its state.</summary>
-    /// <returns>Whether the queue was evicted.</returns>
-    internal bool TryEvict(TimeProvider time)
-    {
-        lock (_lock)
-        {
-            _isEvicted = !_isWorkerRunning && _parked is null
-                && !(State.IsUsedByTransaction && time.GetElapsedTime(State.LastStepAt) < OpenAttempts.Retention);
-            return _isEvicted;
-        }
-    }
-
-    private void AddUnlessCompleted(List<QueuedOperation> batch, QueuedOperation operation)
-    {
-        if (operation.IsCompleted)
-        {
-            operation.Operation.Memory?.Dispose();
+            queued.Fail(OperationStatus.Overloaded);
+            queued.ReleaseMemory();
             return;
         }
 
-        batch.Add(operation);
-        if (operation.Operation.Memory is { } lease)
+        _nextTimeout = NextTimeout.Min(queued.WaitsUntil);
+        _operations.Add(queued);
+    }
+
+    /// <summary>Returns the operations of a batch that has found the key locked to the front of the queue.</summary>
+    internal void PutBack(List<QueuedOperation> blocked)
+    {
+        _operations.InsertRange(0, blocked);
+        _consideredCount += blocked.Count;
+        _nextTimeout = default;
+    }
+
+    /// <returns>One step, or operations that share their rounds; null if none can run.</returns>
+    internal List<QueuedOperation>? TakeBatch()
+    {
+        var first = FindNext();
+        if (first < 0)
         {
-            _dequeuedLeases ??= [];
-            _dequeuedLeases.Add(lease);
+            _consideredCount = _operations.Count;
+            first = FindNext();
         }
+
+        if (first < 0)
+        {
+            return null;
+        }
+
+        var step = _operations[first].Step;
+        var maxCount = step is null or Observe ? Math.Min(node.Options.Paxos.MaxOperationsPerProposal, _consideredCount - first) : 1;
+        var batch = new List<QueuedOperation>(maxCount);
+        var keptCount = first;
+        for (var i = first; i < _consideredCount; i++)
+        {
+            var queued = _operations[i];
+            if (batch.Count < maxCount && queued.Step?.GetType() == step?.GetType())
+            {
+                batch.Add(queued);
+                continue;
+            }
+
+            queued.HasWaited = true;
+            _operations[keptCount] = queued;
+            keptCount++;
+        }
+
+        _operations.RemoveRange(keptCount, batch.Count);
+        _consideredCount = keptCount;
+        return batch;
+    }
+
+    internal void FailOverdue()
+    {
+        if (NextTimeout.HasPassed(node.Time))
+        {
+            FailWhere(queued => queued.WaitsUntil.HasPassed(node.Time), static queued => queued.Fail(OperationStatus.QuorumNotReached));
+        }
+    }
+
+    /// <summary>
+    /// Tells the coordinators that have waited long that the queue is moving. Call it when a transaction takes the lock. Behind a lock that
+    /// is stuck, they get no report, and so become silent themselves, which frees their other keys.
+    /// </summary>
+    internal void ReportProgress()
+    {
+        if (!IsEmpty)
+        {
+            FailWhere(
+                queued => queued.Step is EvaluatingStep { ReportsWaiting: true }
+                    && node.Time.GetElapsedTime(queued.ArrivedAt) >= WaitReportInterval,
+                queued => queued.Reject(OperationResult.NotExecuted(OperationStatus.Overloaded, node.SelfId) with { IsQueued = true }));
+        }
+    }
+
+    /// <summary>Makes all operations wait for a transaction. They release their memory, because that transaction may need it.</summary>
+    /// <returns>The strongest claim among them.</returns>
+    internal Challenger BlockBehind(TransactionRole blocker)
+    {
+        var challenger = Challenger.BlockedOperation;
+        var inquiryDueAt = Deadline.After(HeldProposal.InquiryDelay, node.Time);
+        foreach (var queued in _operations)
+        {
+            queued.ReleaseMemory();
+            queued.HasWaited = true;
+            queued.InquiryDueAt ??= inquiryDueAt;
+
+            // An equal start order means an earlier attempt of the same transaction, which must yield too.
+            if (blocker is Intent intent && queued.Step is EvaluatingStep { AttemptId: not 0 } step && step.StartOrder <= intent.StartOrder)
+            {
+                challenger = Challenger.OlderTransaction;
+            }
+        }
+
+        return challenger;
+    }
+
+    /// <returns>The position of the next operation to run; -1 for none.</returns>
+    private int FindNext()
+    {
+        var best = -1;
+        var bestOrder = ulong.MaxValue;
+        for (var i = 0; i < _consideredCount; i++)
+        {
+            var step = _operations[i].Step;
+            if (MayRunWhileLocked(step))
+            {
+                return i;
+            }
+
+            var order = step is EvaluatingStep { AttemptId: not 0 } locking ? locking.StartOrder : 0;
+            if (state.Held is null && (best < 0 || order < bestOrder))
+            {
+                (best, bestOrder) = (i, order);
+            }
+        }
+
+        return best;
+    }
+
+    private void FailWhere(Func<QueuedOperation, bool> isDue, Action<QueuedOperation> fail)
+    {
+        _nextTimeout = Deadline.Never;
+        var consideredCount = _consideredCount;
+        foreach (var (index, queued) in _operations.Index())
+        {
+            if (!isDue(queued))
+            {
+                _nextTimeout = _nextTimeout.Min(queued.WaitsUntil);
+                continue;
+            }
+
+            fail(queued);
+            queued.ReleaseMemory();
+            _consideredCount -= index < consideredCount ? 1 : 0;
+        }
+
+        _operations.RemoveAll(static queued => queued.IsCompleted);
     }
 }

@@ -1,3 +1,5 @@
+using DaprDynamo.Core.Paxos;
+
 namespace DaprDynamo.Cluster.Paxos;
 
 /// <summary>
@@ -11,7 +13,12 @@ internal sealed class ProposerIds(ulong session)
     private ulong _issuedCount;
     private ulong _retiredCount;
 
+    // One counter for all keys: a ballot outlives the proposer's state of a key, and acceptors take a repeated ID for a duplicate.
+    private ulong _lastStep;
+
     internal ulong Next() => session + Interlocked.Increment(ref _issuedCount);
+
+    internal ProposalId NextProposalId(Ballot ballot) => new(ballot, Interlocked.Increment(ref _lastStep));
 
     internal bool HasIssued(ulong id) => unchecked(id - session - 1) < Interlocked.Read(ref _issuedCount);
 

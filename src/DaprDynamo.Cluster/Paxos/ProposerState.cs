@@ -4,7 +4,7 @@ using DaprDynamo.Core.Transactions;
 namespace DaprDynamo.Cluster.Paxos;
 
 /// <summary>
-/// What this node knows as the proposer of one key. Only the worker of the key's <see cref="ProposalQueue"/> uses it. Invariants:
+/// What this node knows as the proposer of one key. It outlives the batches of its <see cref="KeyProposer"/>. Invariants:
 /// <list type="bullet">
 /// <item><see cref="Leadership"/> exists only while, as far as this node knows, a majority of the current ring has promised its ballot,
 /// and the local record contains every proposal committed before or with that ballot. So the next proposal can start from the local
@@ -40,8 +40,8 @@ internal sealed class ProposerState
     /// <summary>Whether a transaction would have to repeat work if this state were lost.</summary>
     internal bool IsUsedByTransaction => Held is not null || Attempts?.Count > 0;
 
-    /// <summary>The highest ballot that an acceptor has reported when rejecting one of this proposer's requests.</summary>
-    internal Ballot HighestRivalBallot { get; private set; }
+    /// <summary>The highest promise that any acceptor has reported.</summary>
+    internal Ballot HighestSeenBallot { get; private set; }
 
     /// <summary>Gives up the ballot if the ring has changed, because promises hold only for the ring whose replicas gave them.</summary>
     internal void GiveUpBallotIfRingChanged(ulong ringEpoch)
@@ -55,7 +55,15 @@ internal sealed class ProposerState
     /// <summary>Records that a proposal is about to be sent, or that another one may be unfinished.</summary>
     internal void OnProposalInProgress() => MayHaveProposalInProgress = true;
 
-    internal void OnRivalBallotSeen(Ballot rival) => HighestRivalBallot = Ballot.Max(HighestRivalBallot, rival);
+    /// <summary>Records an acceptor's promise, and gives up a lower ballot.</summary>
+    internal void OnPromiseSeen(Ballot promised)
+    {
+        HighestSeenBallot = Ballot.Max(HighestSeenBallot, promised);
+        if (promised > Leadership?.Ballot)
+        {
+            GiveUpBallot();
+        }
+    }
 
     internal void OnBallotCreated(Ballot ballot) => UnusedBallot = ballot;
 
@@ -65,7 +73,7 @@ internal sealed class ProposerState
         UnusedBallot = null;
     }
 
-    internal void OnChosen(Proposal proposal, long readAt) => Held = proposal.Role is null ? null : new(proposal, readAt);
+    internal void OnChosen(Proposal proposal, RoundContext context) => Held = proposal.Role is null ? null : new(proposal, context);
 
     /// <summary>
     /// Records that a majority of the replicas has no receipt of any idempotent write to the key. There is then no earlier receipt that
@@ -82,12 +90,12 @@ internal sealed class ProposerState
     internal void OnCommitted(bool isCommittedLocally)
     {
         MayHaveProposalInProgress = false;
-        ReleaseHeld();
+        Held = null;
         if (!isCommittedLocally)
         {
             GiveUpBallot();
         }
-        else if (!Leadership!.HasCommitted)
+        else if (Leadership is { HasCommitted: false })
         {
             Leadership = Leadership with { InheritedReceipts = [], HasCommitted = true };
         }
@@ -98,12 +106,6 @@ internal sealed class ProposerState
     {
         Leadership = null;
         Attempts = null;
-        ReleaseHeld();
-    }
-
-    private void ReleaseHeld()
-    {
-        Held?.Release();
         Held = null;
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Replication;
 using DaprDynamo.Cluster.Scheduling;
@@ -6,106 +7,109 @@ using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Paxos;
 
-/// <summary>A linearizable operation in its key's queue. It completes once: with its result, or at its deadline.</summary>
-/// <param name="isRecovery">Whether it only exists to complete an in-progress proposal, so that no client waits for it.</param>
-internal sealed class QueuedOperation(RunningOperation operation, bool isRecovery = false)
+/// <summary>
+/// A linearizable operation in its key's queue, and the task that its caller awaits. It completes once: with its result, or at its
+/// deadline. Only the key's <see cref="KeyProposer"/> changes it.
+/// </summary>
+internal sealed class QueuedOperation : TaskCompletionSource<AttemptResult>
 {
-    private readonly TaskCompletionSource<OperationResult> _result = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Lock _lock = new();
-    private readonly List<ProposedWrite> _proposedWrites = [];
-    private bool _wasProposed;
+    private const int WaitMarginDivisor = 10;
 
-    internal RunningOperation Operation => operation;
+    /// <summary>The time that an operation needs to finish, or to report through a forwarding node that it had no effect.</summary>
+    private static readonly TimeSpan MaxWaitMargin = TimeSpan.FromMilliseconds(100);
 
-    internal bool IsProposalRecovery => isRecovery;
+    private readonly string _proposerId;
+    private MemoryLease? _memory;
+
+    /// <param name="isRecovery">Whether it only exists to complete an in-progress proposal, so that no client waits for it.</param>
+    internal QueuedOperation(RunningOperation operation, NodeContext node, bool isRecovery = false)
+        : base(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        Operation = operation;
+        IsProposalRecovery = isRecovery;
+        ReceiptLookupIds = (Write?.IdempotencyIdentity ?? Step?.Identity)?.ReceiptLookupIds ?? [];
+        ArrivedAt = node.Time.GetTimestamp();
+        var maxMargin = (long)(MaxWaitMargin.TotalSeconds * node.Time.TimestampFrequency);
+        var margin = Math.Clamp((operation.Deadline.Timestamp - ArrivedAt) / WaitMarginDivisor, 0, maxMargin);
+        WaitsUntil = new(operation.Deadline.Timestamp - margin);
+        _proposerId = node.SelfId;
+
+        // An operation that times out may still be part of a proposal, so its memory must outlast its caller.
+        _memory = operation.Memory;
+        _memory?.Retain();
+    }
+
+    internal RunningOperation Operation { get; }
+
+    internal bool IsProposalRecovery { get; }
+
+    /// <summary>The timestamp at which the operation has reached the proposer.</summary>
+    internal long ArrivedAt { get; }
+
+    /// <summary>When the operation fails if it has not left the queue. That is shortly before its deadline.</summary>
+    internal Deadline WaitsUntil { get; }
 
     /// <summary>The write; null for a read.</summary>
-    internal WriteKey? Write => operation.Operation as WriteKey;
+    internal WriteKey? Write => Operation.Operation as WriteKey;
 
     /// <summary>The step of a transaction; null for a read or a write.</summary>
-    internal TransactionStep? Step => operation.Operation as TransactionStep;
+    internal TransactionStep? Step => Operation.Operation as TransactionStep;
 
-    internal ImmutableArray<ulong> ReceiptLookupIds => (Write?.IdempotencyIdentity ?? Step?.Identity)?.ReceiptLookupIds ?? [];
+    internal ImmutableArray<ulong> ReceiptLookupIds { get; }
 
     /// <summary>Whether the operation runs without reserved memory, because those that hold the memory may be waiting for it.</summary>
-    internal bool IgnoresRecordSize => isRecovery || operation.Operation is TransactionStep { IsExemptFromMemoryLimit: true };
+    internal bool IgnoresRecordSize => IsProposalRecovery || Step is { IsExemptFromMemoryLimit: true };
 
-    internal bool HasCondition => !(Write?.Expected ?? ((ReadKey)operation.Operation).RenewalCondition).IsAlwaysMet;
+    /// <summary>Whether the operation has released its memory while it was blocked, and must reserve it again.</summary>
+    internal bool LacksMemory => Operation.Memory is not null && _memory is null;
+
+    /// <summary>Whether the operation is a read or a write with a condition.</summary>
+    internal bool HasCondition => (Write?.Expected ?? (Operation.Operation as ReadKey)?.RenewalCondition) is { IsAlwaysMet: false };
 
     /// <summary>
     /// The dot (unique write ID) and expiry that each Paxos attempt assigned to this write. At most one of these attempts is ever chosen.
     /// </summary>
-    internal IReadOnlyList<ProposedWrite> ProposedWrites => _proposedWrites;
+    internal ImmutableArray<ProposedWrite> ProposedWrites { get; private set; } = [];
 
-    /// <summary>
-    /// Whether the operation was part of a Paxos proposal that may have been sent, so that it may take effect even if it is reported as
-    /// failed.
-    /// </summary>
-    internal bool WasProposed => _wasProposed;
+    /// <summary>Whether the operation was part of a proposal, so that it may take effect even if it is reported as failed.</summary>
+    internal bool WasProposed { get; private set; }
 
     /// <summary>The stored record against which the latest proposal rejected this write; null if there is none.</summary>
     internal DottedVersionVectorSet? RejectedAgainst { get; set; }
 
-    /// <summary>When the operation will have been parked for so long that its coordinator may have failed; null if it was not.</summary>
+    /// <summary>Whether the operation has waited for others: behind an earlier batch, or for a transaction.</summary>
+    internal bool HasWaited { get; set; }
+
+    /// <summary>When the operation will have been blocked for so long that its coordinator may have failed; null if it was not.</summary>
     internal Deadline? InquiryDueAt { get; set; }
 
-    internal Task<OperationResult> Result => _result.Task;
-
-    internal bool IsCompleted => _result.Task.IsCompleted;
+    internal bool IsCompleted => Task.IsCompleted;
 
     /// <summary>Records that a proposal with this operation is about to be sent. From now on, a failure means an unknown outcome.</summary>
-    /// <param name="write">The proposed write; null if the operation only extends a TTL.</param>
-    /// <returns>False if the client was already told that the operation failed, in which case it must not be proposed.</returns>
-    internal bool TryMarkProposed(ProposedWrite? write)
+    /// <param name="write">The proposed write; null for a step, or if the operation only extends a TTL.</param>
+    internal void MarkProposed(ProposedWrite? write)
     {
-        lock (_lock)
-        {
-            if (IsCompleted)
-            {
-                return false;
-            }
-
-            _wasProposed = true;
-        }
-
-        if (write is not null)
-        {
-            _proposedWrites.Add(write.Value);
-        }
-
-        return true;
+        WasProposed = true;
+        ProposedWrites = write is null ? ProposedWrites : ProposedWrites.Add(write.Value);
     }
 
-    /// <summary>
-    /// Completes the operation with a failure. If it was ever proposed, it may still take effect, so the failure is reported as an
-    /// unknown outcome whatever the given status.
-    /// </summary>
-    internal void Fail(OperationStatus status, string coordinatorId)
+    internal OperationResult CreateResult(OperationStatus status) =>
+        Operation.CreateResult(status, _proposerId, OperationResult.EffectOf(status));
+
+    /// <summary>Completes the operation with a failure, which is an unknown outcome if the operation was ever proposed.</summary>
+    internal void Fail(OperationStatus status) => Reject(Operation.CreateResult(status, _proposerId, OperationEffect.None));
+
+    /// <inheritdoc cref="Fail"/>
+    internal void Reject(OperationResult rejection) =>
+        TrySetResult(rejection.After(WasProposed ? OperationEffect.Unknown : OperationEffect.None, Operation.ReplicaCount));
+
+    /// <summary>Frees the operation's reservation, once the proposer holds none of its records.</summary>
+    internal void ReleaseMemory()
     {
-        lock (_lock)
-        {
-            var failure = CreateResult(_wasProposed ? OperationStatus.QuorumNotReached : status, coordinatorId);
-            _result.TrySetResult(failure with { HadNoEffect = !_wasProposed });
-        }
+        _memory?.Resize(0);
+        _memory?.Dispose();
+        _memory = null;
     }
-
-    /// <summary>Completes the operation with a result that says it had no effect. If it was proposed, its outcome is unknown.</summary>
-    internal void Reject(OperationResult rejection)
-    {
-        lock (_lock)
-        {
-            _result.TrySetResult(_wasProposed ? CreateResult(OperationStatus.QuorumNotReached, rejection.Coordinator) : rejection);
-        }
-    }
-
-    internal void Complete(OperationResult result) => _result.TrySetResult(result);
-
-    /// <summary>Creates a result with the given status, and fills in the operation's required quorum and its number of replicas.</summary>
-    internal OperationResult CreateResult(OperationStatus status, string coordinatorId) => new(status, coordinatorId)
-    {
-        RequiredResponses = operation.Operation is ReadKey ? operation.ReadQuorum : operation.WriteQuorum,
-        ReplicaCount = operation.PreferenceList.ReplicaIds.Length,
-    };
 }
 
 /// <summary>The dot and the expiry that one proposal assigned to a write.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
@@ -19,30 +20,38 @@ internal readonly record struct VoteReadOutcome(DottedVersionVectorSet? Record, 
 /// Asks all replicas of a key for their votes, when a quorum read has met an uncommitted proposal on each of its replicas; see
 /// <see cref="UncommittedWrite"/>. It needs neither the proposer nor a disk that can write.
 /// </summary>
-internal sealed class VoteReader(NodeContext node, AcceptorClient acceptors)
+internal sealed class VoteReader(NodeContext node, AcceptorClient acceptors, FailureDetector detector)
 {
+    /// <summary>How long to wait for each vote beyond a majority, because a replica that has yet to respond may be a proposer that hangs.</summary>
+    private static readonly TimeSpan MaxWaitBeyondMajority = TimeSpan.FromMilliseconds(100);
+
     internal async Task<VoteReadOutcome> ReadAsync(RunningOperation operation)
     {
-        var round = await ReadUntilAsync(
+        var responses = await ReadUntilAsync(
             operation,
             operation.Key,
             static votes => UncommittedWrite.Find(votes) is not null || UncommittedWrite.FindIntent(votes) is not null);
-        var write = UncommittedWrite.Find(VotesOf(round));
-        var withheldSizeBytes = round.WithheldSizeBytes;
-        if (write is null && UncommittedWrite.FindIntent(VotesOf(round)) is { Role: Intent intent } proposal)
+        var write = UncommittedWrite.Find(VotesOf(responses));
+        List<PeerResponse> atAnchor = [];
+        if (write is null && UncommittedWrite.FindIntent(VotesOf(responses)) is { Role: Intent intent } proposal)
         {
-            var atAnchor = await ReadUntilAsync(
-                operation, intent.Anchor, votes => UncommittedWrite.FindAtAnchor(proposal, votes) is not null);
+            atAnchor = await ReadUntilAsync(operation, intent.Anchor, votes => UncommittedWrite.FindAtAnchor(proposal, votes) is not null);
             write = UncommittedWrite.FindAtAnchor(proposal, VotesOf(atAnchor));
-            withheldSizeBytes = Math.Max(withheldSizeBytes, atAnchor.WithheldSizeBytes);
         }
 
         return write is null
-            ? new(Record: null, withheldSizeBytes)
-            : new(CompleteResponsesOf(round).Aggregate(write, static (all, response) => all.Merge(response.Versions)), 0);
+            ? new(Record: null, responses.Concat(atAnchor).Select(RecordMemory.SizeBytesOf).DefaultIfEmpty().Max())
+            : new(CompleteResponsesOf(responses).Aggregate(write, static (all, response) => all.Merge(response.Versions)), 0);
     }
 
-    private async Task<AcceptorRound> ReadUntilAsync(RunningOperation operation, Key key, Func<ImmutableArray<Vote>, bool> suffice)
+    private static IEnumerable<AcceptorResponse> CompleteResponsesOf(List<PeerResponse> responses) =>
+        responses.OfType<AcceptorResponse>().Where(static response => response is { IsGranted: true, HasCompletePartitionCopy: true });
+
+    private static ImmutableArray<Vote> VotesOf(List<PeerResponse> responses) =>
+        [.. CompleteResponsesOf(responses).Select(static each => new Vote(each.Register.Accepted, each.LastPeerVote))];
+
+    /// <summary>Waits for a majority, because more votes may settle the key without its anchor, and then only until they suffice.</summary>
+    private async Task<List<PeerResponse>> ReadUntilAsync(RunningOperation operation, Key key, Func<ImmutableArray<Vote>, bool> suffice)
     {
         var context = new RoundContext(
             operation.View, key, node.Time.GetTimestamp(), operation.Deadline,
@@ -50,27 +59,39 @@ internal sealed class VoteReader(NodeContext node, AcceptorClient acceptors)
         {
             ReadLimitBytes = RecordMemory.LimitFor(operation.RecordSizeBytes, node.Options.Capacity),
         };
-        var round = acceptors.Prepare(context, new(key, Ballot.None), asksAll: true);
+        var acceptorIds = AcceptorRound.AcceptorIdsOf(operation.View, key);
+        var pending = acceptorIds.Select(nodeId => (NodeId: nodeId, Response: ReadAsync(context, nodeId))).ToList();
         var deadline = operation.Deadline.Min(Deadline.After(TimeSpan.FromMilliseconds(node.Options.MaxHedgeDelayMs), node.Time));
-        var hasMore = await round.WaitForMajorityAsync(deadline);
-        if (!hasMore && !suffice(VotesOf(round)))
+        List<PeerResponse> responses = [];
+        while (pending.Count > 0)
         {
-            // One vote can suffice, and the replicas that are down have failed before it arrived.
-            await round.WaitForRemainingAsync(deadline);
+            var hasMajority = CompleteResponsesOf(responses).Count() >= Majority.Of(acceptorIds.Length);
+            var areOnlySuspectsLeft = pending.TrueForAll(each => detector.IsSuspect(each.NodeId));
+            if (hasMajority ? areOnlySuspectsLeft || suffice(VotesOf(responses)) : areOnlySuspectsLeft && suffice(VotesOf(responses)))
+            {
+                break;
+            }
+
+            var next = Task.WhenAny(pending.Select(static each => each.Response));
+            var until = hasMajority ? deadline.Min(Deadline.After(MaxWaitBeyondMajority, node.Time)) : deadline;
+            await ResponseSignal.WaitForAsync(next, until, node.TimeoutTimer);
+            if (!next.IsCompleted)
+            {
+                break;
+            }
+
+            var completed = await next;
+            responses.Add(await completed);
+            pending.RemoveAll(each => each.Response == completed);
         }
 
-        // Stop as soon as the votes suffice, because a replica that has yet to respond may be a proposer that hangs.
-        while (hasMore && !suffice(VotesOf(round)) && round.GrantingNodeIds.Length + round.SuspectCount < round.AcceptorIds.Length)
-        {
-            hasMore = await round.WaitBrieflyForQuorumAsync(round.GrantingNodeIds.Length + 1, deadline);
-        }
-
-        return round;
+        return responses;
     }
 
-    private static ImmutableArray<AcceptorResponse> CompleteResponsesOf(AcceptorRound round) =>
-        round.GrantingResponses.RemoveAll(static response => !response.HasCompletePartitionCopy);
-
-    private static ImmutableArray<Vote> VotesOf(AcceptorRound round) =>
-        [.. CompleteResponsesOf(round).Select(static each => new Vote(each.Register.Accepted, each.LastPeerVote))];
+    private Task<PeerResponse> ReadAsync(RoundContext context, string nodeId)
+    {
+        var call = context.BeginCalls(nodeId, PaxosPhase.Read, isHedge: false)?[0];
+        var response = acceptors.SendAloneAsync(context, new PrepareRequest(context.Key, Ballot.None), nodeId);
+        return call?.AwaitAndRecordAsync(response) ?? response;
+    }
 }

@@ -73,18 +73,10 @@ internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas, 
             handle(bundle.Requests[index] with { SenderId = bundle.SenderId, MaxRecordSizeBytes = maxRecordSizeBytes }, bundler));
     }
 
-    private static long SizeBytesOf(PeerResponse response) => response switch
-    {
-        ReplicaRead { Versions: var versions } => versions.ValuesSizeBytes,
-        AcceptorResponse vote => vote.Versions.ValuesSizeBytes + (vote.Register.Accepted?.SizeBytes ?? 0),
-        OperationCoordinated { Result.Versions: var versions } => versions.ValuesSizeBytes,
-        _ => 0,
-    };
-
     private static async Task TrackResponseSizeAsync(Call call, BundleProgress progress)
     {
         progress.OnRequestStarted();
-        var sizeBytes = SizeBytesOf(await call.Response!);
+        var sizeBytes = ResponseBundle.SizeBytesOf(await call.Response!);
         call.Lease?.Resize(sizeBytes);
         progress.OnRequestCompleted(sizeBytes);
     }
@@ -116,30 +108,26 @@ internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas, 
 
     private async ValueTask<PeerResponse> BuildResponseAsync(RequestBundle bundle, Call[] calls, Deadline deadline)
     {
-        var included = ImmutableArray.CreateBuilder<PeerResponse>(calls.Length);
-        var omitted = ImmutableArray.CreateBuilder<int>();
-        var totalBytes = 0L;
+        var responses = new PeerResponse?[calls.Length];
         for (var i = 0; i < calls.Length; i++)
         {
-            var response = calls[i].Response is { IsCompleted: true } completed ? await completed : null;
-            var sizeBytes = response is null ? 0 : SizeBytesOf(response);
-            var fits = totalBytes == 0 || sizeBytes == 0 || totalBytes + sizeBytes <= node.Options.Capacity.MaxBundleResponseSizeBytes;
-            if (response is not null && fits)
-            {
-                included.Add(response);
-                totalBytes += sizeBytes;
-                calls[i].Lease?.Dispose();
-                continue;
-            }
+            responses[i] = calls[i].Response is { IsCompleted: true } completed ? await completed : null;
+        }
 
-            omitted.Add(i);
-            if (bundle.Requests[i] is CoordinateOperation forwarded)
+        var combined = ResponseBundle.Of(responses, node.Options.Capacity.MaxBundleResponseSizeBytes);
+        for (var i = 0; i < calls.Length; i++)
+        {
+            if (bundle.Requests[i] is CoordinateOperation forwarded && combined.OmittedIndexes.Contains(i))
             {
                 KeepOmittedResult(forwarded.Id, calls[i], deadline);
             }
+            else
+            {
+                calls[i].Lease?.Dispose();
+            }
         }
 
-        return new ResponseBundle(included.DrainToImmutable(), omitted.DrainToImmutable());
+        return combined;
     }
 
     private void KeepOmittedResult(OperationId id, Call call, Deadline deadline)

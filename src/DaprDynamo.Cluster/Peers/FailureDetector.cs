@@ -115,7 +115,7 @@ internal sealed class FailureDetector(string selfId, TimeProvider time, TimeSpan
         /// Whether the response's latency is mostly that of a durable write, which makes it a sample of the peer's disk speed.
         /// </summary>
         private static bool IsDurableWriteResponse(PeerResponse response) =>
-            response is ReplicaMerged or OperationCoordinated { Result.HasWritten: true }
+            response is ReplicaMerged or OperationCoordinated { Result: OperationResult { HasWritten: true } }
             || (response is ResponseBundle { Responses: [var first, ..] } && IsDurableWriteResponse(first));
 
         public PeerState WithObservation(Observation observation)

@@ -22,7 +22,7 @@ internal sealed class LocalReplica(
     private int _backgroundMergesInFlight;
 
     /// <summary>Handles a peer's read request.</summary>
-    internal Task<PeerResponse> HandleReadAsync(ReadReplica read, Deadline deadline, CancellationToken cancellationToken)
+    internal Task<PeerResponse> HandleReadAsync(ReadReplica read, CancellationToken cancellationToken)
     {
         if (read.FailsIfLost && losses.Current.MayInclude(read.Key))
         {
@@ -35,25 +35,7 @@ internal sealed class LocalReplica(
             return Task.FromResult<PeerResponse>(rejection);
         }
 
-        return read.EffectiveMaxRecordSizeBytes <= memory.SmallSizeBytes
-            ? ReadAsync(view, read.Key, read.MaxRecordSizeBytes, cancellationToken)
-            : ReserveAndReadAsync(view, read, deadline, cancellationToken);
-    }
-
-    private async Task<PeerResponse> ReserveAndReadAsync(
-        ClusterView view, ReadReplica read, Deadline deadline, CancellationToken cancellationToken)
-    {
-        var response = await ReadAsync(view, read.Key, memory.SmallSizeBytes, cancellationToken);
-        if (response is not RecordTooLarge large || large.SizeBytes > read.EffectiveMaxRecordSizeBytes)
-        {
-            return response;
-        }
-
-        using var lease = memory.PeerRequests.CreateLease();
-        var isReserved = await lease.GrowToAsync(large.SizeBytes, deadline);
-        return isReserved
-            ? await ReadAsync(view, read.Key, read.EffectiveMaxRecordSizeBytes, cancellationToken)
-            : RecordMemory.ExhaustedFailure;
+        return ReadAsync(view, read.Key, read.EffectiveMaxRecordSizeBytes, cancellationToken);
     }
 
     /// <summary>Checks that a peer's listing request includes no partition that this node is still copying for a ring change.</summary>
@@ -108,16 +90,11 @@ internal sealed class LocalReplica(
         try
         {
             var started = node.Time.GetTimestamp();
-            stored = await store.ReadUpToAsync(key, maxSizeBytes, cancellationToken);
+            stored = await records.ReadUpToAsync(key, maxSizeBytes, cancellationToken);
             node.ClientLatency.AddRead(node.Time.GetElapsedTime(started));
         }
         catch (StoreException failure)
         {
-            if (failure is StoreCorruptException { Key: not null })
-            {
-                records.CorruptKeys.Add(key);
-            }
-
             return FailureOf(failure);
         }
 

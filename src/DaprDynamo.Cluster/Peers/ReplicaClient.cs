@@ -42,7 +42,7 @@ internal sealed class ReplicaClient(
         _staleViewDetected.WaitAsync(timeout, cancellationToken);
 
     /// <summary>Creates a bundler through which concurrent operations share their messages.</summary>
-    internal RequestBundler NewBundler(bool buffersWhileSending = false) => new(node, detector, transport, buffersWhileSending);
+    internal RequestBundler NewBundler() => new(node, detector, transport);
 
     internal Task<PeerResponse> ReadAsync(
         ClusterView view, string nodeId, Key key, Deadline deadline, CancellationToken cancellationToken) => nodeId == node.SelfId
@@ -121,6 +121,20 @@ internal sealed class ReplicaClient(
         RequestAsync(
             view, nodeId, new Ping { Remembered = node.Members.DiskWatermarks.GetRemembered(nodeId) }, deadline, cancellationToken);
 
+    /// <summary>Returns the reading of a replica's clock for an <see cref="ExpiringRequest"/> whose data was read after a timestamp.</summary>
+    /// <returns>Null if the request needs <see cref="SendExpiringRequestAsync"/>, which gets a reading or reports why it cannot.</returns>
+    internal ClockEcho? ClockReadingFor(string nodeId, long readStartedAt)
+    {
+        if (nodeId == node.SelfId)
+        {
+            return node.Clock.ReadingAt(readStartedAt);
+        }
+
+        return node.Members.DiskWatermarks.HasPurgedSince(readStartedAt)
+            ? null
+            : statuses.EstimatePeerClockAt(nodeId, readStartedAt, _maxPeerClockReadingAge);
+    }
+
     /// <summary>
     /// Pings a peer unless a recent reading of its clock is known. A <see cref="ExpiringRequest"/> cannot be sent without one.
     /// </summary>
@@ -182,9 +196,12 @@ internal sealed class ReplicaClient(
         PeerRequest request,
         Deadline deadline,
         CancellationToken cancellationToken,
-        RequestBundler? bundler = null) => request.ExchangesRecords && RejectRecordExchange(nodeId, request) is { } rejection
+        RequestBundler? bundler = null) => FirstOf(request).ExchangesRecords && RejectRecordExchange(nodeId, request) is { } rejection
         ? Task.FromResult<PeerResponse>(rejection)
         : RequestDespiteRollbackAsync(view, nodeId, request, deadline, cancellationToken, bundler);
+
+    /// <summary>The requests of a bundle that is sent as a whole are all for the acceptor, so the same checks apply to each.</summary>
+    private static PeerRequest FirstOf(PeerRequest request) => request is RequestBundle bundle ? bundle.Requests[0] : request;
 
     private PeerFailure? RejectRecordExchange(string nodeId, PeerRequest request)
     {
@@ -213,7 +230,7 @@ internal sealed class ReplicaClient(
     {
         var target = view.Members[nodeId];
         var isCompatible = view.Upgrade.IsCompatible(target);
-        if (!isCompatible && !request.AllowsNonMembers)
+        if (!isCompatible && !FirstOf(request).AllowsNonMembers)
         {
             return new PeerFailure(PeerFailureKind.Unreachable, IncompatibleRelease.Describe(target)) { WasNeverSent = true };
         }

@@ -16,11 +16,7 @@ namespace DaprDynamo.Cluster.Peers;
 /// </summary>
 /// <param name="detector">Receives the result of each message.</param>
 /// <param name="transport">Sends the messages.</param>
-/// <param name="buffersWhileSending">
-/// Whether a message in flight also counts as a scope. As in a group commit, a lone request then leaves at once, and those that arrive
-/// before its response share the next message.
-/// </param>
-internal sealed class RequestBundler(NodeContext node, FailureDetector detector, IReplicaTransport transport, bool buffersWhileSending)
+internal sealed class RequestBundler(NodeContext node, FailureDetector detector, IReplicaTransport transport)
 {
     /// <summary>
     /// The longest time that a request is buffered for bundling, even if a <see cref="BeginBuffering"/> scope is still open.
@@ -171,7 +167,6 @@ internal sealed class RequestBundler(NodeContext node, FailureDetector detector,
 
         var latestDeadline = new Deadline(calls.Max(static call => call.Deadline.Timestamp));
         var bundle = new RequestBundle([.. calls.Select(static call => call.Request)]) { SenderId = node.SelfId };
-        using var inFlight = BufferWhileSending();
         var response = await SendToPeerAsync(calls[0].Target, bundle, latestDeadline);
 
         // Buffer outgoing requests while the responses are handed to their callers. Each caller resumes synchronously and may send its next
@@ -196,21 +191,15 @@ internal sealed class RequestBundler(NodeContext node, FailureDetector detector,
     private static List<Call> CompleteCalls(List<Call> calls, PeerResponse response)
     {
         List<Call> omitted = [];
-        var next = 0;
-        for (var i = 0; i < calls.Count; i++)
+        foreach (var (call, own) in calls.Zip(ResponseBundle.Split(response, calls.Count)))
         {
-            if (response is not ResponseBundle bundle)
+            if (own is null)
             {
-                calls[i].Complete(response);
-            }
-            else if (next == bundle.Responses.Length || bundle.OmittedIndexes.Contains(i))
-            {
-                omitted.Add(calls[i]);
+                omitted.Add(call);
             }
             else
             {
-                calls[i].Complete(bundle.Responses[next]);
-                next++;
+                call.Complete(own);
             }
         }
 
@@ -230,13 +219,7 @@ internal sealed class RequestBundler(NodeContext node, FailureDetector detector,
         }
     }
 
-    private async Task SendAloneAsync(Call call)
-    {
-        using var inFlight = BufferWhileSending();
-        call.Complete(await SendToPeerAsync(call.Target, call.Request, call.Deadline));
-    }
-
-    private BufferingScope? BufferWhileSending() => buffersWhileSending ? BeginBuffering() : null;
+    private async Task SendAloneAsync(Call call) => call.Complete(await SendToPeerAsync(call.Target, call.Request, call.Deadline));
 
     private async Task<PeerResponse> SendToPeerAsync(MemberRecord target, PeerRequest request, Deadline deadline)
     {
@@ -261,7 +244,6 @@ internal sealed class RequestBundler(NodeContext node, FailureDetector detector,
     {
         MergeReplica merge => merge.Versions.ValuesSizeBytes,
         StoreHint hint => hint.Versions.ValuesSizeBytes,
-        AcceptRequest accept => accept.Proposal.NewRecord.ValuesSizeBytes,
         CoordinateOperation forwarded => forwarded.Operation.ValuesSizeBytes,
         _ => 0,
     };

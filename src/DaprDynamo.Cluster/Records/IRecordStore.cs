@@ -16,6 +16,19 @@ public delegate StoredRecord? RecordChange(StoredRecord? current);
 /// <param name="current">The key's current record and Paxos state.</param>
 public delegate StoredKey RegisterChange(StoredKey current);
 
+/// <summary>One of the changes in a call of <see cref="IRecordStore.ChangeRegistersAsync"/>.</summary>
+public interface IKeyChange
+{
+    /// <summary>The key to change.</summary>
+    Key Key { get; }
+
+    /// <summary>Why the change has failed; null if it has not. The store sets it.</summary>
+    StoreException? Failure { get; set; }
+
+    /// <inheritdoc cref="RegisterChange"/>
+    StoredKey Apply(StoredKey current);
+}
+
 /// <summary>
 /// The durable storage of a node: its records, Paxos registers, hints and metadata. Keys are grouped into partitions by the
 /// <see cref="PartitionSpace"/> with which the store was opened. Thread-safe.
@@ -97,6 +110,31 @@ public interface IRecordStore : IAsyncDisposable
     /// </summary>
     /// <returns>The new Paxos state and record.</returns>
     ValueTask<StoredKey> ChangeRegisterAsync(Key key, RegisterChange change, CancellationToken cancellationToken);
+
+    /// <summary>
+    /// Like consecutive calls of <see cref="ChangeRegisterAsync"/>, but with one completion, so that a store can give them one fsync. The
+    /// changes fail independently, and report that in <see cref="IKeyChange.Failure"/> instead of an exception.
+    /// </summary>
+    ValueTask ChangeRegistersAsync(IReadOnlyList<IKeyChange> changes) => ChangeSeparatelyAsync(this, changes);
+
+    /// <summary>Implements <see cref="ChangeRegistersAsync"/> with one call of <see cref="ChangeRegisterAsync"/> for each change.</summary>
+    static ValueTask ChangeSeparatelyAsync(IRecordStore store, IReadOnlyList<IKeyChange> changes)
+    {
+        return new(Task.WhenAll(changes.Select(ChangeAsync)));
+
+        async Task ChangeAsync(IKeyChange change)
+        {
+            try
+            {
+                await store.ChangeRegisterAsync(change.Key, change.Apply, CancellationToken.None);
+                change.Failure = null;
+            }
+            catch (StoreException failure)
+            {
+                change.Failure = failure;
+            }
+        }
+    }
 
     /// <summary>
     /// Reads a key's Paxos state; null if there is none. A caller that also needs the key's stored record must read the record second. A

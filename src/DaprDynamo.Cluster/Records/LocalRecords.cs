@@ -15,27 +15,13 @@ internal sealed class LocalRecords(
 {
     private long _changeCount;
 
-    private enum UpdateOutcome
-    {
-        /// <summary>The store rejected the update, or the record stayed the same.</summary>
-        Unchanged,
-
-        Changed,
-
-        /// <summary>The store failed, and may or may not have applied the update.</summary>
-        Unknown,
-    }
-
     internal ulong StorageGeneration => store.StorageGeneration;
 
-    /// <summary>The number of updates that this process has made to stored records and to Paxos state.</summary>
-    internal long ChangeCount => Interlocked.Read(ref _changeCount);
-
     /// <summary>
-    /// Increments <see cref="ChangeCount"/>, which drives the counter that detects a disk restored from a backup. Call it for updates that
-    /// change only a Paxos register, because a restored disk would lack those too.
+    /// The number of updates that this process has made to stored records and to Paxos state. It drives the counter that detects a disk
+    /// restored from a backup.
     /// </summary>
-    internal void IncrementChangeCount() => Interlocked.Increment(ref _changeCount);
+    internal long ChangeCount => Interlocked.Read(ref _changeCount);
 
     internal IRecordIndex Index => store.Index;
 
@@ -58,6 +44,20 @@ internal sealed class LocalRecords(
         try
         {
             return await store.ReadAsync(key, cancellationToken);
+        }
+        catch (StoreCorruptException corruption) when (corruption.Key is not null)
+        {
+            CorruptKeys.Add(key);
+            throw;
+        }
+    }
+
+    /// <inheritdoc cref="IRecordStore.ReadUpToAsync"/>
+    internal async ValueTask<SizedRecord> ReadUpToAsync(Key key, int maxSizeBytes, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await store.ReadUpToAsync(key, maxSizeBytes, cancellationToken);
         }
         catch (StoreCorruptException corruption) when (corruption.Key is not null)
         {
@@ -142,6 +142,21 @@ internal sealed class LocalRecords(
         var update = new RecordTransaction.UpdateWithResult<TResult>(decide);
         await RunTransactionAsync(key, update);
         return update.Result;
+    }
+
+    /// <summary>Runs transactions as one change of the store, and then logs their effects.</summary>
+    internal async ValueTask RunTransactionsAsync(IReadOnlyList<RegisterTransaction> transactions)
+    {
+        for (var i = 0; i < transactions.Count; i++)
+        {
+            Begin(transactions[i].Key, transactions[i]);
+        }
+
+        await store.ChangeRegistersAsync(transactions);
+        for (var i = 0; i < transactions.Count; i++)
+        {
+            LogEffect(transactions[i].Key, transactions[i], transactions[i].Failure, MergeCause.Write);
+        }
     }
 
     /// <summary>
@@ -237,9 +252,7 @@ internal sealed class LocalRecords(
     /// <returns>The new record; null if there is none.</returns>
     private async ValueTask<StoredRecord?> RunTransactionAsync(Key key, RecordTransaction transaction, MergeCause cause = MergeCause.Write)
     {
-        // Read this first. Afterwards, the expiry of a value that the transaction removed could count as logged although it never was.
-        var expiriesLoggedUpToMs = ChangeLogRecorder.Expiries.GetLoggedUpToMs(space.PartitionOf(key));
-        var outcome = UpdateOutcome.Unknown;
+        Begin(key, transaction);
         try
         {
             if (transaction.IncludesRegister)
@@ -250,34 +263,48 @@ internal sealed class LocalRecords(
             {
                 await store.ChangeAsync(key, transaction.ApplyToRecord, CancellationToken.None);
             }
+        }
+        catch (Exception failure)
+        {
+            LogEffect(key, transaction, failure, cause);
+            throw;
+        }
 
-            outcome = transaction.HasChangedRecord ? UpdateOutcome.Changed : UpdateOutcome.Unchanged;
-            return transaction.RecordAfterUpdate;
-        }
-        catch (StoreCorruptException corruption) when (corruption.Key is not null)
+        LogEffect(key, transaction, failure: null, cause);
+        return transaction.RecordAfterUpdate;
+    }
+
+    /// <summary>After the transaction, the expiry of a value that it has removed could count as logged although it never was.</summary>
+    private void Begin(Key key, RecordTransaction transaction) =>
+        transaction.ExpiriesLoggedUpToMs = ChangeLogRecorder.Expiries.GetLoggedUpToMs(space.PartitionOf(key));
+
+    /// <param name="failure">The store's error; null for none. Unless the store has rejected the update, it may have applied it.</param>
+    private void LogEffect(Key key, RecordTransaction transaction, Exception? failure, MergeCause cause)
+    {
+        if (failure is StoreCorruptException { Key: not null })
         {
-            outcome = UpdateOutcome.Unchanged;
             CorruptKeys.Add(key);
-            throw;
+            return;
         }
-        catch (StoreBusyException)
+
+        if (failure is StoreBusyException)
         {
-            outcome = UpdateOutcome.Unchanged;
-            throw;
+            return;
         }
-        finally
+
+        if (transaction.HasChangedRecord || (failure is null && transaction is RegisterTransaction { HasChangedRegister: true }))
         {
-            if (outcome == UpdateOutcome.Changed)
-            {
-                IncrementChangeCount();
-                ChangeLogRecorder.OnRecordChanged(
-                    key, transaction.RecordBeforeUpdate, transaction.RecordAfterUpdate, cause, expiriesLoggedUpToMs);
-            }
-            else if (outcome == UpdateOutcome.Unknown)
-            {
-                IncrementChangeCount();
-                ChangeLogRecorder.OnWriteOutcomeUnknown(key, transaction.RecordBeforeUpdate, transaction.RecordAfterUpdate);
-            }
+            Interlocked.Increment(ref _changeCount);
+        }
+
+        var (before, after) = (transaction.RecordBeforeUpdate, transaction.RecordAfterUpdate);
+        if (transaction.HasChangedRecord && failure is null)
+        {
+            ChangeLogRecorder.OnRecordChanged(key, before, after, cause, transaction.ExpiriesLoggedUpToMs);
+        }
+        else if (transaction.HasChangedRecord)
+        {
+            ChangeLogRecorder.OnWriteOutcomeUnknown(key, before, after);
         }
     }
 }

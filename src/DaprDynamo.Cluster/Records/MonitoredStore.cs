@@ -28,6 +28,31 @@ internal sealed partial class MonitoredStore(IRecordStore store, DiskHealth disk
             ? RejectAsStalled<StoredKey>()
             : TrackDiskHealth(store.ChangeRegisterAsync(key, change, cancellationToken), disk.RecordWriteActivity);
 
+    public async ValueTask ChangeRegistersAsync(IReadOnlyList<IKeyChange> changes)
+    {
+        if (disk.IsStalled)
+        {
+            await IRecordStore.ChangeSeparatelyAsync(this, changes);
+            return;
+        }
+
+        var hasReachedDisk = false;
+        disk.RecordWriteActivity.RecordCallStarted();
+        try
+        {
+            await store.ChangeRegistersAsync(changes);
+            for (var i = 0; i < changes.Count; i++)
+            {
+                Report(changes[i].Failure);
+                hasReachedDisk |= HasReachedDisk(changes[i].Failure);
+            }
+        }
+        finally
+        {
+            disk.RecordWriteActivity.RecordCallEnded(hasReachedDisk);
+        }
+    }
+
     public ValueTask<bool> ReplaceCorruptAsync(Key key, StoredRecord? record, CancellationToken cancellationToken) =>
         disk.IsStalled
             ? RejectAsStalled<bool>()
@@ -98,6 +123,21 @@ internal sealed partial class MonitoredStore(IRecordStore store, DiskHealth disk
 
     private static ValueTask<T> RejectAsStalled<T>() => ValueTask.FromException<T>(new StoreBusyException("The disk is stalled."));
 
+    private static bool HasReachedDisk(Exception? failure) => failure is not (OperationCanceledException or StoreBusyException);
+
+    private void Report(Exception? failure)
+    {
+        if (failure is StoreFullException)
+        {
+            disk.RecordDiskFull();
+        }
+        else if (failure is StoreCorruptException { Key: null })
+        {
+            // Only an error that names no key concerns the whole disk. A single corrupt record is repaired from the other replicas.
+            disk.RecordFailure(failure.Message);
+        }
+    }
+
     private static async ValueTask<bool> AwaitAndReturnTrueAsync(ValueTask call)
     {
         await call;
@@ -120,21 +160,10 @@ internal sealed partial class MonitoredStore(IRecordStore store, DiskHealth disk
         {
             return await call;
         }
-        catch (Exception failure) when (failure is OperationCanceledException or StoreBusyException)
+        catch (Exception failure)
         {
-            hasReachedDisk = false;
-            throw;
-        }
-        catch (StoreFullException)
-        {
-            disk.RecordDiskFull();
-            throw;
-        }
-        catch (StoreCorruptException failure) when (failure.Key is null)
-        {
-            // Record a failure of the whole disk only if the error names no key. A single corrupt record is repaired from the other
-            // replicas instead.
-            disk.RecordFailure(failure.Message);
+            Report(failure);
+            hasReachedDisk = HasReachedDisk(failure);
             throw;
         }
         finally

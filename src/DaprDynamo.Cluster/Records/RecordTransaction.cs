@@ -15,6 +15,9 @@ internal abstract class RecordTransaction
     /// <summary>The key's stored record after the update; null if the key then has no record, or the update has not run yet.</summary>
     internal StoredRecord? RecordAfterUpdate { get; private set; }
 
+    /// <summary>The time up to which the key's expiries had been logged before the update began.</summary>
+    internal long ExpiriesLoggedUpToMs { get; set; }
+
     internal bool HasChangedRecord => !ReferenceEquals(RecordBeforeUpdate, RecordAfterUpdate);
 
     /// <summary>
@@ -27,7 +30,7 @@ internal abstract class RecordTransaction
     /// Applies the update to a key's stored record and Paxos state, and remembers the record before and after. The store calls this as a
     /// <see cref="RegisterChange"/> callback.
     /// </summary>
-    internal StoredKey Apply(StoredKey current)
+    public StoredKey Apply(StoredKey current)
     {
         RecordBeforeUpdate = current.Record;
         var next = ComputeNextState(current);

@@ -125,51 +125,35 @@ internal sealed class RegisterStore
         }
     }
 
-    /// <summary>Updates a key's Paxos state (register) but not its stored record, and completes when the update is durable.</summary>
-    /// <param name="decide">Computes the new Paxos state and a result. It runs inside the store's transaction, possibly more than
-    /// once.</param>
-    /// <exception cref="StoreCorruptException">The Paxos state or the record is corrupt.</exception>
-    internal async ValueTask<TResult> ChangeAsync<TResult>(Key key, Func<Register, StoredRecord?, RegisterUpdate<TResult>> decide)
+    /// <summary>Runs transactions as one change of the store; see <see cref="IRecordStore.ChangeRegistersAsync"/>.</summary>
+    internal async ValueTask ChangeAllAsync(IReadOnlyList<RegisterTransaction> transactions)
     {
-        var transaction = new RegisterTransaction<TResult>(this, key, decide);
-        try
+        await _records.RunTransactionsAsync(transactions);
+        for (var i = 0; i < transactions.Count; i++)
         {
-            await _store.ChangeRegisterAsync(key, transaction.Apply, CancellationToken.None);
+            if (transactions[i] is { Failure: null } durable)
+            {
+                InProgress.Update(durable.Key, durable.RegisterAfterUpdate);
+            }
         }
-        catch (StoreCorruptException corruption) when (corruption.Key is not null)
-        {
-            _records.CorruptKeys.Add(key);
-            throw;
-        }
-
-        InProgress.Update(key, transaction.Update.Register);
-        if (transaction.HasChanged)
-        {
-            _records.IncrementChangeCount();
-        }
-
-        return transaction.Update.Result;
     }
 
-    /// <summary>
-    /// Updates a key's Paxos state (register) and its stored values (record) in one transaction; see <see cref="ChangeAsync"/>.
-    /// </summary>
-    internal async ValueTask<TResult> ChangeRegisterAndRecordAsync<TResult>(
-        Key key, Func<Register, StoredRecord?, RegisterAndRecordUpdate<TResult>> decide)
+    /// <summary>Updates a key's register but not its record, and completes when the update is durable.</summary>
+    /// <param name="change">Runs inside the store's transaction, possibly more than once. Returns its argument to write nothing.</param>
+    /// <exception cref="StoreCorruptException">The register or the record is corrupt.</exception>
+    internal async ValueTask ChangeAsync(Key key, Func<Register, Register> change)
     {
-        var transaction = new RegisterAndRecordTransaction<TResult>(this, key, decide);
-        await _records.UpdateRecordAndRegisterAsync(key, transaction.Apply);
-        InProgress.Update(key, transaction.Update.Register);
-        return transaction.Update.Result;
+        var transaction = new RegisterOnlyTransaction(this, key, change);
+        await ChangeAllAsync([transaction]);
+        if (transaction.Failure is { } failure)
+        {
+            throw failure;
+        }
     }
 
     /// <summary>Merges another replica's Paxos state for a key into this node's.</summary>
-    internal async ValueTask MergeAsync(Key key, Register other) => await ChangeAsync(key, (own, _) =>
-    {
-        var joined = own.Merge(other);
-        var isChanged = joined != own;
-        return new RegisterUpdate<bool>(isChanged ? joined : own, isChanged);
-    });
+    internal ValueTask MergeAsync(Key key, Register other) =>
+        ChangeAsync(key, own => own.Merge(other) is var joined && joined != own ? joined : own);
 
     /// <summary>Replaces a key's stored Paxos state with a restored one, provided that the stored state is still corrupt.</summary>
     internal async ValueTask ReplaceCorruptAsync(Key key, Register restored)
@@ -212,6 +196,10 @@ internal sealed class RegisterStore
         stored is null
             ? Register.ForKeyWithoutRegister(HighestDroppedBallotNumber)
             : TryDecode(stored) ?? throw CreateCorruptException(key);
+
+    internal StoredKey WithRegister(Key key, StoredKey current, Register before, Register after) => ReferenceEquals(before, after)
+        ? current
+        : current with { Register = Encode(after), NewReceipts = Retention.SelectNewReceipts(key, before, after) };
 
     internal static StoreCorruptException CreateCorruptException(Key key) =>
         new("A key's Paxos state (metadata for conditional writes) is corrupt on this node's disk.")
@@ -275,44 +263,9 @@ internal sealed class RegisterStore
         return new(key, register);
     }
 
-    private StoredKey WithRegister(Key key, StoredKey current, Register before, Register after) => ReferenceEquals(before, after)
-        ? current
-        : current with { Register = Encode(after), NewReceipts = Retention.SelectNewReceipts(key, before, after) };
-
-    /// <summary>
-    /// Wraps a function that computes a key's new Paxos register as a store callback, and captures the function's result, which the store's
-    /// callback cannot return.
-    /// </summary>
-    private sealed class RegisterTransaction<TResult>(
-        RegisterStore registers, Key key, Func<Register, StoredRecord?, RegisterUpdate<TResult>> decide)
+    private sealed class RegisterOnlyTransaction(RegisterStore registers, Key key, Func<Register, Register> change)
+        : RegisterTransaction(registers, key)
     {
-        internal RegisterUpdate<TResult> Update { get; private set; }
-
-        internal bool HasChanged { get; private set; }
-
-        internal StoredKey Apply(StoredKey current)
-        {
-            var before = registers.DecodeOrDefault(key, current.Register);
-            Update = decide(before, current.Record);
-            HasChanged = !ReferenceEquals(Update.Register, before);
-            return registers.WithRegister(key, current, before, Update.Register);
-        }
-    }
-
-    /// <summary>
-    /// Adapts a function that computes a key's new Paxos state and stored record to the callback that the store expects. It also keeps the
-    /// function's result, which that callback cannot return.
-    /// </summary>
-    private sealed class RegisterAndRecordTransaction<TResult>(
-        RegisterStore registers, Key key, Func<Register, StoredRecord?, RegisterAndRecordUpdate<TResult>> decide)
-    {
-        internal RegisterAndRecordUpdate<TResult> Update { get; private set; }
-
-        internal StoredKey Apply(StoredKey current)
-        {
-            var before = registers.DecodeOrDefault(key, current.Register);
-            Update = decide(before, current.Record);
-            return registers.WithRegister(key, current, before, Update.Register) with { Record = Update.Record };
-        }
+        protected override (Register, StoredRecord?) Decide(Register register, StoredRecord? record) => (change(register), record);
     }
 }

@@ -48,4 +48,14 @@ internal sealed record RunningOperation(ClusterView View, KeyOperation Operation
     /// small cluster grows, writes also go to the joining nodes, so more acknowledgements are available than that number.
     /// </summary>
     internal int WriteQuorum => View.Settings.Quorum.EffectiveQuorum(Operation.Quorum, View.Settings.Quorum.WriteQuorum);
+
+    internal int ReplicaCount => PreferenceList.ReplicaIds.Length;
+
+    /// <summary>Creates a result that reports the operation's quorum and its number of replicas.</summary>
+    internal OperationResult CreateResult(OperationStatus status, string coordinatorId, OperationEffect effect) =>
+        new(status, coordinatorId, effect)
+        {
+            RequiredResponses = Operation is ReadKey ? ReadQuorum : WriteQuorum,
+            ReplicaCount = ReplicaCount,
+        };
 }

@@ -3,7 +3,6 @@ using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Operations;
-using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
@@ -13,7 +12,6 @@ namespace DaprDynamo.Cluster.Transactions;
 
 /// <summary>Sends the steps of transactions to their keys' proposers, which may include this node.</summary>
 internal sealed class StepClient(NodeContext node, OperationRouter router, BatchExecutor batches, TracedCalls? trace = null)
-    : ITransactionRecovery
 {
     private const int MaxStalledRounds = 3;
     private static readonly TimeSpan BusyRetryDelay = TimeSpan.FromMilliseconds(10);
@@ -53,7 +51,7 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
             }
 
             TraceRound(all, round, startedAt);
-            var endedCount = unsent.RemoveAll(index => results[index].Status != OperationStatus.Overloaded);
+            var endedCount = unsent.RemoveAll(index => results[index] is not { Status: OperationStatus.Overloaded, IsQueued: false });
             stalledRounds = endedCount == 0 ? stalledRounds + 1 : 0;
             if (unsent.Count == 0 || stalledRounds == MaxStalledRounds || deadline.Remaining(node.Time) <= BusyRetryDelay)
             {
@@ -99,8 +97,9 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
         return [.. uncommitted];
     }
 
-    /// <inheritdoc/>
-    public async Task<bool> HasEndedAsync(Intent intent, Deadline deadline)
+    /// <summary>Asks the anchor whether an intent is left over, because its attempt is aborted or finished.</summary>
+    /// <returns>Also false if the anchor does not respond.</returns>
+    internal async Task<bool> HasEndedAsync(Intent intent, Deadline deadline)
     {
         var inquiry = new AskOutcome(intent.Anchor, intent.AttemptId, intent.Id, Challenger.Recovery) { IsForRecovery = true };
         var result = await SendAsync(inquiry, deadline);
@@ -114,8 +113,8 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
         };
     }
 
-    /// <inheritdoc/>
-    public async Task<bool> UnlockAsync(Key key, Deadline deadline)
+    /// <summary>Waits at the key's current proposer until the key is unlocked, which resolves an abandoned transaction.</summary>
+    internal async Task<bool> UnlockAsync(Key key, Deadline deadline)
     {
         var result = await SendAsync(new ConfirmWrite(key) { IsForRecovery = true }, deadline);
         return result.Step is not null;
@@ -124,6 +123,7 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
     private static TransactionPhase PhaseOf(TransactionStep step) => step switch
     {
         BeginAttempt or RenewAttempt => TransactionPhase.Begin,
+        Observe => TransactionPhase.Read,
         WriteIntent => TransactionPhase.Intent,
         Decide => TransactionPhase.Decide,
         Resolve { IsCommitted: false } => TransactionPhase.Abort,
@@ -133,7 +133,7 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
     private static PeerFailureKind? FailureOf(OperationResult result) => result switch
     {
         { Step.Outcome: StepOutcome.Rejected } => PeerFailureKind.Refused,
-        { Step: not null } => null,
+        { Step: not null } or { IsQueued: true } => null,
         { Status: OperationStatus.Overloaded } => PeerFailureKind.Overloaded,
         { Status: OperationStatus.StoreFull } => PeerFailureKind.StoreFull,
         _ => PeerFailureKind.Failed,

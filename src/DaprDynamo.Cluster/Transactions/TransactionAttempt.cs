@@ -1,13 +1,10 @@
-using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
-using DaprDynamo.Cluster.Operations;
 using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Transactions;
-using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Transactions;
 
@@ -36,13 +33,19 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
 
     private const int MaxDecideRequests = 3;
 
+    /// <summary>
+    /// A queued attempt that holds no lock gives up when less time remains. Under overload, the oldest transactions would otherwise take
+    /// every lock just before their deadlines, and none would finish.
+    /// </summary>
+    private static readonly TimeSpan MinTimeToQueueAgain = ProposalQueue.WaitReportInterval * 2;
+
     private readonly List<IntentReference> _intents = [];
     private readonly List<Key> _possiblyLockedKeys = [];
-    private readonly ImmutableDictionary<Key, DottedVersionVectorSet>.Builder _records =
-        ImmutableDictionary.CreateBuilder<Key, DottedVersionVectorSet>();
-
+    private readonly TransactionRecords _records = new(node, run);
     private ulong _id;
-    private long _readSizeBytes;
+
+    // The anchor's proposer, which has begun the attempt.
+    private string? _proposerId;
     private EvaluationWindow _window;
     private bool _hasIntentThatNeedsCommit;
 
@@ -66,7 +69,8 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         }
 
         _id = begun.Step.Id;
-        var obstacle = await WriteIntentsAsync(begun.Coordinator);
+        _proposerId = begun.Coordinator;
+        var obstacle = await WriteIntentsAsync();
         if (obstacle is null)
         {
             return await DecideAsync(rejection: null);
@@ -82,11 +86,11 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         };
     }
 
-    /// <param name="proposerId">The anchor's proposer, which has begun the attempt.</param>
     /// <returns>The result of the first step that prevents the commit; null if all intents are written.</returns>
-    private async Task<OperationResult?> WriteIntentsAsync(string proposerId)
+    private async Task<OperationResult?> WriteIntentsAsync()
     {
-        foreach (var (index, keys) in run.Plan.Others.Chunk(steps.KeysPerRenewal).Index())
+        var unlocked = new Queue<KeyOperations>(run.Plan.Others);
+        for (var isFirstRound = true; unlocked.Count > 0; isFirstRound = false)
         {
             // A late attempt cannot be decided, and would only compete with its client's retry for the locks.
             if (LateWrites.RejectionOf(run.Transaction.NotAfterMs, node) is { IsTooLate: true } late)
@@ -94,30 +98,9 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
                 return late;
             }
 
-            // Only progress renews the attempt. With a timer, it could wait forever for memory that blocked operations hold.
-            var renewed = index == 0 ? null : await steps.SendAsync(new RenewAttempt(Anchor.Key, _id), run.Deadline);
-
-            // After a failover, another proposer responds "aborted" only because it does not know the attempt.
-            var isInconclusive = renewed?.Step is not null && renewed.Coordinator != proposerId;
-            if (!isInconclusive && renewed is { Step: not { Outcome: StepOutcome.Running } })
-            {
-                return renewed;
-            }
-
-            var writes = keys.Select(key => new WriteIntent(key.Key, _id, run.StartOrder, key.Operations, Anchor.Key)
-            {
-                Identity = run.Identity,
-                MayRespondEarly = run.MayRespondEarly,
-            });
-            var results = await steps.SendAllAsync(writes, run.Deadline, run.Transaction.MaxReadSizeBytes, run.Response);
-            OperationResult? obstacle = null;
-            foreach (var (key, result) in keys.Zip(results))
-            {
-                var obstacleOfKey = AddIntent(key, result);
-                obstacle ??= obstacleOfKey;
-            }
-
-            obstacle ??= await ReserveResponseAsync();
+            var obstacle = isFirstRound ? null : await RenewAsync();
+            obstacle ??= await WriteNextIntentsAsync(unlocked);
+            obstacle ??= await _records.ReserveAsync();
             if (obstacle is not null)
             {
                 return obstacle;
@@ -125,6 +108,51 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         }
 
         return null;
+    }
+
+    /// <summary>Only progress renews the attempt. With a timer, it could wait forever for memory that blocked operations hold.</summary>
+    /// <returns>Why the attempt cannot continue; null if it can.</returns>
+    private async Task<OperationResult?> RenewAsync()
+    {
+        var renewed = await steps.SendAsync(new RenewAttempt(Anchor.Key, _id), run.Deadline);
+
+        // After a failover, another proposer responds "aborted" only because it does not know the attempt.
+        var isInconclusive = renewed.Step is not null && renewed.Coordinator != _proposerId;
+        return isInconclusive || renewed.Step?.Outcome == StepOutcome.Running ? null : renewed;
+    }
+
+    /// <summary>Locks as many keys as one renewal covers. Those that are queued behind other transactions return to the queue.</summary>
+    private async Task<OperationResult?> WriteNextIntentsAsync(Queue<KeyOperations> unlocked)
+    {
+        var keys = new KeyOperations[Math.Min(unlocked.Count, steps.KeysPerRenewal)];
+        for (var i = 0; i < keys.Length; i++)
+        {
+            keys[i] = unlocked.Dequeue();
+        }
+
+        var writes = keys.Select(key => new WriteIntent(key.Key, _id, run.StartOrder, key.Operations, Anchor.Key)
+        {
+            Identity = run.Identity,
+            MayRespondEarly = run.MayRespondEarly,
+            ReportsWaiting = true,
+        });
+        var results = await steps.SendAllAsync(writes, run.Deadline, run.Transaction.MaxReadSizeBytes, run.Response);
+        OperationResult? obstacle = null;
+        OperationResult? queued = null;
+        foreach (var (key, result) in keys.Zip(results))
+        {
+            if (result.IsQueued)
+            {
+                queued = result;
+                unlocked.Enqueue(key);
+                continue;
+            }
+
+            var obstacleOfKey = AddIntent(key, result);
+            obstacle ??= obstacleOfKey;
+        }
+
+        return obstacle ?? (_intents.Count == 0 && run.Deadline.Remaining(node.Time) < MinTimeToQueueAgain ? queued : null);
     }
 
     /// <returns>Why the key prevents the commit; null if it does not.</returns>
@@ -143,34 +171,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         _intents.Add(new(key.Key, result.Step.Id));
         _window = _window.Intersect(result.Step.Window);
         _hasIntentThatNeedsCommit |= !result.Step.NeedsNoCommit;
-        return AddRecord(key, result);
-    }
-
-    /// <returns>A failure if the values do not fit in the response; otherwise null.</returns>
-    private OperationResult? AddRecord(KeyOperations key, OperationResult result)
-    {
-        if (key.HasResult)
-        {
-            _records[key.Key] = result.Versions;
-            _readSizeBytes += result.Versions.ValuesSizeBytes;
-        }
-
-        var fits = !result.AreValuesOmitted && _readSizeBytes <= run.Transaction.MaxReadSizeBytes;
-        return fits ? null : OperationResult.NotExecuted(OperationStatus.LeftOut, node.SelfId);
-    }
-
-    /// <summary>Reserves for the largest possible response at once, so that two reads never wait for each other's memory.</summary>
-    /// <returns>A failure if there is no memory; otherwise null.</returns>
-    private async ValueTask<OperationResult?> ReserveResponseAsync()
-    {
-        if (run.Response is null || run.Response.Budget.IsExempt(_readSizeBytes))
-        {
-            return null;
-        }
-
-        var largestSizeBytes = (run.Plan.Others.Length + 1L) * LocalCoordinator.AssumedRecordSizeBytes;
-        var isReserved = await run.Response.GrowToAsync(Math.Min(run.Transaction.MaxReadSizeBytes, largestSizeBytes), run.Deadline);
-        return isReserved ? null : OperationResult.NotExecuted(OperationStatus.Overloaded, node.SelfId);
+        return _records.Add(key, result);
     }
 
     /// <param name="rejection">The result of an intent whose condition has failed; null if there is none.</param>
@@ -178,7 +179,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     {
         if (rejection is not null && !run.Plan.HasWrites)
         {
-            return Reject(rejection);
+            return TransactionRecords.Reject(rejection);
         }
 
         var step = rejection is null
@@ -186,6 +187,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
             {
                 Intents = [.. _intents],
                 Window = _window,
+                ReportsWaiting = _id != 0,
                 NotAfterMs = run.Transaction.NotAfterMs,
                 MayRespondEarly = run.MayRespondEarly && !_hasIntentThatNeedsCommit,
             }
@@ -209,23 +211,29 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
             null => new(decided),
             StepOutcome.Replayed => await ConfirmAsync(decided),
             StepOutcome.Rejected when decided.Step.RejectedNumber == rejection?.Step!.RejectedNumber =>
-                Reject(rejection with { RetryKind = decided.RetryKind }),
-            StepOutcome.Rejected => Reject(decided),
+                TransactionRecords.Reject(rejection with { RetryKind = decided.RetryKind }),
+            StepOutcome.Rejected => TransactionRecords.Reject(decided),
             _ => null,
         };
     }
 
     private async Task<OperationResult> SendUntilKnownAsync(Decide step)
     {
-        for (var count = 1; ; count++)
+        for (var unknownCount = 0; ;)
         {
             var result = await steps.SendAsync(step, run.Deadline, run.Response);
-            var isUnknown =
-                result is { Step: null, HadNoEffect: false, Status: OperationStatus.QuorumNotReached or OperationStatus.Failed };
+            var isUnknown = result.Effect == OperationEffect.Unknown;
             MayHaveApplied |= isUnknown;
-            if (!isUnknown || count == MaxDecideRequests || run.Deadline.HasPassed(node.Time))
+            unknownCount += isUnknown ? 1 : 0;
+            if (!(isUnknown || result.IsQueued) || unknownCount == MaxDecideRequests || run.Deadline.HasPassed(node.Time))
             {
                 return result;
+            }
+
+            if (result.IsQueued)
+            {
+                // If the renewal fails, so does the next request.
+                await RenewAsync();
             }
         }
     }
@@ -238,7 +246,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
             _ = TryFinishInBackground();
         }
 
-        var tooLarge = AddRecord(Anchor, decided);
+        var tooLarge = _records.Add(Anchor, decided);
         if (tooLarge is not null)
         {
             return new(tooLarge);
@@ -247,26 +255,26 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         // Locks do not stop time. Another key may have been read after a value expired, so read again.
         var now = node.ClusterTime.Read();
         var isOutdated = _id != 0 && _records.Values.Any(record => now.HasPassed(record.EarliestExpiresAtMs));
-        return isOutdated ? null : Succeed(OperationStatus.Found, decided);
+        return isOutdated ? null : _records.Succeed(decided);
     }
 
     private async Task<TransactionResult> FinishWriteAsync(OperationResult decided)
     {
         MayHaveApplied = true;
-        AddRecord(Anchor, decided);
+        _records.Add(Anchor, decided);
         var isFinishing = decided.Step!.NeedsNoCommit && TryFinishInBackground();
         if (isFinishing)
         {
-            return Succeed(OperationStatus.Written, decided);
+            return _records.Succeed(decided);
         }
 
         var isVisible = _id == 0 || await steps.FinishAsync(Anchor.Key, new(_id, [.. _intents]), run.Deadline);
         if (!isVisible)
         {
-            return new(decided with { Status = OperationStatus.QuorumNotReached, Versions = DottedVersionVectorSet.Empty, Step = null });
+            return new(new(OperationStatus.QuorumNotReached, decided.Coordinator, OperationEffect.Unknown));
         }
 
-        return run.ExceedsMajority ? await ConfirmAsync(decided) : Succeed(OperationStatus.Written, decided);
+        return run.ExceedsMajority ? await ConfirmAsync(decided) : _records.Succeed(decided);
     }
 
     private bool TryFinishInBackground()
@@ -287,12 +295,12 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
             return new(failure);
         }
 
-        foreach (var (key, result) in written.Zip(results).Where(static pair => pair.First.HasResult))
+        foreach (var (key, result) in written.Zip(results))
         {
-            _records[key.Key] = result.Versions;
+            _records.Add(key, result);
         }
 
-        return Succeed(OperationStatus.Written, decided);
+        return _records.Succeed(decided);
     }
 
     /// <summary>Removes the intents of an attempt that can no longer be decided. Those that remain are removed when they are met.</summary>
@@ -308,10 +316,4 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
 
         await steps.SendAllAsync(aborts, run.Deadline);
     }
-
-    private TransactionResult Succeed(OperationStatus status, OperationResult decided) =>
-        new(decided with { Status = status, Versions = DottedVersionVectorSet.Empty, Step = null }) { Records = _records.ToImmutable() };
-
-    private static TransactionResult Reject(OperationResult rejection) =>
-        new(rejection with { Status = OperationStatus.ConditionFailed, Step = null }) { RejectedNumber = rejection.Step!.RejectedNumber };
 }

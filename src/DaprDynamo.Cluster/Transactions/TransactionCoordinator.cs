@@ -5,6 +5,7 @@ using DaprDynamo.Cluster.Operations;
 using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Transactions;
 using DaprDynamo.Core.Versioning;
@@ -21,8 +22,9 @@ namespace DaprDynamo.Cluster.Transactions;
 /// <item><see cref="Resolve"/>: the intents are committed, and then the decision. The client of a small transaction need not wait for
 /// that if all replicas have accepted its writes. Quorum reads find them through <see cref="UncommittedWrite"/>.</item>
 /// </list>
-/// An uncommitted proposal locks its key against linearizable operations (<see cref="StepScheduler"/>). The coordinator stores nothing. If
-/// it fails, the proposer of any locked key finishes or aborts the attempt (<see cref="BlockerResolver"/>).
+/// An uncommitted proposal locks its key against linearizable operations (<see cref="ProposalQueue"/>). The coordinator stores nothing. If
+/// it fails, the proposer of any locked key finishes or aborts the attempt (<see cref="BlockerResolver"/>). A transaction without writes
+/// takes these steps only if its keys keep changing (<see cref="AtomicRead"/>).
 /// </summary>
 internal sealed class TransactionCoordinator(
     NodeContext node, OperationRouter router, StepClient steps, FailureDetector detector, BackgroundWork background, Random random,
@@ -30,6 +32,8 @@ internal sealed class TransactionCoordinator(
 {
     /// <summary>A quorum read that cannot tell the outcome waits for the commits, which take long in a larger transaction.</summary>
     private const int MaxKeysForEarlyResponse = 16;
+
+    private const int MaxReadAttemptsWithoutLocks = 2;
 
     private const int StartOrderRandomBits = 20;
 
@@ -41,7 +45,7 @@ internal sealed class TransactionCoordinator(
         {
             var write = SinglePut.ToWrite(put, transaction.Quorum, identity) with { NotAfterMs = transaction.NotAfterMs };
             var written = SinglePut.ToResult(put, await router.ExecuteAsync(write, response, deadline, CancellationToken.None));
-            CountIfAborted(written, mayHaveApplied: !written.Outcome.HadNoEffect);
+            CountIfAborted(written, mayHaveApplied: written.Outcome.Effect != OperationEffect.None);
             return written;
         }
 
@@ -58,8 +62,8 @@ internal sealed class TransactionCoordinator(
             var result = await RunAttemptsAsync(run, trace is { Calls.IsRecording: true } ? steps.TracedIn(trace.Calls) : steps);
 
             // Each key has its own proposer and quorum, so only the counts of a key that has failed are meaningful.
-            var isFinal = CoordinatorRules.IsFinal(result.Outcome);
-            trace?.Complete(isFinal ? new(result.Outcome.Status, node.SelfId) : result.Outcome with { Coordinator = node.SelfId });
+            var outcome = result.Outcome;
+            trace?.Complete(outcome.IsFinal ? new(outcome.Status, node.SelfId, outcome.Effect) : outcome with { Coordinator = node.SelfId });
             return result;
         }
         catch (Exception failure)
@@ -91,24 +95,27 @@ internal sealed class TransactionCoordinator(
         var mayHaveApplied = false;
         for (var number = 1; ; number++)
         {
-            var attempt = new TransactionAttempt(node, client, background, run);
-            var result = await attempt.RunAsync();
-            CountIfAborted(result, attempt.MayHaveApplied);
-            if (result is not null && CoordinatorRules.IsFinal(result.Outcome))
+            var attempt = MayReadWithoutLocks(run, number) ? null : new TransactionAttempt(node, client, background, run);
+            var result = await (attempt?.RunAsync() ?? new AtomicRead(node, client, run).RunAsync());
+            CountIfAborted(result, attempt?.MayHaveApplied == true);
+            if (result is { Outcome.IsFinal: true })
             {
                 return mayHaveApplied ? AsFirstResponse(result) : result;
             }
 
-            mayHaveApplied |= run.Plan.HasWrites && attempt.MayHaveApplied;
+            mayHaveApplied |= run.Plan.HasWrites && attempt!.MayHaveApplied;
             var backoff = ContentionBackoff.After(number - 1, random);
             if (result is not null || run.Deadline.Remaining(node.Time) <= backoff)
             {
-                return Fail(result?.Outcome ?? new(OperationStatus.Overloaded, node.SelfId), mayHaveApplied, run.Plan);
+                return Fail(result?.Outcome ?? OperationResult.NotExecuted(OperationStatus.Overloaded, node.SelfId), mayHaveApplied, run.Plan);
             }
 
             await Task.Delay(backoff, node.Time, CancellationToken.None);
         }
     }
+
+    private bool MayReadWithoutLocks(TransactionRun run, int attemptNumber) =>
+        !run.Plan.HasWrites && attemptNumber <= MaxReadAttemptsWithoutLocks && node.Members.Current.AllMembersSupport(Feature.Release5);
 
     private void CountIfAborted(TransactionResult? result, bool mayHaveApplied)
     {
@@ -134,10 +141,10 @@ internal sealed class TransactionCoordinator(
     {
         // A failure that no proposer has reported lacks the count.
         var replicaCount = node.Members.Current.PreferenceListOf(plan.Anchor.Key).ReplicaIds.Length;
-        var failure = cause with { HadNoEffect = !mayHaveApplied, ReplicaCount = Math.Max(cause.ReplicaCount, replicaCount) };
-        return new(mayHaveApplied
-            ? failure with { Status = OperationStatus.QuorumNotReached, IsClusterTimeUnknown = false, IsTooLate = false }
-            : failure);
+
+        // A step with an unknown outcome changes nothing, unless it is the decision.
+        var failure = cause with { Effect = OperationEffect.None, ReplicaCount = Math.Max(cause.ReplicaCount, replicaCount) };
+        return new(failure.After(mayHaveApplied ? OperationEffect.Unknown : OperationEffect.None, replicaCount));
     }
 
     /// <summary>An attempt with an unknown outcome is repeated, so a transaction needs receipts even if its client does not.</summary>

@@ -5,6 +5,9 @@ namespace DaprDynamo.Node.Configuration;
 /// <summary>Converts a node's settings to the engine's units, and sizes the engine's limits for the process's memory.</summary>
 internal static class EngineOptions
 {
+    /// <summary>A driver does less than a quarter of a node's work for a write, so this many cores cannot saturate it.</summary>
+    private const int CoresPerProposerDriver = 4;
+
     internal static StorageNodeOptions From(NodeOptions options) => new()
     {
         RenewGeneration = options.RenewGeneration,
@@ -20,6 +23,7 @@ internal static class EngineOptions
         ScrubIntervalMs = options.ScrubIntervalHours * 3_600_000L,
         TombstoneGraceMs = options.TombstoneGraceSeconds * 1000L,
         Paxos = new() { ReceiptRetentionMs = options.IdempotencyWindowSeconds * 1000L },
+        ProposerDriverCount = Math.Max(1, Environment.ProcessorCount / CoresPerProposerDriver),
         DownAfterMs = options.DownAfterSeconds * 1000,
         MaxTransfers = options.MaxTransfers,
         Capacity = MemoryPlan.OfProcess.CreateCapacityLimits(options.MaxConcurrentRequests),

@@ -14,7 +14,7 @@ internal static class RequestEventFactory
     internal static RequestEvent Of(OperationTrace trace, string nodeId, string? traceId)
     {
         // An operation that threw or was cancelled has no result, so use an empty one that names this node as coordinator.
-        var result = trace.Result ?? new OperationResult(OperationStatus.Failed, nodeId);
+        var result = trace.Result ?? new OperationResult(OperationStatus.Failed, nodeId, OperationEffect.Unknown);
         var outcome = RequestOutcome.Of(trace);
         return new RequestEvent
         {

@@ -12,7 +12,8 @@ namespace DaprDynamo.HostTests.Costs;
 
 /// <summary>
 /// Measures each kind of operation as the typed client sends it. Each <c>Prepare</c> method sets up one execution and returns the operation
-/// to measure. The operation asserts its result, because a failed request would be cheap.
+/// to measure. The operation asserts its result, because a failed request would be cheap. The commit of a linearizable write leaves with
+/// its proposer's next message, so such a row includes the commit of one earlier write instead of its own.
 /// </summary>
 internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter)
 {
@@ -22,6 +23,8 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
     private const int SampleCount = 15;
     private const int BulkSampleCount = 9;
     private const int BatchSize = 100;
+    private const int ConcurrentWriteCount = 32;
+    private const int TransactionKeyCount = 3;
     private const int ListedKeyCount = 100;
     private const int PrefixDeleteKeyCount = 10;
     private const int HotKeyOverwriteCount = 5_000;
@@ -52,10 +55,14 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
         yield return Row("Delete", PrepareDeleteAsync);
         yield return Row("Conditional create", PrepareConditionalCreateAsync);
         yield return Row("Conditional write", PrepareConditionalWriteAsync);
-        yield return Row("Overwrite of a new key", () => PrepareOverwriteAsync(_client, NewKey(), earlierCount: 0));
+        yield return Row("Overwrite of a new key", PrepareFirstOverwriteAsync);
         yield return Row("Overwrite", () => PrepareOverwriteAsync(_client, NewKey(), earlierCount: 2));
+        yield return Row("Overwrite, after one of another key", PrepareOverwriteInTurnAsync);
         var clientOfOneNode = cluster.CreateClient(1, isRingAware: false);
         yield return Row("Overwrite, forwarded", () => PrepareOverwriteAsync(clientOfOneNode, NewKeyOf("node-2"), earlierCount: 2));
+        yield return Row("32 concurrent overwrites", PrepareConcurrentOverwritesAsync, BulkSampleCount);
+        yield return Row("Transaction of 3 overwrites", PrepareTransactionAsync);
+        yield return Row("Atomic read of 3 keys", PrepareAtomicReadAsync);
         yield return Row("Strong read", PrepareStrongReadAsync);
         yield return Row("Renewal", PrepareRenewalAsync);
 
@@ -94,7 +101,14 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
     }
 
     private CostRow Row(string operation, Func<Task<Func<Task>>> prepareAsync, int sampleCount = SampleCount) =>
-        new(operation, meter.MeasureTypical(sampleCount, prepareAsync));
+        new(operation, meter.MeasureTypical(sampleCount, () =>
+        {
+            meter.Complete(SendCommitsAsync());
+            return prepareAsync();
+        }));
+
+    /// <summary>The clock stands still, so deferred commits do not leave by themselves.</summary>
+    private Task SendCommitsAsync() => Task.WhenAll(cluster.Engines.Select(engine => engine.WhenIdleAsync()));
 
     private string NewKey()
     {
@@ -172,10 +186,11 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
         return async () => Assert.True(await _client.DeleteAsync(key));
     }
 
-    private Task<Func<Task>> PrepareConditionalCreateAsync()
+    private async Task<Func<Task>> PrepareConditionalCreateAsync()
     {
-        var key = NewKey();
-        return Task.FromResult<Func<Task>>(async () => Assert.True((await _client.TryCreateAsync(key, Value)).Created));
+        var key = NewKeyOf("node-1");
+        await _client.OverwriteAsync(NewKeyOf("node-1"), Value);
+        return async () => Assert.True((await _client.TryCreateAsync(key, Value)).Created);
     }
 
     private async Task<Func<Task>> PrepareConditionalWriteAsync()
@@ -195,10 +210,70 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
         return async () => Assert.True((await client.OverwriteAsync(key, Value)).Exists);
     }
 
+    private async Task<Func<Task>> PrepareFirstOverwriteAsync()
+    {
+        await _client.OverwriteAsync(NewKeyOf("node-1"), Value);
+        return await PrepareOverwriteAsync(_client, NewKeyOf("node-1"), earlierCount: 0);
+    }
+
+    private async Task<Func<Task>> PrepareOverwriteInTurnAsync()
+    {
+        var overwrite = await PrepareOverwriteAsync(_client, NewKeyOf("node-1"), earlierCount: 2);
+        await PrepareOverwriteAsync(_client, NewKeyOf("node-1"), earlierCount: 2);
+        return overwrite;
+    }
+
+    /// <summary>Includes the commits, but not the connections, which an earlier round has opened.</summary>
+    private async Task<Func<Task>> PrepareConcurrentOverwritesAsync()
+    {
+        List<string> keys = [.. Enumerable.Range(0, ConcurrentWriteCount).Select(_ => NewKeyOf("node-1"))];
+        await OverwriteAllAsync();
+        return OverwriteAllAsync;
+
+        async Task OverwriteAllAsync()
+        {
+            Assert.All(await Task.WhenAll(keys.Select(key => _client.OverwriteAsync(key, Value))), written => Assert.True(written.Exists));
+            await SendCommitsAsync();
+        }
+    }
+
+    private async Task<Func<Task>> PrepareTransactionAsync()
+    {
+        var keys = await WriteKeysOfAllProposersAsync();
+        return async () =>
+        {
+            var transaction = new KeyTransaction();
+            keys.ForEach(key => transaction.Overwrite(key, Value));
+            Assert.True((await _client.TransactAsync(transaction)).Committed);
+            await SendCommitsAsync();
+        };
+    }
+
+    private async Task<Func<Task>> PrepareAtomicReadAsync()
+    {
+        var keys = await WriteKeysOfAllProposersAsync();
+        return async () =>
+        {
+            var transaction = new KeyTransaction();
+            var gets = keys.ConvertAll(transaction.Get<string>);
+            await _client.TransactAsync(transaction);
+            Assert.True(gets.TrueForAll(get => get.Result.Exists));
+        };
+    }
+
+    private async Task<List<string>> WriteKeysOfAllProposersAsync()
+    {
+        List<string> keys = [.. Enumerable.Range(1, TransactionKeyCount).Select(number => NewKeyOf($"node-{number}"))];
+        await Task.WhenAll(keys.Select(key => _client.OverwriteAsync(key, Value)));
+        await SendCommitsAsync();
+        return keys;
+    }
+
     private async Task<Func<Task>> PrepareStrongReadAsync()
     {
         var key = NewKey();
         await _client.OverwriteAsync(key, Value);
+        await SendCommitsAsync();
         return async () => Assert.True((await _client.GetAsync<string>(key, ReadConsistency.Strong)).Exists);
     }
 
@@ -206,6 +281,7 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
     {
         var key = NewKey();
         var expiresAt = (await _client.OverwriteAsync(key, Value, ttl: TimeSpan.FromMinutes(10))).ExpiresAt;
+        await SendCommitsAsync();
         return async () => Assert.True((await _client.RenewAsync<string>(key, TimeSpan.FromMinutes(20))).ExpiresAt > expiresAt);
     }
 
@@ -246,6 +322,7 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
     /// </summary>
     private Cost MeasureWatchEvent()
     {
+        meter.Complete(SendCommitsAsync());
         var events = _client.WatchAsync("key/").GetAsyncEnumerator();
         var nextEvent = events.MoveNextAsync().AsTask();
 

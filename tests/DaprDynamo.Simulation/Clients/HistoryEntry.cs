@@ -99,7 +99,7 @@ internal sealed record HistoryEntry(int Number, string Client, string NodeId, Ke
         OperationStatus.AlreadyExists or OperationStatus.NotFound or OperationStatus.ConditionFailed => true,
         OperationStatus.Overloaded or OperationStatus.TooManySiblings => true,
         OperationStatus.NotServing or OperationStatus.NotSupportedYet when Operation.IsLinearizable => true,
-        _ => result.IsClusterTimeUnknown || (Operation.IsLinearizable && result.HadNoEffect),
+        _ => result.IsClusterTimeUnknown || (Operation.IsLinearizable && result.Effect == OperationEffect.None),
     };
 
     /// <summary>The value that the run's n-th operation writes: a JSON number.</summary>

@@ -53,7 +53,7 @@ internal sealed class StepObserver(Simulator simulator, SimulatedCluster cluster
         PrepareRequest { Ballot.Number: 0 } => ProtocolStep.Read,
         PrepareRequest => ProtocolStep.Prepare,
         AcceptRequest => ProtocolStep.Accept,
-        _ when request.IsCommit() => ProtocolStep.Commit,
+        CommitRequest or CommitByIdRequest => ProtocolStep.Commit,
         MergeReplica { Cause: MergeCause.Write } => ProtocolStep.Write,
         MergeReplica => ProtocolStep.CatchUp,
         PullRecords or PushPaxosState => ProtocolStep.Transfer,
@@ -78,7 +78,7 @@ internal sealed class StepObserver(Simulator simulator, SimulatedCluster cluster
             Report(ProtocolStep.Restart, from, cluster.Nodes.Select(node => node.NodeId));
         }
 
-        if (StepOf(request) is { } step)
+        foreach (var step in request.Unbundle().Select(StepOf).OfType<ProtocolStep>().Distinct())
         {
             Report(step, from, [to]);
         }

@@ -35,6 +35,11 @@ internal sealed class FaultyTransport(
     public async Task<PeerResponse> SendAsync(
         MemberRecord target, PeerRequest request, Deadline deadline, CancellationToken cancellationToken)
     {
+        if (bug == InjectedBug.RespondsBeforeAllAccept && request is RequestBundle bundle && bundle.Has<AcceptRequest>())
+        {
+            return await bundle.HandleEachAsync(part => SendAsync(target, part, deadline, cancellationToken));
+        }
+
         // Inject the bug: report success without sending the request that stores or delivers a hint. The sender then counts a copy of the
         // write that does not exist.
         if ((bug == InjectedBug.CountsItsDiskTwice && request is StoreHint)

@@ -109,9 +109,12 @@ internal sealed class RequestExchange(
         simulator.RequireInsideProcess(receiver.Process, $"a response to {_requestTypeName}");
         receiver.RequestsInProgress.Remove(this);
         network.MessagesInFlight--;
-        if (response is not null)
+        if (response is not null && network.OnResponseSending is not null)
         {
-            network.OnResponseSending?.Invoke(to, request, response);
+            foreach (var (part, its) in request.PairWith(response))
+            {
+                network.OnResponseSending?.Invoke(to, part, its);
+            }
         }
 
         if (response is not null && !network.ShouldDrop(to, from))

@@ -8,6 +8,7 @@ using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Disks;
+using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Runs;
 
 namespace DaprDynamo.Simulation.Nodes;
@@ -18,6 +19,8 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
     public async Task<PeerResponse> HandleAsync(
         PeerRequest request, Deadline deadline, CancellationToken cancellationToken) => (bug, request) switch
         {
+            (_, RequestBundle { Requests: [IAcceptorRequest, ..] } bundle) =>
+                await bundle.HandleEachAsync(part => HandleAsync(part, deadline, cancellationToken)),
             (InjectedBug.ConfirmsTombstonesUnseen, ConfirmTombstones confirm) =>
                 new TombstonesConfirmed([.. confirm.Tombstones.Select(_ => TombstoneVerdict.Confirmed)]),
             (InjectedBug.ReapsTombstonesAtOnce, ConfirmTombstones confirm) =>

@@ -29,7 +29,7 @@ internal static class LinearizableWorkloadGenerator
         var isContended = random.Chance(ContendedShare);
         return run with
         {
-            Engine = run.Engine with { Paxos = PickPaxosLimits(random) },
+            Engine = WithPaxosOptions(run.Engine, random),
             Clients = run.Clients with
             {
                 Linearizable = decided,
@@ -40,11 +40,12 @@ internal static class LinearizableWorkloadGenerator
     }
 
     /// <summary>Leaves each Paxos limit at its default, or at random lowers it enough for a run to reach it.</summary>
-    private static PaxosLimits PickPaxosLimits(Random random)
+    private static StorageNodeOptions WithPaxosOptions(StorageNodeOptions engine, Random random)
     {
         var defaults = new PaxosLimits();
         var maxBatch = random.Pick([1, 3, defaults.MaxOperationsPerProposal]);
-        return new()
+        var driverCount = random.Pick([1, 1, 3]);
+        var limits = new PaxosLimits
         {
             MaxOperationsPerProposal = maxBatch,
             MaxQueuedOperationsPerKey = random.Pick([3, defaults.MaxQueuedOperationsPerKey, defaults.MaxQueuedOperationsPerKey]),
@@ -53,5 +54,6 @@ internal static class LinearizableWorkloadGenerator
             ReceiptRetentionMs = random.Pick([random.Next(20_000, 40_000), defaults.ReceiptRetentionMs]),
             ReceiptsPerPage = random.Pick([4, defaults.ReceiptsPerPage]),
         };
+        return engine with { Paxos = limits, ProposerDriverCount = driverCount };
     }
 }

@@ -1,7 +1,6 @@
 using System.Globalization;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
-using DaprDynamo.Cluster.Transactions;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -28,7 +27,7 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
     private readonly Dictionary<(Key Key, ProposalId Id), Proposal> _proposals = [];
     private readonly Dictionary<(Key Key, ProposalId Id), HashSet<string>> _peerVotes = [];
     private readonly List<string> _violations = [];
-    private TimeSpan _suspendedUntil;
+    private bool _isOver;
 
     internal RegisterLog Log { get; } = new();
 
@@ -59,16 +58,8 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
         }
     }
 
-    /// <summary>Runs a phase with client requests, faults or stopped nodes, during which a proposal may stay open.</summary>
-    internal bool RunUnchecked(Func<bool> phase)
-    {
-        _suspendedUntil = TimeSpan.MaxValue;
-        var result = phase();
-
-        // The last transaction may commit its keys after its response. They count as abandoned only when its coordinator gives up.
-        _suspendedUntil = simulator.Now + TransactionAttempt.CleanupTimeout;
-        return result;
-    }
+    /// <summary>Ends that check before the last phases, whose requests, faults and stopped nodes may leave a proposal open.</summary>
+    internal void End() => _isOver = true;
 
     private void Watch(SimulatedNode node)
     {
@@ -173,7 +164,7 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
 
     private void Poll()
     {
-        if (simulator.Now < _suspendedUntil || !cluster.IsRingStable || !cluster.Nodes.All(node => node.Engine!.NotServingReason is null))
+        if (_isOver || !cluster.IsRingStable || !cluster.Nodes.All(node => node.Engine!.NotServingReason is null))
         {
             _uncommittedProposals.Clear();
         }

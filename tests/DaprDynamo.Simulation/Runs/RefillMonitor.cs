@@ -31,14 +31,7 @@ internal sealed class RefillMonitor(Simulator simulator, SimulatedCluster cluste
 
     private void OnResponse(string nodeId, PeerRequest request, PeerResponse response)
     {
-        if (request is RequestBundle bundle && response is ResponseBundle answers)
-        {
-            foreach (var (one, its) in bundle.Requests.Where((_, place) => !answers.OmittedIndexes.Contains(place)).Zip(answers.Responses))
-            {
-                OnResponse(nodeId, one, its);
-            }
-        }
-        else if (request is PullRecords pull)
+        if (request is PullRecords pull)
         {
             _expectedVersions.TryAdd((request.SenderId, pull.Partition), HeldByOthers(request.SenderId, pull.Partition));
         }

@@ -5,6 +5,7 @@ using DaprDynamo.Core.Ring;
 using DaprDynamo.Simulation.Clients;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Faults;
+using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Time;
 
@@ -41,7 +42,7 @@ internal sealed class RivalProposalMonitor(Simulator simulator, SimulatedCluster
 
         cluster.Network.OnRequestSending += (from, _, request) =>
         {
-            if (request is AcceptRequest accept)
+            foreach (var accept in request.Unbundle().OfType<AcceptRequest>())
             {
                 _proposerIds[accept.Proposal.Id.Ballot] = from;
             }

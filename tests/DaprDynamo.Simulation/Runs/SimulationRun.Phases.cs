@@ -14,8 +14,7 @@ internal sealed partial class SimulationRun
         Func<bool>[] phases =
         [
             Start, RunWorkload, () => Converge("after healing"), RunQuietPeriod, () => Converge("after the quiet period"),
-            () => _monitors.Registers.RunUnchecked(AuditTransactions), WaitUntilIdle,
-            () => _monitors.Registers.RunUnchecked(() => CheckProgressAfterReaping() && Stop()),
+            AuditTransactions, WaitUntilIdle, CheckProgressAfterReaping, Stop,
         ];
         foreach (var phase in phases)
         {
@@ -227,13 +226,6 @@ internal sealed partial class SimulationRun
     {
         var busyIds = TrackBusyNodes();
         _simulator.RunFor(IdleTime, _options.MaxEvents);
-        if (_transactions?.FindLocks().Any() == true)
-        {
-            // If a seed lets few steps run at once, the audit unlocks its keys in many rounds, and each may lose a message.
-            var extraRounds = _transactions.Keys.Count / _options.Engine.Capacity.ConcurrentBatchOperations;
-            _simulator.RunFor(MaxTimePerRound * extraRounds, _options.MaxEvents);
-        }
-
         _idleNodes =
         [
             .. _cluster.Nodes.Select(
@@ -244,6 +236,7 @@ internal sealed partial class SimulationRun
 
     private bool CheckProgressAfterReaping()
     {
+        _monitors.Registers.End();
         if (_options.Progress.AfterReaping)
         {
             _progress.RunAfterReaping();

@@ -23,7 +23,6 @@ internal sealed partial class SimulationRun
     private static readonly TimeSpan MaxRingChangesTime = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(12);
-    private static readonly TimeSpan MaxTimePerRound = TimeSpan.FromSeconds(2);
 
     private readonly RunOptions _options;
     private readonly Simulator _simulator;

@@ -17,7 +17,8 @@ internal sealed class FaultyStepHandler(IPeerRequestHandler node, SimulatedDisk 
         if (bug == InjectedBug.AbortsAfterRead && request is CoordinateOperation { Operation: AskOutcome ask }
             && RoleAt(ask.Key)?.AttemptId != ask.AttemptId)
         {
-            return new OperationCoordinated(new(OperationStatus.Found, "anchor") { Step = new(StepOutcome.Ended) });
+            var ended = new OperationResult(OperationStatus.StepExecuted, "anchor", OperationEffect.Applied) { Step = new(StepOutcome.Ended) };
+            return new OperationCoordinated(ended);
         }
 
         var altered = request is RequestBundle bundle ? bundle with { Requests = [.. bundle.Requests.Select(Alter)] } : Alter(request);

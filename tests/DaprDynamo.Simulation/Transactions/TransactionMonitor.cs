@@ -55,7 +55,7 @@ internal sealed class TransactionMonitor(Simulator simulator, SimulatedCluster c
         return audit.HasSucceeded ? locked : locked.Prepend($"{audit} failed, although all faults had healed.");
     }
 
-    internal IEnumerable<string> FindLocks() =>
+    private IEnumerable<string> FindLocks() =>
         from node in cluster.Nodes
         from key in Keys
         where cluster.View.IsReplica(node.NodeId, key) && StoredPages.RegisterOf(node.Disk.DurableStore, key).Accepted?.Role is not null

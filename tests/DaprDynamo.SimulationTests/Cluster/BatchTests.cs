@@ -136,7 +136,7 @@ public class BatchTests
         cluster.InterceptResponse = response =>
         {
             var sizeBytes = response is ResponseBundle bundle
-                ? bundle.Responses.OfType<OperationCoordinated>().Sum(coordinated => coordinated.Result.Versions.ValuesSizeBytes)
+                ? bundle.Responses.OfType<OperationCoordinated>().Sum(ResponseBundle.SizeBytesOf)
                 : 0;
             InterlockedMax(ref largestBytes, sizeBytes);
             return response;

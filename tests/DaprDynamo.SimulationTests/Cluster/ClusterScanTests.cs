@@ -72,7 +72,7 @@ public class ClusterScanTests
             isRepaired |= reachesSecondReplica;
             var success = operation is WriteKey ? OperationStatus.Deleted : OperationStatus.Found;
             var status = isRepaired ? success : OperationStatus.NotFound;
-            return Task.FromResult(new OperationResult(status, node.SelfId)
+            return Task.FromResult(new OperationResult(status, node.SelfId, OperationResult.EffectOf(status))
             {
                 Responders = reachesSecondReplica ? walk[..2] : [walk[0], walk[3], walk[4]],
             });

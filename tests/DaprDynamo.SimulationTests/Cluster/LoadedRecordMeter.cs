@@ -70,8 +70,11 @@ internal sealed class LoadedRecordMeter
                 nameof(IRecordStore.ReadUpToAsync) => Measure<SizedRecord>((int)args![1]!, isChange: false),
                 nameof(IRecordStore.ChangeAsync) => Measure<StoredRecord?>(int.MaxValue, isChange: true),
                 nameof(IRecordStore.ChangeRegisterAsync) => Measure<StoredKey>(int.MaxValue, isChange: true),
+                nameof(IRecordStore.ChangeRegistersAsync) => ChangeSeparately(),
                 _ => targetMethod.Invoke(Store, args),
             };
+
+            ValueTask ChangeSeparately() => IRecordStore.ChangeSeparatelyAsync((IRecordStore)this, (IReadOnlyList<IKeyChange>)args![0]!);
 
             object Measure<T>(int maxSizeBytes, bool isChange) => new ValueTask<T>(
                 Meter.MeasureAsync<T>(Store, (Key)args![0]!, maxSizeBytes, isChange, () => targetMethod.Invoke(Store, args)));

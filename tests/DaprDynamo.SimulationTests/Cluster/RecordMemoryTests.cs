@@ -108,9 +108,9 @@ public class RecordMemoryTests
         var third = results.ReserveForAsync(2, ResponseSizeBytes).AsTask();
         Assert.False(second.IsCompleted);
 
-        results.Set(0, new OperationResult(OperationStatus.NotFound, "node-1"));
+        results.Set(0, new OperationResult(OperationStatus.NotFound, "node-1", OperationEffect.None));
         Assert.True(await second);
-        results.Set(1, new OperationResult(OperationStatus.NotFound, "node-1"));
+        results.Set(1, new OperationResult(OperationStatus.NotFound, "node-1", OperationEffect.None));
 
         Assert.True(await third);
         Assert.False(results.IsLeftOut(3));
@@ -131,7 +131,7 @@ public class RecordMemoryTests
         var small = Assert.Single(await ExecuteAsync(cluster, [new ReadKey(Key.FromText("missing"), null)], TestTimeout.Max));
         meter.Resume();
 
-        Assert.Equal((OperationStatus.Overloaded, true), (rejected.Status, rejected.HadNoEffect));
+        Assert.Equal((OperationStatus.Overloaded, OperationEffect.None), (rejected.Status, rejected.Effect));
         Assert.Equal(OperationStatus.NotFound, small.Status);
         Assert.All(await holding, result => Assert.Equal(OperationStatus.Written, result.Status));
         var stored = Assert.Single(await ExecuteAsync(cluster, [new ReadKey(puts[10].Key, null)], TestTimeout.Max));
@@ -217,11 +217,11 @@ public class RecordMemoryTests
         var limitedRead = await node.HandleAsync(read with { MaxRecordSizeBytes = ValueSizeBytes - 1 }, deadline, default);
         var oldRead = await node.HandleAsync(read, deadline, default);
         var limitedResult = ((OperationCoordinated)await node.HandleAsync(limitedCreate, deadline, default)).Result;
-        var oldResult = ((OperationCoordinated)await node.HandleAsync(create, deadline, default)).Result;
+        var oldResult = (OperationResult)((OperationCoordinated)await node.HandleAsync(create, deadline, default)).Result;
 
         Assert.Equal(new RecordTooLarge(ValueSizeBytes), limitedRead);
         Assert.Equal(ValueSizeBytes, Assert.IsType<ReplicaRead>(oldRead).Versions.ValuesSizeBytes);
-        Assert.Equal(OperationResult.NeedsMemory(ValueSizeBytes, "node-1"), limitedResult);
+        Assert.Equal(new NeedsMemory(ValueSizeBytes), limitedResult);
         Assert.Equal((OperationStatus.AlreadyExists, ValueSizeBytes), (oldResult.Status, oldResult.Versions.ValuesSizeBytes));
     }
 

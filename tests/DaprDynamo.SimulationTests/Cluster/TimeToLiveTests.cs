@@ -223,7 +223,7 @@ public class TimeToLiveTests
         var forwarded = await cluster.CreateForwardRequestAsync(cluster.Walk[0], put, 1);
         var response = await cluster[cluster.Walk[0]].HandleAsync(
             forwarded, Deadline.After(TestTimeout.Max, TimeProvider.System), CancellationToken.None);
-        var written = Assert.IsType<OperationCoordinated>(response).Result;
+        var written = (OperationResult)Assert.IsType<OperationCoordinated>(response).Result;
 
         Assert.Equal((OperationStatus.Written, laterMs), (written.Status, written.Versions.ExpiresAtMs));
     }

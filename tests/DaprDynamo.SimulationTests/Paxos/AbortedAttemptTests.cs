@@ -36,7 +36,7 @@ public class AbortedAttemptTests
 
         var (timedOut, create, overwrite) = scenario.Invoke(leader, node => RunBatchAsync(node, position));
 
-        Assert.Equal((OperationStatus.QuorumNotReached, true), (timedOut.Status, timedOut.HadNoEffect));
+        Assert.Equal((OperationStatus.QuorumNotReached, OperationEffect.None), (timedOut.Status, timedOut.Effect));
         Assert.Equal(OperationStatus.Written, overwrite.Status);
         Assert.Equal(OperationStatus.ConditionFailed, create.Status);
         Assert.Equal(["overwrite"], ReadLinearizable(scenario, leader, Scenario.SomeKey));

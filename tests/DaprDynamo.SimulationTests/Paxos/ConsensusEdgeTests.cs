@@ -145,7 +145,7 @@ public class ConsensusEdgeTests
         FailRequests(scenario, (from, _, request) =>
             from == a.NodeId && request is PrepareRequest { Ballot.Number: 0 } or CoordinateOperation);
         var firstRetry = scenario.Execute(a, write);
-        Assert.True(firstRetry.HadNoEffect || firstRetry.HasWritten);
+        Assert.True(firstRetry.Effect == OperationEffect.None || firstRetry.HasWritten);
         restoreSpeed();
 
         FailRequests(scenario, (_, _, _) => false);

@@ -30,7 +30,7 @@ public sealed class LateWriteTests
 
         var result = scenario.Transact(coordinator, transaction).Outcome;
 
-        Assert.Equal((OperationStatus.NotServing, true, true), (result.Status, result.IsTooLate, result.HadNoEffect));
+        Assert.Equal((OperationStatus.NotServing, true, OperationEffect.None), (result.Status, result.IsTooLate, result.Effect));
         Assert.Equal(["old", "old"], scenario.ReadAll(keys[..2]));
     }
 

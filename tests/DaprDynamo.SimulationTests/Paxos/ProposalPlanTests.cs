@@ -21,13 +21,17 @@ public class ProposalPlanTests
         var node = await IdleNode.CreateAsync();
         var own = Condition.AnyValue with { IfMatchTags = [RecordTag.Of(StoreSamples.RecordWithExpiries(5_000).Versions)!.Value] };
         var renewal = new ReadKey(Key.FromText("lock"), null) { IsLinearizable = true, ExtendExpiryToMs = 9_000, RenewalCondition = own };
-        var queued = new QueuedOperation(new(node.Members.Current, renewal, Deadline.Never, Trace: null));
-        Assert.True(!wasProposed || queued.TryMarkProposed(write: null));
+        var queued = new QueuedOperation(new(node.Members.Current, renewal, Deadline.Never, Trace: null), node);
+        if (wasProposed)
+        {
+            queued.MarkProposed(write: null);
+        }
+
         var withSibling = StoreSamples.RecordWithExpiries(5_000, 7_000).Versions;
 
-        var plan = ProposalPlan.Of([queued], new(withSibling, new TimeReading(1_000, IsKnown: true), default, _ => null));
+        var plan = ProposalPlan.Of([queued], new(withSibling, new TimeReading(1_000, IsKnown: true), default, new()));
 
-        Assert.Equal((expected, false), (Assert.Single(plan.Results).Status, plan.NeedsProposal));
+        Assert.Equal((expected, false), (Assert.Single(plan.Results.ToArray()).Status, plan.NeedsProposal));
     }
 
     [Fact]
@@ -37,16 +41,18 @@ public class ProposalPlanTests
         var identity = new RequestIdentity(Id: 1, Fingerprint: 1);
         var create = WriteKey.Linearizable(Key.FromText("lock"), null, "1"u8.ToArray(), Condition.NoValue);
         var held = StoreSamples.RecordWithExpiries(5_000).Versions;
-        var queued = new QueuedOperation(new(node.Members.Current, create with { IdempotencyIdentity = identity }, Deadline.Never, null))
+        var queued = new QueuedOperation(
+            new(node.Members.Current, create with { IdempotencyIdentity = identity }, Deadline.Never, Trace: null), node)
         {
             RejectedAgainst = held,
         };
         var current = held.Delete(held.Context);
-        var rejection = identity.ReceiptsFor(write: null, expiresAtMs: 0)[0];
+        var receipts = new KnownReceipts { RequestIdsToLookUp = identity.ReceiptLookupIds };
+        receipts.Add(identity.ReceiptsFor(write: null, expiresAtMs: 0));
 
-        var plan = ProposalPlan.Of([queued], new(current, new TimeReading(1_000, IsKnown: true), default, _ => rejection));
+        var plan = ProposalPlan.Of([queued], new(current, new TimeReading(1_000, IsKnown: true), default, receipts));
 
-        var result = Assert.Single(plan.Results);
+        var result = Assert.Single(plan.Results.ToArray());
         Assert.Equal((OperationStatus.ConditionFailed, held), (result.Status, result.Versions));
     }
 }

@@ -50,7 +50,7 @@ internal sealed class HandMadeRun
         var entry = Begin("client-1", WriteKey.Put(SomeKey, null, HistoryEntry.ValueOf(_history.Count + 1), context));
         if (dot is { } given)
         {
-            End(entry, new OperationResult(OperationStatus.Written, "node-1")
+            End(entry, new OperationResult(OperationStatus.Written, "node-1", OperationEffect.Applied)
             {
                 CausalContext = context.With(given),
                 Versions = Record(context, (given, entry.Number)),
@@ -63,7 +63,7 @@ internal sealed class HandMadeRun
     internal HistoryEntry Delete(VersionVector context)
     {
         var entry = Begin("client-1", WriteKey.Delete(SomeKey, null, context));
-        return End(entry, new OperationResult(OperationStatus.Deleted, "node-1") { CausalContext = context, Versions = Record(context) });
+        return End(entry, new OperationResult(OperationStatus.Deleted, "node-1", OperationEffect.Applied) { CausalContext = context, Versions = Record(context) });
     }
 
     internal HistoryEntry Read(DottedVersionVectorSet found, string client = "client-2")
@@ -71,7 +71,7 @@ internal sealed class HandMadeRun
         var status = found.IsLive ? OperationStatus.Found : OperationStatus.NotFound;
         return End(
             Begin(client, new ReadKey(SomeKey, null)),
-            new OperationResult(status, "node-2") { Versions = found, CausalContext = found.Context });
+            new OperationResult(status, "node-2", OperationResult.EffectOf(status)) { Versions = found, CausalContext = found.Context });
     }
 
     /// <summary>Adds a linearizable write.</summary>
@@ -84,20 +84,20 @@ internal sealed class HandMadeRun
         var record = Record(before, (dot, entry.Number));
         Registers.RecordProposal(SomeKey, record);
         return isAcknowledged
-            ? End(entry, new OperationResult(OperationStatus.Written, "node-1") { CausalContext = record.Context, Versions = record })
+            ? End(entry, new OperationResult(OperationStatus.Written, "node-1", OperationEffect.Applied) { CausalContext = record.Context, Versions = record })
             : entry;
     }
 
     internal HistoryEntry ReadStrongly(DottedVersionVectorSet found) => End(
         Begin("client-2", new ReadKey(SomeKey, null) { IsLinearizable = true }),
         new OperationResult(
-            found.IsLive ? OperationStatus.Found : OperationStatus.NotFound, "node-2")
+            found.IsLive ? OperationStatus.Found : OperationStatus.NotFound, "node-2", OperationEffect.None)
         { Versions = found, CausalContext = found.Context });
 
     /// <summary>Adds a conditional write that failed, and whose response reported the given record.</summary>
     internal HistoryEntry AddFailedConditionalWrite(Condition expected, DottedVersionVectorSet found) => End(
         Begin("client-2", WriteKey.Linearizable(SomeKey, null, HistoryEntry.ValueOf(_history.Count + 1), expected)),
-        new OperationResult(OperationStatus.ConditionFailed, "node-2") { Versions = found, CausalContext = found.Context });
+        new OperationResult(OperationStatus.ConditionFailed, "node-2", OperationEffect.None) { Versions = found, CausalContext = found.Context });
 
     /// <summary>
     /// The Paxos proposals that the checkers treat as having been stored on the nodes' disks during this hand-written run.
@@ -106,7 +106,7 @@ internal sealed class HandMadeRun
 
     internal HistoryEntry Reject(OperationStatus status) => End(
         Begin("client-1", WriteKey.Put(SomeKey, null, HistoryEntry.ValueOf(_history.Count + 1), VersionVector.Empty)),
-        new OperationResult(status, "node-1"));
+        new OperationResult(status, "node-1", OperationResult.EffectOf(status)));
 
     /// <summary>Sets the record that a node holds at the end of the run.</summary>
     internal void SetFinalRecord(int node, DottedVersionVectorSet record) => _records[$"node-{node}"] = record;

@@ -43,22 +43,22 @@ public class BatchTests
 
     [Theory]
     [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(5)]
-    public void Replica_crash_during_a_batch_loses_no_acknowledged_write(int messagesBefore)
+    [InlineData(40)]
+    [InlineData(120)]
+    public void Replica_crash_during_a_batch_loses_no_acknowledged_write(int responsesBefore)
     {
         using var scenario = Scenario.Start(Engine);
         var dying = scenario.Cluster.Nodes[1];
         var at = scenario.Cluster.Nodes[3];
         scenario.Cluster.Network.OnResponseSending = (nodeId, request, _) =>
         {
-            if (nodeId != dying.NodeId || request is not RequestBundle)
+            if (nodeId != dying.NodeId || request is not (MergeReplica or CoordinateOperation))
             {
                 return;
             }
 
-            messagesBefore--;
-            if (messagesBefore == 0)
+            responsesBefore--;
+            if (responsesBefore == 0)
             {
                 // Simulate a crash in two steps: cut the node off from the network now, and kill it after the current simulator event,
                 // which may still complete further responses.

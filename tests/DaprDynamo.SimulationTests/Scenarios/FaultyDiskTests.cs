@@ -57,7 +57,7 @@ public class FaultyDiskTests
         var first = scenario.Put(faulty, "first", VersionVector.Empty);
         var second = scenario.Put(faulty, "second", VersionVector.Empty);
 
-        Assert.Equal((OperationStatus.QuorumNotReached, false), (first.Status, first.HadNoEffect));
+        Assert.Equal((OperationStatus.QuorumNotReached, OperationEffect.Unknown), (first.Status, first.Effect));
         Assert.Equal(OperationStatus.Written, second.Status);
         Assert.NotEqual(faulty.NodeId, second.Coordinator);
     }

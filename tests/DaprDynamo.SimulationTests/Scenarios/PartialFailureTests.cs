@@ -67,7 +67,7 @@ public class PartialFailureTests
         Assert.Equal(OperationStatus.Deleted, scenario.Delete(at, own.CausalContext).Status);
         var deleted = scenario.Delete(at);
 
-        Assert.Equal((OperationStatus.QuorumNotReached, true), (deleted.Status, deleted.HadNoEffect));
+        Assert.Equal((OperationStatus.QuorumNotReached, OperationEffect.None), (deleted.Status, deleted.Effect));
         Assert.Equal(OperationStatus.QuorumNotReached, scenario.Get(at).Status);
     }
 

@@ -33,7 +33,7 @@ public class UnknownTimeTests
             foreach (var node in scenario.PreferenceList.Take(2))
             {
                 var result = scenario.Execute(node, operation);
-                Assert.Equal((operation, OperationStatus.NotServing, true), (operation, result.Status, result.HadNoEffect));
+                Assert.Equal((operation, OperationStatus.NotServing, OperationEffect.None), (operation, result.Status, result.Effect));
                 Assert.True(result.Versions.IsEmpty);
                 Assert.Equal(stored, Scenario.StoredAt(node));
             }

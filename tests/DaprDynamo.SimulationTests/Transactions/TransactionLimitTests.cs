@@ -213,7 +213,7 @@ public sealed class TransactionLimitTests
 
         var outcome = scenario.Transact([.. scenario.SpreadKeys(2).Select(key => Put(key, "1"))]).Outcome;
 
-        Assert.Equal((OperationStatus.QuorumNotReached, false), (outcome.Status, outcome.HadNoEffect));
+        Assert.Equal((OperationStatus.QuorumNotReached, OperationEffect.Unknown), (outcome.Status, outcome.Effect));
     }
 
     /// <summary>Returns a set that receives the ID of each attempt that proposes an intent or a decision.</summary>

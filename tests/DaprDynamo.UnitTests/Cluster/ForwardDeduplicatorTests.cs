@@ -70,7 +70,8 @@ public class ForwardDeduplicatorTests
         var read = new ReadKey(SomeKey, null) { IsLinearizable = true, ExtendExpiryToMs = extendExpiryToMs };
         var request = new CoordinateOperation(read, new OperationId(1, 1), _clock.Now);
         var record = DottedVersionVectorSet.Empty.Write(VersionVector.Empty, new Actor("node-1", 1, 1), new byte[900], out _);
-        var found = Task.FromResult<PeerResponse>(new OperationCoordinated(new(OperationStatus.Found, "node-1") { Versions = record }));
+        var found = Task.FromResult<PeerResponse>(
+            new OperationCoordinated(new OperationResult(OperationStatus.Found, "node-1", OperationEffect.None) { Versions = record }));
 
         var first = await deduplicator.ExecuteOnceAsync(request, () => found);
         var second = await deduplicator.ExecuteOnceAsync(request, () => found);
@@ -90,7 +91,7 @@ public class ForwardDeduplicatorTests
             _values.Add(new WeakReference(value));
             var record = DottedVersionVectorSet.Empty.Write(
                 VersionVector.Empty, new Actor("node-1", 1, (ulong)_executionCount), value, out var seen);
-            return Task.FromResult<PeerResponse>(new OperationCoordinated(new OperationResult(OperationStatus.Created, "node-1")
+            return Task.FromResult<PeerResponse>(new OperationCoordinated(new OperationResult(OperationStatus.Created, "node-1", OperationEffect.Applied)
             {
                 Versions = record,
                 CausalContext = seen,
@@ -98,5 +99,6 @@ public class ForwardDeduplicatorTests
             }));
         });
 
-    private static OperationResult ResultOf(PeerResponse response) => Assert.IsType<OperationCoordinated>(response).Result;
+    private static OperationResult ResultOf(PeerResponse response) =>
+        (OperationResult)Assert.IsType<OperationCoordinated>(response).Result;
 }

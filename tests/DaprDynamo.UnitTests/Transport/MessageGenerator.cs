@@ -59,14 +59,14 @@ internal sealed class MessageGenerator(ulong seed)
     [
         new ReplicaRead(Maybe(Record()) ?? DottedVersionVectorSet.Empty),
         ReplicaMerged.Instance,
-        new OperationCoordinated(new OperationResult(PickOne(UpTo(OperationStatus.NotServing)), NodeId())
+        new OperationCoordinated(new OperationResult(PickOne(UpTo(OperationStatus.NotServing)), NodeId(), OperationEffect.Unknown)
         {
             Versions = Maybe(Record()) ?? DottedVersionVectorSet.Empty,
             CausalContext = Maybe(Record().Context) ?? VersionVector.Empty,
             Responders = ListOf(NodeId),
             RequiredResponses = Small(),
             ReplicaCount = Small(),
-            HadNoEffect = Flag(),
+            Effect = Flag() ? OperationEffect.None : OperationEffect.Unknown,
         }),
         new PeerFailure(PickOne(Enum.GetValues<PeerFailureKind>()), Word()) { IsCorrupt = Flag() },
         new Pong(Echo(), new MemberStatus(
@@ -161,19 +161,20 @@ internal sealed class MessageGenerator(ulong seed)
             Echo()),
         new ReadReplica(Key()) { MaxRecordSizeBytes = Small() },
         new RecordTooLarge(Small()),
-        new OperationCoordinated(OperationResult.NeedsMemory(Small(), NodeId())),
+        new OperationCoordinated(new NeedsMemory(1 + Small())),
         new OperationCoordinated(OperationResult.TooLate(NodeId())),
+        new OperationCoordinated(OperationResult.NotExecuted(OperationStatus.Overloaded, NodeId()) with { IsQueued = true }),
         new CountHints(),
         new HintsCounted(Small()) { LostRecords = Small() },
         new CommitByIdRequest(Key(), new(Ballot(), Number()), Echo()),
         new AcceptorResponse(Flag(), Ballot()) { TracksPendingProposals = Flag(), LastPeerVote = new(Proposal().Id, Small()) },
-        new AcceptRequest(Key(), Proposal(), Basis: null, Echo()) { PeerCount = Small() },
+        new AcceptRequest(Key(), Proposal(), Basis: null, Echo()) { PeerCount = Small(), Predecessor = Proposal().Id },
         new ResponseBundle([new ReplicaRead(Record()) { HasPendingProposal = true }, new ReplicaRead(Record())], []),
         new KeysListed([]) { PendingKeys = ListOf(() => new ListedKey(Key(), Small(), Small(), Small())) },
         .. Steps(Key()).Select(step =>
             new CoordinateOperation(step with { Quorum = Quorum(), Identity = new(Number(), 7) }, Id(), Echo())),
         new OperationCoordinated(
-            new(OperationStatus.Found, NodeId())
+            new OperationResult(OperationStatus.StepExecuted, NodeId(), OperationEffect.Applied)
             {
                 Step = new(StepOutcome.Rejected, Number(), Small()) { NeedsNoCommit = true, Window = new(Small(), Small()) },
             }),
@@ -186,7 +187,8 @@ internal sealed class MessageGenerator(ulong seed)
     [
         new BeginAttempt(key),
         new RenewAttempt(key, Number()),
-        new WriteIntent(key, Number(), Number(), ListOf(() => Operation(key)), Key()) { MayRespondEarly = true },
+        new WriteIntent(key, Number(), Number(), ListOf(() => Operation(key)), Key()) { MayRespondEarly = true, ReportsWaiting = true },
+        new Observe(key, ListOf(() => Operation(key)), Small()),
         new Decide(key, Number(), Number(), ListOf(() => Operation(key)))
         {
             Intents = ListOf(() => new IntentReference(Key(), Number())),
@@ -194,6 +196,7 @@ internal sealed class MessageGenerator(ulong seed)
             Window = new(Small(), Small()),
             NotAfterMs = Small(),
             MayRespondEarly = true,
+            ReportsWaiting = true,
         },
         new AskOutcome(key, Number(), Number(), PickOne(Enum.GetValues<Challenger>())),
         new Resolve(key, Number(), Number(), Flag()),

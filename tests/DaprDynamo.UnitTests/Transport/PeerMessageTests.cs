@@ -57,9 +57,9 @@ public class PeerMessageTests
     {
         var sent = new OperationCoordinated(OperationResult.ClusterTimeUnknown("node-1"));
 
-        var read = Assert.IsType<OperationCoordinated>(PeerResponse.Decode(sent.Encode().ToArray())).Result;
+        var read = (OperationResult)Assert.IsType<OperationCoordinated>(PeerResponse.Decode(sent.Encode().ToArray())).Result;
 
-        Assert.Equal((OperationStatus.NotServing, true, true), (read.Status, read.IsClusterTimeUnknown, read.HadNoEffect));
+        Assert.Equal((OperationStatus.NotServing, true, OperationEffect.None), (read.Status, read.IsClusterTimeUnknown, read.Effect));
     }
 
     public static TheoryData<string> Requests =>
@@ -127,7 +127,7 @@ public class PeerMessageTests
             "read" => new ReplicaRead(Record),
             "nothing" => new ReplicaRead(DottedVersionVectorSet.Empty),
             "merged" => ReplicaMerged.Instance,
-            "coordinated" => new OperationCoordinated(new OperationResult(OperationStatus.Found, "node-9")
+            "coordinated" => new OperationCoordinated(new OperationResult(OperationStatus.Found, "node-9", OperationEffect.None)
             {
                 Versions = Record,
                 Responders = ["a", "b"],
@@ -161,9 +161,9 @@ public class PeerMessageTests
         var received = await client.SendAsync(
             PeerServer.Member, new ReadReplica(SomeKey), PeerServer.InSeconds(10), CancellationToken.None);
 
-        if (given is OperationCoordinated { Result: var expected })
+        if (given is OperationCoordinated { Result: OperationResult expected })
         {
-            var result = Assert.IsType<OperationCoordinated>(received).Result;
+            var result = (OperationResult)Assert.IsType<OperationCoordinated>(received).Result;
             Assert.Equal(expected.Versions, result.Versions);
             Assert.Equal(expected.Responders.AsEnumerable(), result.Responders);
             Assert.Equal(

@@ -188,7 +188,7 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
 
         // Fallback nodes take no part in Paxos, and the result of a transaction may come from any of its keys.
         var replicas = result.Responders.Count(nodeId => operation.IsLinearizable || view.IsReplica(nodeId, operation.Key));
-        var hasNoMajority = operation.IsLinearizable && result.HadNoEffect;
+        var hasNoMajority = operation.IsLinearizable && result.Effect == OperationEffect.None;
         var type = hasNoMajority ? ProblemTypes.NoMajority : ProblemTypes.QuorumNotReached;
         return new(hasNoMajority ? 503 : 504, type, QuorumFailureMessage.Of(operation, result, replicas))
         {

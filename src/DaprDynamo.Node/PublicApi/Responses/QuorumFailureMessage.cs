@@ -31,12 +31,12 @@ internal static class QuorumFailureMessage
     private static string AdviceFor(KeyOperation operation, OperationResult result) => operation switch
     {
         ReadKey { IsLinearizable: true, ExtendExpiryToMs: not 0 } =>
-            result.HadNoEffect
+            result.Effect == OperationEffect.None
                 ? " The expiry was not extended; try again shortly."
                 : " It is unknown whether the expiry was extended; try again.",
         ReadKey => operation.IsLinearizable ? " Try again shortly." : "",
-        _ when result.HadNoEffect && operation.IsLinearizable => " Nothing was changed; try again shortly.",
-        _ when result.HadNoEffect => " Nothing was changed.",
+        _ when result.Effect == OperationEffect.None && operation.IsLinearizable => " Nothing was changed; try again shortly.",
+        _ when result.Effect == OperationEffect.None => " Nothing was changed.",
         WriteKey { IdempotencyIdentity.IsIdempotent: true } =>
             " The write may still take effect. Retry it with the same 'Idempotency-Key' to get its outcome.",
         { IsLinearizable: true } => " The write may still take effect. Read the key with '?consistency=strong' before you write again.",

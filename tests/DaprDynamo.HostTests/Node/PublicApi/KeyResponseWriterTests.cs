@@ -21,10 +21,11 @@ public class KeyResponseWriterTests
     {
         await using var node = await TestNode.StartAsync();
         var writer = node.Host.Services.GetRequiredService<KeyResponseWriter>();
-        foreach (var outcome in Enum.GetValues<OperationStatus>())
+        foreach (var outcome in Enum.GetValues<OperationStatus>().Except([OperationStatus.StepExecuted]))
         {
             var context = new DefaultHttpContext();
-            await writer.WriteAsync(context, new(new ReadKey(Key.FromText("cart"), null), default), new OperationResult(outcome, "node-1"));
+            var result = new OperationResult(outcome, "node-1", OperationResult.EffectOf(outcome));
+            await writer.WriteAsync(context, new(new ReadKey(Key.FromText("cart"), null), default), result);
 
             var status = context.Response.StatusCode;
             Assert.Equal((outcome, outcome == OperationStatus.Failed), (outcome, status == StatusCodes.Status500InternalServerError));
@@ -33,11 +34,11 @@ public class KeyResponseWriterTests
     }
 
     [Theory]
-    [InlineData(OperationStatus.QuorumNotReached, true, 503, "no-majority")]
-    [InlineData(OperationStatus.QuorumNotReached, false, 504, "quorum-not-reached")]
-    [InlineData(OperationStatus.NotSupportedYet, false, 503, "not-supported-yet")]
+    [InlineData(OperationStatus.QuorumNotReached, OperationEffect.None, 503, "no-majority")]
+    [InlineData(OperationStatus.QuorumNotReached, OperationEffect.Unknown, 504, "quorum-not-reached")]
+    [InlineData(OperationStatus.NotSupportedYet, OperationEffect.None, 503, "not-supported-yet")]
     public async Task Failed_conditional_write_returns_503_only_if_it_had_no_effect(
-        OperationStatus outcome, bool hasChangedNothing, int status, string type)
+        OperationStatus outcome, OperationEffect effect, int status, string type)
     {
         await using var node = await TestNode.StartAsync();
         var context = new DefaultHttpContext();
@@ -46,7 +47,7 @@ public class KeyResponseWriterTests
 
         var write = WriteKey.Linearizable(Key.FromText("cart"), null, "1"u8.ToArray(), Condition.AnyValue);
         await node.Host.Services.GetRequiredService<KeyResponseWriter>()
-            .WriteAsync(context, new(write, default), new OperationResult(outcome, "node-1") { HadNoEffect = hasChangedNothing });
+            .WriteAsync(context, new(write, default), new OperationResult(outcome, "node-1", effect));
 
         Assert.Equal((status, status == 503), (context.Response.StatusCode, context.Response.Headers.RetryAfter.Count == 1));
         Assert.Contains($":{type}\"", Encoding.UTF8.GetString(body.ToArray()), StringComparison.Ordinal);

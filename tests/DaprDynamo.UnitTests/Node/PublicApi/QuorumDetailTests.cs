@@ -46,11 +46,11 @@ public class QuorumDetailTests
         Assert.EndsWith(expected, detail, StringComparison.Ordinal);
     }
 
-    private static OperationResult ResultOf(int responders, bool hasChangedNothing) => new(OperationStatus.QuorumNotReached, "node-1")
-    {
-        Responders = [.. Enumerable.Range(1, responders).Select(number => $"node-{number}")],
-        RequiredResponses = 2,
-        ReplicaCount = 3,
-        HadNoEffect = hasChangedNothing,
-    };
+    private static OperationResult ResultOf(int responders, bool hasChangedNothing) =>
+        new(OperationStatus.QuorumNotReached, "node-1", hasChangedNothing ? OperationEffect.None : OperationEffect.Unknown)
+        {
+            Responders = [.. Enumerable.Range(1, responders).Select(number => $"node-{number}")],
+            RequiredResponses = 2,
+            ReplicaCount = 3,
+        };
 }

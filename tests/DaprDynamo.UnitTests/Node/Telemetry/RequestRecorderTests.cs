@@ -191,7 +191,7 @@ public sealed class RequestRecorderTests : IDisposable
         }
 
         trace.Complete(
-            new OperationResult(OperationStatus.Created, "node-1")
+            new OperationResult(OperationStatus.Created, "node-1", OperationEffect.Applied)
             {
                 Versions = record,
                 Responders = ["node-1"],
@@ -229,7 +229,7 @@ public sealed class RequestRecorderTests : IDisposable
             call?.Invoke(trace);
             _time.Advance(TimeSpan.FromMilliseconds(tookMs));
             trace.Complete(
-                new OperationResult(status, "node-1")
+                new OperationResult(status, "node-1", OperationResult.EffectOf(status))
                 {
                     Responders = ImmutableArray.Create("node-1"),
                     RequiredResponses = needed,

@@ -1,11 +1,12 @@
 using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 
-namespace DaprDynamo.Cluster.Paxos;
+namespace DaprDynamo.Cluster.Transactions;
 
 /// <summary>
 /// Recovers the proposals that a failed proposer left in progress, without waiting for the key's next operation. It polls the local
@@ -15,7 +16,7 @@ namespace DaprDynamo.Cluster.Paxos;
 /// </summary>
 internal sealed class ProposalRecovery(
     NodeContext node, RegisterStore registers, PendingProposals proposals, Proposer proposer, FailureDetector detector,
-    ITransactionRecovery transactions)
+    StepClient steps)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RecoveryDelayPerReplicaRank = TimeSpan.FromSeconds(1);
@@ -78,7 +79,7 @@ internal sealed class ProposalRecovery(
         {
             stopping.ThrowIfCancellationRequested();
             var deadline = Deadline.After(RecoveryTimeout, node.Time);
-            var haveEnded = await Task.WhenAll(intents.Select(intent => transactions.HasEndedAsync(intent, deadline)));
+            var haveEnded = await Task.WhenAll(intents.Select(intent => steps.HasEndedAsync(intent, deadline)));
             activeIds.UnionWith(intents.Where((_, index) => !haveEnded[index]).Select(static intent => intent.AttemptId));
         }
 
@@ -124,7 +125,7 @@ internal sealed class ProposalRecovery(
         if (pending.Progress.Role is not null)
         {
             // Leave the key to its current proposer, because a takeover would make a slow transaction repeat its work.
-            var isUnlocked = await transactions.UnlockAsync(key, Deadline.After(RecoveryTimeout, node.Time));
+            var isUnlocked = await steps.UnlockAsync(key, Deadline.After(RecoveryTimeout, node.Time));
             if (!isUnlocked || !registers.InProgress.Contains(key, pending.Progress.Id))
             {
                 return isUnlocked;

@@ -1,0 +1,51 @@
+using DaprDynamo.Cluster.Messages.Wire;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Versioning;
+
+namespace DaprDynamo.Cluster.Messages;
+
+/// <summary>
+/// The wire format of a forwarded operation's result; see <see cref="FieldCodec"/>. It has one layout for all kinds of result, and sends an
+/// executed step as <see cref="OperationStatus.Found"/>, because release 0.4.0 knows nothing else.
+/// </summary>
+internal static class AttemptResultFields
+{
+    internal static AttemptResult Result(ref FieldCodec f, AttemptResult? attempt)
+    {
+        var m = attempt is NeedsMemory ? new(OperationStatus.LeftOut, Coordinator: "", attempt.Effect) : (OperationResult?)attempt;
+        var status = f.EnumValue(1, m?.Status == OperationStatus.StepExecuted ? OperationStatus.Found : m?.Status);
+        var coordinator = f.Text(2, m?.Coordinator);
+        var versions = f.Record(3, m?.Versions);
+        var responders = f.List(4, m?.Responders, CoreTypeCodecs.Text);
+        var requiredResponses = f.Number(5, m?.RequiredResponses);
+        var replicaCount = f.Number(6, m?.ReplicaCount);
+        var context = f.OptionalContext(7, m?.CausalContext);
+        var hadNoEffect = f.Flag(8, m?.Effect == OperationEffect.None);
+        var retry = f.EnumValue(9, m?.RetryKind);
+        var isClusterTimeUnknown = f.Flag(10, m?.IsClusterTimeUnknown);
+        var sizeBytesToReserve = f.Number(11, (attempt as NeedsMemory)?.RecordSizeBytes);
+        var step = f.LengthDelimitedField(12, m?.Step, TransactionStepFields.Result);
+        var isTooLate = f.Flag(13, m?.IsTooLate);
+        var isQueued = f.Flag(14, m?.IsQueued);
+        if (attempt is not null || sizeBytesToReserve > 0)
+        {
+            return attempt ?? new NeedsMemory(sizeBytesToReserve);
+        }
+
+        status = step is null ? status : OperationStatus.StepExecuted;
+        var effect = OperationResult.EffectOf(status) == OperationEffect.Applied ? OperationEffect.Applied : OperationEffect.Unknown;
+        return new OperationResult(status, coordinator, hadNoEffect ? OperationEffect.None : effect)
+        {
+            Versions = versions,
+            Responders = responders,
+            RequiredResponses = requiredResponses,
+            ReplicaCount = replicaCount,
+            CausalContext = context ?? VersionVector.Empty,
+            RetryKind = retry,
+            IsClusterTimeUnknown = isClusterTimeUnknown,
+            Step = step,
+            IsTooLate = isTooLate,
+            IsQueued = isQueued,
+        };
+    }
+}

@@ -1,0 +1,1157 @@
+using System.Collections.Immutable;
+using System.Runtime.InteropServices;
+using DaprDynamo.Cluster.Diagnostics;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Quorum;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Transactions;
+using DaprDynamo.Core.Versioning;
+using Microsoft.Extensions.Logging;
+
+namespace DaprDynamo.Cluster.Paxos;
+
+/// <summary>
+/// The Paxos proposer of one key, as a synchronous state machine: operations, responses and timeouts go in, and messages
+/// (<see cref="IProposerHost"/>) and results come out. It executes one batch at a time. <see cref="Plan"/> picks each next round from what
+/// the batch knows so far:
+/// <list type="number">
+/// <item><b>Read</b>: a batch that changes nothing reads from a majority, and writes the result back if a majority lacks it.</item>
+/// <item><b>Prepare</b>: a majority promises a ballot, and a proposal that an earlier proposer left in progress is completed. As in
+/// Multi-Paxos, the ballot is reused until it is lost or the ring changes. Conditions then only need a check that no unconditional write
+/// was missed.</item>
+/// <item><b>Accept</b>: the new record and its receipts (<see cref="ProposalPlan"/>) are chosen once a majority has persisted them.</item>
+/// <item><b>Commit</b>: the replicas merge the record. If all of them have accepted it, writes are acknowledged first, and the commit leaves
+/// with the next message. A transaction's proposal stays uncommitted, and so locks the key until a <see cref="Resolve"/> step.</item>
+/// </list>
+/// No write is applied twice: an attempt first checks whether an earlier one was chosen after all. Two rules keep transactions atomic:
+/// <list type="bullet">
+/// <item>An attempt that this proposer does not remember has ended only once a later proposal is chosen under the highest ballot. A read
+/// cannot prove that, because recovery may still complete a decision that a minority has accepted.</item>
+/// <item>An intent or a decision is proposed only after a majority has stored the key's record. It replaces the accepted proposals from
+/// which recovery could restore that record, and an abort does not carry it.</item>
+/// </list>
+/// </summary>
+internal sealed class KeyProposer
+{
+    /// <summary>
+    /// How many attempts may fail before proposing (<see cref="ProposalBatch.FailureCount"/>). Only the deadline limits the others, unless
+    /// no client waits for them.
+    /// </summary>
+    private const int MaxFailedAttempts = 3;
+
+    /// <summary>How long phase 1 waits for the remaining acceptors, if their responses can save it a proposal.</summary>
+    private static readonly TimeSpan MaxWaitForAllPromises = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The least time that the remaining acceptors get for an accept, because scheduling alone can delay them that long.</summary>
+    private static readonly TimeSpan MinWaitForAllVotes = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>A chosen proposal must be committed even if its clients have already timed out.</summary>
+    private static readonly TimeSpan MinCommitTimeout = TimeSpan.FromSeconds(5);
+
+    private readonly Key _key;
+    private readonly IProposerHost _host;
+    private readonly ProposalQueue _queue;
+    private Phase _phase;
+    private ProposalBatch? _batch;
+
+    // The batch's latest read, prepare or accept, and the plan that an accept proposes. Recovery has no plan.
+    private AcceptorRound? _round;
+    private ProposalPlan? _plan;
+
+    // The round that follows from it: a write to this node's store, or the commit.
+    private AcceptorRound? _sequel;
+
+    // The end of the current phase's optional wait, such as a backoff.
+    private Deadline _waitUntil;
+
+    // The commit that has yet to end. It may outlive its batch.
+    private AcceptorRound? _commit;
+
+    // Writes whose quorum exceeds a majority. They wait apart, so that they do not delay the key's next batch.
+    private List<(QueuedOperation Queued, OperationResult Result, AcceptorRound Round)>? _awaitingQuorum;
+
+    internal KeyProposer(Key key, IProposerHost host)
+    {
+        _key = key;
+        _host = host;
+        _queue = new(host.Node, State);
+    }
+
+    private enum Phase
+    {
+        Idle,
+        Starting,
+        Planning,
+        Loading,
+        Reading,
+        StoringReadRecord,
+        WritingBack,
+        CheckingBasis,
+        StoringMissedWrites,
+        Preparing,
+        AwaitingAllPromises,
+        StoringPromisedRecord,
+        Accepting,
+        AwaitingAllVotes,
+        AwaitingOwnVote,
+        Committing,
+    }
+
+    internal ProposerState State { get; } = new();
+
+    internal bool IsIdle => _batch is null && _queue.IsEmpty && _commit is null && _awaitingQuorum is null;
+
+    /// <summary>Whether the proposer is idle, and no recent transaction needs its state.</summary>
+    internal bool MayBeEvicted => IsIdle && !(State.IsUsedByTransaction && Time.GetElapsedTime(State.LastStepAt) < OpenAttempts.Retention);
+
+    private NodeContext Node => _host.Node;
+
+    private TimeProvider Time => Node.Time;
+
+    private ProposalBatch Batch => _batch!;
+
+    private AcceptorRound Round => _round!;
+
+    private ImmutableArray<string> AcceptorIds => AcceptorRound.AcceptorIdsOf(Batch.View, _key);
+
+    /// <summary>The time on the scale of <see cref="OpenAttempts"/>.</summary>
+    private TimeSpan Uptime => Time.GetElapsedTime(startingTimestamp: 0);
+
+    internal void Enqueue(QueuedOperation queued)
+    {
+        queued.HasWaited = _batch is not null;
+        _queue.Add(queued);
+    }
+
+    internal void OnLoaded(LocalCopy local) => Batch.OnLoaded(local);
+
+    /// <summary>Does all that is possible without waiting. Call it after each event, and when it has asked to be woken.</summary>
+    internal void Step()
+    {
+        _queue.FailOverdue();
+        _batch?.FailOverdue();
+        PollCommit();
+        for (var next = Advance(); next is not null; next = Advance())
+        {
+            _phase = next.Value;
+            PollCommit();
+        }
+
+        PollWriteQuorums();
+        _host.WakeBy(_queue.NextTimeout.Min(_batch?.FailOverdue() ?? Deadline.Never));
+    }
+
+    /// <summary>Fails the current batch because of an error. The key's next batch starts afresh.</summary>
+    internal void Fail(Exception error)
+    {
+        var level = error is StoreException ? LogLevel.Warning : LogLevel.Error;
+        Node.Logger.Log(level, error, "Failed to execute linearizable operations on key {KeyHash}", _key.HashText);
+        State.GiveUpBallot();
+        _phase = _batch is null ? Phase.Idle : FailBatch(error switch
+        {
+            StoreFullException => OperationStatus.StoreFull,
+            StoreBusyException => OperationStatus.Overloaded,
+
+            // The key's corrupt record or register is being repaired from the other replicas, so the failure is temporary.
+            StoreCorruptException { Key: not null } => OperationStatus.QuorumNotReached,
+            _ => OperationStatus.Failed,
+        });
+    }
+
+    /// <returns>The next phase; null to wait for an event.</returns>
+    private Phase? Advance() => _phase switch
+    {
+        Phase.Idle => StartBatch(),
+        Phase.Starting => StartAttempt(),
+        Phase.Planning => Plan(),
+        Phase.Loading => Batch.Local is null ? null : Phase.Planning,
+        Phase.Reading => AfterMajority(static self => self.OnRead()),
+        Phase.StoringReadRecord => AfterLocalWrite(static _ => Phase.Planning),
+        Phase.WritingBack => AfterMajority(static self => self.OnWrittenBack()),
+        Phase.CheckingBasis => AfterMajority(static self => self.OnBasisChecked()),
+        Phase.StoringMissedWrites => AfterLocalWrite(static self => self.Retry()),
+        Phase.Preparing => PollPromises(),
+        Phase.AwaitingAllPromises => Round.Poll(int.MaxValue, _waitUntil) == RoundState.Pending ? null : OnPromised(),
+        Phase.StoringPromisedRecord => AfterLocalWrite(static self => self.TakeOver()),
+        Phase.Accepting => PollVotes(),
+        Phase.AwaitingAllVotes => Round.Poll(int.MaxValue, _waitUntil) == RoundState.Pending ? null : OnVotesGathered(Round.IsMarkedEverywhere),
+        Phase.AwaitingOwnVote => Round.IsOwnResponsePending ? null : EndBatch(),
+        _ => PollAwaitedCommit(),
+    };
+
+    // Batches and attempts.
+
+    private Phase? StartBatch()
+    {
+        var operations = _queue.TakeBatch();
+        if (operations is null)
+        {
+            WaitForTransaction();
+            return null;
+        }
+
+        foreach (var queued in operations)
+        {
+            queued.Operation.Trace?.Calls.NoteDequeued(queued.HasWaited, batchedWith: operations.Count - 1);
+            if (queued.LacksMemory)
+            {
+                queued.TrySetResult(new NeedsMemory(queued.Operation.RecordSizeBytes));
+            }
+        }
+
+        // In arrival order, the clients nearest to this node would win every race for a contended key.
+        _host.Random.Shuffle(CollectionsMarshal.AsSpan(operations));
+        _batch = new(Node, _host.AcquireView(), operations);
+        _waitUntil = default;
+        State.GiveUpBallotIfRingChanged(Batch.View.RingEpoch);
+        State.LastStepAt = Batch.Step is null ? State.LastStepAt : Time.GetTimestamp();
+        return Phase.Starting;
+    }
+
+    /// <summary>Asks about the transaction that blocks the queue, unless its coordinator still has time to finish it.</summary>
+    private void WaitForTransaction()
+    {
+        if (_queue.IsEmpty || State.Held is not { } held)
+        {
+            return;
+        }
+
+        var challenger = _queue.BlockBehind(held.Role);
+        if (held.NextInquiryFor(challenger).HasPassed(Time))
+        {
+            _host.Inquire(held.BeginInquiry(_key, challenger));
+        }
+
+        _host.WakeBy(held.NextInquiryFor(challenger));
+    }
+
+    private Phase? StartAttempt()
+    {
+        Batch.RemoveCompleted();
+        var isRecovery = Batch.Operations.Exists(static queued => queued.IsProposalRecovery);
+
+        // A recovery is repeated later, when the obstacle, such as a corrupt record on a replica, may be gone.
+        var isUnattended = Batch.Operations.TrueForAll(static queued => queued.IsProposalRecovery);
+        var failureCount = isUnattended ? Batch.AttemptCount : Batch.FailureCount;
+        if (Batch.Operations.Count == 0 || failureCount >= MaxFailedAttempts || !Batch.View.IsReplica(Node.SelfId, _key))
+        {
+            return FailBatch(OperationStatus.QuorumNotReached);
+        }
+
+        if (!_waitUntil.HasPassed(Time))
+        {
+            _host.WakeBy(_waitUntil);
+            return null;
+        }
+
+        if (_commit is not null && !MayOverlapCommit())
+        {
+            _host.Expedite(_commit);
+            return null;
+        }
+
+        if (isRecovery && Batch.AttemptCount == 0)
+        {
+            State.OnProposalInProgress();
+        }
+
+        Batch.BeginAttempt(predecessor: (_commit?.Request as CommitRequest)?.Proposal, State.Leadership);
+        return Phase.Planning;
+    }
+
+    /// <summary>Writes need not wait for a deferred commit, because their accept makes each replica commit that proposal first.</summary>
+    private bool MayOverlapCommit() =>
+        _commit!.IsDeferred && State.Leadership is not null && Batch.AttemptCount == 0 && Batch.View.AllMembersSupport(Feature.Release5)
+        && Batch.Operations.TrueForAll(static queued => queued.Write is not null);
+
+    /// <summary>Without a ballot, it first backs off for a random time. Otherwise two proposers could preempt each other forever.</summary>
+    private Phase Retry()
+    {
+        _waitUntil = State.Leadership is null ? Deadline.After(ContentionBackoff.After(Batch.AttemptCount, _host.Random), Time) : default;
+        return Phase.Starting;
+    }
+
+    /// <summary>Retries after a round without a majority, unless an acceptor has withheld a record for which the batch has no memory.</summary>
+    private Phase RetryWithoutMajority()
+    {
+        if (Round.WithheldSizeBytes is not (> 0 and var sizeBytes))
+        {
+            return Retry();
+        }
+
+        // No operation has been proposed, or the attempt would have had no limit. They can therefore start over.
+        Batch.Operations.ForEach(queued => queued.TrySetResult(new NeedsMemory(sizeBytes)));
+        return EndBatch();
+    }
+
+    /// <summary>Returns the batch to the queue, because a transaction has locked the key.</summary>
+    private Phase Block()
+    {
+        // A write that was proposed cannot wait. Another batch could fill the gap of its dot, and make it look chosen.
+        foreach (var queued in Batch.Operations.Where(static queued => queued.WasProposed))
+        {
+            queued.Fail(OperationStatus.QuorumNotReached);
+        }
+
+        Batch.RemoveCompleted();
+        _queue.PutBack(Batch.Operations);
+        return EndBatch();
+    }
+
+    private Phase FailBatch(OperationStatus status)
+    {
+        Batch.Operations.ForEach(queued => queued.Fail(status));
+        return EndBatch();
+    }
+
+    private Phase EndBatch()
+    {
+        Batch.ReleaseMemory();
+        _host.ReleaseView(Batch.View);
+        (_batch, _round, _sequel, _plan) = (null, null, null, null);
+        return Phase.Idle;
+    }
+
+    // Planning.
+
+    /// <summary>Picks the attempt's next round. It runs again after each one, because that may have revealed a newer record or a receipt.</summary>
+    private Phase Plan()
+    {
+        Batch.RemoveCompleted();
+        return Batch switch
+        {
+            { Operations.Count: 0 } => EndBatch(),
+            { Step: { } step } => PlanStep(Batch.Operations[0], step),
+            _ when State.Held is not null => Block(),
+            { Local: null } => StartLoad(),
+            _ => PlanReadsAndWrites(),
+        };
+    }
+
+    private Phase PlanReadsAndWrites()
+    {
+        var plan = Evaluate();
+        var needsLatestRecord = !plan.HasWrites || plan.DependsOnExpiry;
+        if (needsLatestRecord && _commit is not null)
+        {
+            // A read would mistake the predecessor for an unfinished proposal.
+            return Retry();
+        }
+
+        if (!plan.NeedsProposal && !State.MayHaveProposalInProgress)
+        {
+            return StartReadOrWriteBack() ?? RespondFromRead(plan, needsWriteQuorum: plan.HasSuccessfulWriteResult);
+        }
+
+        if (needsLatestRecord && !Batch.HasReadFromMajority)
+        {
+            return StartRead();
+        }
+
+        if (State.Leadership is null)
+        {
+            return StartPrepare();
+        }
+
+        // Acceptors check the basis in phase 2 as well, but too late to fail a condition: once a single acceptor has accepted a proposal,
+        // a later proposer may complete it.
+        var isBasisKnown = Batch.HasReadFromMajority || Batch.IsBasisConfirmed;
+        var needsBasis = !isBasisKnown && Batch.Operations.Exists(static queued => queued.HasCondition);
+        var needsReceipts = !Batch.HasLookedUpReceipts && !Batch.Receipts.RequestIdsToLookUp.IsEmpty;
+        return needsBasis || needsReceipts ? StartRead(Phase.CheckingBasis, Batch.Basis) : Propose(plan);
+    }
+
+    private Phase PlanStep(QueuedOperation queued, TransactionStep step)
+    {
+        if (UpdateAttempts(step) is { } known)
+        {
+            return Reply(known);
+        }
+
+        if (State.Leadership is null)
+        {
+            return Batch.Local is null ? StartLoad() : StartPrepare();
+        }
+
+        return (step, State.Held) switch
+        {
+            (BeginAttempt, _) => Reply(RegisterAttempt()),
+            (Resolve resolve, { } held) when resolve.Matches(held.Role) => StartResolve(queued, resolve, held),
+            (Resolve { IsCommitted: false }, _) => Reply(new(StepOutcome.Aborted)),
+            (AskOutcome ask, { Role: Decision decision }) when decision.AttemptId == ask.AttemptId =>
+                Reply(new(decision.Lists(ask.IntentId) ? StepOutcome.Committed : StepOutcome.Aborted)),
+            (_, not null) when !_queue.MayRunWhileLocked(step) => Block(),
+            _ when Batch.Local is null => StartLoad(),
+            (ConfirmWrite, _) => StartReadOrWriteBack() ?? Confirm(queued, step),
+
+            // Either round also proves that no higher ballot was prepared before the step arrived.
+            _ when Batch is { HasReadFromMajority: true, IsRecordOnMajority: true } => PlanStepOnLatestRecord(queued, step),
+            _ => StartReadOrWriteBack() ?? PlanStepOnLatestRecord(queued, step),
+        };
+    }
+
+    /// <summary>Applies a step to the attempts in memory.</summary>
+    /// <returns>The step's reply, if that needs no replica.</returns>
+    private StepReply? UpdateAttempts(TransactionStep step)
+    {
+        switch (step)
+        {
+            case RenewAttempt renewal when State.Held is { Role: Decision } held && held.Role.AttemptId == renewal.AttemptId:
+                held.InquiryDueAt = Deadline.After(OpenAttempts.MaxSilence, Time);
+                return new(StepOutcome.Committed);
+            case RenewAttempt renewal:
+                State.Attempts?.Renew(renewal.AttemptId, Uptime);
+                return ReplyAbout(renewal.AttemptId) ?? new(StepOutcome.Aborted);
+            case AskOutcome ask:
+                State.Attempts?.Challenge(ask.AttemptId, ask.Challenger, Uptime);
+                return ReplyAbout(ask.AttemptId);
+            case Decide decide when State.Attempts?.StateOf(decide.AttemptId) == AttemptState.Aborted:
+                return new(StepOutcome.Aborted);
+            default:
+                return null;
+        }
+
+        StepReply? ReplyAbout(ulong attemptId) => State.Attempts?.StateOf(attemptId) switch
+        {
+            AttemptState.Running => new(StepOutcome.Running),
+            AttemptState.Aborted => new(StepOutcome.Aborted),
+            _ => null,
+        };
+    }
+
+    private StepReply RegisterAttempt()
+    {
+        var attemptId = _host.Ids.Next();
+        State.Attempts ??= new();
+        State.Attempts.Begin(attemptId, Uptime);
+        return new(StepOutcome.Running, attemptId);
+    }
+
+    private Phase PlanStepOnLatestRecord(QueuedOperation queued, TransactionStep step)
+    {
+        var held = State.Held;
+        return step switch
+        {
+            Decide decide when held is { Role: Decision } && held.Role.AttemptId == decide.AttemptId =>
+                Reply(new(StepOutcome.Committed), ProposalPlan.RecordFor(decide, Batch.Record.Merge(held.Proposal.NewRecord))),
+            WriteIntent write when held is { Role: Intent intent } && intent.AttemptId == write.AttemptId => Reply(
+                new(StepOutcome.Running, intent.Id) { Window = ProposalPlan.WindowOf(write, Batch.Record, Node.ClusterTime.Read()) },
+                ProposalPlan.RecordFor(write, Batch.Record.Merge(held.Proposal.NewRecord))),
+            Resolve => SupersedeEarlierProposals(queued, StepOutcome.Committed),
+            EvaluatingStep evaluating when !_queue.MayRunWhileLocked(step) => EvaluateStep(evaluating),
+            _ => SupersedeEarlierProposals(queued, StepOutcome.Ended),
+        };
+    }
+
+    /// <summary>Makes sure that recovery completes no earlier proposal. Another transaction's held proposal already does.</summary>
+    private Phase SupersedeEarlierProposals(QueuedOperation queued, StepOutcome outcome) =>
+        State.Held is not null || State.HasSupersededEarlierProposals
+            ? Reply(new(outcome))
+            : Propose(ProposalPlan.WithResult(PlannedResult.OfStep(queued, new(outcome)), Batch.Record));
+
+    private Phase EvaluateStep(EvaluatingStep step)
+    {
+        var plan = Evaluate();
+        var result = plan.Results[0];
+        if (result.Status != OperationStatus.NotServing && plan.NeedsProposal)
+        {
+            return Propose(plan);
+        }
+
+        if (result.Step?.Outcome == StepOutcome.Aborted)
+        {
+            State.Attempts?.Abort(step.AttemptId, Uptime);
+        }
+        else if (result.Status != OperationStatus.NotServing)
+        {
+            State.Attempts?.Close(step.AttemptId);
+        }
+
+        Respond(result, round: null);
+        return EndBatch();
+    }
+
+    private Phase Confirm(QueuedOperation queued, TransactionStep step)
+    {
+        var (retry, receipt) = step.Identity.ClassifyRetry(Batch.Receipts.Find);
+        var version = KeyEffect.VersionOf(retry == RetryKind.Replay ? receipt : default, Batch.Record);
+        var result = PlannedResult.OfStep(queued, new(StepOutcome.Committed), version);
+        return RespondFromRead(ProposalPlan.WithResult(result, Batch.Record), needsWriteQuorum: true);
+    }
+
+    private ProposalPlan Evaluate()
+    {
+        // Every replica has accepted the predecessor, so no earlier proposal can be chosen any more.
+        var hasNoOpenProposal = !State.MayHaveProposalInProgress || _commit is not null;
+        return ProposalPlan.Of(Batch.Operations, new(Batch.Record, Node.ClusterTime.Read(), Batch.Local!.Actor, Batch.Receipts)
+        {
+            LastDotCounter = Batch.Local.LastDotCounter,
+            MayFillDotCounterGaps = hasNoOpenProposal && Batch.Operations.TrueForAll(static queued => queued.ProposedWrites.IsEmpty),
+            UnusedId = Batch.Operations[0].Step is null ? 0 : _host.Ids.Next(),
+            PromiseDigest = Batch.PromiseDigest,
+        });
+    }
+
+    // Reads.
+
+    private Phase StartLoad()
+    {
+        var hasAllReceipts = State.Leadership is { } leadership
+            && (!leadership.MayLackReceipts
+                || Time.GetElapsedTime(leadership.PreparedAt).TotalMilliseconds > Node.Options.Paxos.ReceiptRetentionMs);
+        var requestIds = hasAllReceipts && !Batch.HasLookedUpReceipts ? Batch.Receipts.RequestIdsToLookUp : [];
+        Batch.HasLookedUpReceipts |= hasAllReceipts;
+        _host.Load(new(_key, requestIds, Batch.DotCount, IncludesRegister: State.Leadership is null));
+        return Phase.Loading;
+    }
+
+    /// <summary>Makes sure that a majority stores the latest record, so that no later read returns an older one.</summary>
+    /// <returns>Null if it does.</returns>
+    private Phase? StartReadOrWriteBack()
+    {
+        if (Batch.Read is null)
+        {
+            return StartRead();
+        }
+
+        if (Batch.IsRecordOnMajority)
+        {
+            return null;
+        }
+
+        _round = WriteBack();
+        return Phase.WritingBack;
+    }
+
+    /// <summary>Reads from a majority without a ballot, which persists no promise and preempts no proposer.</summary>
+    /// <param name="basis">If given, only the replicas that store a write or delete beyond it send their record.</param>
+    private Phase StartRead(Phase phase = Phase.Reading, ProposalBasis? basis = null)
+    {
+        var request = new PrepareRequest(_key, Ballot.None) { RequestIds = Batch.Receipts.RequestIdsToLookUp, ProposerRecordSummary = basis };
+        var order = _host.OrderForRead(AcceptorIds);
+        _round = new(_host, Batch.Context, PaxosPhase.Read, request, CollectionsMarshal.AsSpan(order)) { IsReadOnly = true };
+        return phase;
+    }
+
+    private Phase? AfterMajority(Func<KeyProposer, Phase> continuation)
+    {
+        var state = Round.PollMajority();
+        Batch.FailureCount += state == RoundState.Failed ? 1 : 0;
+        return state switch
+        {
+            RoundState.Pending => null,
+            RoundState.Reached => continuation(this),
+            _ => RetryWithoutMajority(),
+        };
+    }
+
+    private Phase OnRead()
+    {
+        var before = Batch.Record;
+        var joined = Batch.MergeRecordsOf(Round);
+        MergeReceipts();
+        Batch.Read = Round;
+        if (joined.Accepted is not null || MayHaveActiveRival(joined))
+        {
+            State.OnProposalInProgress();
+        }
+
+        var hadBallot = State.Leadership is not null;
+        State.OnPromiseSeen(joined.PromisedBallot);
+        if (State.Leadership is null)
+        {
+            return hadBallot ? Retry() : Phase.Planning;
+        }
+
+        // Later proposals skip phase 1, and start from the local record.
+        return before.Equals(Batch.Record) ? Phase.Planning : StartLocalWrite(Batch.Record, Phase.StoringReadRecord);
+    }
+
+    /// <summary>
+    /// Returns whether another proposer may still hold a prepared ballot without knowing the state that this read would return. If so, a
+    /// proposal with a higher ballot must be committed first. Otherwise, a replica that also lacks that state could accept the other
+    /// proposer's write, and recovery could later commit that write, contradicting the read.
+    /// </summary>
+    private bool MayHaveActiveRival(Register joined)
+    {
+        var promised = joined.PromisedBallot;
+        var isOwnAndCommitted = _host.Ids.HasIssued(promised.ProposerId) && joined.LastCommittedProposalId.Ballot == promised;
+        return !isOwnAndCommitted && !Round.Grants.All(static grant => IsUnused(grant.Register));
+
+        static bool IsUnused(Register register) => register.PromisedBallot == Ballot.None
+            || (register.PromisedBallot.HasMaxProposerId && register.LastCommittedProposalId == ProposalId.None);
+    }
+
+    private Phase OnBasisChecked()
+    {
+        MergeReceipts();
+        var basis = ((PrepareRequest)Round.Request).ProposerRecordSummary!;
+        foreach (var grant in Round.Grants)
+        {
+            if (basis.HasMissedWritesIn(grant.Versions))
+            {
+                return StartLocalWrite(Batch.TakeMissedWritesOf(Round), Phase.StoringMissedWrites);
+            }
+        }
+
+        Batch.IsBasisConfirmed = true;
+        return Phase.Planning;
+    }
+
+    /// <returns>False if a majority has no receipt of the key at all.</returns>
+    private bool MergeReceipts()
+    {
+        var mayHaveReceipts = Batch.MergeReceiptsOf(Round);
+        if (!mayHaveReceipts)
+        {
+            State.OnNoReceiptsFound();
+        }
+
+        return mayHaveReceipts;
+    }
+
+    /// <summary>Sends the record to the replicas that, in the latest read, returned a different one or did not respond.</summary>
+    private AcceptorRound WriteBack()
+    {
+        var round = CreateMerge(Batch.Record, AcceptorIds.AsSpan());
+        foreach (var nodeId in AcceptorIds)
+        {
+            if (Batch.Record.Equals((Batch.Read!.ResponseOf(nodeId) as AcceptorResponse)?.Versions))
+            {
+                round.Add(nodeId, ReplicaMerged.Instance);
+            }
+        }
+
+        return round.SendToAll();
+    }
+
+    private Phase OnWrittenBack()
+    {
+        Batch.Read = Round;
+        Batch.RecordStoredOnMajority = Batch.Record;
+        return Phase.Planning;
+    }
+
+    private Phase StartLocalWrite(DottedVersionVectorSet record, Phase phase)
+    {
+        _sequel = CreateMerge(record, [Node.SelfId]).SendToAll();
+        return phase;
+    }
+
+    private AcceptorRound CreateMerge(DottedVersionVectorSet record, ReadOnlySpan<string> nodeIds) =>
+        new(_host, Batch.Context, PaxosPhase.WriteBack, new MergeReplica(_key, record, MergeCause.Write, default), nodeIds);
+
+    private Phase? AfterLocalWrite(Func<KeyProposer, Phase> continuation)
+    {
+        if (_sequel!.IsOwnResponsePending)
+        {
+            return null;
+        }
+
+        if (_sequel.GrantOf(Node.SelfId) is not null)
+        {
+            return continuation(this);
+        }
+
+        Batch.FailureCount++;
+        State.GiveUpBallot();
+        return Retry();
+    }
+
+    // Phase 1. A majority promises a new ballot, so an earlier proposer can get nothing more chosen. Any two majorities intersect, so the
+    // responses contain every proposal that it did get chosen: either committed, in the record, or still in progress, in the register.
+
+    private Phase StartPrepare()
+    {
+        if (Batch.Local!.Register is not { } stored)
+        {
+            // The ballot was lost after the attempt had begun.
+            return Retry();
+        }
+
+        // After a failure, write nothing while the cause lasts: check for a majority with a read, and repeat the ballot if possible.
+        // An unfinished proposal shows a failure even if the key's state was evicted.
+        var unused = State.UnusedBallot;
+        if ((unused is not null || stored.Accepted is not null) && !Batch.HasReadFromMajority)
+        {
+            return StartRead();
+        }
+
+        // This node's own promise is missing if its disk was full. Until it is stored, a higher ballot would only preempt other proposers.
+        var isSettled = stored.Accepted is null && !State.MayHaveProposalInProgress;
+        var highest = unused > stored.PromisedBallot ? unused.Value : Ballot.Max(stored.PromisedBallot, State.HighestSeenBallot);
+        var isReused = highest == unused || (isSettled && _host.Ids.MayReuse(highest.ProposerId));
+        var ballot = isReused ? highest : new(highest.Number + 1, _host.Ids.Next());
+        if (!isReused)
+        {
+            State.OnBallotCreated(ballot);
+        }
+
+        // The proposer needs its own promise, however slow its disk is.
+        var order = _host.OrderForRead(AcceptorIds);
+        order.Remove(Node.SelfId);
+        order.Insert(0, Node.SelfId);
+        var request = new PrepareRequest(_key, ballot) { RequestIds = Batch.Receipts.RequestIdsToLookUp };
+        _round = new(_host, Batch.Context, PaxosPhase.Prepare, request, CollectionsMarshal.AsSpan(order))
+        {
+            IsReadOnly = isReused && highest != unused,
+        };
+        Batch.Read = null;
+        Batch.IsRecovering = !isSettled;
+        if (!isSettled)
+        {
+            Round.SendToAll();
+        }
+
+        return Phase.Preparing;
+    }
+
+    private Phase? PollPromises()
+    {
+        var state = Round.PollMajority();
+        if (state == RoundState.Pending || Round.IsOwnResponsePending)
+        {
+            return null;
+        }
+
+        var ballot = ((PrepareRequest)Round.Request).Ballot;
+        var own = Round.ResponseOf(Node.SelfId);
+        State.OnPromiseSeen(Round.HighestPromise);
+        if (own is PeerFailure { Kind: PeerFailureKind.StoreFull } full)
+        {
+            // Another replica may be able to propose.
+            Fail(new StoreFullException(full.Detail));
+            return Phase.Idle;
+        }
+
+        if (state == RoundState.Failed || own is not AcceptorResponse { IsGranted: true })
+        {
+            var isPreempted = Round.HighestPromise > ballot;
+            Batch.FailureCount += isPreempted ? 0 : 1;
+            return RetryWithoutMajority();
+        }
+
+        var registers = ImmutableArray.CreateRange(Round.Grants, static grant => grant.Register);
+        if (!Batch.IsRecovering && !ReusedBallot.MayContinue(ballot, registers))
+        {
+            State.OnProposalInProgress();
+            return StartPrepare();
+        }
+
+        // The remaining acceptors may prove that an uncommitted proposal was not chosen, so that it need not be completed.
+        _waitUntil = Batch.Context.Deadline.Min(Deadline.After(MaxWaitForAllPromises, Time));
+        return registers.Any(static register => register.Accepted is not null) ? Phase.AwaitingAllPromises : OnPromised();
+    }
+
+    private Phase OnPromised()
+    {
+        var joined = Batch.MergeRecordsOf(Round);
+        var mayHaveReceipts = MergeReceipts();
+        if (joined.Accepted is not null)
+        {
+            // Unless that proposal is completed, the batch must commit a new one, which supersedes it permanently.
+            State.OnProposalInProgress();
+        }
+
+        Batch.Takeover = new(
+            new(Batch.View.RingEpoch, ((PrepareRequest)Round.Request).Ballot, Time.GetTimestamp())
+            {
+                InheritedReceipts = KnownReceipts.SelectReceiptsNotOnMajority(joined, Round),
+                MayLackReceipts = mayHaveReceipts,
+            },
+            joined.Accepted is null ? null : InProgressProposal.Find(Round.ReplicaSets, Round.RegisterOf));
+
+        // Later batches skip phase 1, and start from the local record. They must not miss a write that only a minority stores, because
+        // the majority that accepts their proposal might not notice.
+        var own = (AcceptorResponse)Round.ResponseOf(Node.SelfId)!;
+        return own.Versions.Equals(Batch.Record) ? TakeOver() : StartLocalWrite(Batch.Record, Phase.StoringPromisedRecord);
+    }
+
+    /// <summary>
+    /// Adopts the ballot, and proposes again, unchanged, what an earlier proposer may have got chosen. Its conditions are not evaluated
+    /// again, and without a basis, acceptors accept it even if the key has been written since.
+    /// </summary>
+    private Phase TakeOver()
+    {
+        var (leadership, inProgress) = Batch.Takeover;
+        State.OnPrepared(leadership);
+        _plan = null;
+        return inProgress is null ? Phase.Planning : StartAccept(inProgress.NewRecord, inProgress.Receipts, inProgress.Role, basis: null);
+    }
+
+    // Phase 2. Once a majority has accepted a proposal, it takes effect even if this node dies, because every later phase 1 finds it.
+
+    private Phase Propose(ProposalPlan plan)
+    {
+        // Recording a failed condition must not rewrite the value.
+        var isUnchanged = !plan.HasSuccessfulWriteResult && plan.NewRecord.Equals(Batch.RecordStoredOnMajority);
+        var change = isUnchanged ? DottedVersionVectorSet.Empty : plan.NewRecord;
+        if (change.IsLive && Batch.Local!.IsDiskFull)
+        {
+            // Fail before the outcome becomes unknown, so that another replica can propose.
+            Fail(new StoreFullException(Acceptor.NoSpaceFailure.Detail));
+            return Phase.Idle;
+        }
+
+        var hasLateWrites = RejectLateWrites(plan);
+        if (hasLateWrites)
+        {
+            return Phase.Planning;
+        }
+
+        foreach (var result in plan.Results)
+        {
+            if (result.TakesEffect)
+            {
+                result.Queued.MarkProposed(result.Write);
+            }
+
+            if (result is { Status: OperationStatus.ConditionFailed, Retry: RetryKind.FirstAttempt })
+            {
+                // The receipt may also come from another proposer, so only a record that does not depend on this proposal may be shown.
+                result.Queued.RejectedAgainst = plan.NewRecord.Equals(plan.BaseRecord) ? plan.BaseRecord : null;
+            }
+        }
+
+        if (Batch.Step is EvaluatingStep step)
+        {
+            State.Attempts?.Close(step.AttemptId);
+        }
+
+        _plan = plan;
+        return StartAccept(change, plan.Receipts, plan.Role, Batch.Basis);
+    }
+
+    /// <summary>
+    /// Enforces <see cref="KeyOperation.NotAfterMs"/>, between obtaining the ballot and proposing. If this node pauses afterwards, a later
+    /// write needs a higher ballot, which makes the acceptors reject the proposal.
+    /// </summary>
+    /// <returns>Whether it has rejected any operation.</returns>
+    private bool RejectLateWrites(ProposalPlan plan)
+    {
+        var hasRejected = false;
+        foreach (var result in plan.Results)
+        {
+            if (result.TakesEffect && LateWrites.RejectionOf(result.Queued.Operation.Operation.NotAfterMs, Node) is { } rejection)
+            {
+                result.Queued.Reject(rejection);
+                hasRejected = true;
+            }
+        }
+
+        return hasRejected;
+    }
+
+    private Phase StartAccept(DottedVersionVectorSet change, ImmutableArray<Receipt> receipts, TransactionRole? role, ProposalBasis? basis)
+    {
+        var (_, ballot, _) = State.Leadership!;
+        var inherited = State.Leadership.InheritedReceipts;
+        var proposal = new Proposal(_host.Ids.NextProposalId(ballot), change, inherited.IsEmpty ? receipts : [.. inherited.Union(receipts)])
+        {
+            Role = role,
+        };
+
+        // The proposer's peers are a majority only in one set of at least three replicas. A recovery leaves the earlier votes in place.
+        var peerCount = basis is not null && Batch.View.WriteGroupsOf(_key) is [{ Length: >= 3 } replicaIds] ? replicaIds.Length - 1 : 0;
+        var request = new AcceptRequest(_key, proposal, basis, ReceiverClockReading: default)
+        {
+            PeerCount = peerCount,
+            Predecessor = (_commit?.Request as CommitRequest)?.Proposal.Id ?? ProposalId.None,
+        };
+        State.OnProposalInProgress();
+        Batch.Read = null;
+        _round = new AcceptorRound(_host, Batch.Context, PaxosPhase.Accept, request, AcceptorIds.AsSpan()).SendToAll();
+        return Phase.Accepting;
+    }
+
+    private Phase? PollVotes()
+    {
+        // The predecessor's commit ends first, because it may cost the ballot.
+        var state = Round.PollMajority();
+        if (state == RoundState.Pending || _commit is not null)
+        {
+            return null;
+        }
+
+        if (state == RoundState.Reached && State.Leadership is not null)
+        {
+            return OnChosen(((AcceptRequest)Round.Request).Proposal);
+        }
+
+        // The local store still holds the value, so the operations must keep their memory.
+        return Round.IsOwnResponsePending ? null : OnNotChosen();
+    }
+
+    /// <summary>
+    /// Acceptors also reject a proposal if its proposer missed an unconditional write or delete, and then return their record. Keeping the
+    /// ballot for the retry abandons the proposal. That needs a peer's rejection, because readers trust a proposal that all peers have
+    /// accepted; see <see cref="UncommittedWrite"/>.
+    /// </summary>
+    private Phase OnNotChosen()
+    {
+        State.OnPromiseSeen(Round.HighestPromise);
+        var missed = State.Leadership is null ? DottedVersionVectorSet.Empty : Batch.TakeMissedWritesOf(Round);
+        if (missed.IsEmpty || !Round.IsRejectedByPeer)
+        {
+            State.GiveUpBallot();
+        }
+
+        return missed.IsEmpty ? Retry() : StartLocalWrite(missed, Phase.StoringMissedWrites);
+    }
+
+    private Phase OnChosen(Proposal proposal)
+    {
+        State.OnChosen(proposal, Batch.Context);
+        if (_plan is null)
+        {
+            return proposal.Role is null ? StartCommit(proposal, isDeferred: false) : Phase.Planning;
+        }
+
+        if (State.Held is { } held)
+        {
+            // An intent that was blocked keeps its earlier timeout. Otherwise a dead coordinator's intents would block the key in turn.
+            var mayBeAbandonedAt = held.Role is Intent ? _plan.Results[0].Queued.InquiryDueAt : null;
+            held.InquiryDueAt = mayBeAbandonedAt ?? Deadline.After(HeldProposal.InquiryDelay, Time);
+            _queue.ReportProgress();
+        }
+
+        // Clients whose condition has failed get the new ETag early, and can compete for the next write.
+        foreach (var result in _plan.Results)
+        {
+            if (result.IsRejection)
+            {
+                Respond(result, Round);
+            }
+        }
+
+        if (!MayRespondBeforeCommit(proposal))
+        {
+            return OnVotesGathered(isMarked: false);
+        }
+
+        // Give the other replicas as long again as the majority took. A longer wait would cost more than the commit.
+        var elapsed = Round.Elapsed;
+        _waitUntil = Deadline.After(elapsed > MinWaitForAllVotes ? elapsed : MinWaitForAllVotes, Time);
+        return Phase.AwaitingAllVotes;
+    }
+
+    /// <summary>Returns whether the proposal can be acknowledged once all replicas have accepted it; see <see cref="PendingWrite"/>.</summary>
+    private bool MayRespondBeforeCommit(Proposal proposal)
+    {
+        var isWanted = proposal.Role?.MayBeAcknowledged ?? _plan!.HasSuccessfulWriteResult;
+        var isPossible = !Batch.View.Ring.IsChanging && UncommittedWrite.IsPossibleWith(AcceptorIds.Length);
+        foreach (var nodeId in AcceptorIds)
+        {
+            isPossible &= !_host.IsSuspect(nodeId);
+        }
+
+        return isWanted && isPossible;
+    }
+
+    /// <param name="isMarked">Whether the proposal may be acknowledged before its commit.</param>
+    private Phase OnVotesGathered(bool isMarked)
+    {
+        var proposal = ((AcceptRequest)Round.Request).Proposal;
+        if (proposal.Role is not null)
+        {
+            var result = _plan!.Results[0];
+            Respond(isMarked ? result with { Step = result.Step! with { NeedsNoCommit = true } } : result, Round);
+
+            // The local store still holds the value, so the step must keep its memory.
+            return Phase.AwaitingOwnVote;
+        }
+
+        if (isMarked)
+        {
+            AcknowledgeMarkedWrites();
+        }
+
+        var isDeferred = isMarked && Batch.Operations.TrueForAll(static queued => queued.IsCompleted && queued.Operation.Memory is null);
+        return StartCommit(proposal, isDeferred);
+    }
+
+    /// <summary>
+    /// A write whose quorum exceeds a majority waits for the commit, because smaller reads must find it. So does a read, which may be
+    /// resolving a mark.
+    /// </summary>
+    private void AcknowledgeMarkedWrites()
+    {
+        foreach (var result in _plan!.Results)
+        {
+            if (result.IsSuccessfulWrite && result.Queued.Operation.WriteQuorum <= Majority.Of(AcceptorIds.Length))
+            {
+                Respond(result, Round);
+            }
+        }
+    }
+
+    // Commits.
+
+    private Phase StartResolve(QueuedOperation queued, Resolve resolve, HeldProposal held)
+    {
+        // Another proposer may have resolved the proposal long ago, and its value may have been deleted and reaped since.
+        Batch.Context = Batch.Context with { StartedAt = held.ReadAt, RecordSizeBytes = held.RecordSizeBytes };
+        var reply = new StepReply(resolve.IsCommitted ? StepOutcome.Committed : StepOutcome.Aborted);
+        _plan = ProposalPlan.WithResult(PlannedResult.OfStep(queued, reply), Batch.Record);
+
+        // An abort needs no phase 2, because the anchor has decided the outcome for every proposer. Its later ID tells a replica's
+        // register apart from one that has committed the intent.
+        var chosen = held.Proposal;
+        return StartCommit(
+            resolve.IsCommitted ? chosen : new(_host.Ids.NextProposalId(chosen.Id.Ballot), DottedVersionVectorSet.Empty, chosen.Receipts),
+            isDeferred: false);
+    }
+
+    private Phase StartCommit(Proposal proposal, bool isDeferred)
+    {
+        var deadline = new Deadline(Math.Max(Batch.Context.Deadline.Timestamp, Deadline.After(MinCommitTimeout, Time).Timestamp));
+        var request = new CommitRequest(_key, proposal, ReceiverClockReading: default);
+        _host.RetainView(Batch.View);
+        _commit = new(_host, Batch.Context with { Deadline = deadline }, PaxosPhase.Commit, request, AcceptorIds.AsSpan())
+        {
+            IsDeferred = isDeferred,
+        };
+        _sequel = _commit.SendToAll();
+        return isDeferred ? EndBatch() : Phase.Committing;
+    }
+
+    private void PollCommit()
+    {
+        if (_commit is not { } commit || commit.PollMajority() == RoundState.Pending || commit.IsOwnResponsePending)
+        {
+            return;
+        }
+
+        _commit = null;
+        _host.ReleaseView(commit.Context.View);
+        if (commit.PollMajority() == RoundState.Failed)
+        {
+            State.GiveUpBallot();
+            return;
+        }
+
+        State.OnCommitted(isCommittedLocally: commit.ResponseOf(Node.SelfId) is AcceptorResponse { IsGranted: true });
+        if (_phase == Phase.Accepting)
+        {
+            State.OnProposalInProgress();
+        }
+
+        // A replica commits even if it has promised a higher ballot, but that promise did not report this proposal's receipts. The rival
+        // then finds them only in the accepted proposal on another replica, so no further proposal of this ballot may replace that one.
+        State.OnPromiseSeen(commit.HighestPromise);
+    }
+
+    private Phase? PollAwaitedCommit()
+    {
+        var proposal = ((CommitRequest)_sequel!.Request).Proposal;
+        if (_commit is not null)
+        {
+            if (_round is { IsMarkedEverywhere: true } && _plan is not null && MayRespondBeforeCommit(proposal))
+            {
+                AcknowledgeMarkedWrites();
+            }
+
+            return null;
+        }
+
+        // If the ballot is lost, a rival may hold a resolved intent too. The decision must outlast that copy, or the rival would abort it.
+        var needsBallot = _plan is null || Batch.Step is Resolve;
+        Batch.MergeChosen(proposal);
+        if (_sequel.PollMajority() == RoundState.Failed || (needsBallot && State.Leadership is null))
+        {
+            return Retry();
+        }
+
+        if (_plan is null)
+        {
+            return Phase.Planning;
+        }
+
+        foreach (var result in _plan.Results)
+        {
+            Respond(result, _sequel);
+        }
+
+        return EndBatch();
+    }
+
+    // Results.
+
+    private Phase Reply(StepReply reply, DottedVersionVectorSet? record = null)
+    {
+        Respond(PlannedResult.OfStep(Batch.Operations[0], reply, record), round: null);
+        return EndBatch();
+    }
+
+    /// <param name="needsWriteQuorum">Whether a result reports an earlier write, which a write quorum must store like a new one.</param>
+    private Phase RespondFromRead(ProposalPlan plan, bool needsWriteQuorum)
+    {
+        var round = needsWriteQuorum ? WriteBack() : Batch.Read;
+        foreach (var result in plan.Results)
+        {
+            Respond(result, round);
+        }
+
+        return EndBatch();
+    }
+
+    /// <summary>Completes an operation; a write only once its quorum has stored the record.</summary>
+    /// <param name="round">The round that has made the result final; null for a step that needs none.</param>
+    private void Respond(PlannedResult planned, AcceptorRound? round)
+    {
+        var queued = planned.Queued;
+        if (queued.IsCompleted)
+        {
+            return;
+        }
+
+        if (planned.Status == OperationStatus.NotServing)
+        {
+            queued.Reject(OperationResult.ClusterTimeUnknown(Node.SelfId));
+            return;
+        }
+
+        var result = queued.CreateResult(planned.Status) with
+        {
+            Versions = planned.Versions,
+            CausalContext = planned.Versions.Context,
+            Responders = queued.Step is null ? round!.GrantingNodeIds : [],
+            RetryKind = planned.Retry,
+            Step = planned.Step,
+        };
+        if ((result.HasWritten || queued.Step is ConfirmWrite) && !round!.HasQuorum(result.RequiredResponses))
+        {
+            _awaitingQuorum ??= [];
+            _awaitingQuorum.Add((queued, result, round));
+            return;
+        }
+
+        queued.TrySetResult(result);
+    }
+
+    private void PollWriteQuorums()
+    {
+        if (_awaitingQuorum is null)
+        {
+            return;
+        }
+
+        foreach (var (queued, result, round) in _awaitingQuorum)
+        {
+            var state = round.Poll(result.RequiredResponses, queued.Operation.Deadline);
+            if (state != RoundState.Pending)
+            {
+                var final = state == RoundState.Reached ? result : queued.CreateResult(OperationStatus.QuorumNotReached);
+                queued.TrySetResult(final with { Responders = round.GrantingNodeIds });
+            }
+        }
+
+        _awaitingQuorum.RemoveAll(static write => write.Queued.IsCompleted);
+        _awaitingQuorum = _awaitingQuorum.Count == 0 ? null : _awaitingQuorum;
+    }
+}

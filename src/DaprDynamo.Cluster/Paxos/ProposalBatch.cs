@@ -1,0 +1,260 @@
+using System.Buffers.Binary;
+using System.Collections.Immutable;
+using System.Security.Cryptography;
+using System.Text;
+using DaprDynamo.Cluster.Diagnostics;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+
+namespace DaprDynamo.Cluster.Paxos;
+
+/// <summary>
+/// Operations on one key that share their Paxos rounds, and what the proposer has learned for them: the key's record, and the receipts of
+/// their requests. State that outlives a batch, such as the ballot, is in <see cref="ProposerState"/>.
+/// </summary>
+internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<QueuedOperation> operations)
+{
+    // The operations that have timed out or were rejected. A proposal or a trace may still refer to them.
+    private List<QueuedOperation>? _removed;
+
+    // The key's tombstone, as returned by the acceptors. While a tombstone is being reaped, the local store no longer keeps it, but
+    // acceptors still reject proposals that do not include it. Each attempt therefore merges this copy into the record that it proposes.
+    private DottedVersionVectorSet _reapedTombstone = DottedVersionVectorSet.Empty;
+
+    // The same, as reads report it. It stays out of the record, because a write-back would store the tombstone again.
+    private VersionVector _reapedContext = VersionVector.Empty;
+
+    internal ClusterView View => view;
+
+    internal List<QueuedOperation> Operations => operations;
+
+    /// <summary>The step of a transaction, which runs alone; null for operations that may share a batch.</summary>
+    internal TransactionStep? Step { get; } = operations[0].Step is Observe ? null : operations[0].Step;
+
+    internal KnownReceipts Receipts { get; } = new();
+
+    /// <summary>Whether the receipts of the batch's idempotent requests have been looked up, so that retries can be recognized.</summary>
+    internal bool HasLookedUpReceipts { get; set; }
+
+    internal int AttemptCount { get; private set; }
+
+    /// <summary>
+    /// The number of attempts that failed before proposing: a read or write-back reached no majority, phase 1 failed for a reason other
+    /// than a higher ballot, or a newer record could not be stored locally.
+    /// </summary>
+    internal int FailureCount { get; set; }
+
+    /// <summary>A version of the key's record that a majority is known to store; null for none. A proposal can omit that one.</summary>
+    internal DottedVersionVectorSet? RecordStoredOnMajority { get; set; }
+
+    /// <summary>The context of the current attempt, to which all further properties belong.</summary>
+    internal RoundContext Context { get; set; } = null!;
+
+    /// <summary>What the attempt has read from this node's store; null until it has.</summary>
+    internal LocalCopy? Local { get; private set; }
+
+    /// <summary>See <see cref="AcceptRequest.Predecessor"/>; null for none.</summary>
+    internal Proposal? Predecessor { get; private set; }
+
+    /// <summary>The key's record, merged from all replicas that were read.</summary>
+    internal DottedVersionVectorSet Record { get; private set; } = DottedVersionVectorSet.Empty;
+
+    /// <summary>Whether <see cref="Record"/> includes the records of a majority.</summary>
+    internal bool HasReadFromMajority { get; private set; }
+
+    /// <summary>Whether a majority has confirmed that <see cref="Record"/> lacks no write or delete, although it may lack a renewal.</summary>
+    internal bool IsBasisConfirmed { get; set; }
+
+    /// <summary>The latest read without a ballot, or its write-back; null if there is none, or a vote has followed it.</summary>
+    internal AcceptorRound? Read { get; set; }
+
+    /// <summary>A digest of the promises that a majority has reported; null if none has.</summary>
+    internal ulong? PromiseDigest { get; private set; }
+
+    /// <summary>Whether phase 1 expects an unfinished proposal, and so asks all acceptors.</summary>
+    internal bool IsRecovering { get; set; }
+
+    /// <summary>The result of phase 1: the ballot, and the proposal to complete first, if any.</summary>
+    internal (Leadership Leadership, Proposal? InProgress) Takeover { get; set; }
+
+    internal bool IsRecordOnMajority => Record.Equals(RecordStoredOnMajority);
+
+    /// <summary>The writes and deletes that a proposal has seen.</summary>
+    internal ProposalBasis Basis => ProposalBasis.Of(Record).Including(_reapedContext);
+
+    /// <summary>How many dots a proposal may need.</summary>
+    internal int DotCount
+    {
+        get
+        {
+            var count = Step is EvaluatingStep ? 1 : 0;
+            foreach (var queued in operations)
+            {
+                count += queued.Write is { } write ? 1 + write.FurtherSiblings.Length : 0;
+            }
+
+            return count;
+        }
+    }
+
+    /// <summary>Fails the operations whose deadline has passed.</summary>
+    /// <returns>The earliest deadline of the others.</returns>
+    internal Deadline FailOverdue()
+    {
+        var next = Deadline.Never;
+        foreach (var queued in operations)
+        {
+            if (queued.Operation.Deadline.HasPassed(node.Time))
+            {
+                queued.Fail(OperationStatus.QuorumNotReached);
+            }
+
+            next = queued.IsCompleted ? next : next.Min(queued.Operation.Deadline);
+        }
+
+        return next;
+    }
+
+    internal void RemoveCompleted()
+    {
+        if (operations.Exists(static queued => queued.IsCompleted))
+        {
+            _removed ??= [];
+            _removed.AddRange(operations.Where(static queued => queued.IsCompleted));
+            operations.RemoveAll(static queued => queued.IsCompleted);
+        }
+    }
+
+    internal void ReleaseMemory()
+    {
+        operations.ForEach(static queued => queued.ReleaseMemory());
+        _removed?.ForEach(static queued => queued.ReleaseMemory());
+    }
+
+    /// <summary>Discards what earlier attempts have read, because replicas reject proposals that are based on old data.</summary>
+    internal void BeginAttempt(Proposal? predecessor, Leadership? leadership)
+    {
+        var deadline = default(Deadline);
+        var readLimitBytes = 0;
+        ImmutableArray<TracedCalls> traces = [];
+        foreach (var queued in operations)
+        {
+            deadline = new(Math.Max(deadline.Timestamp, queued.Operation.Deadline.Timestamp));
+            readLimitBytes = Math.Max(readLimitBytes, ReadLimitBytesOf(queued));
+            traces = queued.Operation.Trace?.Calls is { IsRecording: true } calls ? traces.Add(calls) : traces;
+        }
+
+        AttemptCount++;
+        Context = new(view, operations[0].Operation.Key, node.Time.GetTimestamp(), deadline, traces) { ReadLimitBytes = readLimitBytes };
+        Predecessor = predecessor;
+        Local = null;
+        Read = null;
+        PromiseDigest = null;
+        HasReadFromMajority = false;
+        IsBasisConfirmed = false;
+        Receipts.RequestIdsToLookUp = operations is [var only]
+            ? only.ReceiptLookupIds
+            : [.. operations.SelectMany(static queued => queued.ReceiptLookupIds).Distinct()];
+
+        // Phase 1 may have found receipts on one replica only. A later majority can miss that replica, and would execute a retry again.
+        Receipts.Add(leadership?.InheritedReceipts ?? []);
+    }
+
+    internal void OnLoaded(LocalCopy local)
+    {
+        Local = local;
+        Record = local.Record.Merge(_reapedTombstone);
+        Receipts.Add(local.Receipts);
+        if (Predecessor is not null)
+        {
+            MergeChosen(Predecessor);
+        }
+
+        if (Record.ValuesSizeBytes > node.Options.Capacity.MaxSmallRecordSizeBytes)
+        {
+            Context = Context with { RecordSizeBytes = (int)Record.ValuesSizeBytes };
+        }
+    }
+
+    /// <summary>Adds the records that a majority has returned.</summary>
+    /// <returns>The merge of their registers.</returns>
+    internal Register MergeRecordsOf(AcceptorRound round)
+    {
+        var joined = Register.Empty;
+        foreach (var grant in round.Grants)
+        {
+            Record = Record.Merge(grant.Versions);
+            _reapedContext = grant.ReapedContext?.Merge(_reapedContext) ?? _reapedContext;
+            joined = joined.Merge(grant.Register);
+        }
+
+        HasReadFromMajority = true;
+        RecordStoredOnMajority = Majority.IsReachedBy(round.ReplicaSets, (this, round), HasRecord, quorumSize: 1)
+            ? Record
+            : RecordStoredOnMajority;
+        PromiseDigest = Record.IsEmpty && operations is [{ Step: Observe }, ..] ? DigestPromisesOf(round, joined) : null;
+        return joined;
+
+        static bool HasRecord((ProposalBatch Batch, AcceptorRound Round) read, string nodeId) =>
+            read.Batch.Record.Equals(read.Round.GrantOf(nodeId)?.Versions);
+    }
+
+    /// <summary>Adds the receipts that a majority has returned.</summary>
+    /// <returns>False if that majority has no receipt of the key at all.</returns>
+    internal bool MergeReceiptsOf(AcceptorRound round)
+    {
+        if (Receipts.RequestIdsToLookUp.IsEmpty)
+        {
+            return true;
+        }
+
+        var mayHaveReceipts = false;
+        foreach (var grant in round.Grants)
+        {
+            Receipts.Add(grant.Receipts);
+            Receipts.Add(grant.Register.Receipts);
+            mayHaveReceipts |= grant.HasReceipts;
+        }
+
+        HasLookedUpReceipts = true;
+        return mayHaveReceipts;
+    }
+
+    internal void MergeChosen(Proposal proposal)
+    {
+        Record = Record.Merge(proposal.NewRecord);
+        Receipts.Add(proposal.Receipts);
+    }
+
+    /// <summary>Returns the records with which acceptors have reported a missed write, and keeps a tombstone among them.</summary>
+    internal DottedVersionVectorSet TakeMissedWritesOf(AcceptorRound round)
+    {
+        var missed = round.Responses.Aggregate(DottedVersionVectorSet.Empty, static (all, response) => all.Merge(response.Versions));
+        _reapedTombstone = missed.IsTombstone ? _reapedTombstone.Merge(missed) : _reapedTombstone;
+        return missed;
+    }
+
+    /// <summary>
+    /// A key without a record may have been created, deleted and reaped. That raises the promise of a majority, so no such thing happened
+    /// between two reads with the same digest. It does not depend on which acceptors respond, unless only a minority may have the promise.
+    /// </summary>
+    private ulong DigestPromisesOf(AcceptorRound round, Register joined)
+    {
+        var highest = joined.PromisedBallot;
+        var isOnMajority = joined.LastCommittedProposalId.Ballot == highest && highest != Ballot.None;
+        isOnMajority |= round.Grants.All(grant => grant.Promised == highest);
+        var fields = isOnMajority
+            ? [$"{highest}"]
+            : AcceptorRound.AcceptorIdsOf(view, Context.Key).Select(nodeId => $"{nodeId} {round.GrantOf(nodeId)?.Promised}");
+        return BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join(',', fields))));
+    }
+
+    private int ReadLimitBytesOf(QueuedOperation queued) => queued.IgnoresRecordSize || queued.WasProposed
+        ? int.MaxValue
+        : RecordMemory.LimitFor(queued.Operation.RecordSizeBytes, node.Options.Capacity);
+}

@@ -1,0 +1,85 @@
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Paxos;
+using DaprDynamo.Cluster.Replication;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Ring;
+using Xunit;
+
+namespace DaprDynamo.SimulationTests.Paxos;
+
+public sealed class KeyProposerTableTests : IAsyncLifetime
+{
+    private const int Limit = 100;
+
+    private ScriptedProposer _host = null!;
+    private KeyProposerTable _table = null!;
+
+    public async Task InitializeAsync()
+    {
+        _host = await ScriptedProposer.CreateAsync();
+        _table = new(_host, Limit);
+    }
+
+    public Task DisposeAsync() => Task.CompletedTask;
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(20)]
+    public void Table_stays_at_its_limit_while_clients_add_keys_and_reuse_old_ones(int reusesPerNewKey)
+    {
+        var random = new Random(reusesPerNewKey);
+        for (var i = 0; i < 50 * Limit; i++)
+        {
+            Use($"new/{i}");
+            for (var reuse = 0; reuse < reusesPerNewKey; reuse++)
+            {
+                Use($"old/{random.Next(Limit)}");
+            }
+        }
+
+        Assert.Equal(Limit, _table.Count);
+    }
+
+    [Fact]
+    public void Frequently_used_key_keeps_its_proposer_during_a_scan()
+    {
+        var used = Use("used");
+        for (var i = 0; i < Limit; i++)
+        {
+            Scan($"later/{i}", Limit / 10);
+            Assert.Same(used, Use("used"));
+        }
+    }
+
+    [Fact]
+    public void Busy_proposers_are_kept_beyond_the_limit_until_they_are_idle()
+    {
+        var busy = Enumerable.Range(0, 2 * Limit).Select(i => EnqueueOverdueRead($"busy/{i}")).ToList();
+        Scan("during", Limit);
+        Assert.Equal(busy, Enumerable.Range(0, 2 * Limit).Select(i => Use($"busy/{i}")));
+
+        busy.ForEach(proposer => proposer.Step());
+        Scan("after", Limit);
+
+        Assert.Equal(Limit, _table.Count);
+    }
+
+    private KeyProposer Use(string key) => _table.GetOrCreate(Key.FromText(key));
+
+    private void Scan(string prefix, int keys)
+    {
+        for (var i = 0; i < keys; i++)
+        {
+            Use($"{prefix}/{i}");
+        }
+    }
+
+    private KeyProposer EnqueueOverdueRead(string key)
+    {
+        var proposer = Use(key);
+        var read = new RunningOperation(_host.Node.Members.Current, new ReadKey(Key.FromText(key), null), Deadline: default, Trace: null);
+        proposer.Enqueue(new(read, _host.Node));
+        return proposer;
+    }
+}
