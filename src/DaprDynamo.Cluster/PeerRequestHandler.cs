@@ -34,7 +34,7 @@ internal sealed class PeerRequestHandler(
     /// <inheritdoc/>
     public Task<PeerResponse> HandleAsync(PeerRequest request, Deadline deadline, CancellationToken cancellationToken) => request switch
     {
-        RequestBundle bundle when IsOneUnit(bundle) => gate.Check(bundle.Requests[0] with { SenderId = bundle.SenderId }) is { } rejection
+        RequestBundle bundle when IsOneUnit(bundle) => gate.Check(bundle.Requests[0], bundle.SenderId) is { } rejection
             ? Task.FromResult<PeerResponse>(rejection)
             : gate.AcknowledgeUnlessFencedAsync(bundle.Requests[0], acceptor.HandleAsync(bundle)),
         RequestBundle bundle => RespondSeparatelyAsync(bundle, deadline, cancellationToken),
@@ -95,7 +95,7 @@ internal sealed class PeerRequestHandler(
     private Task<PeerResponse> ExecuteAsync(
         PeerRequest request, RequestBundler? bundler, Deadline deadline, CancellationToken cancellationToken)
     {
-        if (gate.Check(request) is { } rejection)
+        if (gate.Check(request, request.SenderId) is { } rejection)
         {
             return Task.FromResult<PeerResponse>(rejection);
         }

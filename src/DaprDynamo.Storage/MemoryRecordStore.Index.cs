@@ -16,6 +16,8 @@ public sealed partial class MemoryRecordStore
 
         public PartitionSummary? SummaryOf(int partition) => store._indexes[partition].Totals.Summary;
 
+        public bool HasSummary(int partition) => true;
+
         public async ValueTask CountExpiredAsync(long upToMs, CancellationToken cancellationToken) => await store.RunLocked(
             () =>
             {

@@ -20,7 +20,7 @@ internal sealed class SqliteReceiptStore(StoreComponents parts, RepairingReader 
         var logged = FindInMemTables(keyHash, requestIds);
         return !MayDatabaseContainAny(keyHash, requestIds) && !cancellationToken.IsCancellationRequested
             ? ValueTask.FromResult(logged with { KeyHasAnyReceipt = logged.KeyHasAnyReceipt || Filter.MayContain(keyHash) })
-            : reader.ReadAsync(session => Find(session, keyHash, requestIds), cancellationToken);
+            : FindInDatabaseAsync(keyHash, requestIds, cancellationToken);
     }
 
     public ValueTask<IReadOnlyList<StoredReceipt>> ReadPageAsync(
@@ -39,8 +39,19 @@ internal sealed class SqliteReceiptStore(StoreComponents parts, RepairingReader 
         older.Matches.IsEmpty ? newer.Matches : [.. newer.Matches.Concat(older.Matches).DistinctBy(static receipt => receipt.RequestId)],
         newer.KeyHasAnyReceipt || older.KeyHasAnyReceipt);
 
-    private bool MayDatabaseContainAny(ulong keyHash, ImmutableArray<ulong> requestIds) =>
-        requestIds.Any(id => Filter.MayContain(RowFilters.HashOf(new(keyHash, id))));
+    private ValueTask<ReceiptLookup> FindInDatabaseAsync(ulong keyHash, ImmutableArray<ulong> requestIds, CancellationToken cancellation) =>
+        reader.ReadAsync(session => Find(session, keyHash, requestIds), cancellation);
+
+    private bool MayDatabaseContainAny(ulong keyHash, ImmutableArray<ulong> requestIds)
+    {
+        var mayContain = false;
+        foreach (var id in requestIds)
+        {
+            mayContain |= Filter.MayContain(RowFilters.HashOf(new(keyHash, id)));
+        }
+
+        return mayContain;
+    }
 
     private ReceiptLookup FindInMemTables(ulong keyHash, ImmutableArray<ulong> requestIds)
     {

@@ -18,6 +18,8 @@ internal sealed class SqliteRecordIndex(PartitionSpace space, StoreComponents pa
 
     public PartitionSummary? SummaryOf(int partition) => _totals.Of(partition)?.Summary;
 
+    public bool HasSummary(int partition) => _totals.Of(partition) is not null;
+
     public async ValueTask CountExpiredAsync(long upToMs, CancellationToken cancellationToken)
     {
         // Count one partition per transaction, so that writes can overtake the count.

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Configuration;
@@ -143,12 +144,13 @@ public sealed class SqliteRecordStore : IRecordStore
     }
 
     /// <inheritdoc/>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public async ValueTask ChangeRegistersAsync(IReadOnlyList<IKeyChange> changes)
     {
         ArgumentNullException.ThrowIfNull(changes);
         try
         {
-            await _components.RecordWriter.WriteAsync(session => session.UpdateAll(changes), CancellationToken.None).ConfigureAwait(false);
+            await _components.RecordWriter.WriteAsync(changes, static (session, changes) => session.UpdateAll(changes)).ConfigureAwait(false);
         }
         catch (StoreFullException) when (changes.Count > 1)
         {

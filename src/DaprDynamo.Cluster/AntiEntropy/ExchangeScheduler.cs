@@ -29,7 +29,7 @@ internal sealed class ExchangeScheduler(
     internal IReadOnlyCollection<ExchangeReport> LatestReports => [.. _latestReports.Values];
 
     /// <summary>Whether exchanges compare nothing, because the store is building its index.</summary>
-    internal bool IsWaitingForIndex => index.SummaryOf(partition: 0) is null;
+    internal bool IsWaitingForIndex => !index.HasSummary(partition: 0);
 
     /// <summary>The latest completed anti-entropy comparison of each partition with each peer.</summary>
     internal ComparedPartitions CompletedComparisons { get; } = new();

@@ -55,13 +55,13 @@ internal sealed class RestoredBackupCheck(
 
     /// <summary>Keeps records from moving between this node and a peer while the data directory may be a stale restore.</summary>
     /// <returns>The failure to respond with; null if the request may be executed.</returns>
-    internal PeerFailure? Check(PeerRequest request)
+    internal PeerFailure? Check(PeerRequest request, string senderId)
     {
         var isBlocked = (request.ReadsStoredData && !IsCompleted)
-            || (request.ExchangesRecords && !Watermarks.MayExchangeRecordsWith(request.SenderId))
+            || (request.ExchangesRecords && !Watermarks.MayExchangeRecordsWith(senderId))
 
             // Such a peer may read, because it may need this node's records for its own purge.
-            || (request.ExchangesRecords && request is not ReadReplica && Watermarks.IsPossiblyStale(request.SenderId));
+            || (request.ExchangesRecords && request is not ReadReplica && Watermarks.IsPossiblyStale(senderId));
         if (!isBlocked)
         {
             return null;

@@ -29,15 +29,16 @@ internal sealed class RingEpochGate(IMembership membership, RingEpochTracker epo
         new(PeerFailureKind.StaleView, "The request is based on an outdated version of the ring.");
 
     /// <summary>Checks a request against this node's view.</summary>
+    /// <param name="senderId">The sender of the request, or of its bundle.</param>
     /// <returns>The failure to respond with; null if the request may be executed.</returns>
-    internal PeerFailure? Check(PeerRequest request)
+    internal PeerFailure? Check(PeerRequest request, string senderId)
     {
         var view = membership.Current;
-        var sender = view.Members.GetValueOrDefault(request.SenderId);
-        var needsMembership = request.SenderId.Length > 0 && !request.AllowsNonMembers;
+        var sender = view.Members.GetValueOrDefault(senderId);
+        var needsMembership = senderId.Length > 0 && !request.AllowsNonMembers;
         if (needsMembership && sender is not { IsInCluster: true } && !IsFinalRequestOfDepartedNode(sender, request, view))
         {
-            return new PeerFailure(PeerFailureKind.StaleView, $"{membership.SelfId} does not recognize {request.SenderId} as a member.");
+            return new PeerFailure(PeerFailureKind.StaleView, $"{membership.SelfId} does not recognize {senderId} as a member.");
         }
 
         if (needsMembership && !view.Upgrade.IsCompatible(sender!))
@@ -45,7 +46,7 @@ internal sealed class RingEpochGate(IMembership membership, RingEpochTracker epo
             return new PeerFailure(PeerFailureKind.Refused, IncompatibleRelease.Describe(sender!));
         }
 
-        if (backupCheck.Check(request) is { } rejection)
+        if (backupCheck.Check(request, senderId) is { } rejection)
         {
             return rejection;
         }

@@ -8,6 +8,12 @@ namespace DaprDynamo.Cluster.Messages;
 /// <summary>A request from one node to another.</summary>
 public abstract record PeerRequest
 {
+    // Decoding sets these on the request that it has just created, which saves a copy.
+    private string _senderId = "";
+    private ulong _ringEpoch;
+    private string _traceParent = "";
+    private int _maxRecordSizeBytes;
+
     /// <summary>Sets the properties that are fixed for each kind of request.</summary>
     /// <param name="maxEpochLag">
     /// How many ring epochs the sender may be behind. Only adjacent epochs are compatible, so requests on behalf of clients allow 1.
@@ -30,19 +36,19 @@ public abstract record PeerRequest
     }
 
     /// <summary>The sender's node ID. It comes from the link's handshake, not from the message.</summary>
-    public string SenderId { get; init; } = "";
+    public string SenderId { get => _senderId; init => _senderId = value; }
 
     /// <summary>The epoch of the sender's ring view. It increases with every step of a ring change.</summary>
-    public ulong RingEpoch { get; init; }
+    public ulong RingEpoch { get => _ringEpoch; init => _ringEpoch = value; }
 
     /// <summary>The W3C trace context of the client's request, for forwarded operations. Otherwise empty.</summary>
-    public string TraceParent { get; init; } = "";
+    public string TraceParent { get => _traceParent; init => _traceParent = value; }
 
     /// <summary>
     /// The size of the largest record for which the sender has memory; 0 if it states none. If the key's record is larger, the receiver of
     /// a read, a prepare or a forwarded operation returns only its size. The receiver of any other request reserves this much memory first.
     /// </summary>
-    internal int MaxRecordSizeBytes { get; init; }
+    internal int MaxRecordSizeBytes { get => _maxRecordSizeBytes; init => _maxRecordSizeBytes = value; }
 
     /// <summary>The size up to which the response may contain the key's record.</summary>
     internal int EffectiveMaxRecordSizeBytes => MaxRecordSizeBytes > 0 ? MaxRecordSizeBytes : int.MaxValue;
@@ -68,13 +74,23 @@ public abstract record PeerRequest
     /// <exception cref="InvalidDataException">
     /// The bytes are malformed, or contain a kind of request that this release does not know.
     /// </exception>
-    public static PeerRequest Decode(ReadOnlyMemory<byte> bytes, string senderId) =>
-        FieldCodec.Read<PeerRequest>(bytes, Fields) with { SenderId = senderId };
+    public static PeerRequest Decode(ReadOnlyMemory<byte> bytes, string senderId)
+    {
+        var request = FieldCodec.Read<PeerRequest>(bytes, Fields);
+        request._senderId = senderId;
+        return request;
+    }
 
     /// <summary>
     /// Defines the wire format of every kind of request; see <see cref="FieldCodec"/>. Field 1 is retired: it held the timeout.
     /// </summary>
     private static PeerRequest Fields(ref FieldCodec f, PeerRequest? m) => Fields(ref f, m, mayBeBundle: true);
+
+    private static RequestBundle BundleFields(ref FieldCodec f, RequestBundle? m)
+    {
+        var requests = f.List(1, m?.Requests, BundleItemFields);
+        return m ?? new(requests);
+    }
 
     private static PeerRequest BundleItemFields(ref FieldCodec f, PeerRequest? m) => Fields(ref f, m, mayBeBundle: false);
 
@@ -120,8 +136,8 @@ public abstract record PeerRequest
                     f.PerMemberList(3, m?.Records, CoreTypeCodecs.Member, one => one.NodeId)))
             ?? VariantField(ref f, 14, m as PrepareChange, (ref f, m) =>
                 new(f.Member(1, m?.Proposed), f.Text(2, m?.PredictedDigest), f.Flag(3, m?.IsForced)))
-            ?? VariantField(ref f, 15, m as WithdrawChange, (ref f, m) => WithdrawChange.Instance)
-            ?? VariantField(ref f, 16, m as BeginRebalance, (ref f, m) => BeginRebalance.Instance)
+            ?? VariantField(ref f, 15, m as WithdrawChange, (ref f, m) => new())
+            ?? VariantField(ref f, 16, m as BeginRebalance, (ref f, m) => new())
             ?? VariantField(ref f, 17, m as PullRecords, (ref f, m) =>
                 new(f.Number(1, m?.Partition), f.OptionalKey(2, m?.After)) { SkipsCorrupt = f.Flag(3, m?.SkipsCorrupt) })
             ?? VariantField(ref f, 18, m as ListKeys, (ref f, m) =>
@@ -142,10 +158,14 @@ public abstract record PeerRequest
                 var proposal = CoreTypeCodecs.Proposal(ref f, 2, m?.Proposal);
                 var context = f.OptionalContext(3, m?.Basis?.Context);
                 var echo = f.PeerClockReading(4, m?.ReceiverClockReading);
-                var basis = ProposalBasis.Of(context, f.OptionalContext(5, m?.Basis?.ValueDots));
+                var valueDots = f.OptionalContext(5, m?.Basis?.ValueDots);
                 var peerCount = f.Number(6, m?.PeerCount);
                 var predecessor = new ProposalId(CoreTypeCodecs.Ballot(ref f, 7, m?.Predecessor.Ballot), f.Number(8, m?.Predecessor.Step));
-                return m ?? new(key, proposal, basis, echo) { PeerCount = peerCount, Predecessor = predecessor };
+                return m ?? new(key, proposal, ProposalBasis.Of(context, valueDots), echo)
+                {
+                    PeerCount = peerCount,
+                    Predecessor = predecessor,
+                };
             })
             ?? VariantField(ref f, 22, m as CommitRequest, (ref f, m) => new(
                 f.Key(1, m?.Key), CoreTypeCodecs.Proposal(ref f, 2, m?.Proposal), f.PeerClockReading(3, m?.ReceiverClockReading)))
@@ -157,7 +177,7 @@ public abstract record PeerRequest
 
             // Nested bundles are rejected: no node sends them, and decoding them could recurse without bound.
             ?? (mayBeBundle
-                ? VariantField(ref f, 25, m as RequestBundle, (ref f, m) => new(f.List(1, m?.Requests, BundleItemFields)))
+                ? VariantField(ref f, 25, m as RequestBundle, BundleFields)
                 : null)
             ?? VariantField(ref f, 28, m as ReadChanges, (ref f, m) =>
                 new(f.Fixed64(1, m?.FeedId), f.SignedNumber(2, m?.AfterEntryNumber), f.OptionalKey(3, m?.Prefix), f.Number(4, m?.WaitMs)))
@@ -170,9 +190,13 @@ public abstract record PeerRequest
                 HighestDroppedBallotNumber = f.Number(3, m?.States.HighestDroppedBallotNumber),
             }))
             ?? VariantField(ref f, 31, m as CountHints, (ref f, m) => new())
-            ?? VariantField(ref f, 32, m as CommitByIdRequest, (ref f, m) => new(
-                f.Key(1, m?.Key), new(CoreTypeCodecs.Ballot(ref f, 2, m?.Id.Ballot), f.Number(3, m?.Id.Step)),
-                f.PeerClockReading(4, m?.ReceiverClockReading)))
+            ?? VariantField(ref f, 32, m as CommitByIdRequest, (ref f, m) =>
+            {
+                var key = f.Key(1, m?.Key);
+                var id = new ProposalId(CoreTypeCodecs.Ballot(ref f, 2, m?.Id.Ballot), f.Number(3, m?.Id.Step));
+                var echo = f.PeerClockReading(4, m?.ReceiverClockReading);
+                return m ?? new(key, id, echo);
+            })
             ?? VariantField(ref f, 33, m as CoordinateOperation, (ref f, m) => new(
                 f.LengthDelimitedField(1, m?.Operation as TransactionStep, TransactionStepFields.Step)
                     ?? throw FieldCodec.CreateMissingFieldException("step"),
@@ -180,7 +204,12 @@ public abstract record PeerRequest
                 f.PeerClockReading(4, m?.ReceiverClockReading)))
             ?? throw new InvalidDataException("Unknown request from a peer.");
         var maxRecordSizeBytes = f.Number(40, m?.MaxRecordSizeBytes);
-        return m ?? request with { TraceParent = traceParent, RingEpoch = epoch, MaxRecordSizeBytes = maxRecordSizeBytes };
+        if (m is null)
+        {
+            (request._traceParent, request._ringEpoch, request._maxRecordSizeBytes) = (traceParent, epoch, maxRecordSizeBytes);
+        }
+
+        return m ?? request;
     }
 
     private static PeerRequest? VariantField<T>(ref FieldCodec f, int number, T? m, FieldLayout<T> fields)

@@ -86,24 +86,8 @@ public abstract record PeerResponse
             })
         ?? VariantField(ref f, 15, m as ClusterNotFound, (ref f, m) =>
             new(UnjoinedNode.Field(ref f, 1, m?.Self), f.List(2, m?.Others, UnjoinedNode.Fields), f.OptionalText(3, m?.Reason)))
-        ?? VariantField(ref f, 16, m as AcceptorResponse, (ref f, m) =>
-            new(f.Flag(1, m?.IsGranted), CoreTypeCodecs.Ballot(ref f, 2, m?.Promised))
-            {
-                Versions = f.Record(3, m?.Versions),
-                Register = f.Register(4, m?.Register),
-                HasCompletePartitionCopy = f.Flag(5, m?.HasCompletePartitionCopy),
-                Receipts = f.List(6, m?.Receipts, CoreTypeCodecs.Receipt),
-                HasReceipts = f.Flag(7, m?.HasReceipts),
-                TracksPendingProposals = f.Flag(8, m?.TracksPendingProposals),
-                LastPeerVote = new(
-                    new(CoreTypeCodecs.Ballot(ref f, 9, m?.LastPeerVote.Id.Ballot), f.Number(10, m?.LastPeerVote.Id.Step)),
-                    f.Number(11, m?.LastPeerVote.PeerCount)),
-                ReapedContext = f.OptionalContext(12, m?.ReapedContext),
-            })
-        ?? (mayBeBundle
-            ? VariantField(ref f, 18, m as ResponseBundle, (ref f, m) =>
-                new(f.List(1, m?.Responses, BundleItemFields), f.PackedIntegers(2, m?.OmittedIndexes)))
-            : null)
+        ?? VariantField(ref f, 16, m as AcceptorResponse, AcceptorResponseFields)
+        ?? (mayBeBundle ? VariantField(ref f, 18, m as ResponseBundle, BundleFields) : null)
         ?? VariantField(ref f, 21, m as ChangesRead, (ref f, m) =>
             new(f.Fixed64(1, m?.FeedId), f.Number(2, m?.LastScannedEntry), f.Bytes(3, m?.Changes))
             {
@@ -120,6 +104,39 @@ public abstract record PeerResponse
 
     private static PeerResponse? VariantField<T>(ref FieldCodec f, int number, T? m, FieldLayout<T> fields)
         where T : PeerResponse => f.LengthDelimitedField(number, m, fields);
+
+    private static ResponseBundle BundleFields(ref FieldCodec f, ResponseBundle? m)
+    {
+        var responses = f.List(1, m?.Responses, BundleItemFields);
+        var omittedIndexes = f.PackedIntegers(2, m?.OmittedIndexes);
+        return m ?? new(responses, omittedIndexes);
+    }
+
+    private static AcceptorResponse AcceptorResponseFields(ref FieldCodec f, AcceptorResponse? m)
+    {
+        var isGranted = f.Flag(1, m?.IsGranted);
+        var promised = CoreTypeCodecs.Ballot(ref f, 2, m?.Promised);
+        var versions = f.Record(3, m?.Versions);
+        var register = f.Register(4, m?.Register);
+        var hasCompleteCopy = f.Flag(5, m?.HasCompletePartitionCopy);
+        var receipts = f.List(6, m?.Receipts, CoreTypeCodecs.Receipt);
+        var hasReceipts = f.Flag(7, m?.HasReceipts);
+        var tracksProposals = f.Flag(8, m?.TracksPendingProposals);
+        var votedId = new ProposalId(CoreTypeCodecs.Ballot(ref f, 9, m?.LastPeerVote.Id.Ballot), f.Number(10, m?.LastPeerVote.Id.Step));
+        var peerCount = f.Number(11, m?.LastPeerVote.PeerCount);
+        var reapedContext = f.OptionalContext(12, m?.ReapedContext);
+        return m ?? new(isGranted, promised)
+        {
+            Versions = versions,
+            Register = register,
+            HasCompletePartitionCopy = hasCompleteCopy,
+            Receipts = receipts,
+            HasReceipts = hasReceipts,
+            TracksPendingProposals = tracksProposals,
+            LastPeerVote = new(votedId, peerCount),
+            ReapedContext = reapedContext,
+        };
+    }
 
     internal static KeyValuePair<ulong, Receipt> PositionedReceiptFields(ref FieldCodec f, KeyValuePair<ulong, Receipt> m) =>
         new(f.Fixed64(1, m.Key), f.LengthDelimitedField(2, m.Value, CoreTypeCodecs.Receipt));

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
@@ -92,7 +93,7 @@ internal sealed record ResponseBundle(ImmutableArray<PeerResponse> Responses, Im
     /// <param name="responses">Null for a response that is late.</param>
     internal static ResponseBundle Of(ReadOnlySpan<PeerResponse?> responses, long maxSizeBytes)
     {
-        var included = ImmutableArray.CreateBuilder<PeerResponse>(responses.Length);
+        var included = new PeerResponse[responses.Length];
         ImmutableArray<int> omitted = [];
         var totalBytes = 0L;
         for (var i = 0; i < responses.Length; i++)
@@ -100,7 +101,7 @@ internal sealed record ResponseBundle(ImmutableArray<PeerResponse> Responses, Im
             var sizeBytes = SizeBytesOf(responses[i]);
             if (responses[i] is { } response && (totalBytes == 0 || sizeBytes == 0 || totalBytes + sizeBytes <= maxSizeBytes))
             {
-                included.Add(response);
+                included[i - omitted.Length] = response;
                 totalBytes += sizeBytes;
             }
             else
@@ -109,7 +110,8 @@ internal sealed record ResponseBundle(ImmutableArray<PeerResponse> Responses, Im
             }
         }
 
-        return new(included.DrainToImmutable(), omitted);
+        Array.Resize(ref included, included.Length - omitted.Length);
+        return new(ImmutableCollectionsMarshal.AsImmutableArray(included), omitted);
     }
 
     /// <summary>Returns the size of the values in a response.</summary>
@@ -124,8 +126,13 @@ internal sealed record ResponseBundle(ImmutableArray<PeerResponse> Responses, Im
     /// <summary>
     /// Returns the response to each request of a message, or null if it was omitted. If the whole message has failed, so has each request.
     /// </summary>
-    internal static PeerResponse?[] Split(PeerResponse response, int requestCount)
+    internal static IReadOnlyList<PeerResponse?> Split(PeerResponse response, int requestCount)
     {
+        if (response is ResponseBundle { OmittedIndexes.IsEmpty: true } complete && complete.Responses.Length == requestCount)
+        {
+            return ImmutableCollectionsMarshal.AsArray(complete.Responses)!;
+        }
+
         var responses = new PeerResponse?[requestCount];
         if (response is not ResponseBundle bundle)
         {

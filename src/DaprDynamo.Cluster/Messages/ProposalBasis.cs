@@ -17,7 +17,7 @@ internal sealed record ProposalBasis(VersionVector Context, VersionVector? Value
     internal static ProposalBasis Of(DottedVersionVectorSet record)
     {
         var dots = ImmutableArray.CreateRange(record.Siblings, static sibling => new DotRange(sibling.Dot));
-        return new(record.Context, record.IsLive ? VersionVector.FromRanges(dots.AsSpan()) : null);
+        return new(record.Context, record.IsLive ? VersionVector.FromRanges(dots) : null);
     }
 
     /// <summary>Creates a <see cref="ProposalBasis"/> from the two fields that encode it in a peer message.</summary>

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
@@ -159,6 +160,7 @@ internal sealed class Acceptor(
         await (all.IsCompleted ? all : Task.CompletedTask);
     }
 
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private async ValueTask StoreAsync(List<Change> changes, PeerResponse?[] responses)
     {
         await registers.ChangeAllAsync(changes);

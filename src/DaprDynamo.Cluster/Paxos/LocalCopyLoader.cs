@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Versioning;
@@ -9,6 +10,7 @@ internal sealed class LocalCopyLoader(
     NodeContext node, LocalRecords records, RegisterStore registers, ActorEpochAllocator counters, Acceptor acceptor)
 {
     /// <exception cref="StoreException">The store has failed.</exception>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     internal async ValueTask<LocalCopy> LoadAsync(LoadRequest request)
     {
         var key = request.Key;

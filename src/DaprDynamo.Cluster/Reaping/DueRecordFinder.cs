@@ -28,14 +28,14 @@ internal sealed class DueRecordFinder(NodeContext node, LocalRecords records)
     internal IAsyncEnumerable<Key> FindKeysAsync(ClusterView view, CancellationToken stopping)
     {
         var hadNoIndex = _hasNoIndex;
-        _hasNoIndex = records.Index.SummaryOf(partition: 0) is null;
+        _hasNoIndex = !records.Index.HasSummary(partition: 0);
         return hadNoIndex && _hasNoIndex ? ScanRecordsAsync(view, stopping) : QueryIndexAsync(view, stopping);
     }
 
     private async IAsyncEnumerable<Key> ScanRecordsAsync(ClusterView view, [EnumeratorCancellation] CancellationToken stopping)
     {
         var limit = node.Options.Capacity.MaxRecordsPerPage;
-        foreach (var partition in OwnedPartitionsOf(view).TakeWhile(partition => records.Index.SummaryOf(partition) is null))
+        foreach (var partition in OwnedPartitionsOf(view).TakeWhile(partition => !records.Index.HasSummary(partition)))
         {
             Key? after = null;
             var started = node.Time.GetTimestamp();

@@ -46,7 +46,7 @@ public sealed record StoredReceipt(ulong Position, Receipt Receipt, long StoredA
     public ReceiptKey Key => new(Position, Receipt.RequestId);
 
     /// <summary>The serialized receipt, computed once for both the write-ahead log and the database.</summary>
-    public ReadOnlyMemory<byte> Bytes => _bytes ??= ReceiptCodec.Encode(Receipt).ToArray();
+    public ReadOnlyMemory<byte> Bytes => _bytes ??= ReceiptCodec.Encode(Receipt);
 
     /// <summary>Returns whether both have the same ring position (key hash), receipt and timestamp.</summary>
     public bool Equals(StoredReceipt? other) =>

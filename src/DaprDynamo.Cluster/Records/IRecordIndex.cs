@@ -17,6 +17,9 @@ public interface IRecordIndex
     /// <summary>Returns a partition's current totals from memory; null while the index is being built.</summary>
     PartitionSummary? SummaryOf(int partition);
 
+    /// <summary>Returns whether <see cref="SummaryOf"/> has a result, without copying the partition's Merkle tree.</summary>
+    bool HasSummary(int partition);
+
     /// <summary>Sets the time by which a record must have expired to count in <see cref="PartitionSummary.ExpiredCount"/>.</summary>
     /// <param name="upToMs">The cluster time, in milliseconds since 1970.</param>
     ValueTask CountExpiredAsync(long upToMs, CancellationToken cancellationToken);

@@ -25,7 +25,9 @@ internal readonly record struct ProposalProgress(ProposalId Id, ulong PromisedBa
 /// </summary>
 internal sealed class InProgressProposalTable
 {
-    private readonly ConcurrentDictionary<Key, ProposalProgress> _progressByKey = new();
+    // A ConcurrentDictionary would allocate a node for each change of an entry.
+    private readonly Dictionary<Key, ProposalProgress> _progressByKey = [];
+    private readonly Lock _lock = new();
 
     /// <summary>
     /// Updates a key's entry from its register. IDs are compared because a key's updates can complete out of order, and an older update
@@ -33,34 +35,61 @@ internal sealed class InProgressProposalTable
     /// </summary>
     internal void Update(Key key, Register register)
     {
-        if (register.Accepted is { } accepted)
+        lock (_lock)
         {
-            var progress = new ProposalProgress(accepted.Id, register.PromisedBallot.Number) { Role = accepted.Role };
-            _progressByKey.AddOrUpdate(key, static (_, added) => added, static (_, tracked, added) => tracked.Max(added), progress);
-        }
-        else if (_progressByKey.TryGetValue(key, out var tracked) && tracked.Id <= register.LastCommittedProposalId)
-        {
-            _progressByKey.TryRemove(KeyValuePair.Create(key, tracked));
+            var isTracked = _progressByKey.TryGetValue(key, out var tracked);
+            if (register.Accepted is { } accepted)
+            {
+                var progress = new ProposalProgress(accepted.Id, register.PromisedBallot.Number) { Role = accepted.Role };
+                _progressByKey[key] = isTracked ? tracked.Max(progress) : progress;
+            }
+            else if (isTracked && tracked.Id <= register.LastCommittedProposalId)
+            {
+                _progressByKey.Remove(key);
+            }
         }
     }
 
     /// <summary>Records that this replica has voted for a peer's proposal, unless the key's entry has moved on.</summary>
     internal void AddVote(Key key, PeerVote vote)
     {
-        if (_progressByKey.TryGetValue(key, out var tracked) && tracked.Id == vote.Id)
+        lock (_lock)
         {
-            _progressByKey.TryUpdate(key, tracked with { LastPeerVote = vote }, tracked);
+            if (_progressByKey.TryGetValue(key, out var tracked) && tracked.Id == vote.Id)
+            {
+                _progressByKey[key] = tracked with { LastPeerVote = vote };
+            }
         }
     }
 
-    internal PeerVote LastPeerVoteOf(Key key) => _progressByKey.GetValueOrDefault(key).LastPeerVote;
-
     /// <summary>Adds a key whose register is corrupt, without a proposal ID. The register's repair corrects the entry.</summary>
-    internal void AddUnknown(Key key) => _progressByKey.TryAdd(key, default);
+    internal void AddUnknown(Key key)
+    {
+        lock (_lock)
+        {
+            _progressByKey.TryAdd(key, default);
+        }
+    }
 
-    internal bool Contains(Key key) => _progressByKey.ContainsKey(key);
+    internal PeerVote LastPeerVoteOf(Key key) => Find(key)?.LastPeerVote ?? default;
 
-    internal bool Contains(Key key, ProposalId id) => _progressByKey.TryGetValue(key, out var tracked) && tracked.Id == id;
+    internal bool Contains(Key key) => Find(key) is not null;
 
-    internal KeyValuePair<Key, ProposalProgress>[] ToArray() => _progressByKey.IsEmpty ? [] : _progressByKey.ToArray();
+    internal bool Contains(Key key, ProposalId id) => Find(key)?.Id == id;
+
+    internal KeyValuePair<Key, ProposalProgress>[] ToArray()
+    {
+        lock (_lock)
+        {
+            return [.. _progressByKey];
+        }
+    }
+
+    private ProposalProgress? Find(Key key)
+    {
+        lock (_lock)
+        {
+            return _progressByKey.TryGetValue(key, out var tracked) ? tracked : null;
+        }
+    }
 }

@@ -145,6 +145,7 @@ internal sealed class LocalRecords(
     }
 
     /// <summary>Runs transactions as one change of the store, and then logs their effects.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     internal async ValueTask RunTransactionsAsync(IReadOnlyList<RegisterTransaction> transactions)
     {
         for (var i = 0; i < transactions.Count; i++)

@@ -9,6 +9,8 @@ internal sealed partial class MonitoredStore : IRecordIndex
 
     public PartitionSummary? SummaryOf(int partition) => store.Index.SummaryOf(partition);
 
+    public bool HasSummary(int partition) => store.Index.HasSummary(partition);
+
     // Not monitored, because it passes through the store's writer without writing, which would look like progress.
     public ValueTask CountExpiredAsync(long upToMs, CancellationToken cancellationToken) =>
         store.Index.CountExpiredAsync(upToMs, cancellationToken);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Records;
@@ -28,6 +29,7 @@ internal sealed partial class MonitoredStore(IRecordStore store, DiskHealth disk
             ? RejectAsStalled<StoredKey>()
             : TrackDiskHealth(store.ChangeRegisterAsync(key, change, cancellationToken), disk.RecordWriteActivity);
 
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public async ValueTask ChangeRegistersAsync(IReadOnlyList<IKeyChange> changes)
     {
         if (disk.IsStalled)

@@ -64,5 +64,5 @@ internal sealed class PendingProposals(RegisterStore registers, IRecordIndex ind
         Volatile.Write(ref _isLoaded[partition], true);
     }
 
-    private bool IsIndexed(int partition) => index.SummaryOf(partition) is not null;
+    private bool IsIndexed(int partition) => index.HasSummary(partition);
 }

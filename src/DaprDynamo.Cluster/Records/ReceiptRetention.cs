@@ -35,24 +35,27 @@ internal sealed class ReceiptRetention(IReceiptStore store, PaxosLimits limits, 
     /// transaction.
     /// </summary>
     /// <returns>The receipts; null for none.</returns>
-    internal List<StoredReceipt>? SelectNewReceipts(Key key, Register before, Register after)
+    internal StoredReceipt[]? SelectNewReceipts(Key key, Register before, Register after)
     {
         if (after.Receipts == before.Receipts)
         {
             return null;
         }
 
-        var selected = new List<StoredReceipt>(after.Receipts.Length);
+        var selected = new StoredReceipt[after.Receipts.Length];
+        var count = 0;
         var known = before.Receipts.Length > MaxReceiptsToSearch ? before.Receipts.ToHashSet() : null;
         foreach (var receipt in after.Receipts)
         {
             var isKnown = known?.Contains(receipt) ?? before.Receipts.Contains(receipt);
             if (!isKnown)
             {
-                selected.Add(AddTimestamp(key.RingPosition, receipt));
+                selected[count] = AddTimestamp(key.RingPosition, receipt);
+                count++;
             }
         }
 
+        Array.Resize(ref selected, count);
         return selected;
     }
 

@@ -126,6 +126,7 @@ internal sealed class RegisterStore
     }
 
     /// <summary>Runs transactions as one change of the store; see <see cref="IRecordStore.ChangeRegistersAsync"/>.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     internal async ValueTask ChangeAllAsync(IReadOnlyList<RegisterTransaction> transactions)
     {
         await _records.RunTransactionsAsync(transactions);

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Core.Paxos;
@@ -18,12 +19,16 @@ public static class ReceiptCodec
     private const byte TransactionRejectedOutcome = 3;
     private const int HeaderSizeBytes = 13;
 
+    [ThreadStatic]
+    private static ArrayBufferWriter<byte>? _buffer;
+
     /// <summary>Serializes one receipt.</summary>
-    public static ReadOnlyMemory<byte> Encode(Receipt receipt)
+    public static byte[] Encode(Receipt receipt)
     {
-        var to = new ArrayBufferWriter<byte>(64);
+        var to = _buffer ??= new(64);
+        to.ResetWrittenCount();
         Write(to, receipt);
-        return to.WrittenMemory;
+        return to.WrittenSpan.ToArray();
     }
 
     /// <summary>Deserializes one receipt.</summary>
@@ -59,7 +64,7 @@ public static class ReceiptCodec
             receipts[i] = Read(from, ref offset);
         }
 
-        return [.. receipts];
+        return ImmutableCollectionsMarshal.AsImmutableArray(receipts);
     }
 
     private static void Write(IBufferWriter<byte> to, Receipt receipt)

@@ -140,11 +140,15 @@ public sealed class DottedVersionVectorSet : IEquatable<DottedVersionVectorSet>
         {
             if (sibling.IsExpired(nowMs))
             {
-                return new(Context, [.. Siblings.Where(sibling => !sibling.IsExpired(nowMs))]);
+                return CopyWithoutExpired(this, nowMs);
             }
         }
 
         return this;
+
+        // A separate function keeps its closure from being allocated when no value has expired.
+        static DottedVersionVectorSet CopyWithoutExpired(DottedVersionVectorSet record, long nowMs) =>
+            new(record.Context, record.Siblings.RemoveAll(sibling => sibling.IsExpired(nowMs)));
     }
 
     /// <summary>Extends the expiry of each value to at least the given time. Values that never expire are unchanged.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace DaprDynamo.Core.Versioning;
@@ -28,17 +29,18 @@ public sealed class VersionVector : IEquatable<VersionVector>
 
     /// <summary>Creates a vector from ranges, which may overlap and be in any order.</summary>
     /// <exception cref="ArgumentOutOfRangeException">A range begins at 0, or ends before it begins.</exception>
-    public static VersionVector FromRanges(IEnumerable<DotRange> ranges) => FromRanges(ranges.ToArray().AsSpan());
+    public static VersionVector FromRanges(IEnumerable<DotRange> ranges) => FromRanges([.. ranges]);
 
     /// <inheritdoc cref="FromRanges(IEnumerable{DotRange})"/>
-    public static VersionVector FromRanges(ReadOnlySpan<DotRange> ranges)
+    [OverloadResolutionPriority(1)]
+    public static VersionVector FromRanges(ImmutableArray<DotRange> ranges)
     {
-        var sorted = ranges.ToArray();
-        if (TryWrap(sorted) is { } unchanged)
+        if (TryWrap(ImmutableCollectionsMarshal.AsArray(ranges)!) is { } unchanged)
         {
             return unchanged;
         }
 
+        var sorted = ranges.ToArray();
         Array.Sort(sorted, static (one, other) => new Dot(one.Actor, one.First).CompareTo(new Dot(other.Actor, other.First)));
         var joined = ImmutableArray.CreateBuilder<DotRange>(sorted.Length);
         foreach (var range in sorted)

@@ -60,15 +60,8 @@ internal sealed class GroupCommitWriter<TSession>(
             return Task.FromCanceled<TResult>(cancellationToken);
         }
 
-        var change = new PendingChange<TSession, TResult>(apply, cancellationToken);
-        if (_queue.Writer.TryWrite(change))
-        {
-            return cancellationToken.CanBeCanceled ? change.Completion.WaitAsync(cancellationToken) : change.Completion;
-        }
-
-        return Task.FromException<TResult>(_isClosing
-            ? new ObjectDisposedException(name)
-            : new StoreBusyException($"The write queue is full: {options.WriteQueueCapacity} changes are waiting. Try again shortly."));
+        var completion = Enqueue(apply, static (session, apply) => apply(session), cancellationToken);
+        return cancellationToken.CanBeCanceled ? completion.WaitAsync(cancellationToken) : completion;
     }
 
     /// <summary>
@@ -82,6 +75,16 @@ internal sealed class GroupCommitWriter<TSession>(
         },
         cancellationToken);
 
+    /// <summary>Like the other overloads, for a frequent action that needs no closure.</summary>
+    public Task WriteAsync<TState>(TState state, Action<TSession, TState> apply) => Enqueue(
+        (state, apply),
+        static (session, queued) =>
+        {
+            queued.apply(session, queued.state);
+            return true;
+        },
+        CancellationToken.None);
+
     /// <summary>
     /// Stops accepting writes. The task completes when all queued writes have finished and the storage session is closed.
     /// </summary>
@@ -92,11 +95,21 @@ internal sealed class GroupCommitWriter<TSession>(
         return new(_writerThreadExited.Task);
     }
 
+    private Task<TResult> Enqueue<TState, TResult>(TState state, Func<TSession, TState, TResult> apply, CancellationToken cancellationToken)
+    {
+        var change = new PendingChange<TSession, TState, TResult>(state, apply, cancellationToken);
+        var isQueued = _queue.Writer.TryWrite(change);
+        return isQueued ? change.Task : Task.FromException<TResult>(_isClosing
+            ? new ObjectDisposedException(name)
+            : new StoreBusyException($"The write queue is full: {options.WriteQueueCapacity} changes are waiting. Try again shortly."));
+    }
+
     private void Run()
     {
         try
         {
-            while (WaitForQueuedChange())
+            Action wakeUp = () => _wakeUp.Set();
+            while (WaitForQueuedChange(wakeUp))
             {
                 WriteBatch(retried: null);
             }
@@ -110,13 +123,13 @@ internal sealed class GroupCommitWriter<TSession>(
     }
 
     /// <summary>Blocks until a write operation is queued. Returns false when the queue is closed and empty.</summary>
-    private bool WaitForQueuedChange()
+    private bool WaitForQueuedChange(Action wakeUp)
     {
-        var wait = _queue.Reader.WaitToReadAsync().AsTask();
+        var wait = _queue.Reader.WaitToReadAsync();
         if (!wait.IsCompleted)
         {
             // Block on an event, because Task.Wait spins first and takes CPU time from threads that have work.
-            wait.GetAwaiter().UnsafeOnCompleted(() => _wakeUp.Set());
+            wait.GetAwaiter().UnsafeOnCompleted(wakeUp);
             _wakeUp.WaitOne();
         }
 

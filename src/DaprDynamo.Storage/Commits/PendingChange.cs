@@ -43,16 +43,13 @@ internal interface IPendingChange<in TSession>
 /// A write operation that waits in the group commit queue, and its result. The caller gets the result only after the transaction commits,
 /// because the operation may have read uncommitted writes of the same transaction.
 /// </summary>
-internal sealed class PendingChange<TSession, TResult>(Func<TSession, TResult> apply, CancellationToken cancellationToken)
-    : IPendingChange<TSession>
+/// <remarks>Continuations run asynchronously, so that callers do not delay the writer thread's next batch.</remarks>
+internal sealed class PendingChange<TSession, TState, TResult>(
+    TState state, Func<TSession, TState, TResult> apply, CancellationToken cancellationToken)
+    : TaskCompletionSource<TResult>(TaskCreationOptions.RunContinuationsAsynchronously), IPendingChange<TSession>
 {
-    // Continuations run asynchronously, so that callers do not delay the writer thread's next batch.
-    private readonly TaskCompletionSource<TResult> _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TResult? _result;
     private Exception? _operationError;
-
-    /// <summary>The task that the caller awaits. It completes when the write is durable or has failed.</summary>
-    public Task<TResult> Completion => _completion.Task;
 
     /// <inheritdoc/>
     public bool IsCancelled => cancellationToken.IsCancellationRequested;
@@ -60,7 +57,7 @@ internal sealed class PendingChange<TSession, TResult>(Func<TSession, TResult> a
     public void Apply(TSession session)
     {
         _operationError = null;
-        _result = apply(session);
+        _result = apply(session, state);
     }
 
     /// <inheritdoc/>
@@ -71,7 +68,7 @@ internal sealed class PendingChange<TSession, TResult>(Func<TSession, TResult> a
     {
         if (_operationError is null)
         {
-            _completion.TrySetResult(_result!);
+            TrySetResult(_result!);
         }
         else
         {
@@ -82,12 +79,12 @@ internal sealed class PendingChange<TSession, TResult>(Func<TSession, TResult> a
     /// <inheritdoc/>
     public void Fail(Exception error)
     {
-        _completion.TrySetException(_operationError ?? error);
+        TrySetException(_operationError ?? error);
         // Mark the exception as observed. A caller that has cancelled no longer awaits this task, so .NET would otherwise raise
         // UnobservedTaskException.
-        _ = _completion.Task.Exception;
+        _ = Task.Exception;
     }
 
     /// <inheritdoc/>
-    public void Cancel() => _completion.TrySetCanceled(cancellationToken);
+    public void Cancel() => TrySetCanceled(cancellationToken);
 }

@@ -34,8 +34,16 @@ internal sealed class ReceiptTable(SqliteConnection connection) : IDisposable
     public bool HasReceiptsForKey(ulong keyHash) => ReadRowsAround(new(keyHash, RequestId: 0)).Next?.Position == keyHash;
 
     /// <summary>Finds a key's receipts by request ID.</summary>
-    public ImmutableArray<Receipt> Find(ulong keyHash, ImmutableArray<ulong> requestIds) =>
-        [.. requestIds.Distinct().Select(id => Find(new(keyHash, id))).OfType<Receipt>()];
+    public ImmutableArray<Receipt> Find(ulong keyHash, ImmutableArray<ulong> requestIds)
+    {
+        ImmutableArray<Receipt> found = [];
+        foreach (var id in requestIds)
+        {
+            found = Find(new(keyHash, id)) is { } receipt && !found.Contains(receipt) ? found.Add(receipt) : found;
+        }
+
+        return found;
+    }
 
     /// <summary>Enumerates the receipts after a primary key, in order, up to and including a ring position.</summary>
     public IEnumerable<StoredReceipt> Scan(ReceiptKey after, ulong lastPosition)

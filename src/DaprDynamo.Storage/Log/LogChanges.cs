@@ -9,8 +9,7 @@ namespace DaprDynamo.Storage.Log;
 /// <param name="Keys">The changed records and Paxos registers, by key.</param>
 /// <param name="Receipts">The new receipts.</param>
 /// <param name="Counts">The store's record counts after the commit.</param>
-internal readonly record struct LogChanges(
-    IReadOnlyDictionary<Key, CachedKeyState> Keys, IReadOnlyList<StoredReceipt> Receipts, RecordCounts Counts)
+internal readonly record struct LogChanges(Dictionary<Key, CachedKeyState> Keys, List<StoredReceipt> Receipts, RecordCounts Counts)
 {
     /// <summary>The estimated number of bytes by which the changed records enlarge the database; negative if they free space.</summary>
     public long GrowthSizeBytes { get; init; }

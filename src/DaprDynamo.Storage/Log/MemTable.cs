@@ -25,11 +25,11 @@ internal sealed class MemTable(PartitionSpace space)
     /// <summary>The number of keys. Must not be read concurrently with <see cref="Put"/>.</summary>
     public int KeyCount => _partitions.Sum(partition => partition?.Count ?? 0);
 
-    public void Put(IEnumerable<KeyValuePair<Key, CachedKeyState>> keys, IReadOnlyList<StoredReceipt> receipts, RecordCounts counts)
+    public void Put(LogChanges changes)
     {
         lock (_lock)
         {
-            foreach (var (key, changed) in keys)
+            foreach (var (key, changed) in changes.Keys)
             {
                 ref var state = ref CollectionsMarshal.GetValueRefOrAddDefault(_partitions[space.PartitionOf(key)] ??= [], key, out _);
                 if (changed.IsRecordCached && changed.HasValue != state.HasValue)
@@ -40,8 +40,8 @@ internal sealed class MemTable(PartitionSpace space)
                 state = changed.OverlayOn(state);
             }
 
-            _receipts.Add(receipts);
-            StoreRecordCounts = counts;
+            _receipts.Add(changes.Receipts);
+            StoreRecordCounts = changes.Counts;
         }
     }
 

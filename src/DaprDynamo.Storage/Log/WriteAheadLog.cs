@@ -192,7 +192,13 @@ internal sealed class WriteAheadLog
         var table = new MemTable(_space);
         foreach (var batch in batches)
         {
-            table.Put(batch.Keys, batch.Receipts, batch.Counts);
+            var keys = new Dictionary<Key, CachedKeyState>(batch.Keys.Count);
+            foreach (var (key, changed) in batch.Keys)
+            {
+                keys[key] = changed.OverlayOn(keys.GetValueOrDefault(key));
+            }
+
+            table.Put(new(keys, [.. batch.Receipts], batch.Counts));
         }
 
         return table;
@@ -234,7 +240,7 @@ internal sealed class WriteAheadLog
             return false;
         }
 
-        _memTables.Current.Put(changes.Keys, changes.Receipts, changes.Counts);
+        _memTables.Current.Put(changes);
         _currentLogGrowthSizeBytes += changes.GrowthSizeBytes;
         return true;
     }

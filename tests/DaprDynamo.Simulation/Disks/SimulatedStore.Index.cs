@@ -15,6 +15,8 @@ internal sealed partial class SimulatedStore : IRecordIndex
 
     PartitionSummary? IRecordIndex.SummaryOf(int partition) => disk.IsBuildingIndex ? null : disk.DurableStore.Index.SummaryOf(partition);
 
+    bool IRecordIndex.HasSummary(int partition) => !disk.IsBuildingIndex;
+
     ValueTask IRecordIndex.CountExpiredAsync(long upToMs, CancellationToken cancellationToken) =>
         disk.DurableStore.Index.CountExpiredAsync(upToMs, CancellationToken.None);
 

@@ -11,8 +11,7 @@ namespace DaprDynamo.Cluster.Messages.Wire;
 /// <summary>The wire formats of Core's types.</summary>
 internal static class CoreTypeCodecs
 {
-    internal static string Text(ref FieldCodec f, string? m) =>
-        f.RawContent(m, text => Encoding.UTF8.GetBytes(text), bytes => Encoding.UTF8.GetString(bytes.Span));
+    internal static string Text(ref FieldCodec f, string? m) => f.RawText(m);
 
     internal static ReadOnlyMemory<byte> Bytes(ref FieldCodec f, ReadOnlyMemory<byte> m) =>
         f.RawContent(m, bytes => bytes, bytes => bytes, mayBeLarge: true);
@@ -42,7 +41,7 @@ internal static class CoreTypeCodecs
     internal static VersionVector Context(ref FieldCodec f, VersionVector? m)
     {
         var ranges = f.List(3, m?.Ranges, DotRangeFields);
-        return m ?? VersionVector.FromRanges(ranges.AsSpan());
+        return m ?? VersionVector.FromRanges(ranges);
     }
 
     internal static RecordTag Tag(ref FieldCodec f, RecordTag m) => new(f.Fixed64(1, m.High), f.Fixed64(2, m.Low));
@@ -54,7 +53,7 @@ internal static class CoreTypeCodecs
 
     /// <summary>Encodes or decodes a receipt (the outcome of an idempotent write), in the format of <see cref="ReceiptCodec"/>.</summary>
     internal static Receipt Receipt(ref FieldCodec f, Receipt m) =>
-        f.RawContent(m, ReceiptCodec.Encode, bytes => ReceiptCodec.Decode(bytes.Span));
+        f.RawContent(m, receipt => ReceiptCodec.Encode(receipt), bytes => ReceiptCodec.Decode(bytes.Span));
 
     internal static Ballot Ballot(ref FieldCodec f, int number, Ballot? ballot) => f.LengthDelimitedField(
         number,

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using System.Text;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
@@ -177,13 +179,15 @@ internal ref struct FieldCodec(FieldWriter writer, FieldReader reader, bool isRe
             return items.Value;
         }
 
-        var read = new List<T>();
-        while (_reader.TryReadField(number))
+        var count = _reader.CountFields(number);
+        T[] read = count == 0 ? [] : new T[count];
+        for (var i = 0; i < count; i++)
         {
-            read.Add(Read(_reader.Bytes, content));
+            _reader.TryReadField(number);
+            read[i] = Read(_reader.Bytes, content);
         }
 
-        return [.. read];
+        return ImmutableCollectionsMarshal.AsImmutableArray(read);
     }
 
     /// <summary>
@@ -207,6 +211,18 @@ internal ref struct FieldCodec(FieldWriter writer, FieldReader reader, bool isRe
 
         _writer.WriteRaw(write(m!), mayBeLarge);
         return m!;
+    }
+
+    /// <summary>Encodes or decodes the whole content of a length-delimited field as UTF-8.</summary>
+    internal string RawText(string? text)
+    {
+        if (_isReading)
+        {
+            return Encoding.UTF8.GetString(_reader.ReadRemaining().Span);
+        }
+
+        _writer.WriteText(text!);
+        return text!;
     }
 
     /// <summary>Like the other overload, but writes the content in two parts, of which the second may be large.</summary>

@@ -46,6 +46,19 @@ internal ref struct FieldReader(ReadOnlyMemory<byte> message)
         return false;
     }
 
+    /// <summary>Returns how often <see cref="TryReadField"/> would succeed, without advancing.</summary>
+    internal readonly int CountFields(int number)
+    {
+        var ahead = this;
+        var count = 0;
+        while (ahead.TryReadField(number))
+        {
+            count++;
+        }
+
+        return count;
+    }
+
     internal ulong ReadVarint()
     {
         var value = 0UL;

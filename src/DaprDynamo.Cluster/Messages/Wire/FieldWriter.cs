@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Numerics;
+using System.Text;
 
 namespace DaprDynamo.Cluster.Messages.Wire;
 
@@ -79,6 +80,12 @@ internal struct FieldWriter(byte[] buffer, bool copiesLargeValues)
         EnsureCapacity(bytes.Length);
         bytes.Span.CopyTo(_bytes.AsSpan(Length));
         Length += bytes.Length;
+    }
+
+    internal void WriteText(string text)
+    {
+        EnsureCapacity(Encoding.UTF8.GetByteCount(text));
+        Length += Encoding.UTF8.GetBytes(text, _bytes.AsSpan(Length));
     }
 
     /// <summary>Inserts a length prefix for everything that was written since the given offset.</summary>

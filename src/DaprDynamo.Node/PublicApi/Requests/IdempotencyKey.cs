@@ -85,11 +85,11 @@ internal static class IdempotencyKey
         return shared with { Id = id, Fingerprint = fingerprint, IdenticalOperationsGroupId = shared.Id };
     }
 
-    private static ulong IdOf(string idempotencyKey, Key key) => Hash($"{idempotencyKey} {key.HashText}", seed: 0);
+    private static ulong IdOf(string idempotencyKey, Key key) => Hash($"{idempotencyKey} {key.RingPosition:x16}", seed: 0);
 
     /// <summary>Joins the hashed fields with spaces. The result is unambiguous, because no field contains a space.</summary>
     private static string HashInputFor(string verb, Key key, Condition expected) =>
-        $"{verb} {key.HashText} {HashInputFor(expected.Requirement)} "
+        $"{verb} {key.RingPosition:x16} {HashInputFor(expected.Requirement)} "
         + $"{HashInputFor(expected.IfMatchTags)} {HashInputFor(expected.IfNoneMatchTags)} ";
 
     private static string HashInputFor(ImmutableArray<RecordTag> tags) => tags.IsEmpty ? "" : string.Join(',', tags);
