@@ -2,17 +2,19 @@
  * A write that is acknowledged before its commit, and a quorum read that begins at any time.
  *
  * Replica 0 proposes. It abandons the write if a peer rejects it. The write is followed by a proposal without a record, whose commit
- * clears a replica's mark without delivering the write. Any request may be lost. The read must see the write if it began after the
- * acknowledgement, and must not see a write that is not chosen or is abandoned later.
+ * clears a replica's mark without delivering the write. If all replicas have accepted the write, its commit is deferred, and the next
+ * proposal may overtake it. Any request may be lost or delayed. The read must see the write if it began after the acknowledgement, and
+ * must not see a write that is not chosen or is abandoned later.
  *
  * Each of these macros removes one rule of the engine, and makes the assertion fail:
- *   ACK_ON_MAJORITY     the write is acknowledged before all replicas have accepted it (BatchResponder)
+ *   ACK_ON_MAJORITY     the write is acknowledged before all replicas have accepted it (KeyProposer.OnVotesGathered)
  *   RECORD_BEFORE_MARK  a replica reads its record first (LocalReplica)
  *   NO_SECOND_READ      one unmarked replica is trusted to have the write (PendingWrite.ReadAgain)
  *   FIRST_READ_DROPPED  the second read replaces the first instead of adding to it (RunningOperation.FirstRead)
  *   NO_COMMIT_WAIT      a read whose replicas are all marked only reads again (PendingWrite.MustResolve)
  *   OWN_VOTE_COUNTS     a read trusts the votes of any majority (UncommittedWrite)
- *   OWN_REJECTION       the proposer abandons the write because its own replica has rejected it (AcceptPhase)
+ *   OWN_REJECTION       the proposer abandons the write because its own replica has rejected it (KeyProposer.OnNotChosen)
+ *   PREDECESSOR_DROPPED an accept replaces its predecessor without committing it (Acceptor.AcceptAfterPredecessor)
  */
 
 #define Has(set, n) (((set) >> (n)) & 1)
@@ -21,7 +23,7 @@
 /* Sets of replicas are bit masks. */
 byte accepted, rejected, stored, marked;
 byte acceptedEmpty;
-bool isAcknowledged, isAbandoned, isSeen;
+bool isAcknowledged, isAbandoned, isSeen, isCommitDeferred;
 
 #define PEERS 6
 #define IsChosen (Size(accepted) >= 2 && !isAbandoned)
@@ -60,6 +62,22 @@ end:
 
     /* The key's next proposal waits until a majority has committed the write, unless that is abandoned. */
     :: d_step { (IsCommitted || isAbandoned) && !(acceptedEmpty & self) -> acceptedEmpty = acceptedEmpty | self; marked = marked | self }
+
+    /* KeyProposer.MayOverlapCommit: it does not wait for a deferred commit, but names the write as its predecessor. */
+    :: d_step {
+           isCommitDeferred && !(acceptedEmpty & self) ->
+#ifdef PREDECESSOR_DROPPED
+           acceptedEmpty = acceptedEmpty | self;
+           marked = marked | self
+#else
+           /* A replica that holds the predecessor commits it. One that has not committed it then rejects the accept. */
+           stored = stored | (accepted & self);
+           acceptedEmpty = acceptedEmpty | (stored & self);
+           marked = marked | (stored & self)
+#endif
+       }
+
+    /* The commit of the next proposal. */
     :: d_step { Size(acceptedEmpty) >= 2 && (marked & self) -> marked = marked & ~self }
     od
 }
@@ -68,7 +86,7 @@ active proctype Proposer()
 {
 end:
     if
-    :: MayAcknowledge -> isAcknowledged = true
+    :: MayAcknowledge -> d_step { isAcknowledged = true; isCommitDeferred = (Size(accepted) == 3) }
     :: atomic { MayAbandon && stored == 0 -> isAbandoned = true; assert(!isSeen) }
     fi
 }

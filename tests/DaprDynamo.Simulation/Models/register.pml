@@ -3,6 +3,7 @@
  *
  * Two clients write with the same ETag, so at most one of their values may ever be chosen. Any request may be lost, and a proposer
  * may stop at any step. Node 0 is the member that ring changes skip. Disks never fail, and each proposer uses one ballot.
+ * A deferred commit is a delayed request here. No accept names a predecessor across ring epochs, so pending.pml checks that rule.
  *
  *   ring epoch   0          1, 2                3          4, 5                6
  *   replicas     {0, 1, 2}  copying, switched   {0, 1, 3}  copying, switched   {0, 1}

@@ -34,9 +34,12 @@ public class PromelaModelTests
     [InlineData("pending.pml", "NO_COMMIT_WAIT")]
     [InlineData("pending.pml", "OWN_VOTE_COUNTS")]
     [InlineData("pending.pml", "OWN_REJECTION")]
+    [InlineData("pending.pml", "PREDECESSOR_DROPPED")]
     [InlineData("transaction.pml", "ABORT_AFTER_READ")]
     [InlineData("transaction.pml", "DECISION_FIRST")]
     [InlineData("transaction.pml", "DECIDE_AFTER_ABORT")]
+    [InlineData("transaction.pml", "NO_SECOND_PASS")]
+    [InlineData("transaction.pml", "READ_PAST_DECISION")]
     public async Task Assertion_fails_if_a_rule_is_removed(string model, string macro) =>
         Assert.Contains("assertion violated (", await VerifyAsync(model, $"-D{macro}"), StringComparison.Ordinal);
 
