@@ -24,8 +24,7 @@ internal sealed class RepairingReader(ReadPool readers, GroupCommitWriter<Record
             }
             catch (CorruptKeyException corruption)
             {
-                await writer.WriteAsync(session => session.Repair(corruption, repairCount, attempt), cancellationToken)
-                    .ConfigureAwait(false);
+                await RepairAsync(corruption, repairCount, attempt, cancellationToken).ConfigureAwait(false);
             }
         }
     }
@@ -42,4 +41,7 @@ internal sealed class RepairingReader(ReadPool readers, GroupCommitWriter<Record
             return await ReadAsync(session => scan(session, onFullDisk), cancellationToken).ConfigureAwait(false);
         }
     }
+
+    private Task RepairAsync(CorruptKeyException corruption, int repairCount, int attempt, CancellationToken cancellationToken) =>
+        writer.WriteAsync(session => session.Repair(corruption, repairCount, attempt), cancellationToken);
 }

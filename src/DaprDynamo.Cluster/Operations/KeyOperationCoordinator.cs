@@ -21,9 +21,7 @@ internal sealed class KeyOperationCoordinator(
         operation.Operation switch
         {
             { IsLinearizable: true } => proposer.ExecuteAsync(operation),
-            WriteKey write => ReportStoreFailuresAsync(operation, () => WriteAsync(operation, write, cancellationToken)),
-            ReadKey { ExtendExpiryToMs: not 0 and var untilMs } =>
-                ReportStoreFailuresAsync(operation, () => ReadAndRenewAsync(operation, untilMs, cancellationToken)),
+            WriteKey or ReadKey { ExtendExpiryToMs: not 0 } => ChangeAsync(operation, cancellationToken),
             _ => ReadAsync(operation, cancellationToken),
         };
 
@@ -107,7 +105,7 @@ internal sealed class KeyOperationCoordinator(
             : result;
     }
 
-    private async Task<AttemptResult> ReportStoreFailuresAsync(RunningOperation operation, Func<Task<AttemptResult>> change)
+    private async Task<AttemptResult> ChangeAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
         var stalled = node.Disk.CancelledOnStall;
         if (stalled.IsCancellationRequested)
@@ -117,8 +115,12 @@ internal sealed class KeyOperationCoordinator(
 
         try
         {
+            var change = operation.Operation is WriteKey write
+                ? WriteAsync(operation, write, cancellationToken)
+                : ReadAndRenewAsync(operation, ((ReadKey)operation.Operation).ExtendExpiryToMs, cancellationToken);
+
             // Stop waiting if the disk stalls. Store calls have no deadline, so the client would otherwise never get a response.
-            return await change().WaitAsync(stalled);
+            return await change.WaitAsync(stalled);
         }
         catch (OperationCanceledException cancelled) when (cancelled.CancellationToken == stalled)
         {

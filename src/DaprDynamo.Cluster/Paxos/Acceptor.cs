@@ -33,31 +33,8 @@ internal sealed class Acceptor(
     /// <param name="message">An <see cref="IAcceptorRequest"/>, or a <see cref="RequestBundle"/> of them.</param>
     internal async Task<PeerResponse> HandleAsync(PeerRequest message)
     {
-        var requests = message is RequestBundle bundle ? bundle.Requests : [message];
-        var responses = new PeerResponse?[requests.Length];
-        var isDiskFull = await IsDiskFullAsync();
-        List<Change>? changes = null;
-        List<Task>? diskReads = null;
-        for (var i = 0; i < requests.Length; i++)
-        {
-            var request = (IAcceptorRequest)requests[i];
-            var replica = Admit(request.Key);
-            var answering = RespondWithoutChangeAsync(request, replica, isDiskFull);
-            if (!answering.IsCompleted)
-            {
-                diskReads ??= [];
-                diskReads.Add(FinishAloneAsync(answering, new(this, registers, request, replica, i), responses));
-                continue;
-            }
-
-            responses[i] = await answering;
-            if (responses[i] is null)
-            {
-                changes ??= new(requests.Length - i);
-                changes.Add(new(this, registers, request, replica, i));
-            }
-        }
-
+        var responses = new PeerResponse?[(message as RequestBundle)?.Requests.Length ?? 1];
+        var (changes, diskReads) = Begin(message, responses, await IsDiskFullAsync());
         if (changes is not null)
         {
             await StoreAsync(changes, responses);
@@ -65,7 +42,7 @@ internal sealed class Acceptor(
 
         if (diskReads is not null)
         {
-            await WaitForDiskReadsAsync(diskReads, hasOtherResponses: diskReads.Count < requests.Length);
+            await WaitForDiskReadsAsync(diskReads, hasOtherResponses: diskReads.Count < responses.Length);
         }
 
         return message is RequestBundle ? ResponseBundle.Of(responses, node.Options.Capacity.MaxBundleResponseSizeBytes) : responses[0]!;
@@ -78,6 +55,37 @@ internal sealed class Acceptor(
         HasCompletePartitionCopy = replica.HasCompleteCopy,
         TracksPendingProposals = replica.TracksProposals,
     };
+
+    /// <summary>Responds to the requests that need only memory.</summary>
+    /// <returns>The work for the others; null for none of a kind.</returns>
+    private (Change[]? Changes, List<Task>? DiskReads) Begin(PeerRequest message, PeerResponse?[] responses, bool isDiskFull)
+    {
+        Change[]? changes = null;
+        List<Task>? diskReads = null;
+        var changeCount = 0;
+        for (var i = 0; i < responses.Length; i++)
+        {
+            var request = (IAcceptorRequest)((message as RequestBundle)?.Requests[i] ?? message);
+            var replica = Admit(request.Key);
+            var answering = RespondWithoutChangeAsync(request, replica, isDiskFull);
+            if (!answering.IsCompletedSuccessfully)
+            {
+                diskReads ??= [];
+                diskReads.Add(FinishAloneAsync(answering, new(this, registers, request, replica, i), responses));
+                continue;
+            }
+
+            responses[i] = answering.Result;
+            if (responses[i] is null)
+            {
+                changes ??= new Change[responses.Length - i];
+                changes[changeCount] = new(this, registers, request, replica, i);
+                changeCount++;
+            }
+        }
+
+        return (changes?.Length > changeCount ? changes[..changeCount] : changes, diskReads);
+    }
 
     /// <returns>Null if the request needs a <see cref="Change"/>.</returns>
     private ValueTask<PeerResponse?> RespondWithoutChangeAsync(IAcceptorRequest request, Replica replica, bool isDiskFull) => request switch
@@ -161,7 +169,7 @@ internal sealed class Acceptor(
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    private async ValueTask StoreAsync(List<Change> changes, PeerResponse?[] responses)
+    private async ValueTask StoreAsync(Change[] changes, PeerResponse?[] responses)
     {
         await registers.ChangeAllAsync(changes);
         foreach (var change in changes)

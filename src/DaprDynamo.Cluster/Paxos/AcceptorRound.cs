@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
@@ -104,6 +105,10 @@ internal sealed class AcceptorRound
 
     /// <summary>Whether an acceptor on another node has rejected the request. A failed request does not count.</summary>
     internal bool IsRejectedByPeer => _slots.Any(slot => slot.NodeId != SelfId && slot.Response is AcceptorResponse { IsGranted: false });
+
+    /// <summary>Whether the request has failed, as opposed to being rejected, on this node or on too many others for a majority.</summary>
+    internal bool HasFailedWhateverItsBallot => ResponseOf(SelfId) is PeerFailure
+        || !Majority.IsReachedBy(ReplicaSets, this, static (round, nodeId) => round.ResponseOf(nodeId) is not PeerFailure, quorumSize: 1);
 
     /// <summary>The size of the largest record that an acceptor has withheld because of the request's limit; 0 for none.</summary>
     internal int WithheldSizeBytes => _slots.Max(static slot => (slot.Response as RecordTooLarge)?.SizeBytes ?? 0);
@@ -275,13 +280,19 @@ internal sealed class AcceptorRound
 
     private ImmutableArray<T> CollectGrants<T>(Func<string, AcceptorResponse, T> select)
     {
-        ImmutableArray<T> selected = [];
+        var selected = new T[_slots.Length];
+        var count = 0;
         foreach (var slot in _slots)
         {
-            selected = GrantOf(slot.NodeId) is { } grant ? selected.Add(select(slot.NodeId, grant)) : selected;
+            if (GrantOf(slot.NodeId) is { } grant)
+            {
+                selected[count] = select(slot.NodeId, grant);
+                count++;
+            }
         }
 
-        return selected;
+        Array.Resize(ref selected, count);
+        return ImmutableCollectionsMarshal.AsImmutableArray(selected);
     }
 
     private record struct Slot(string NodeId, PeerResponse? Response, OperationTrace.InFlightCall[]? TracedCalls);

@@ -682,9 +682,11 @@ internal sealed class KeyProposer
             return StartRead();
         }
 
-        // This node's own promise is missing if its disk was full. Until it is stored, a higher ballot would only preempt other proposers.
+        // A full disk passes that read, but fails the promise. Until that ends, higher ballots would only make two proposers take turns.
         var isSettled = stored.Accepted is null && !State.MayHaveProposalInProgress;
-        var highest = unused > stored.PromisedBallot ? unused.Value : Ballot.Max(stored.PromisedBallot, State.HighestSeenBallot);
+        var highest = unused is { } repeated && State.FailedPrepare?.HasFailedWhateverItsBallot == true
+            ? repeated
+            : Ballot.Max(Ballot.Max(stored.PromisedBallot, unused ?? Ballot.None), State.HighestSeenBallot);
         var isReused = highest == unused || (isSettled && _host.Ids.MayReuse(highest.ProposerId));
         var ballot = isReused ? highest : new(highest.Number + 1, _host.Ids.Next());
         if (!isReused)
@@ -721,7 +723,9 @@ internal sealed class KeyProposer
 
         var ballot = ((PrepareRequest)Round.Request).Ballot;
         var own = Round.ResponseOf(Node.SelfId);
+        var isPromised = state == RoundState.Reached && own is AcceptorResponse { IsGranted: true };
         State.OnPromiseSeen(Round.HighestPromise);
+        State.FailedPrepare = isPromised ? null : Round;
         if (own is PeerFailure { Kind: PeerFailureKind.StoreFull } full)
         {
             // Another replica may be able to propose.
@@ -729,9 +733,9 @@ internal sealed class KeyProposer
             return Phase.Idle;
         }
 
-        if (state == RoundState.Failed || own is not AcceptorResponse { IsGranted: true })
+        if (!isPromised)
         {
-            var isPreempted = Round.HighestPromise > ballot;
+            var isPreempted = Round.HighestPromise > ballot && !Round.HasFailedWhateverItsBallot;
             Batch.FailureCount += isPreempted ? 0 : 1;
             return RetryWithoutMajority();
         }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using System.Threading.Channels;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
@@ -26,7 +27,9 @@ internal sealed class ProposerDriver : IProposerHost
     private readonly ProposerServices _services;
     private readonly KeyProposerTable _proposers;
     private readonly ITimer _timer;
-    private readonly Lock _inboxLock = new();
+
+    // Each client request and each outstanding message adds one item at most, so their limits bound the inbox.
+    private readonly Channel<object> _inbox = Channel.CreateUnbounded<object>(new() { SingleReader = true });
 
     // A response waits for its message's slowest request, so reads have their own lane, apart from requests that need an fsync.
     private readonly Dictionary<(string NodeId, bool IsReadOnly), AcceptorLane> _lanes = [];
@@ -34,9 +37,6 @@ internal sealed class ProposerDriver : IProposerHost
     private readonly HashSet<KeyProposer> _ready = [];
     private readonly List<(RingEpochTracker.ViewLease Lease, int UserCount)> _views = [];
     private readonly List<TaskCompletionSource> _idleWaiters = [];
-    private List<object> _inbox = [];
-    private List<object> _drained = [];
-    private bool _isRunning;
     private Deadline _requestedWake;
     private Deadline _nextWake = Deadline.Never;
     private Deadline _timerDueAt = Deadline.Never;
@@ -48,6 +48,7 @@ internal sealed class ProposerDriver : IProposerHost
         _proposers = new(this, Node.Options.Paxos.MaxIdleQueues / Node.Options.ProposerDriverCount);
         _timer = Node.Time.CreateTimer(
             static self => ((ProposerDriver)self!).Post(TimerFired.Instance), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _ = RunAsync();
     }
 
     public NodeContext Node => _services.Node;
@@ -138,53 +139,29 @@ internal sealed class ProposerDriver : IProposerHost
 
     public void WakeBy(Deadline deadline) => _requestedWake = _requestedWake.Min(deadline);
 
-    private void Post(object message)
-    {
-        lock (_inboxLock)
-        {
-            _inbox.Add(message);
-            if (_isRunning)
-            {
-                return;
-            }
+    private void Post(object message) => _inbox.Writer.TryWrite(message);
 
-            _isRunning = true;
-        }
-
-        _ = RunAsync();
-    }
-
+    /// <summary>Never ends. It waits only for the inbox, and so is collected with the node.</summary>
     private async Task RunAsync()
     {
-        while (true)
+        while (await _inbox.Reader.WaitToReadAsync())
         {
-            // Leave the poster's thread, which may be a link's receive loop. Events that arrive in the meantime share the pass.
-            await Task.Yield();
-            lock (_inboxLock)
-            {
-                (_inbox, _drained) = (_drained, _inbox);
-            }
-
             RunPass();
-            lock (_inboxLock)
+            if (_inbox.Reader.TryPeek(out _))
             {
-                _isRunning = _inbox.Count > 0;
-                if (!_isRunning)
-                {
-                    return;
-                }
+                // Let queued requests arrive first, so that they share the next pass.
+                await Task.Yield();
             }
         }
     }
 
     private void RunPass()
     {
-        foreach (var message in _drained)
+        while (_inbox.Reader.TryRead(out var message))
         {
             Apply(message);
         }
 
-        _drained.Clear();
         foreach (var proposer in _ready)
         {
             Step(proposer);
@@ -206,7 +183,7 @@ internal sealed class ProposerDriver : IProposerHost
             case QueuedOperation operation:
                 Admit(operation);
                 break;
-            case MessageAnswered answered:
+            case SentMessage answered:
                 Distribute(answered);
                 break;
             case RequestAnswered(var round, var nodeId, var response):
@@ -248,11 +225,11 @@ internal sealed class ProposerDriver : IProposerHost
         _ready.Add(proposer);
     }
 
-    private void Distribute(MessageAnswered answered)
+    private void Distribute(SentMessage answered)
     {
-        var (lane, calls, message) = answered;
+        var (lane, calls) = answered;
         lane.OnAnswered(calls);
-        var responses = ResponseBundle.Split(message, calls.Length);
+        var responses = ResponseBundle.Split(answered.Response!, calls.Length);
         for (var i = 0; i < calls.Length; i++)
         {
             var (round, response) = (calls[i].Round, responses[i]);
@@ -335,7 +312,7 @@ internal sealed class ProposerDriver : IProposerHost
 
             while (lane.DueAt.Timestamp <= now)
             {
-                _ = SendAsync(lane, lane.TakeMessage());
+                SendMessage(lane);
             }
 
             next = next.Min(lane.DueAt);
@@ -355,8 +332,9 @@ internal sealed class ProposerDriver : IProposerHost
         }
     }
 
-    private async Task SendAsync(AcceptorLane lane, AcceptorCall[] calls)
+    private void SendMessage(AcceptorLane lane)
     {
+        var calls = lane.TakeMessage();
         var deadline = default(Deadline);
         var requests = new PeerRequest[calls.Length];
         for (var i = 0; i < calls.Length; i++)
@@ -365,18 +343,26 @@ internal sealed class ProposerDriver : IProposerHost
             deadline = new(Math.Max(deadline.Timestamp, calls[i].Round.Context.Deadline.Timestamp));
         }
 
-        var message = requests is [var only] ? only : new RequestBundle(ImmutableCollectionsMarshal.AsImmutableArray(requests));
-        PeerResponse response;
+        var message = requests is [var only] ? only : new RequestBundle(ImmutableCollectionsMarshal.AsImmutableArray(requests))
+        {
+            SenderId = Node.SelfId,
+            RingEpoch = calls[0].Round.Context.View.RingEpoch,
+        };
+        _ = PostWhenAnsweredAsync(new(lane, calls), message, deadline);
+    }
+
+    private async Task PostWhenAnsweredAsync(SentMessage sent, PeerRequest message, Deadline deadline)
+    {
         try
         {
-            response = await _services.Acceptors.SendSharedAsync(calls[0].Round.Context.View, lane.NodeId, message, deadline);
+            sent.Response = await _services.Acceptors.SendSharedAsync(sent.Calls[0].Round.Context.View, sent.Lane.NodeId, message, deadline);
         }
         catch (Exception error)
         {
-            response = ToFailure(error);
+            sent.Response = ToFailure(error);
         }
 
-        Post(new MessageAnswered(lane, calls, response));
+        Post(sent);
     }
 
     private async Task SendAloneAsync(AcceptorRound round, string nodeId)
@@ -431,7 +417,10 @@ internal sealed class ProposerDriver : IProposerHost
         return index;
     }
 
-    private sealed record MessageAnswered(AcceptorLane Lane, AcceptorCall[] Calls, PeerResponse Response);
+    private sealed record SentMessage(AcceptorLane Lane, AcceptorCall[] Calls)
+    {
+        internal PeerResponse? Response { get; set; }
+    }
 
     private sealed record RequestAnswered(AcceptorRound Round, string NodeId, PeerResponse Response);
 

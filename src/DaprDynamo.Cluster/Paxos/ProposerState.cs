@@ -8,7 +8,7 @@ namespace DaprDynamo.Cluster.Paxos;
 /// <list type="bullet">
 /// <item><see cref="Leadership"/> exists only while, as far as this node knows, a majority of the current ring has promised its ballot,
 /// and the local record contains every proposal committed before or with that ballot. So the next proposal can start from the local
-/// record.</item>
+/// record, together with a chosen proposal whose commit is deferred.</item>
 /// <item><see cref="MayHaveProposalInProgress"/> is true from sending or discovering a proposal until a majority has committed a
 /// proposal. Until then no operation may be answered from a read, because the unfinished proposal could still be chosen.</item>
 /// <item>If this object is lost, the next operation runs phase 1, and steps and dots come from node-wide counters. If a proposal was in
@@ -22,6 +22,9 @@ internal sealed class ProposerState
 
     /// <summary>A new ballot whose phase 1 has not succeeded, so that nothing was proposed under it; null for none.</summary>
     internal Ballot? UnusedBallot { get; private set; }
+
+    /// <summary>The latest phase 1, if it has failed. It keeps collecting late responses.</summary>
+    internal AcceptorRound? FailedPrepare { get; set; }
 
     internal bool MayHaveProposalInProgress { get; private set; }
 

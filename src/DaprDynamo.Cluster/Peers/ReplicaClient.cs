@@ -235,7 +235,8 @@ internal sealed class ReplicaClient(
             return new PeerFailure(PeerFailureKind.Unreachable, IncompatibleRelease.Describe(target)) { WasNeverSent = true };
         }
 
-        var sent = request with { SenderId = node.SelfId, RingEpoch = view.RingEpoch };
+        var isAddressed = request.SenderId == node.SelfId && request.RingEpoch == view.RingEpoch;
+        var sent = isAddressed ? request : request with { SenderId = node.SelfId, RingEpoch = view.RingEpoch };
         var started = node.Time.GetTimestamp();
         PeerResponse response;
         if (bundler is not null)

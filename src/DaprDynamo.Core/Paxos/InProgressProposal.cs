@@ -36,7 +36,7 @@ public static class InProgressProposal
     /// <summary>
     /// Returns whether a replica may have accepted the given proposal. True if the replica's Paxos state is unknown (null), holds that
     /// proposal, or holds a proposal with a higher ballot, which may have overwritten the given one. A later proposal with the same ballot
-    /// does not count, because a proposer sends its next proposal only after committing or abandoning the previous one.
+    /// does not count, because the previous one was then abandoned, or is committed by a majority or by that replica.
     /// </summary>
     private static bool MayHaveAccepted(Register? register, ProposalId id) =>
         register is null || (register.Accepted is { } accepted && (accepted.Id == id || accepted.Id.Ballot > id.Ballot));

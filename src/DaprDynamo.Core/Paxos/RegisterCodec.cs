@@ -20,10 +20,7 @@ public static class RegisterCodec
     private static ArrayBufferWriter<byte>? _headerBuffer;
 
     /// <summary>Serializes one acceptor's Paxos state for one key.</summary>
-    public static byte[] Encode(Register register) => [.. WriteHeader(register), .. EncodeRecord(register).Span];
-
-    /// <summary>Returns the bytes that precede those of <see cref="EncodeRecord"/>, for a caller that must not copy the record.</summary>
-    public static byte[] EncodeHeader(Register register) => WriteHeader(register).ToArray();
+    public static byte[] Encode(Register register) => [.. EncodeHeader(register), .. EncodeRecord(register).Span];
 
     /// <summary>Returns the end of the encoding: the accepted proposal's record, if any. The bytes are shared with that record.</summary>
     public static ReadOnlyMemory<byte> EncodeRecord(Register register)
@@ -62,8 +59,9 @@ public static class RegisterCodec
         }
     }
 
+    /// <summary>Returns the bytes that precede those of <see cref="EncodeRecord"/>, for a caller that must not copy the record.</summary>
     /// <returns>The bytes, which are valid until this thread's next call.</returns>
-    private static ReadOnlySpan<byte> WriteHeader(Register register)
+    public static ReadOnlySpan<byte> EncodeHeader(Register register)
     {
         ArgumentNullException.ThrowIfNull(register);
         var format = FormatOf(register);

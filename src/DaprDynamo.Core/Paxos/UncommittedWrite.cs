@@ -46,7 +46,8 @@ public static class UncommittedWrite
             return DottedVersionVectorSet.Empty;
         }
 
-        // Within a ballot, a proposal follows only one that a majority has committed, or that was abandoned.
+        // Within a ballot, a replica accepts the next proposal only if this one was abandoned, or is committed by a majority or by that
+        // replica. The reader then has the write from a record.
         if (votes.Any(vote => vote.Accepted!.Id.Ballot == oldest.Id.Ballot && vote.Accepted.Id > oldest.Id))
         {
             return DottedVersionVectorSet.Empty;

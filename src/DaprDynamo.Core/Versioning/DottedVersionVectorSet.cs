@@ -17,6 +17,8 @@ public sealed class DottedVersionVectorSet : IEquatable<DottedVersionVectorSet>
     /// <summary>The record of a key that was never written.</summary>
     public static readonly DottedVersionVectorSet Empty = new(VersionVector.Empty, []);
 
+    private static readonly Comparer<Sibling> DotOrder = Comparer<Sibling>.Create(static (one, other) => one.Dot.CompareTo(other.Dot));
+
     private DottedVersionVectorSet(VersionVector context, ImmutableArray<Sibling> siblings)
     {
         Context = context;
@@ -104,7 +106,7 @@ public sealed class DottedVersionVectorSet : IEquatable<DottedVersionVectorSet>
     {
         ArgumentNullException.ThrowIfNull(context);
         // Sort the siblings by dot. This allocates no second array if they are already in order.
-        var sorted = siblings.Sort(static (one, other) => one.Dot.CompareTo(other.Dot));
+        var sorted = siblings.Sort(DotOrder);
         for (var i = 0; i < sorted.Length; i++)
         {
             if (!context.Contains(sorted[i].Dot) || (i > 0 && sorted[i].Dot == sorted[i - 1].Dot))

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Core.Versioning;
 
@@ -19,10 +20,6 @@ internal static class VersionVectorCodec
 
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? _buffer;
-
-    // The node IDs that were decoded recently, indexed by their checksum. Records share these strings, instead of each holding a copy for
-    // every dot and range. Threads may overwrite each other's entries, which only causes a miss.
-    private static readonly string?[] RecentNodeIds = new string?[256];
 
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
@@ -142,22 +139,9 @@ internal static class VersionVectorCodec
     private static Actor ReadNodeIdAndGeneration(ulong length, ReadOnlySpan<byte> from, ref int offset)
     {
         RequireValidNodeIdSize(length);
-        var nodeId = DecodeNodeId(from.Slice(offset, (int)length));
+        var nodeId = NodeId.FromUtf8(from.Slice(offset, (int)length));
         offset += (int)length;
         return new Actor(nodeId, Varint.Read(from, ref offset), Epoch: 0);
-    }
-
-    private static string DecodeNodeId(ReadOnlySpan<byte> utf8)
-    {
-        var slot = Crc32C.Of(utf8) % RecentNodeIds.Length;
-        if (RecentNodeIds[slot] is { } recent && Ascii.Equals(utf8, recent))
-        {
-            return recent;
-        }
-
-        var nodeId = StrictUtf8.GetString(utf8);
-        RecentNodeIds[slot] = nodeId;
-        return nodeId;
     }
 
     private static void RequireValidNodeIdSize(ulong nodeIdSizeBytes)

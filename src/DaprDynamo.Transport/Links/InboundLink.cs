@@ -131,50 +131,29 @@ internal sealed class InboundLink(
 
         var deadline = Deadline.After(TimeSpan.FromMilliseconds(frame.TimeoutMs), time);
         var cancellation = new CancellationTokenSource();
-        var handling = _wasLastHandlerBlocking && request is not Ping
-            ? HandleOnThreadPoolAsync(frame.Id, request, deadline, cancellation.Token)
-            : HandleRequestAsync(frame.Id, request, deadline, cancellation.Token);
-        if (!handling.IsCompleted)
-        {
-            _ = TrackInFlightAsync(frame.Id, handling, frame.Payload.Length, cancellation);
-        }
+        _ = RespondAsync(frame.Id, request, frame.Payload.Length, deadline, cancellation);
     }
 
-    /// <summary>
-    /// Tracks a request that did not complete synchronously, so that it counts toward the limits and the peer can cancel it.
-    /// </summary>
-    private async Task TrackInFlightAsync(uint id, Task handling, long sizeBytes, CancellationTokenSource cancellation)
-    {
-        _cancellationByRequestId[id] = cancellation;
-        Interlocked.Increment(ref _inFlightCount);
-        Interlocked.Add(ref _inFlightSizeBytes, sizeBytes);
-        Interlocked.Add(ref sizeBytesOnAllLinks.Value, sizeBytes);
-        await handling.ConfigureAwait(false);
-        _cancellationByRequestId.TryRemove(id, out _);
-        Interlocked.Decrement(ref _inFlightCount);
-        Interlocked.Add(ref _inFlightSizeBytes, -sizeBytes);
-        Interlocked.Add(ref sizeBytesOnAllLinks.Value, -sizeBytes);
-    }
-
-    private Task HandleOnThreadPoolAsync(uint id, PeerRequest request, Deadline deadline, CancellationToken cancelled) =>
-        Task.Run(() => HandleRequestAsync(id, request, deadline, cancelled), CancellationToken.None);
-
-    private async Task HandleRequestAsync(uint id, PeerRequest request, Deadline deadline, CancellationToken cancelled)
+    private async Task RespondAsync(uint id, PeerRequest request, long sizeBytes, Deadline deadline, CancellationTokenSource cancellation)
     {
         using var activity = StartActivity(request);
+        var handling = _wasLastHandlerBlocking && request is not Ping
+            ? StartOnThreadPool(request, deadline, cancellation.Token)
+            : StartHandler(request, deadline, cancellation.Token);
+
+        // A request that has not completed synchronously counts toward the limits, and the peer can cancel it.
+        var isInFlight = !handling.IsCompleted;
+        if (isInFlight)
+        {
+            _cancellationByRequestId[id] = cancellation;
+            AddInFlight(1, sizeBytes);
+        }
+
         try
         {
-            var startedAt = Stopwatch.GetTimestamp();
-            var response = handler.HandleAsync(request, deadline, cancelled);
-            var isSlow = Stopwatch.GetElapsedTime(startedAt) > BlockingHandlerThreshold;
-            if (isSlow != _wasLastHandlerBlocking)
-            {
-                _wasLastHandlerBlocking = isSlow;
-            }
-
-            SendResponse(id, await response.ConfigureAwait(false));
+            SendResponse(id, await handling.ConfigureAwait(false));
         }
-        catch (OperationCanceledException) when (cancelled.IsCancellationRequested)
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
             // Send no response: the request was cancelled, so the peer no longer waits for one.
         }
@@ -182,6 +161,43 @@ internal sealed class InboundLink(
         {
             logger.LogError(failure, "Failed to handle a peer's request");
             SendResponse(id, new PeerFailure(PeerFailureKind.Failed, "Internal error; see the node's log."));
+        }
+
+        if (isInFlight)
+        {
+            _cancellationByRequestId.TryRemove(id, out _);
+            AddInFlight(-1, -sizeBytes);
+        }
+    }
+
+    private void AddInFlight(int count, long sizeBytes)
+    {
+        Interlocked.Add(ref _inFlightCount, count);
+        Interlocked.Add(ref _inFlightSizeBytes, sizeBytes);
+        Interlocked.Add(ref sizeBytesOnAllLinks.Value, sizeBytes);
+    }
+
+    private Task<PeerResponse> StartOnThreadPool(PeerRequest request, Deadline deadline, CancellationToken cancelled) =>
+        Task.Run(() => StartHandler(request, deadline, cancelled), CancellationToken.None);
+
+    private Task<PeerResponse> StartHandler(PeerRequest request, Deadline deadline, CancellationToken cancelled)
+    {
+        var startedAt = Stopwatch.GetTimestamp();
+        try
+        {
+            return handler.HandleAsync(request, deadline, cancelled);
+        }
+        catch (Exception failure)
+        {
+            return Task.FromException<PeerResponse>(failure);
+        }
+        finally
+        {
+            var isSlow = Stopwatch.GetElapsedTime(startedAt) > BlockingHandlerThreshold;
+            if (isSlow != _wasLastHandlerBlocking)
+            {
+                _wasLastHandlerBlocking = isSlow;
+            }
         }
     }
 

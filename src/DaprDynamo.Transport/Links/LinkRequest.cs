@@ -69,7 +69,13 @@ internal sealed class LinkRequest(EncodedMessage message, RequestPriority urgenc
             return;
         }
 
-        _cancellation = cancellationToken.UnsafeRegister((self, token) => link.Cancel((LinkRequest)self!, token), this);
+        _cancellation = cancellationToken.UnsafeRegister(
+            static (state, token) =>
+            {
+                var (link, request) = ((OutboundLink, LinkRequest))state!;
+                link.Cancel(request, token);
+            },
+            (link, this));
         if (Task.IsCompleted)
         {
             _cancellation.Unregister();

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using System.Text;
+using System.Text.Unicode;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
@@ -11,7 +12,7 @@ namespace DaprDynamo.Cluster.Messages.Wire;
 /// <summary>The wire formats of Core's types.</summary>
 internal static class CoreTypeCodecs
 {
-    internal static string Text(ref FieldCodec f, string? m) => f.RawText(m);
+    internal static string Text(ref FieldCodec f, string? m) => f.RawText(m, static bytes => Encoding.UTF8.GetString(bytes));
 
     internal static ReadOnlyMemory<byte> Bytes(ref FieldCodec f, ReadOnlyMemory<byte> m) =>
         f.RawContent(m, bytes => bytes, bytes => bytes, mayBeLarge: true);
@@ -47,9 +48,8 @@ internal static class CoreTypeCodecs
     internal static RecordTag Tag(ref FieldCodec f, RecordTag m) => new(f.Fixed64(1, m.High), f.Fixed64(2, m.Low));
 
     /// <summary>Encodes or decodes a key's Paxos register, in the format of <see cref="RegisterCodec"/>.</summary>
-    internal static Register Register(ref FieldCodec f, Register? m) => f.RawContent(
-        m, register => RegisterCodec.EncodeHeader(register), RegisterCodec.EncodeRecord,
-        bytes => RegisterCodec.Decode(DetachFromMessage(bytes)));
+    internal static Register Register(ref FieldCodec f, Register? m) =>
+        f.RawContent(m, RegisterCodec.EncodeHeader, RegisterCodec.EncodeRecord, bytes => RegisterCodec.Decode(DetachFromMessage(bytes)));
 
     /// <summary>Encodes or decodes a receipt (the outcome of an idempotent write), in the format of <see cref="ReceiptCodec"/>.</summary>
     internal static Receipt Receipt(ref FieldCodec f, Receipt m) =>
@@ -85,9 +85,12 @@ internal static class CoreTypeCodecs
             _ => ValueRequirement.Present,
         };
 
+    private static string DecodeNodeId(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes) ? NodeId.FromUtf8(bytes) : "";
+
     private static DotRange DotRangeFields(ref FieldCodec f, DotRange m)
     {
-        var actor = new Actor(f.Text(1, m.Actor.NodeId), f.Number(2, m.Actor.Generation), f.Number(3, m.Actor.Epoch));
+        var nodeId = f.LengthDelimitedField(1, m.Actor.NodeId, (ref f, m) => f.RawText(m, DecodeNodeId), absent: "");
+        var actor = new Actor(nodeId, f.Number(2, m.Actor.Generation), f.Number(3, m.Actor.Epoch));
         var range = new DotRange(actor, f.Number(4, m.First), f.Number(5, m.Last));
         return actor.NodeId.Length > 0 && range.First > 0 && range.First <= range.Last
             ? range

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using System.Text;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
@@ -214,11 +213,11 @@ internal ref struct FieldCodec(FieldWriter writer, FieldReader reader, bool isRe
     }
 
     /// <summary>Encodes or decodes the whole content of a length-delimited field as UTF-8.</summary>
-    internal string RawText(string? text)
+    internal string RawText(string? text, Func<ReadOnlySpan<byte>, string> read)
     {
         if (_isReading)
         {
-            return Encoding.UTF8.GetString(_reader.ReadRemaining().Span);
+            return read(_reader.ReadRemaining().Span);
         }
 
         _writer.WriteText(text!);
@@ -227,11 +226,11 @@ internal ref struct FieldCodec(FieldWriter writer, FieldReader reader, bool isRe
 
     /// <summary>Like the other overload, but writes the content in two parts, of which the second may be large.</summary>
     internal T RawContent<T>(
-        T? m, Func<T, ReadOnlyMemory<byte>> writeHead, Func<T, ReadOnlyMemory<byte>> writeTail, Func<ReadOnlyMemory<byte>, T> read)
+        T? m, Func<T, ReadOnlySpan<byte>> writeHead, Func<T, ReadOnlyMemory<byte>> writeTail, Func<ReadOnlyMemory<byte>, T> read)
     {
         if (!_isReading)
         {
-            _writer.WriteRaw(writeHead(m!), mayBeLarge: false);
+            _writer.WriteCopy(writeHead(m!));
         }
 
         return RawContent(m, writeTail, read, mayBeLarge: true);

@@ -77,8 +77,13 @@ internal struct FieldWriter(byte[] buffer, bool copiesLargeValues)
             return;
         }
 
+        WriteCopy(bytes.Span);
+    }
+
+    internal void WriteCopy(ReadOnlySpan<byte> bytes)
+    {
         EnsureCapacity(bytes.Length);
-        bytes.Span.CopyTo(_bytes.AsSpan(Length));
+        bytes.CopyTo(_bytes.AsSpan(Length));
         Length += bytes.Length;
     }
 
