@@ -27,6 +27,9 @@ internal sealed class RecordRepair(
     NodeContext node, LocalRecords records, LostRecordLedger losses, RegisterRepair registers, ReplicaClient replicas,
     FailureDetector detector)
 {
+    /// <summary>So few repairs cannot slow down clients, while each pause would keep this node from serving the remaining keys.</summary>
+    private const int MaxUnthrottledKeys = 16;
+
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RepairTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan SummaryLogInterval = TimeSpan.FromMinutes(1);
@@ -43,7 +46,10 @@ internal sealed class RecordRepair(
             {
                 var started = node.Time.GetTimestamp();
                 await TryRepairAsync(node.Members.Current, key, Deadline.After(RepairTimeout, node.Time), trace: null, stopping);
-                await throttle.PauseAfterStepAsync(started, stopping);
+                if (records.CorruptKeys.Count > MaxUnthrottledKeys)
+                {
+                    await throttle.PauseAfterStepAsync(started, stopping);
+                }
             }
 
             LogSummary();

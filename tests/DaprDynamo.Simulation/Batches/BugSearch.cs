@@ -78,6 +78,8 @@ internal sealed record BugSearch(InjectedBug Bug, string Checker)
         new(InjectedBug.RepeatsTransactions, nameof(TransactionsAreAtomic)),
         new(InjectedBug.RemovesDecisionEarly, nameof(TransactionsAreAtomic)),
         new(InjectedBug.UnlocksChecksEarly, nameof(TransactionsAreSerializable)),
+        new(InjectedBug.IgnoresChangesBetweenPasses, nameof(TransactionsAreSerializable)),
+        new(InjectedBug.DropsPredecessor, nameof(ReadsSeeAcknowledgedWrites)),
     ];
 
     /// <summary>Runs one seed with the bug injected.</summary>

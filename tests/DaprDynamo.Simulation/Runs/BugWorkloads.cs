@@ -18,7 +18,7 @@ internal static class BugWorkloads
     internal static RunOptions Of(InjectedBug bug, long seed) => bug switch
     {
         InjectedBug.AbortsAfterRead or InjectedBug.ForgetsRejectedTransactions or InjectedBug.RepeatsTransactions
-            or InjectedBug.RemovesDecisionEarly or InjectedBug.UnlocksChecksEarly =>
+            or InjectedBug.RemovesDecisionEarly or InjectedBug.UnlocksChecksEarly or InjectedBug.IgnoresChangesBetweenPasses =>
             Baseline(seed) with { Transactions = new(Clients: 6, Accounts: 4, ThinkTimeMean: Ms(10), Timeout: Ms(2_000)) },
         InjectedBug.AcknowledgesBeforeSync =>
             Baseline(seed).WithWriteWorkload(everyMs: 10).With(FaultKind.CrashAll, everyMs: 300, maxForMs: 100),
@@ -141,6 +141,7 @@ internal static class BugWorkloads
             Baseline(seed).WithPendingWrites(keys: 200).With(FaultKind.CrashAll, everyMs: 500, maxForMs: 20),
         InjectedBug.ReadsMarkAfterRecord => Baseline(seed).WithPendingWrites(keys: 3),
         InjectedBug.RespondsBeforeAllAccept => Baseline(seed).WithPendingWrites().WithOverload(),
+        InjectedBug.DropsPredecessor => Baseline(seed).WithPendingWrites(keys: 1).WithOverload(),
         InjectedBug.RespondsEarlyAboveMajority =>
             Baseline(seed).WithPendingWrites().WithOverload() with { Quorum = new QuorumSettings(3, 1, 3) },
         InjectedBug.ReusesStepsAfterEviction => Baseline(seed).WithPendingWrites().WithImmediateProposerEviction(),

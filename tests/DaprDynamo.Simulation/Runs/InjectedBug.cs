@@ -233,4 +233,10 @@ internal enum InjectedBug
 
     /// <summary>A key that a transaction only reads or checks is unlocked before the commit point.</summary>
     UnlocksChecksEarly,
+
+    /// <summary>An atomic read does not notice that a key has changed between its two passes.</summary>
+    IgnoresChangesBetweenPasses,
+
+    /// <summary>An accept replaces the key's acknowledged previous proposal, whose deferred commit has not arrived.</summary>
+    DropsPredecessor,
 }

@@ -33,8 +33,17 @@ internal sealed class FaultyStepHandler(IPeerRequestHandler node, SimulatedDisk 
             }
         }
 
-        return response;
+        return bug == InjectedBug.IgnoresChangesBetweenPasses ? WithoutObservedIds(request, response) : response;
     }
+
+    private static PeerResponse WithoutObservedIds(PeerRequest request, PeerResponse response) => (request, response) switch
+    {
+        (RequestBundle, ResponseBundle bundle) =>
+            bundle with { Responses = [.. request.PairWith(bundle).Select(static pair => WithoutObservedIds(pair.Request, pair.Response))] },
+        (CoordinateOperation { Operation: Observe }, OperationCoordinated { Result: OperationResult { Step: { } reply } result }) =>
+            new OperationCoordinated(result with { Step = reply with { Id = 0 } }),
+        _ => response,
+    };
 
     private TransactionRole? RoleAt(Key key) => StoredPages.RegisterOf(disk.DurableStore, key).Accepted?.Role;
 

@@ -199,6 +199,27 @@ public sealed class KeyProposerTests : IAsyncLifetime
     }
 
     [Fact]
+    public void Ballot_is_not_raised_while_failures_leave_no_majority()
+    {
+        var full = new PeerFailure(PeerFailureKind.StoreFull, "Full.");
+        _ = _key.Submit(Overwrite("1"));
+        var first = ((PrepareRequest)_key.LastRequest).Ballot;
+        _key.Respond(Prepare, A, _ => new AcceptorResponse(IsGranted: false, Rival));
+        _key.Respond(Prepare, B, _ => full);
+        _key.Respond(Prepare, C, _ => Lost);
+
+        _key.Advance(TimeSpan.FromMilliseconds(50));
+        _key.Grant(Read, A, B);
+
+        Assert.Equal(first, ((PrepareRequest)_key.LastRequest).Ballot);
+        _key.Respond(Prepare, A, _ => new AcceptorResponse(IsGranted: false, Rival));
+        _key.Respond(Prepare, B, _ => new AcceptorResponse(IsGranted: false, Rival));
+        _key.Advance(TimeSpan.FromMilliseconds(100));
+        _key.Grant(Read, A, B);
+        Assert.True(((PrepareRequest)_key.LastRequest).Ballot > Rival);
+    }
+
+    [Fact]
     public void Blocked_write_inquires_after_a_delay_and_fails_without_effect()
     {
         Lock(attemptId: 1, startOrder: 5);

@@ -83,7 +83,7 @@ public sealed class TransactionProgressTests
         victims.ForEach(node => node.Crash());
         scenario.Run(TimeSpan.FromSeconds(15));
 
-        Assert.Equal(0, CountRegisterChanges(scenario, () => scenario.Run(TimeSpan.FromSeconds(10))));
+        Assert.Equal(0, scenario.CountRegisterChanges(() => scenario.Run(TimeSpan.FromSeconds(10))));
 
         victims.ForEach(node => node.Start());
         scenario.RunUntil(() => !scenario.IsAnyLocked(keys), "the transaction has finished");
@@ -123,8 +123,8 @@ public sealed class TransactionProgressTests
             node.Start();
         }
 
-        var changes = CountRegisterChanges(
-            scenario, () => scenario.RunUntil(() => scenario.Cluster.AllUp && !scenario.IsAnyLocked(keys), "the keys are free"), keys[0]);
+        var changes = scenario.CountRegisterChanges(
+            () => scenario.RunUntil(() => scenario.Cluster.AllUp && !scenario.IsAnyLocked(keys), "the keys are free"), keys[0]);
 
         // Each of three replicas promises, accepts and commits. While the nodes start, each may act as the proposer.
         Assert.InRange(changes, 1, 3 * 3 * 3);
@@ -193,17 +193,5 @@ public sealed class TransactionProgressTests
         };
         var transaction = new Transaction([.. keys.Select(key => Put(key, "new"))]);
         _ = scenario.Invoke(coordinator, node => Task.WhenAny(TransactAsync(node, transaction), proposed.Task));
-    }
-
-    private static int CountRegisterChanges(Scenario scenario, Action run, Key? onlyOf = null)
-    {
-        var count = 0;
-        foreach (var node in scenario.Cluster.Nodes)
-        {
-            node.Disk.RegisterChanged += (key, _, _) => count += onlyOf is null || key == onlyOf ? 1 : 0;
-        }
-
-        run();
-        return count;
     }
 }

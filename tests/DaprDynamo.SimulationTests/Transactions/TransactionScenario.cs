@@ -51,6 +51,41 @@ internal static class TransactionScenario
         return [.. keys.Select(key => string.Join('+', Scenario.ValuesOf(records[key])))];
     }
 
+    /// <summary>Starts a client that sends one request after another, until the scenario ends.</summary>
+    /// <returns>The growing list of its results.</returns>
+    internal static List<OperationResult> Repeat(this Scenario scenario, SimulatedNode at, Func<SimulatedNode, Task<OperationResult>> send)
+    {
+        var results = new List<OperationResult>();
+        _ = scenario.Invoke(at, node => Task.FromResult(LoopAsync(node)));
+        return results;
+
+        async Task LoopAsync(SimulatedNode node)
+        {
+            while (true)
+            {
+                results.Add(await send(node));
+                await Task.Delay(TimeSpan.FromMilliseconds(1), node.Clock!);
+            }
+        }
+    }
+
+    /// <inheritdoc cref="Repeat"/>
+    internal static List<OperationResult> RepeatTransaction(
+        this Scenario scenario, SimulatedNode at, Func<IEnumerable<TransactionOperation>> next) =>
+        scenario.Repeat(at, async node => (await TransactAsync(node, new([.. next()]))).Outcome);
+
+    internal static int CountRegisterChanges(this Scenario scenario, Action run, Key? onlyOf = null)
+    {
+        var count = 0;
+        foreach (var node in scenario.Cluster.Nodes)
+        {
+            node.Disk.RegisterChanged += (key, _, _) => count += onlyOf is null || key == onlyOf ? 1 : 0;
+        }
+
+        run();
+        return count;
+    }
+
     internal static SimulatedNode AnyNode(this Scenario scenario) => scenario.Cluster.Nodes.First(node => node.IsUp);
 
     internal static SimulatedNode[] ReplicasOf(this Scenario scenario, Key key) =>

@@ -122,6 +122,23 @@ public abstract class RegisterContract : RecordStoreContract
         Assert.Equal("1", Text(await Store.ReadRegisterAsync(Key("k"), None)));
     }
 
+    [Fact]
+    public async Task Changes_of_one_call_apply_in_order_and_fail_independently()
+    {
+        var corruption = new StoreCorruptException("Corrupt.") { Key = Key("b") };
+        KeyChange[] changes =
+        [
+            new(Key("a"), held => held with { Register = Register("1") }),
+            new(Key("b"), _ => throw corruption),
+            new(Key("a"), held => held with { Register = Register($"{Text(held.Register)}2") }),
+        ];
+
+        await Store.ChangeRegistersAsync(changes);
+
+        Assert.Equal([null, corruption, null], changes.Select(change => change.Failure));
+        Assert.Equal("12", Text(await Store.ReadRegisterAsync(Key("a"), None)));
+    }
+
     private static async Task PutRegisterAsync(IRecordStore store, string key, string text) =>
         await store.ChangeRegisterAsync(Key(key), held => held with { Register = Register(text) }, None);
 }

@@ -65,6 +65,10 @@ public sealed class StoreSizeTests : IDisposable
             () => store.ChangeHintAsync("node-2", Key("k"), Write(LargeValue), CancellationToken.None).AsTask());
         Assert.InRange(FileSizeBytes, 13 * mebibyte, 14 * mebibyte);
 
+        KeyChange[] together = [new(Key("new"), _ => new(Record(LargeValue), null)), new(Key("deleted"), _ => new(Tombstone(), null))];
+        await store.ChangeRegistersAsync(together);
+        Assert.Equal([true, false], together.Select(change => change.Failure is StoreFullException));
+
         await store.ChangeAllAsync(LargeKeys, _ => Tombstone());
         await WaitUntilSmallAsync(store, _folder);
         await store.ChangeAsync(Key("again"), Write(LargeValue), CancellationToken.None);
