@@ -150,7 +150,8 @@ public sealed class SqliteRecordStore : IRecordStore
         ArgumentNullException.ThrowIfNull(changes);
         try
         {
-            await _components.RecordWriter.WriteAsync(changes, static (session, changes) => session.UpdateAll(changes)).ConfigureAwait(false);
+            await _components.RecordWriter.WriteAsync(changes, static (session, changes) => session.UpdateAll(changes))
+                .ConfigureAwait(false);
         }
         catch (StoreFullException) when (changes.Count > 1)
         {

@@ -1,5 +1,4 @@
 using DaprDynamo.Cluster.Messages.Wire;
-using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Messages;

@@ -2,7 +2,6 @@ using DaprDynamo.Cluster.Messages.Wire;
 using DaprDynamo.Core.Merkle;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
-using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Messages;
 

@@ -108,18 +108,21 @@ internal sealed class OperationRouter(
     /// Coordinates a forwarded operation. If this node cannot reach a quorum, it fails before it writes anything, so that the forwarding
     /// node can safely try another replica.
     /// </summary>
-    private Task<AttemptResult> CoordinateForPeerAsync(RunningOperation operation, CancellationToken cancellationToken) =>
-        CoordinatorRules.ReachesQuorum(operation.View, operation.Operation, node.Options.SloppyQuorum, selector.IsReachable)
-            ? local.CoordinateAsync(operation, cancellationToken)
-            : Task.FromResult<AttemptResult>(operation.CreateResult(OperationStatus.QuorumNotReached, node.SelfId, OperationEffect.None) with
-            {
-                Responders = operation.Operation.IsLinearizable ? [] : [node.SelfId],
-            });
+    private Task<AttemptResult> CoordinateForPeerAsync(RunningOperation operation, CancellationToken cancellationToken)
+    {
+        if (CoordinatorRules.ReachesQuorum(operation.View, operation.Operation, node.Options.SloppyQuorum, selector.IsReachable))
+        {
+            return local.CoordinateAsync(operation, cancellationToken);
+        }
+
+        var failure = operation.CreateResult(OperationStatus.QuorumNotReached, node.SelfId, OperationEffect.None);
+        return Task.FromResult<AttemptResult>(failure with { Responders = operation.Operation.IsLinearizable ? [] : [node.SelfId] });
+    }
 
     /// <summary>
     /// Executes and traces an operation, using the same leased snapshot of the ring throughout. Releases the lease afterwards.
     /// </summary>
-    /// <typeparam name="TResult"><see cref="OperationResult"/>, unless the operation was forwarded and its sender may lack memory.</typeparam>
+    /// <typeparam name="TResult"><see cref="OperationResult"/>, unless a forwarding node may lack memory.</typeparam>
     private async Task<TResult> ExecuteAsync<TResult>(
         RingEpochTracker.ViewLease viewLease, KeyOperation requested, Origin origin, Deadline deadline, CancellationToken cancellationToken)
         where TResult : AttemptResult
@@ -147,7 +150,8 @@ internal sealed class OperationRouter(
                         break;
                     case MetPendingWrite pending:
                         var obstacle = pending.FirstRead is null ? await SettleAsync(operation, pending, cancellationToken) : null;
-                        operation = operation with { FirstRead = obstacle is null ? pending.FirstRead ?? DottedVersionVectorSet.Empty : null };
+                        var firstRead = pending.FirstRead ?? DottedVersionVectorSet.Empty;
+                        operation = operation with { FirstRead = obstacle is null ? firstRead : null };
                         attempt = obstacle ?? await AttemptAsync(operation, origin, cancellationToken);
                         break;
                 }
@@ -173,7 +177,7 @@ internal sealed class OperationRouter(
         return result switch
         {
             OperationResult { IsFinal: true } => null,
-            NeedsMemory or OperationResult { IsClusterTimeUnknown: true } or OperationResult { Status: OperationStatus.Overloaded } => result,
+            NeedsMemory or OperationResult and ({ IsClusterTimeUnknown: true } or { Status: OperationStatus.Overloaded }) => result,
             _ => pending.Failure,
         };
     }

@@ -119,8 +119,12 @@ internal sealed class Acceptor(
 
             var isNeeded = stored.Record is { } record && request.ProposerRecordSummary?.HasMissedWritesIn(record.Versions) != false;
             var response = CreateResponse(request.Key, replica, isGranted: true, register, isNeeded ? stored.Record : null);
-            return await AddReceiptsAsync(
-                request, register.Accepted is null ? response : response with { LastPeerVote = registers.InProgress.LastPeerVoteOf(request.Key) });
+            if (register.Accepted is not null)
+            {
+                response = response with { LastPeerVote = registers.InProgress.LastPeerVoteOf(request.Key) };
+            }
+
+            return await AddReceiptsAsync(request, response);
         }
         catch (StoreException failure)
         {

@@ -3,11 +3,12 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
-using DaprDynamo.Core.Paxos;
 
 namespace DaprDynamo.Cluster.Paxos;
 
-/// <summary>Sends a proposer's requests to the acceptors of a key: directly to the local one, and through the transport to the others.</summary>
+/// <summary>
+/// Sends a proposer's requests to the acceptors of a key: directly to the local one, and through the transport to the others.
+/// </summary>
 internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, ReplicaClient replicas)
 {
     /// <summary>Creates a round's request to one acceptor, for a message that it shares with other keys.</summary>

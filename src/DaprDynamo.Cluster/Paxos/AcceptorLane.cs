@@ -2,7 +2,6 @@ using System.Runtime.InteropServices;
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
-using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Paxos;
 

@@ -48,7 +48,8 @@ internal sealed class AcceptorRound
     private int _sentCount;
 
     /// <param name="acceptorIds">The acceptors, in the order in which to contact them.</param>
-    internal AcceptorRound(IProposerHost host, RoundContext context, PaxosPhase phase, PeerRequest request, ReadOnlySpan<string> acceptorIds)
+    internal AcceptorRound(
+        IProposerHost host, RoundContext context, PaxosPhase phase, PeerRequest request, ReadOnlySpan<string> acceptorIds)
     {
         _host = host;
         Context = context;
@@ -117,8 +118,8 @@ internal sealed class AcceptorRound
     internal bool IsOwnResponsePending => IsPending(SelfId);
 
     /// <summary>Whether every acceptor has granted an accept, and marks the key for readers; see <see cref="PendingWrite"/>.</summary>
-    internal bool IsMarkedEverywhere =>
-        HasQuorum(int.MaxValue) && Array.TrueForAll(_slots, static slot => slot.Response is AcceptorResponse { TracksPendingProposals: true });
+    internal bool IsMarkedEverywhere => HasQuorum(int.MaxValue)
+        && Array.TrueForAll(_slots, static slot => slot.Response is AcceptorResponse { TracksPendingProposals: true });
 
     internal TimeSpan Elapsed => Time.GetElapsedTime(_sentAt);
 
@@ -131,7 +132,9 @@ internal sealed class AcceptorRound
         ? only
         : [.. view.WriteGroupsOf(key).SelectMany(static group => group).Distinct(StringComparer.Ordinal)];
 
-    /// <summary>Sends the request to every acceptor that has no response yet. Otherwise, polling contacts as few as a quorum needs.</summary>
+    /// <summary>
+    /// Sends the request to every acceptor that has no response yet. Otherwise, polling contacts as few as a quorum needs.
+    /// </summary>
     internal AcceptorRound SendToAll()
     {
         while (_sentCount < _slots.Length)

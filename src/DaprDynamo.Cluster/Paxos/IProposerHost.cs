@@ -19,7 +19,8 @@ internal readonly record struct LoadRequest(Key Key, ImmutableArray<ulong> Reque
 /// <param name="Actor">The writer identity under which this node's proposals appear in version vectors.</param>
 /// <param name="LastDotCounter">The number before the allocated dot counters.</param>
 internal sealed record LocalCopy(
-    DottedVersionVectorSet Record, Register? Register, ImmutableArray<Receipt> Receipts, Actor Actor, ulong LastDotCounter, bool IsDiskFull);
+    DottedVersionVectorSet Record, Register? Register, ImmutableArray<Receipt> Receipts, Actor Actor, ulong LastDotCounter,
+    bool IsDiskFull);
 
 /// <summary>A request to end the transaction that blocks a key's operations, in case its coordinator does not.</summary>
 /// <param name="UncommittedIntents">For a decision, the intents that no earlier inquiry has committed.</param>
@@ -53,7 +54,9 @@ internal interface IProposerHost
     /// <summary>Returns how long to wait for an acceptor's response to a read before contacting another one.</summary>
     TimeSpan HedgeDelayOf(string nodeId);
 
-    /// <summary>Starts to read the store. The result goes to <see cref="KeyProposer.OnLoaded"/> or <see cref="KeyProposer.Fail"/>.</summary>
+    /// <summary>
+    /// Starts to read the store. The result goes to <see cref="KeyProposer.OnLoaded"/> or <see cref="KeyProposer.Fail"/>.
+    /// </summary>
     void Load(LoadRequest request);
 
     /// <summary>Sends a round's request to an acceptor. Exactly one response goes to <see cref="AcceptorRound.Add"/>.</summary>

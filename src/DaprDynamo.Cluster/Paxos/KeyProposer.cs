@@ -25,8 +25,9 @@ namespace DaprDynamo.Cluster.Paxos;
 /// Multi-Paxos, the ballot is reused until it is lost or the ring changes. Conditions then only need a check that no unconditional write
 /// was missed.</item>
 /// <item><b>Accept</b>: the new record and its receipts (<see cref="ProposalPlan"/>) are chosen once a majority has persisted them.</item>
-/// <item><b>Commit</b>: the replicas merge the record. If all of them have accepted it, writes are acknowledged first, and the commit leaves
-/// with the next message. A transaction's proposal stays uncommitted, and so locks the key until a <see cref="Resolve"/> step.</item>
+/// <item><b>Commit</b>: the replicas merge the record. If all of them have accepted it, writes are acknowledged first, and the commit
+/// leaves with the next message. A transaction's proposal stays uncommitted, and so locks the key until a <see cref="Resolve"/>
+/// step.</item>
 /// </list>
 /// No write is applied twice: an attempt first checks whether an earlier one was chosen after all. Two rules keep transactions atomic:
 /// <list type="bullet">
@@ -179,7 +180,8 @@ internal sealed class KeyProposer
         Phase.AwaitingAllPromises => Round.Poll(int.MaxValue, _waitUntil) == RoundState.Pending ? null : OnPromised(),
         Phase.StoringPromisedRecord => AfterLocalWrite(static self => self.TakeOver()),
         Phase.Accepting => PollVotes(),
-        Phase.AwaitingAllVotes => Round.Poll(int.MaxValue, _waitUntil) == RoundState.Pending ? null : OnVotesGathered(Round.IsMarkedEverywhere),
+        Phase.AwaitingAllVotes =>
+            Round.Poll(int.MaxValue, _waitUntil) == RoundState.Pending ? null : OnVotesGathered(Round.IsMarkedEverywhere),
         Phase.AwaitingOwnVote => Round.IsOwnResponsePending ? null : EndBatch(),
         _ => PollAwaitedCommit(),
     };
@@ -276,7 +278,9 @@ internal sealed class KeyProposer
         return Phase.Starting;
     }
 
-    /// <summary>Retries after a round without a majority, unless an acceptor has withheld a record for which the batch has no memory.</summary>
+    /// <summary>
+    /// Retries after a round without a majority, unless an acceptor has withheld a record for which the batch has no memory.
+    /// </summary>
     private Phase RetryWithoutMajority()
     {
         if (Round.WithheldSizeBytes is not (> 0 and var sizeBytes))
@@ -319,7 +323,9 @@ internal sealed class KeyProposer
 
     // Planning.
 
-    /// <summary>Picks the attempt's next round. It runs again after each one, because that may have revealed a newer record or a receipt.</summary>
+    /// <summary>
+    /// Picks the attempt's next round. It runs again after each one, because that may have revealed a newer record or a receipt.
+    /// </summary>
     private Phase Plan()
     {
         Batch.RemoveCompleted();
@@ -532,7 +538,11 @@ internal sealed class KeyProposer
     /// <param name="basis">If given, only the replicas that store a write or delete beyond it send their record.</param>
     private Phase StartRead(Phase phase = Phase.Reading, ProposalBasis? basis = null)
     {
-        var request = new PrepareRequest(_key, Ballot.None) { RequestIds = Batch.Receipts.RequestIdsToLookUp, ProposerRecordSummary = basis };
+        var request = new PrepareRequest(_key, Ballot.None)
+        {
+            RequestIds = Batch.Receipts.RequestIdsToLookUp,
+            ProposerRecordSummary = basis,
+        };
         var order = _host.OrderForRead(AcceptorIds);
         _round = new(_host, Batch.Context, PaxosPhase.Read, request, CollectionsMarshal.AsSpan(order)) { IsReadOnly = true };
         return phase;
@@ -944,7 +954,9 @@ internal sealed class KeyProposer
         return Phase.AwaitingAllVotes;
     }
 
-    /// <summary>Returns whether the proposal can be acknowledged once all replicas have accepted it; see <see cref="PendingWrite"/>.</summary>
+    /// <summary>
+    /// Returns whether the proposal can be acknowledged once all replicas have accepted it; see <see cref="PendingWrite"/>.
+    /// </summary>
     private bool MayRespondBeforeCommit(Proposal proposal)
     {
         var isWanted = proposal.Role?.MayBeAcknowledged ?? _plan!.HasSuccessfulWriteResult;

@@ -8,7 +8,6 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
-using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Paxos;
@@ -67,7 +66,9 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
     /// <summary>Whether <see cref="Record"/> includes the records of a majority.</summary>
     internal bool HasReadFromMajority { get; private set; }
 
-    /// <summary>Whether a majority has confirmed that <see cref="Record"/> lacks no write or delete, although it may lack a renewal.</summary>
+    /// <summary>
+    /// Whether a majority has confirmed that <see cref="Record"/> lacks no write or delete, although it may lack a renewal.
+    /// </summary>
     internal bool IsBasisConfirmed { get; set; }
 
     /// <summary>The latest read without a ballot, or its write-back; null if there is none, or a vote has followed it.</summary>

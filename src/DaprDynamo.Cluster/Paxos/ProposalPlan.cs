@@ -80,8 +80,8 @@ internal sealed class ProposalPlan
     internal bool DependsOnExpiry => _hasWriteThatKeepsExpiry || _hasRemovedExpiredValues;
 
     /// <summary>
-    /// Whether the batch changes the key's record, stores receipts, or has evaluated a step that locks or decides. Dropping an expired value
-    /// counts as a change: node clocks differ, and a value that one client saw as expired must not reappear for the next.
+    /// Whether the batch changes the key's record, stores receipts, or has evaluated a step that locks or decides. Dropping an expired
+    /// value counts as a change: node clocks differ, and a value that one client saw as expired must not reappear for the next.
     /// </summary>
     internal bool NeedsProposal => _hasEvaluatedStep || !Receipts.IsEmpty || !NewRecord.Equals(BaseRecord);
 
@@ -234,7 +234,8 @@ internal sealed class ProposalPlan
 
     private PlannedResult ApplyNewWrite(QueuedOperation queued, WriteKey write)
     {
-        var operation = new TransactionOperation(write.Key, write.Value is null ? TransactionVerb.Delete : TransactionVerb.Put, write.Expected)
+        var verb = write.Value is null ? TransactionVerb.Delete : TransactionVerb.Put;
+        var operation = new TransactionOperation(write.Key, verb, write.Expected)
         {
             Value = write.Value.GetValueOrDefault(),
             ExpiresAtMs = write.ExpiresAtMs,
@@ -291,16 +292,19 @@ internal sealed class ProposalPlan
         return result with { Status = status, Versions = NewRecord };
     }
 
-    /// <summary>Uses the coordinator's time instead of this node's, so that all keys of a transaction expire by one clock reading.</summary>
+    /// <summary>
+    /// Uses the coordinator's time instead of this node's, so that all keys of a transaction expire by one clock reading.
+    /// </summary>
     private PlannedResult EvaluateObservation(QueuedOperation queued, Observe step)
     {
         var now = new TimeReading(step.ExpiredUpToMs, IsKnown: true);
         RemoveValuesExpiredAt(now);
         var effect = KeyEffect.Of(step.Operations.AsSpan(), now.WithoutExpired(BaseRecord), dot: default, fillsCounterGaps: false);
         var stateId = BaseRecord.IsEmpty ? _context.PromiseDigest ?? _context.UnusedId : RecordDigest.Of(step.Key, BaseRecord);
+        var shown = step.Operations.IsEmpty ? null : RecordFor(step, effect.Record);
         return effect.IsRejected
             ? PlannedResult.OfStep(queued, new(StepOutcome.Rejected, stateId, effect.RejectedNumber), effect.Record)
-            : PlannedResult.OfStep(queued, new(StepOutcome.Committed, stateId), step.Operations.IsEmpty ? null : RecordFor(step, effect.Record));
+            : PlannedResult.OfStep(queued, new(StepOutcome.Committed, stateId), shown);
     }
 
     private PlannedResult EvaluateStep(QueuedOperation queued, EvaluatingStep step)
@@ -353,7 +357,8 @@ internal sealed class ProposalPlan
         var number = retry == RetryKind.KeyReused ? 0 : receipt.RejectedOperationNumber;
         var outcome = retry == RetryKind.KeyReused || number > 0 ? StepOutcome.Rejected : StepOutcome.Replayed;
         var isOwnReceipt = queued.WasProposed && retry == RetryKind.Replay;
-        return PlannedResult.OfStep(queued, new(outcome, RejectedNumber: number)) with { Retry = isOwnReceipt ? RetryKind.FirstAttempt : retry };
+        var result = PlannedResult.OfStep(queued, new(outcome, RejectedNumber: number));
+        return result with { Retry = isOwnReceipt ? RetryKind.FirstAttempt : retry };
     }
 
     private TransactionRole? RoleOf(EvaluatingStep step, KeyEffect effect, Receipt? receipt) => step switch

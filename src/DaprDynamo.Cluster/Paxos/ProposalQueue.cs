@@ -37,7 +37,9 @@ internal sealed class ProposalQueue(NodeContext node, ProposerState state)
         _ => false,
     };
 
-    /// <summary>Adds an operation, or fails it as overloaded. Blocked operations cannot crowd out the steps that would unblock them.</summary>
+    /// <summary>
+    /// Adds an operation, or fails it as overloaded. Blocked operations cannot crowd out the steps that would unblock them.
+    /// </summary>
     internal void Add(QueuedOperation queued)
     {
         var capacity = node.Options.Paxos.MaxQueuedOperationsPerKey * (MayRunWhileLocked(queued.Step) ? 2L : 1);

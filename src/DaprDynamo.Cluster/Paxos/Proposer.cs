@@ -36,7 +36,9 @@ internal sealed class Proposer(ProposerServices services, Random random)
     /// <summary>Executes an operation. Completes by its deadline, however long the queue is.</summary>
     internal Task<AttemptResult> ExecuteAsync(RunningOperation operation) => Enqueue(new(operation, services.Node));
 
-    /// <summary>Resolves a proposal that was accepted but never committed, by either completing it or replacing it with a newer one.</summary>
+    /// <summary>
+    /// Resolves a proposal that was accepted but never committed, by either completing it or replacing it with a newer one.
+    /// </summary>
     /// <returns>False if that failed and must be retried.</returns>
     internal async Task<bool> RecoverAsync(Key key, Deadline deadline)
     {

@@ -355,7 +355,8 @@ internal sealed class ProposerDriver : IProposerHost
     {
         try
         {
-            sent.Response = await _services.Acceptors.SendSharedAsync(sent.Calls[0].Round.Context.View, sent.Lane.NodeId, message, deadline);
+            var view = sent.Calls[0].Round.Context.View;
+            sent.Response = await _services.Acceptors.SendSharedAsync(view, sent.Lane.NodeId, message, deadline);
         }
         catch (Exception error)
         {

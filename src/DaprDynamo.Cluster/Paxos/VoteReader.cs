@@ -22,7 +22,9 @@ internal readonly record struct VoteReadOutcome(DottedVersionVectorSet? Record, 
 /// </summary>
 internal sealed class VoteReader(NodeContext node, AcceptorClient acceptors, FailureDetector detector)
 {
-    /// <summary>How long to wait for each vote beyond a majority, because a replica that has yet to respond may be a proposer that hangs.</summary>
+    /// <summary>
+    /// How long to wait for each vote beyond a majority, because a replica that has yet to respond may be a proposer that hangs.
+    /// </summary>
     private static readonly TimeSpan MaxWaitBeyondMajority = TimeSpan.FromMilliseconds(100);
 
     internal async Task<VoteReadOutcome> ReadAsync(RunningOperation operation)

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;

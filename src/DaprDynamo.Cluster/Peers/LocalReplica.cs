@@ -1,7 +1,6 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
-using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 

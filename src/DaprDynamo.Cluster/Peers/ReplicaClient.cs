@@ -121,7 +121,9 @@ internal sealed class ReplicaClient(
         RequestAsync(
             view, nodeId, new Ping { Remembered = node.Members.DiskWatermarks.GetRemembered(nodeId) }, deadline, cancellationToken);
 
-    /// <summary>Returns the reading of a replica's clock for an <see cref="ExpiringRequest"/> whose data was read after a timestamp.</summary>
+    /// <summary>
+    /// Returns the reading of a replica's clock for an <see cref="ExpiringRequest"/> whose data was read after a timestamp.
+    /// </summary>
     /// <returns>Null if the request needs <see cref="SendExpiringRequestAsync"/>, which gets a reading or reports why it cannot.</returns>
     internal ClockEcho? ClockReadingFor(string nodeId, long readStartedAt)
     {

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 

@@ -1,4 +1,3 @@
-using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 

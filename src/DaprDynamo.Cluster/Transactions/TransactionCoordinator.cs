@@ -62,8 +62,8 @@ internal sealed class TransactionCoordinator(
             var result = await RunAttemptsAsync(run, trace is { Calls.IsRecording: true } ? steps.TracedIn(trace.Calls) : steps);
 
             // Each key has its own proposer and quorum, so only the counts of a key that has failed are meaningful.
-            var outcome = result.Outcome;
-            trace?.Complete(outcome.IsFinal ? new(outcome.Status, node.SelfId, outcome.Effect) : outcome with { Coordinator = node.SelfId });
+            var outcome = result.Outcome with { Coordinator = node.SelfId };
+            trace?.Complete(outcome.IsFinal ? new(outcome.Status, node.SelfId, outcome.Effect) : outcome);
             return result;
         }
         catch (Exception failure)
@@ -107,7 +107,8 @@ internal sealed class TransactionCoordinator(
             var backoff = ContentionBackoff.After(number - 1, random);
             if (result is not null || run.Deadline.Remaining(node.Time) <= backoff)
             {
-                return Fail(result?.Outcome ?? OperationResult.NotExecuted(OperationStatus.Overloaded, node.SelfId), mayHaveApplied, run.Plan);
+                var cause = result?.Outcome ?? OperationResult.NotExecuted(OperationStatus.Overloaded, node.SelfId);
+                return Fail(cause, mayHaveApplied, run.Plan);
             }
 
             await Task.Delay(backoff, node.Time, CancellationToken.None);

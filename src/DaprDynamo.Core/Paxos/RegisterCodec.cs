@@ -20,14 +20,11 @@ public static class RegisterCodec
     private static ArrayBufferWriter<byte>? _headerBuffer;
 
     /// <summary>Serializes one acceptor's Paxos state for one key.</summary>
-    public static byte[] Encode(Register register) => [.. EncodeHeader(register), .. EncodeRecord(register).Span];
+    public static byte[] Encode(Register register) => [.. EncodeHeader(register), .. EncodeRecord(register.Accepted).Span];
 
     /// <summary>Returns the end of the encoding: the accepted proposal's record, if any. The bytes are shared with that record.</summary>
-    public static ReadOnlyMemory<byte> EncodeRecord(Register register)
-    {
-        ArgumentNullException.ThrowIfNull(register);
-        return register.Accepted is { NewRecord: { IsEmpty: false } proposed } ? RecordCodec.Encode(proposed) : default;
-    }
+    public static ReadOnlyMemory<byte> EncodeRecord(Proposal? accepted) =>
+        accepted is { NewRecord: { IsEmpty: false } proposed } ? RecordCodec.Encode(proposed) : default;
 
     /// <summary>Deserializes a key's Paxos acceptor state (register).</summary>
     /// <param name="bytes">The bytes. They must not change afterwards: the accepted proposal's value points into them.</param>
@@ -64,21 +61,29 @@ public static class RegisterCodec
     public static ReadOnlySpan<byte> EncodeHeader(Register register)
     {
         ArgumentNullException.ThrowIfNull(register);
-        var format = FormatOf(register);
-        var to = register.Accepted?.Role is Decision ? new(256) : _headerBuffer ??= new(256);
+        return EncodeHeader(register, register.Accepted);
+    }
+
+    /// <summary>Like the other overload, for a register that holds nothing but a proposal.</summary>
+    public static ReadOnlySpan<byte> EncodeHeader(Proposal accepted) => EncodeHeader(Register.Empty, accepted);
+
+    private static ReadOnlySpan<byte> EncodeHeader(Register register, Proposal? accepted)
+    {
+        var format = FormatOf(register.Receipts, accepted);
+        var to = accepted?.Role is Decision ? new(256) : _headerBuffer ??= new(256);
         to.ResetWrittenCount();
         to.Write([format]);
         Write(to, register.PromisedBallot);
         Write(to, register.LastCommittedProposalId);
         Varint.Write(to, 0);
         Write(to, register.Receipts, format);
-        if (register.Accepted is { } accepted)
+        if (accepted is not null)
         {
             Write(to, accepted.Id);
             Write(to, accepted.Receipts, format);
         }
 
-        if (register.Accepted?.Role is { } role)
+        if (accepted?.Role is { } role)
         {
             TransactionRoleCodec.Write(to, role);
         }
@@ -86,14 +91,14 @@ public static class RegisterCodec
         return to.WrittenSpan;
     }
 
-    private static byte FormatOf(Register register)
+    private static byte FormatOf(ImmutableArray<Receipt> receipts, Proposal? accepted)
     {
-        if (register.Accepted?.Role is not null)
+        if (accepted?.Role is not null)
         {
             return TransactionFormat;
         }
 
-        return LegacyReceipts.AreAllLegacy(register.Receipts) && LegacyReceipts.AreAllLegacy(register.Accepted?.Receipts ?? [])
+        return LegacyReceipts.AreAllLegacy(receipts) && LegacyReceipts.AreAllLegacy(accepted?.Receipts ?? [])
             ? LegacyFormat
             : ReceiptsFormat;
     }

@@ -3,7 +3,9 @@ using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Core.Ring;
 
-/// <summary>Validates and decodes node IDs. An ID is also used as a Dapr app ID and as a DNS label, which restricts its characters.</summary>
+/// <summary>
+/// Validates and decodes node IDs. An ID is also used as a Dapr app ID and as a DNS label, which restricts its characters.
+/// </summary>
 public static class NodeId
 {
     /// <summary>The longest ID, in characters: a DNS label (RFC 1035, section 2.3.4).</summary>

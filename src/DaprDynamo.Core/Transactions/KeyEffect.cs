@@ -3,7 +3,9 @@ using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Core.Transactions;
 
-/// <summary>What a write, or a transaction's operations, do to one key. Only the final state is ever visible, so all of them share one dot.</summary>
+/// <summary>
+/// What a write, or a transaction's operations, do to one key. Only the final state is ever visible, so all of them share one dot.
+/// </summary>
 /// <param name="Record">The key's record after the operations; unchanged after a rejection.</param>
 /// <param name="Write">The dot of the change; null if there is none.</param>
 /// <param name="RejectedNumber">The number of the first operation whose condition is not met; 0 for none.</param>

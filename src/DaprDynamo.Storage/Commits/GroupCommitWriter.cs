@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Threading.Channels;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Storage.Configuration;
@@ -123,6 +124,7 @@ internal sealed class GroupCommitWriter<TSession>(
     }
 
     /// <summary>Blocks until a write operation is queued. Returns false when the queue is closed and empty.</summary>
+    [SuppressMessage("Reliability", "CA2012", Justification = "It blocks until the wait has completed. A task would be allocated.")]
     private bool WaitForQueuedChange(Action wakeUp)
     {
         var wait = _queue.Reader.WaitToReadAsync();

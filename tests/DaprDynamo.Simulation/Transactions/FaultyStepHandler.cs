@@ -17,7 +17,8 @@ internal sealed class FaultyStepHandler(IPeerRequestHandler node, SimulatedDisk 
         if (bug == InjectedBug.AbortsAfterRead && request is CoordinateOperation { Operation: AskOutcome ask }
             && RoleAt(ask.Key)?.AttemptId != ask.AttemptId)
         {
-            var ended = new OperationResult(OperationStatus.StepExecuted, "anchor", OperationEffect.Applied) { Step = new(StepOutcome.Ended) };
+            var ended =
+                new OperationResult(OperationStatus.StepExecuted, "anchor", OperationEffect.Applied) { Step = new(StepOutcome.Ended) };
             return new OperationCoordinated(ended);
         }
 
@@ -38,8 +39,10 @@ internal sealed class FaultyStepHandler(IPeerRequestHandler node, SimulatedDisk 
 
     private static PeerResponse WithoutObservedIds(PeerRequest request, PeerResponse response) => (request, response) switch
     {
-        (RequestBundle, ResponseBundle bundle) =>
-            bundle with { Responses = [.. request.PairWith(bundle).Select(static pair => WithoutObservedIds(pair.Request, pair.Response))] },
+        (RequestBundle, ResponseBundle bundle) => bundle with
+        {
+            Responses = [.. request.PairWith(bundle).Select(static pair => WithoutObservedIds(pair.Request, pair.Response))],
+        },
         (CoordinateOperation { Operation: Observe }, OperationCoordinated { Result: OperationResult { Step: { } reply } result }) =>
             new OperationCoordinated(result with { Step = reply with { Id = 0 } }),
         _ => response,

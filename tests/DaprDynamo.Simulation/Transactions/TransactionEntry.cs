@@ -35,7 +35,9 @@ internal sealed record TransactionEntry(int Number, Transaction Transaction, Tim
     internal bool HasSucceeded => Result is { Outcome.Status: not OperationStatus.ConditionFailed };
 
     internal bool IsCertainlyNotApplied =>
-        Result is null ? Responses.Count > 0 && Responses.TrueForAll(response => response is { Outcome.Effect: OperationEffect.None }) : !HasSucceeded;
+        Result is null
+            ? Responses.Count > 0 && Responses.TrueForAll(response => response is { Outcome.Effect: OperationEffect.None })
+            : !HasSucceeded;
 
     /// <summary>The keys whose last operation is a put.</summary>
     internal IEnumerable<Key> PutKeys => Transaction.Operations.Where(operation => operation.IsWrite).GroupBy(operation => operation.Key)

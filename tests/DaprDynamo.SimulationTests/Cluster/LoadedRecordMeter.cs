@@ -74,7 +74,8 @@ internal sealed class LoadedRecordMeter
                 _ => targetMethod.Invoke(Store, args),
             };
 
-            ValueTask ChangeSeparately() => IRecordStore.ChangeSeparatelyAsync((IRecordStore)this, (IReadOnlyList<IKeyChange>)args![0]!);
+            object ChangeSeparately() =>
+                new ValueTask(IRecordStore.ChangeSeparatelyAsync((IRecordStore)this, (IReadOnlyList<IKeyChange>)args![0]!).AsTask());
 
             object Measure<T>(int maxSizeBytes, bool isChange) => new ValueTask<T>(
                 Meter.MeasureAsync<T>(Store, (Key)args![0]!, maxSizeBytes, isChange, () => targetMethod.Invoke(Store, args)));

@@ -1,7 +1,6 @@
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Replication;
-using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Ring;
 using Xunit;
 

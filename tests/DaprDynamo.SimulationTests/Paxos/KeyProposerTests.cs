@@ -179,7 +179,8 @@ public sealed class KeyProposerTests : IAsyncLifetime
         var again = Assert.IsType<AcceptRequest>(_key.LastRequest);
         Assert.Equal((RivalRecord, null), (again.Proposal.NewRecord, again.Basis));
 
-        PeerResponse WithProposal(AcceptorResponse response) => response with { Register = response.Register with { Accepted = unfinished } };
+        PeerResponse WithProposal(AcceptorResponse response) =>
+            response with { Register = response.Register with { Accepted = unfinished } };
     }
 
     [Fact]

@@ -63,7 +63,7 @@ internal sealed class HandMadeRun
     internal HistoryEntry Delete(VersionVector context)
     {
         var entry = Begin("client-1", WriteKey.Delete(SomeKey, null, context));
-        return End(entry, new OperationResult(OperationStatus.Deleted, "node-1", OperationEffect.Applied) { CausalContext = context, Versions = Record(context) });
+        return End(entry, ResultOf(OperationStatus.Deleted, "node-1", Record(context)));
     }
 
     internal HistoryEntry Read(DottedVersionVectorSet found, string client = "client-2")
@@ -84,7 +84,7 @@ internal sealed class HandMadeRun
         var record = Record(before, (dot, entry.Number));
         Registers.RecordProposal(SomeKey, record);
         return isAcknowledged
-            ? End(entry, new OperationResult(OperationStatus.Written, "node-1", OperationEffect.Applied) { CausalContext = record.Context, Versions = record })
+            ? End(entry, ResultOf(OperationStatus.Written, "node-1", record))
             : entry;
     }
 
@@ -97,7 +97,7 @@ internal sealed class HandMadeRun
     /// <summary>Adds a conditional write that failed, and whose response reported the given record.</summary>
     internal HistoryEntry AddFailedConditionalWrite(Condition expected, DottedVersionVectorSet found) => End(
         Begin("client-2", WriteKey.Linearizable(SomeKey, null, HistoryEntry.ValueOf(_history.Count + 1), expected)),
-        new OperationResult(OperationStatus.ConditionFailed, "node-2", OperationEffect.None) { Versions = found, CausalContext = found.Context });
+        ResultOf(OperationStatus.ConditionFailed, "node-2", found));
 
     /// <summary>
     /// The Paxos proposals that the checkers treat as having been stored on the nodes' disks during this hand-written run.
@@ -175,4 +175,7 @@ internal sealed class HandMadeRun
         entry.CompletedAt = entry.InvokedAt + TimeSpan.FromMilliseconds(500);
         return entry;
     }
+
+    private static OperationResult ResultOf(OperationStatus status, string nodeId, DottedVersionVectorSet record) =>
+        new(status, nodeId, OperationResult.EffectOf(status)) { Versions = record, CausalContext = record.Context };
 }

@@ -205,7 +205,9 @@ public class LinearizableFailoverTests
     private static OperationResult WriteWithRetries(Scenario scenario, SimulatedNode at, string value, Condition expected)
     {
         OperationResult? result = null;
-        for (var tries = 0; tries < 5 && result is null or { Status: OperationStatus.QuorumNotReached, Effect: OperationEffect.None }; tries++)
+        for (var tries = 0;
+             tries < 5 && result is null or { Status: OperationStatus.QuorumNotReached, Effect: OperationEffect.None };
+             tries++)
         {
             scenario.Run(TimeSpan.FromSeconds(1));
             result = Write(scenario, at, value, expected);

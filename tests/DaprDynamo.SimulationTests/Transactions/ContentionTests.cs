@@ -4,7 +4,6 @@ using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Transactions;
 using DaprDynamo.Core.Versioning;
-using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Scenarios;
 using DaprDynamo.SimulationTests.Scenarios;
 using Xunit;

@@ -91,7 +91,8 @@ public class ForwardDeduplicatorTests
             _values.Add(new WeakReference(value));
             var record = DottedVersionVectorSet.Empty.Write(
                 VersionVector.Empty, new Actor("node-1", 1, (ulong)_executionCount), value, out var seen);
-            return Task.FromResult<PeerResponse>(new OperationCoordinated(new OperationResult(OperationStatus.Created, "node-1", OperationEffect.Applied)
+            var created = new OperationResult(OperationStatus.Created, "node-1", OperationEffect.Applied);
+            return Task.FromResult<PeerResponse>(new OperationCoordinated(created with
             {
                 Versions = record,
                 CausalContext = seen,

@@ -49,7 +49,7 @@ internal static class CoreTypeCodecs
 
     /// <summary>Encodes or decodes a key's Paxos register, in the format of <see cref="RegisterCodec"/>.</summary>
     internal static Register Register(ref FieldCodec f, Register? m) =>
-        f.RawContent(m, RegisterCodec.EncodeHeader, RegisterCodec.EncodeRecord, bytes => RegisterCodec.Decode(DetachFromMessage(bytes)));
+        f.RawContent(m, RegisterCodec.EncodeHeader, register => RegisterCodec.EncodeRecord(register.Accepted), DecodeRegister);
 
     /// <summary>Encodes or decodes a receipt (the outcome of an idempotent write), in the format of <see cref="ReceiptCodec"/>.</summary>
     internal static Receipt Receipt(ref FieldCodec f, Receipt m) =>
@@ -66,8 +66,7 @@ internal static class CoreTypeCodecs
     /// (register) that contains nothing else.
     /// </summary>
     internal static Proposal Proposal(ref FieldCodec f, int number, Proposal? proposal) =>
-        f.LengthDelimitedField(number, proposal is null ? null : new Register { Accepted = proposal }, Register)?.Accepted
-            ?? throw FieldCodec.CreateMissingFieldException("proposal");
+        f.LengthDelimitedField(number, proposal, ProposalInRegister) ?? throw FieldCodec.CreateMissingFieldException("proposal");
 
     /// <summary>Encodes or decodes a condition in the fields 3 to 5.</summary>
     internal static Condition Condition(ref FieldCodec f, Condition? m) =>
@@ -84,6 +83,12 @@ internal static class CoreTypeCodecs
             1 => ValueRequirement.Absent,
             _ => ValueRequirement.Present,
         };
+
+    private static Proposal ProposalInRegister(ref FieldCodec f, Proposal? m) => f.RawContent(
+        m, RegisterCodec.EncodeHeader, RegisterCodec.EncodeRecord,
+        bytes => DecodeRegister(bytes).Accepted ?? throw FieldCodec.CreateMissingFieldException("proposal"));
+
+    private static Register DecodeRegister(ReadOnlyMemory<byte> bytes) => RegisterCodec.Decode(DetachFromMessage(bytes));
 
     private static string DecodeNodeId(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes) ? NodeId.FromUtf8(bytes) : "";
 

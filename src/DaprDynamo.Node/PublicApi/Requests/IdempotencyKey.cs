@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.IO.Hashing;
+using System.Runtime.CompilerServices;
 using System.Text;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.PublicApi;
@@ -85,7 +86,13 @@ internal static class IdempotencyKey
         return shared with { Id = id, Fingerprint = fingerprint, IdenticalOperationsGroupId = shared.Id };
     }
 
-    private static ulong IdOf(string idempotencyKey, Key key) => Hash($"{idempotencyKey} {key.RingPosition:x16}", seed: 0);
+    private static ulong IdOf(string idempotencyKey, Key key)
+    {
+        DefaultInterpolatedStringHandler text = $"{idempotencyKey} {key.RingPosition:x16}";
+        var id = Hash(text.Text, seed: 0);
+        text.Clear();
+        return id;
+    }
 
     /// <summary>Joins the hashed fields with spaces. The result is unambiguous, because no field contains a space.</summary>
     private static string HashInputFor(string verb, Key key, Condition expected) =>
@@ -108,7 +115,7 @@ internal static class IdempotencyKey
     };
 
     /// <summary>Hashes the text. Never returns 0, which means "no request ID".</summary>
-    private static ulong Hash(string text, ulong seed)
+    private static ulong Hash(ReadOnlySpan<char> text, ulong seed)
     {
         var ascii = text.Length <= MaxStackSizeBytes ? stackalloc byte[text.Length] : new byte[text.Length];
         var sizeBytes = Encoding.ASCII.GetBytes(text, ascii);

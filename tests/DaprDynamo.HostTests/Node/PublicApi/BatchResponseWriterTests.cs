@@ -31,8 +31,16 @@ public class BatchResponseWriterTests
             context,
             [new(new(new ReadKey(key, null), default), null), new(null, Problem.BadQuorum), new(new(put, default), null)],
             [
-                new OperationResult(OperationStatus.Found, "node-1", OperationEffect.None) { Versions = large, CausalContext = large.Context },
-                new OperationResult(OperationStatus.Written, "node-1", OperationEffect.Applied) { Versions = small, CausalContext = small.Context },
+                new OperationResult(OperationStatus.Found, "node-1", OperationEffect.None)
+                {
+                    Versions = large,
+                    CausalContext = large.Context,
+                },
+                new OperationResult(OperationStatus.Written, "node-1", OperationEffect.Applied)
+                {
+                    Versions = small,
+                    CausalContext = small.Context,
+                },
             ]);
 
         using var document = JsonDocument.Parse(body.ToArray());

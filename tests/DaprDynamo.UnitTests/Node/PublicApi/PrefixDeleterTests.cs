@@ -12,5 +12,7 @@ public sealed class PrefixDeleterTests
     [InlineData(OperationStatus.Deleted, OperationStatus.NotFound, null)]
     public void Prefix_delete_reports_an_unknown_outcome_in_preference_to_a_rejection(
         OperationStatus first, OperationStatus second, OperationStatus? reported) =>
-        Assert.Equal(reported, PrefixDeleter.FailureToReport([new(first, "node-1"), new(second, "node-1"), null])?.Status);
+        Assert.Equal(reported, PrefixDeleter.FailureToReport([ResultOf(first), ResultOf(second), null])?.Status);
+
+    private static OperationResult ResultOf(OperationStatus status) => new(status, "node-1", OperationResult.EffectOf(status));
 }
