@@ -60,7 +60,7 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
         yield return Row("Overwrite, after one of another key", PrepareOverwriteInTurnAsync);
         var clientOfOneNode = cluster.CreateClient(1, isRingAware: false);
         yield return Row("Overwrite, forwarded", () => PrepareOverwriteAsync(clientOfOneNode, NewKeyOf("node-2"), earlierCount: 2));
-        yield return Row("32 concurrent overwrites", PrepareConcurrentOverwritesAsync, BulkSampleCount);
+        yield return Row("32 concurrent overwrites, without HTTP", PrepareConcurrentOverwritesAsync, BulkSampleCount);
         yield return Row("Transaction of 3 overwrites", PrepareTransactionAsync);
         yield return Row("Atomic read of 3 keys", PrepareAtomicReadAsync);
         yield return Row("Strong read", PrepareStrongReadAsync);
@@ -93,12 +93,15 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
     /// <summary>Overwrites a key with a new idempotency key each time, so that its replicas store the outcome of each write.</summary>
     private Task OverwriteRepeatedlyAsync(string key)
     {
-        var write = WriteKey.Linearizable(Key.FromText(key), quorum: null, Encoding.UTF8.GetBytes($"\"{Value}\""), Condition.None);
+        var write = OverwriteOf(key);
         return RepeatAsync(cluster.Engines.First(), HotKeyOverwriteCount, WithOwnIdentity, result => result.HasWritten);
 
         KeyOperation WithOwnIdentity(int number) =>
             write with { IdempotencyIdentity = new RequestIdentity(Id: (ulong)number + 1, Fingerprint: 1) };
     }
+
+    private static WriteKey OverwriteOf(string key) =>
+        WriteKey.Linearizable(Key.FromText(key), quorum: null, Encoding.UTF8.GetBytes($"\"{Value}\""), Condition.None);
 
     private CostRow Row(string operation, Func<Task<Func<Task>>> prepareAsync, int sampleCount = SampleCount) =>
         new(operation, meter.MeasureTypical(sampleCount, () =>
@@ -223,7 +226,10 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
         return overwrite;
     }
 
-    /// <summary>Includes the commits, but not the connections, which an earlier round has opened.</summary>
+    /// <summary>
+    /// Includes their commits. It uses neither HTTP nor idempotency keys, because sockets and the threads that look up receipts would
+    /// decide which writes share a message.
+    /// </summary>
     private async Task<Func<Task>> PrepareConcurrentOverwritesAsync()
     {
         List<string> keys = [.. Enumerable.Range(0, ConcurrentWriteCount).Select(_ => NewKeyOf("node-1"))];
@@ -232,7 +238,10 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
 
         async Task OverwriteAllAsync()
         {
-            Assert.All(await Task.WhenAll(keys.Select(key => _client.OverwriteAsync(key, Value))), written => Assert.True(written.Exists));
+            var deadline = Deadline.After(TimeSpan.FromSeconds(5), meter.Clock);
+            var engine = cluster.Engines.First();
+            var writes = keys.Select(key => engine.Keys.ExecuteAsync(OverwriteOf(key), deadline, CancellationToken.None));
+            Assert.True(Array.TrueForAll(await Task.WhenAll(writes), written => written.HasWritten));
             await SendCommitsAsync();
         }
     }
