@@ -32,7 +32,8 @@ internal sealed class InProgressProposalTable
     /// Updates a key's entry from its register. IDs are compared because a key's updates can complete out of order, and an older update
     /// must not overwrite or remove a newer entry.
     /// </summary>
-    internal void Update(Key key, Register register)
+    /// <param name="endedId">The key's entry before the register was read. It has ended if the register has no proposal.</param>
+    internal void Update(Key key, Register register, ProposalId? endedId = null)
     {
         lock (_lock)
         {
@@ -42,7 +43,7 @@ internal sealed class InProgressProposalTable
                 var progress = new ProposalProgress(accepted.Id, register.PromisedBallot.Number) { Role = accepted.Role };
                 _progressByKey[key] = isTracked ? tracked.Max(progress) : progress;
             }
-            else if (isTracked && tracked.Id <= register.LastCommittedProposalId)
+            else if (isTracked && (tracked.Id <= register.LastCommittedProposalId || tracked.Id == endedId))
             {
                 _progressByKey.Remove(key);
             }
@@ -84,7 +85,7 @@ internal sealed class InProgressProposalTable
         }
     }
 
-    private ProposalProgress? Find(Key key)
+    internal ProposalProgress? Find(Key key)
     {
         lock (_lock)
         {

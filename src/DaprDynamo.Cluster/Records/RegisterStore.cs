@@ -66,8 +66,10 @@ internal sealed class RegisterStore
     {
         try
         {
+            // The register may have been deleted since, and then no longer shows that the tracked proposal has ended.
+            var trackedId = InProgress.Find(key)?.Id;
             var register = await ReadAsync(key, CancellationToken.None);
-            InProgress.Update(key, register);
+            InProgress.Update(key, register, endedId: trackedId);
             return register.Accepted is not null;
         }
         catch (StoreException)
