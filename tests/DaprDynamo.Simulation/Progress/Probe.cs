@@ -55,7 +55,7 @@ internal sealed record Probe(ProbeKind Kind, Key Key, ulong RequestId)
     /// <returns>Why it failed; null if the response was definite.</returns>
     internal async Task<string?> SendAsync(StorageNode node, TimeProvider clock)
     {
-        var quorum = Majority.Of(node.Membership.Current.Settings.Quorum.Replicas);
+        var quorum = Majority.Of(node.Membership.Current.PreferenceListOf(Key).ReplicaIds.Length);
         var deadline = Deadline.After(RequestTimeout, clock);
         var needsTime = Kind == ProbeKind.Renewal || TimeToLive is not null;
         if (needsTime && node.ClusterTimeMs is null)
