@@ -154,6 +154,7 @@ internal sealed class AcceptorRound
             call.Dispose();
         }
 
+        slot.TracedCalls = null;
         if (response is ReplicaMerged && Request is MergeReplica merge)
         {
             // A replica that stores the record counts, even if it has not copied the rest of the partition yet.
@@ -161,6 +162,18 @@ internal sealed class AcceptorRound
         }
 
         slot.Response ??= nodeId != SelfId && _voteDeadline.HasPassed(Time) ? Abandoned : response;
+    }
+
+    /// <summary>Counts the grants of another round, whose request implies this one.</summary>
+    internal void AddGrantsOf(AcceptorRound later)
+    {
+        foreach (var slot in _slots)
+        {
+            if (slot.Response is null && later.GrantOf(slot.NodeId) is { } grant)
+            {
+                Add(slot.NodeId, grant);
+            }
+        }
     }
 
     /// <returns>Null if the request to the acceptor is pending, or was not sent.</returns>

@@ -1038,6 +1038,12 @@ internal sealed class KeyProposer
 
     private void PollCommit()
     {
+        if (_commit is not null && _phase == Phase.Accepting)
+        {
+            // An acceptor votes only after it has committed the predecessor, so a lost commit delays nothing.
+            _commit.AddGrantsOf(Round);
+        }
+
         if (_commit is not { } commit || commit.PollMajority() == RoundState.Pending || commit.IsOwnResponsePending)
         {
             return;

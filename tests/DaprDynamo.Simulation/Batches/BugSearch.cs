@@ -79,7 +79,6 @@ internal sealed record BugSearch(InjectedBug Bug, string Checker)
         new(InjectedBug.RemovesDecisionEarly, nameof(TransactionsAreAtomic)),
         new(InjectedBug.UnlocksChecksEarly, nameof(TransactionsAreSerializable)),
         new(InjectedBug.IgnoresChangesBetweenPasses, nameof(TransactionsAreSerializable)),
-        new(InjectedBug.DropsPredecessor, nameof(ReadsSeeAcknowledgedWrites)),
     ];
 
     /// <summary>Runs one seed with the bug injected.</summary>

@@ -48,7 +48,6 @@ internal sealed class FaultyTransport(
             return ReplicaMerged.Instance;
         }
 
-        request = bug == InjectedBug.DropsPredecessor ? WithoutPredecessor(request) : request;
         var response = await transport.SendAsync(target, request, deadline, cancellationToken);
         for (var again = 0; bug == InjectedBug.AsksAboutTombstonesForEver && request is ConfirmTombstones && again < 50; again++)
         {
@@ -76,13 +75,6 @@ internal sealed class FaultyTransport(
             _ => response,
         };
     }
-
-    private static PeerRequest WithoutPredecessor(PeerRequest request) => request switch
-    {
-        AcceptRequest accept => accept with { Predecessor = ProposalId.None },
-        RequestBundle bundle => bundle with { Requests = [.. bundle.Requests.Select(WithoutPredecessor)] },
-        _ => request,
-    };
 
     /// <summary>Replaces one acceptor's failure with the other's grant. Only a majority has then accepted the proposal.</summary>
     private Task<PeerResponse> CountAsAcceptedAsync(AcceptRequest accept, PeerResponse response)

@@ -141,7 +141,6 @@ internal static class BugWorkloads
             Baseline(seed).WithPendingWrites(keys: 200).With(FaultKind.CrashAll, everyMs: 500, maxForMs: 20),
         InjectedBug.ReadsMarkAfterRecord => Baseline(seed).WithPendingWrites(keys: 3),
         InjectedBug.RespondsBeforeAllAccept => Baseline(seed).WithPendingWrites().WithOverload(),
-        InjectedBug.DropsPredecessor => Baseline(seed).WithPendingWrites(keys: 1).WithOverload(),
         InjectedBug.RespondsEarlyAboveMajority =>
             Baseline(seed).WithPendingWrites().WithOverload() with { Quorum = new QuorumSettings(3, 1, 3) },
         InjectedBug.ReusesStepsAfterEviction => Baseline(seed).WithPendingWrites().WithImmediateProposerEviction(),

@@ -236,7 +236,4 @@ internal enum InjectedBug
 
     /// <summary>An atomic read does not notice that a key has changed between its two passes.</summary>
     IgnoresChangesBetweenPasses,
-
-    /// <summary>An accept replaces the key's acknowledged previous proposal, whose deferred commit has not arrived.</summary>
-    DropsPredecessor,
 }

@@ -106,10 +106,10 @@ public sealed class KeyProposerTests : IAsyncLifetime
         var write = _key.Submit(Overwrite("2"));
         _key.ExpectAtAll("Accept");
 
-        _key.Grant(Accept, A, B, C);
+        _key.Grant(Accept, B, C);
         Assert.False(write.IsCompleted);
-        _key.Grant(Commit, B, C);
         _key.Respond(Commit, A, _ => Lost);
+        _key.Respond(Accept, A, _ => Lost);
         _key.Advance(TimeSpan.FromMilliseconds(50));
 
         _key.Expect($"Read to {A}", $"Read to {B}");
