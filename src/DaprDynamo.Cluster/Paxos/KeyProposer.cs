@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
@@ -64,8 +65,9 @@ internal sealed class KeyProposer
     private AcceptorRound? _round;
     private ProposalPlan? _plan;
 
-    // The round that follows from it: a write to this node's store, or the commit.
-    private AcceptorRound? _sequel;
+    // A write to this node's store, or a commit, that follows from that round and for which the batch waits.
+    private AcceptorRound? _localWrite;
+    private AcceptorRound? _awaitedCommit;
 
     // The end of the current phase's optional wait, such as a backoff.
     private Deadline _waitUntil;
@@ -117,6 +119,10 @@ internal sealed class KeyProposer
     private ProposalBatch Batch => _batch!;
 
     private AcceptorRound Round => _round!;
+
+    /// <summary>Whether the latest accept repeats an earlier proposer's proposal.</summary>
+    [MemberNotNullWhen(false, nameof(_plan))]
+    private bool IsCompletingEarlierProposal => _plan is null;
 
     private ImmutableArray<string> AcceptorIds => AcceptorRound.AcceptorIdsOf(Batch.View, _key);
 
@@ -200,7 +206,8 @@ internal sealed class KeyProposer
         foreach (var queued in operations)
         {
             queued.Operation.Trace?.Calls.NoteDequeued(queued.HasWaited, batchedWith: operations.Count - 1);
-            if (queued.LacksMemory)
+            var hasMemory = queued.TryReclaimMemory();
+            if (!hasMemory)
             {
                 queued.TrySetResult(new NeedsMemory(queued.Operation.RecordSizeBytes));
             }
@@ -317,7 +324,7 @@ internal sealed class KeyProposer
     {
         Batch.ReleaseMemory();
         _host.ReleaseView(Batch.View);
-        (_batch, _round, _sequel, _plan) = (null, null, null, null);
+        (_batch, _round, _plan, _localWrite, _awaitedCommit) = (null, null, null, null, null);
         return Phase.Idle;
     }
 
@@ -649,7 +656,7 @@ internal sealed class KeyProposer
 
     private Phase StartLocalWrite(DottedVersionVectorSet record, Phase phase)
     {
-        _sequel = CreateMerge(record, [Node.SelfId]).SendToAll();
+        _localWrite = CreateMerge(record, [Node.SelfId]).SendToAll();
         return phase;
     }
 
@@ -658,12 +665,12 @@ internal sealed class KeyProposer
 
     private Phase? AfterLocalWrite(Func<KeyProposer, Phase> continuation)
     {
-        if (_sequel!.IsOwnResponsePending)
+        if (_localWrite!.IsOwnResponsePending)
         {
             return null;
         }
 
-        if (_sequel.GrantOf(Node.SelfId) is not null)
+        if (_localWrite.GrantOf(Node.SelfId) is not null)
         {
             return continuation(this);
         }
@@ -921,7 +928,7 @@ internal sealed class KeyProposer
     private Phase OnChosen(Proposal proposal)
     {
         State.OnChosen(proposal, Batch.Context);
-        if (_plan is null)
+        if (IsCompletingEarlierProposal)
         {
             return proposal.Role is null ? StartCommit(proposal, isDeferred: false) : Phase.Planning;
         }
@@ -1032,7 +1039,7 @@ internal sealed class KeyProposer
         {
             IsDeferred = isDeferred,
         };
-        _sequel = _commit.SendToAll();
+        _awaitedCommit = _commit.SendToAll();
         return isDeferred ? EndBatch() : Phase.Committing;
     }
 
@@ -1070,10 +1077,10 @@ internal sealed class KeyProposer
 
     private Phase? PollAwaitedCommit()
     {
-        var proposal = ((CommitRequest)_sequel!.Request).Proposal;
+        var proposal = ((CommitRequest)_awaitedCommit!.Request).Proposal;
         if (_commit is not null)
         {
-            if (_round is { IsMarkedEverywhere: true } && _plan is not null && MayRespondBeforeCommit(proposal))
+            if (_round is { IsMarkedEverywhere: true } && !IsCompletingEarlierProposal && MayRespondBeforeCommit(proposal))
             {
                 AcknowledgeMarkedWrites();
             }
@@ -1082,21 +1089,21 @@ internal sealed class KeyProposer
         }
 
         // If the ballot is lost, a rival may hold a resolved intent too. The decision must outlast that copy, or the rival would abort it.
-        var needsBallot = _plan is null || Batch.Step is Resolve;
+        var needsBallot = IsCompletingEarlierProposal || Batch.Step is Resolve;
         Batch.MergeChosen(proposal);
-        if (_sequel.PollMajority() == RoundState.Failed || (needsBallot && State.Leadership is null))
+        if (_awaitedCommit.PollMajority() == RoundState.Failed || (needsBallot && State.Leadership is null))
         {
             return Retry();
         }
 
-        if (_plan is null)
+        if (IsCompletingEarlierProposal)
         {
             return Phase.Planning;
         }
 
         foreach (var result in _plan.Results)
         {
-            Respond(result, _sequel);
+            Respond(result, _awaitedCommit);
         }
 
         return EndBatch();

@@ -131,7 +131,7 @@ internal sealed class ProposalQueue(NodeContext node, ProposerState state)
         var inquiryDueAt = Deadline.After(HeldProposal.InquiryDelay, node.Time);
         foreach (var queued in _operations)
         {
-            queued.ReleaseMemory();
+            queued.LendMemory();
             queued.HasWaited = true;
             queued.InquiryDueAt ??= inquiryDueAt;
 

@@ -20,6 +20,7 @@ internal sealed class QueuedOperation : TaskCompletionSource<AttemptResult>
 
     private readonly string _proposerId;
     private MemoryLease? _memory;
+    private long _lentSizeBytes;
 
     /// <param name="isRecovery">Whether it only exists to complete an in-progress proposal, so that no client waits for it.</param>
     internal QueuedOperation(RunningOperation operation, NodeContext node, bool isRecovery = false)
@@ -60,9 +61,6 @@ internal sealed class QueuedOperation : TaskCompletionSource<AttemptResult>
     /// <summary>Whether the operation runs without reserved memory, because those that hold the memory may be waiting for it.</summary>
     internal bool IgnoresRecordSize => IsProposalRecovery || Step is { IsExemptFromMemoryLimit: true };
 
-    /// <summary>Whether the operation has released its memory while it was blocked, and must reserve it again.</summary>
-    internal bool LacksMemory => Operation.Memory is not null && _memory is null;
-
     /// <summary>Whether the operation is a read or a write with a condition.</summary>
     internal bool HasCondition => (Write?.Expected ?? (Operation.Operation as ReadKey)?.RenewalCondition) is { IsAlwaysMet: false };
 
@@ -102,6 +100,22 @@ internal sealed class QueuedOperation : TaskCompletionSource<AttemptResult>
     /// <inheritdoc cref="Fail"/>
     internal void Reject(OperationResult rejection) =>
         TrySetResult(rejection.After(WasProposed ? OperationEffect.Unknown : OperationEffect.None, Operation.ReplicaCount));
+
+    /// <summary>Gives up the reservation while the operation is blocked.</summary>
+    internal void LendMemory()
+    {
+        _lentSizeBytes = Math.Max(_lentSizeBytes, _memory?.SizeBytes ?? 0);
+        _memory?.Resize(0);
+    }
+
+    /// <summary>Takes back the reservation without waiting. An operation that left to wait for it would lose its turn.</summary>
+    /// <returns>False if others are using the memory.</returns>
+    internal bool TryReclaimMemory()
+    {
+        var sizeBytes = _lentSizeBytes;
+        _lentSizeBytes = 0;
+        return sizeBytes == 0 || _memory!.Budget.TryRestore(_memory, sizeBytes);
+    }
 
     /// <summary>Frees the operation's reservation, once the proposer holds none of its records.</summary>
     internal void ReleaseMemory()

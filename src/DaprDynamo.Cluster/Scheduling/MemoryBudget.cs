@@ -59,6 +59,17 @@ public sealed class MemoryBudget(long capacityBytes, long exemptSizeBytes, TimeP
         return queued.Value.Signal.Task.IsCompleted ? new(true) : WaitAsync(queued, deadline);
     }
 
+    /// <summary>Reserves bytes that the lease has held before, ahead of all waiters, if they are available.</summary>
+    internal bool TryRestore(MemoryLease lease, long sizeBytes)
+    {
+        lock (_lock)
+        {
+            var fits = Fits(sizeBytes);
+            SetSize(lease, fits && !lease.IsDisposed ? sizeBytes : 0);
+            return fits;
+        }
+    }
+
     internal void Resize(MemoryLease lease, long sizeBytes)
     {
         lock (_lock)
@@ -87,6 +98,8 @@ public sealed class MemoryBudget(long capacityBytes, long exemptSizeBytes, TimeP
         }
     }
 
+    private bool Fits(long sizeBytes) => _reservedBytes == 0 || _reservedBytes + sizeBytes <= capacityBytes;
+
     private void SetSize(MemoryLease lease, long sizeBytes)
     {
         _reservedBytes += sizeBytes - lease.SizeBytes;
@@ -95,7 +108,7 @@ public sealed class MemoryBudget(long capacityBytes, long exemptSizeBytes, TimeP
 
     private void GrantWaiters()
     {
-        while (_waiters.First?.Value is { } next && (_reservedBytes == 0 || _reservedBytes + next.SizeBytes <= capacityBytes))
+        while (_waiters.First?.Value is { } next && Fits(next.SizeBytes))
         {
             _waiters.RemoveFirst();
             SetSize(next.Lease, next.Lease.IsDisposed ? 0 : next.SizeBytes);

@@ -42,6 +42,22 @@ public sealed class ContentionTests
     }
 
     [Fact]
+    public void Writer_of_large_values_gets_its_turns_among_small_ones()
+    {
+        var large = new string('x', Engine.Capacity.MaxSmallRecordSizeBytes + 1);
+        var largeCount = 0;
+
+        var results = RunClients(9, client =>
+        {
+            largeCount += client == 0 ? 1 : 0;
+            return HotKeys[..2].Select(key => Put(key, client == 0 ? large : "1"));
+        });
+
+        Assert.All(results, result => Assert.True(result.HasWritten));
+        Assert.InRange(largeCount, results.Count / 9 / 2, int.MaxValue);
+    }
+
+    [Fact]
     public void Reader_behind_a_broken_link_starves_no_transaction()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
