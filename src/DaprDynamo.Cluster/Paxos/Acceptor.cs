@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
@@ -37,7 +36,11 @@ internal sealed class Acceptor(
         var (changes, diskReads) = Begin(message, responses, await IsDiskFullAsync());
         if (changes is not null)
         {
-            await StoreAsync(changes, responses);
+            await registers.ChangeAllAsync(changes);
+            foreach (var change in changes)
+            {
+                AddIfPending(ref diskReads, RespondAsync(change, responses));
+            }
         }
 
         if (diskReads is not null)
@@ -49,6 +52,15 @@ internal sealed class Acceptor(
     }
 
     internal ValueTask<bool> IsDiskFullAsync() => node.Disk.State == DiskState.Full ? records.IsFullAsync() : new(false);
+
+    private static void AddIfPending(ref List<Task>? tasks, Task task)
+    {
+        if (!task.IsCompletedSuccessfully)
+        {
+            tasks ??= [];
+            tasks.Add(task);
+        }
+    }
 
     private static AcceptorResponse CreateVote(Replica replica, bool isGranted, Ballot promised) => new(isGranted, promised)
     {
@@ -70,8 +82,7 @@ internal sealed class Acceptor(
             var answering = RespondWithoutChangeAsync(request, replica, isDiskFull);
             if (!answering.IsCompletedSuccessfully)
             {
-                diskReads ??= [];
-                diskReads.Add(FinishAloneAsync(answering, new(this, registers, request, replica, i), responses));
+                AddIfPending(ref diskReads, FinishAloneAsync(answering, new(this, registers, request, replica, i), responses));
                 continue;
             }
 
@@ -156,7 +167,8 @@ internal sealed class Acceptor(
         responses[change.Index] = await answering;
         if (responses[change.Index] is null)
         {
-            await StoreAsync([change], responses);
+            await registers.ChangeAllAsync([change]);
+            await RespondAsync(change, responses);
         }
     }
 
@@ -172,22 +184,18 @@ internal sealed class Acceptor(
         await (all.IsCompleted ? all : Task.CompletedTask);
     }
 
-    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    private async ValueTask StoreAsync(Change[] changes, PeerResponse?[] responses)
+    /// <summary>Sets the response to a finished change. Only a promise may still wait, for receipts on the disk.</summary>
+    private async Task RespondAsync(Change change, PeerResponse?[] responses)
     {
-        await registers.ChangeAllAsync(changes);
-        foreach (var change in changes)
+        var response = change.Failure is { } failure ? LocalReplica.FailureOf(failure) : change.Response!;
+        if (change.Request is AcceptRequest { PeerCount: > 0 } accept && response is AcceptorResponse { IsGranted: true })
         {
-            var response = change.Failure is { } failure ? LocalReplica.FailureOf(failure) : change.Response!;
-            if (change.Request is AcceptRequest { PeerCount: > 0 } accept && response is AcceptorResponse { IsGranted: true })
-            {
-                registers.InProgress.AddVote(accept.Key, new(accept.Proposal.Id, accept.PeerCount));
-            }
-
-            responses[change.Index] = change.Request is PrepareRequest prepare && response is AcceptorResponse promise
-                ? await AddReceiptsAsync(prepare, promise)
-                : response;
+            registers.InProgress.AddVote(accept.Key, new(accept.Proposal.Id, accept.PeerCount));
         }
+
+        responses[change.Index] = change.Request is PrepareRequest prepare && response is AcceptorResponse promise
+            ? await AddReceiptsAsync(prepare, promise)
+            : response;
     }
 
     private Outcome Decide(IAcceptorRequest request, Replica replica, Register register, StoredRecord? record) => request switch

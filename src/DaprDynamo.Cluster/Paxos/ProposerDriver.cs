@@ -146,7 +146,17 @@ internal sealed class ProposerDriver : IProposerHost
     {
         while (await _inbox.Reader.WaitToReadAsync())
         {
-            RunPass();
+            try
+            {
+                RunPass();
+            }
+            catch (Exception error)
+            {
+                // Only this loop enforces deadlines, so its end would leave all requests for its keys hanging.
+                Node.Logger.LogError(error, "Failed to process Paxos events; retrying");
+                SetTimer(Deadline.After(FailureDetector.PollInterval, Node.Time));
+            }
+
             if (_inbox.Reader.TryPeek(out _))
             {
                 // Let queued requests arrive first, so that they share the next pass.
@@ -209,11 +219,15 @@ internal sealed class ProposerDriver : IProposerHost
         }
     }
 
-    /// <summary>A key stays busy after its clients have left, so their limits do not bound the number of busy keys.</summary>
+    /// <summary>
+    /// A key stays busy after its clients have left, so their limits do not bound the number of busy keys. Blocked keys cannot crowd out
+    /// the steps that would free them.
+    /// </summary>
     private void Admit(QueuedOperation operation)
     {
         var proposer = _proposers.GetOrCreate(operation.Operation.Key);
-        if (proposer.IsIdle && _wakeTimesOfBusy.Count >= Node.Options.MaxBackgroundTasks)
+        var mayUnlockKeys = operation.Step is RenewAttempt or AskOutcome or Resolve;
+        if (proposer.IsIdle && _wakeTimesOfBusy.Count >= Node.Options.MaxBackgroundTasks * (mayUnlockKeys ? 2L : 1))
         {
             operation.Fail(OperationStatus.Overloaded);
             operation.ReleaseMemory();
