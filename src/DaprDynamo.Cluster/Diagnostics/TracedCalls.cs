@@ -211,5 +211,5 @@ public enum TransactionPhase
     Abort,
 
     /// <summary>Reads the keys without locking them.</summary>
-    Read,
+    Observe,
 }

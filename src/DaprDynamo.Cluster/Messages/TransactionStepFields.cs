@@ -49,6 +49,7 @@ internal static class TransactionStepFields
         {
             NeedsNoCommit = f.Flag(4, m?.NeedsNoCommit),
             Window = new(f.Number(5, m?.Window.FromMs), f.Number(6, m?.Window.UntilMs)),
+            SizeBytes = f.Number(7, m?.SizeBytes),
         };
 
     private static TransactionStep? Variant<T>(ref FieldCodec f, int number, T? m, FieldLayout<T> fields)

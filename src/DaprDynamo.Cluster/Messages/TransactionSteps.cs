@@ -57,9 +57,10 @@ internal abstract record EvaluatingStep(Key Key, ulong AttemptId, ulong StartOrd
 /// state: two steps return the same one only if no linearizable write took effect in between. It needs
 /// <see cref="Core.Membership.Feature.Release5"/>.
 /// </summary>
+/// <param name="Operations">Empty to learn only the ID, the size, and the proposer's time (<see cref="StepReply.Window"/>).</param>
 /// <param name="ExpiredUpToMs">
-/// The cluster time by which values have expired for the operations, in milliseconds since 1970; 0 to ignore expiry. The ID describes the
-/// state before the proposer removes those values.
+/// The cluster time by which values have expired for the operations, in milliseconds since 1970; 0 for the proposer's time. The step is
+/// aborted if such a value has not expired at the proposer yet. The ID describes the state before the proposer removes those values.
 /// </param>
 internal sealed record Observe(Key Key, ImmutableArray<TransactionOperation> Operations, long ExpiredUpToMs)
     : EvaluatingStep(Key, AttemptId: 0, StartOrder: 0, Operations);
@@ -148,6 +149,9 @@ internal sealed record StepReply(StepOutcome Outcome, ulong Id = 0, int Rejected
     /// </summary>
     public bool NeedsNoCommit { get; init; }
 
-    /// <summary>When the evaluation of a new intent holds.</summary>
+    /// <summary>When the evaluation of a new intent or an observation holds.</summary>
     public EvaluationWindow Window { get; init; }
+
+    /// <summary>The size of the values that an <see cref="Observe"/> step without operations has found.</summary>
+    public long SizeBytes { get; init; }
 }

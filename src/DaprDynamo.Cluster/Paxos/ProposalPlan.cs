@@ -292,19 +292,38 @@ internal sealed class ProposalPlan
         return result with { Status = status, Versions = NewRecord };
     }
 
-    /// <summary>
-    /// Uses the coordinator's time instead of this node's, so that all keys of a transaction expire by one clock reading.
-    /// </summary>
     private PlannedResult EvaluateObservation(QueuedOperation queued, Observe step)
     {
-        var now = new TimeReading(step.ExpiredUpToMs, IsKnown: true);
-        RemoveValuesExpiredAt(now);
-        var effect = KeyEffect.Of(step.Operations.AsSpan(), now.WithoutExpired(BaseRecord), dot: default, fillsCounterGaps: false);
+        if (NeedsClusterTimeForExpiry)
+        {
+            return new(queued, OperationStatus.NotServing, DottedVersionVectorSet.Empty);
+        }
+
         var stateId = BaseRecord.IsEmpty ? _context.PromiseDigest ?? _context.UnusedId : RecordDigest.Of(step.Key, BaseRecord);
-        var shown = step.Operations.IsEmpty ? null : RecordFor(step, effect.Record);
+        var unexpiredHere = _context.Now.WithoutExpired(BaseRecord);
+        if (step.Operations.IsEmpty)
+        {
+            return PlannedResult.OfStep(queued, new(StepOutcome.Committed, stateId)
+            {
+                Window = WindowOf(step, BaseRecord, _context.Now),
+                SizeBytes = unexpiredHere.ValuesSizeBytes,
+            });
+        }
+
+        // A value is removed only once this node's time has passed its expiry. Later reads take their time from here, and so see every
+        // other value with that expiry as expired too.
+        var now = step.ExpiredUpToMs == 0 ? _context.Now : new(step.ExpiredUpToMs, IsKnown: true);
+        var unexpired = now.WithoutExpired(BaseRecord);
+        if (unexpired.Siblings.Length < unexpiredHere.Siblings.Length)
+        {
+            return PlannedResult.OfStep(queued, new(StepOutcome.Aborted));
+        }
+
+        RemoveValuesExpiredAt(now);
+        var effect = KeyEffect.Of(step.Operations.AsSpan(), unexpired, dot: default, fillsCounterGaps: false);
         return effect.IsRejected
             ? PlannedResult.OfStep(queued, new(StepOutcome.Rejected, stateId, effect.RejectedNumber), effect.Record)
-            : PlannedResult.OfStep(queued, new(StepOutcome.Committed, stateId), shown);
+            : PlannedResult.OfStep(queued, new(StepOutcome.Committed, stateId), RecordFor(step, effect.Record));
     }
 
     private PlannedResult EvaluateStep(QueuedOperation queued, EvaluatingStep step)

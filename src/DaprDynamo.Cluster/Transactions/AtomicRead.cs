@@ -1,40 +1,65 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
-using DaprDynamo.Core.Transactions;
+using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Transactions;
 
 /// <summary>
 /// Takes one attempt of a transaction without writes, which locks nothing. It observes all keys twice (<see cref="Observe"/>). If none has
-/// changed, the second pass shows them as they were between the two. Expiry is judged once, by the cluster time at that moment, so values
-/// that expire during the read do not disturb it.
+/// changed, the second pass shows them as they were between the two. Expiry is judged once, by the latest time that a proposer has reported
+/// in the first pass, so values that expire during the read do not disturb it.
 /// </summary>
 internal sealed class AtomicRead(NodeContext node, StepClient steps, TransactionRun run)
 {
     private readonly TransactionRecords _records = new(node, run);
+    private readonly Dictionary<Key, ulong> _firstIds = [];
+    private long _nowMs;
 
-    /// <returns>The result or failure; null if a key has changed, or the cluster time is unknown.</returns>
+    /// <returns>The result or failure; null if another attempt may succeed, usually because a key has changed.</returns>
     internal async Task<TransactionResult?> RunAsync()
     {
-        List<KeyOperations> keys = [.. run.Plan.Keys];
-        var first = keys.Count == 1 ? null : await steps.SendAllAsync(keys.Select(static key => new Observe(key.Key, [], 0)), run.Deadline);
-        if (first?.FirstOrDefault(static result => result.Step is null) is { } failure)
+        var failure = run.Plan.Others.IsEmpty ? null : await RunFirstPassAsync();
+        return failure is null ? await RunSecondPassAsync() : new(failure);
+    }
+
+    /// <returns>A failure; null for none.</returns>
+    private async Task<OperationResult?> RunFirstPassAsync()
+    {
+        var sizeBytes = 0L;
+        foreach (var chunk in run.Plan.Keys.Chunk(steps.KeysPerRenewal))
         {
-            return new(failure);
+            var results = await steps.SendAllAsync(chunk.Select(static key => new Observe(key.Key, [], ExpiredUpToMs: 0)), run.Deadline);
+            foreach (var (key, result) in chunk.Zip(results))
+            {
+                if (result.Step is not { } reply)
+                {
+                    return result;
+                }
+
+                _firstIds[key.Key] = reply.Id;
+                _nowMs = Math.Max(_nowMs, reply.Window.FromMs);
+                sizeBytes += key.HasResult ? reply.SizeBytes : 0;
+            }
+
+            // Proposers load each value, so stop as soon as the response cannot hold them.
+            if (sizeBytes > run.Transaction.MaxReadSizeBytes)
+            {
+                return OperationResult.NotExecuted(OperationStatus.LeftOut, node.SelfId);
+            }
         }
 
-        if (node.ClusterTime.Read() is not { IsKnown: true } now)
-        {
-            return null;
-        }
+        return null;
+    }
 
+    private async Task<TransactionResult?> RunSecondPassAsync()
+    {
         OperationResult? atAnchor = null;
-        foreach (var chunk in keys.Index().Chunk(steps.KeysPerRenewal))
+        foreach (var chunk in run.Plan.Keys.Chunk(steps.KeysPerRenewal))
         {
-            var observations = chunk.Select(each => new Observe(each.Item.Key, each.Item.Operations, now.UnixTimeMs));
-            var second = await steps.SendAllAsync(observations, run.Deadline, run.Transaction.MaxReadSizeBytes, run.Response);
-            atAnchor ??= second[0];
-            foreach (var ((index, key), result) in chunk.Zip(second))
+            var observations = chunk.Select(key => new Observe(key.Key, key.Operations, _nowMs));
+            var results = await steps.SendAllAsync(observations, run.Deadline, run.Transaction.MaxReadSizeBytes, run.Response);
+            atAnchor ??= results[0];
+            foreach (var (key, result) in chunk.Zip(results))
             {
                 if (result.Step?.Outcome == StepOutcome.Rejected)
                 {
@@ -43,9 +68,14 @@ internal sealed class AtomicRead(NodeContext node, StepClient steps, Transaction
                 }
 
                 var obstacle = result.Step is null ? result : _records.Add(key, result);
-                if (obstacle is not null || (first is not null && first[index].Step!.Id != result.Step!.Id))
+                if (obstacle is not null)
                 {
-                    return obstacle is null ? null : new(obstacle);
+                    return new(obstacle);
+                }
+
+                if (!IsUnchanged(key.Key, result.Step!))
+                {
+                    return null;
                 }
             }
 
@@ -58,4 +88,7 @@ internal sealed class AtomicRead(NodeContext node, StepClient steps, Transaction
 
         return _records.Succeed(atAnchor!);
     }
+
+    private bool IsUnchanged(Key key, StepReply second) =>
+        second.Outcome == StepOutcome.Committed && second.Id == _firstIds.GetValueOrDefault(key, second.Id);
 }

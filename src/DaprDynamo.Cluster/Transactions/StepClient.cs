@@ -123,7 +123,7 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
     private static TransactionPhase PhaseOf(TransactionStep step) => step switch
     {
         BeginAttempt or RenewAttempt => TransactionPhase.Begin,
-        Observe => TransactionPhase.Read,
+        Observe => TransactionPhase.Observe,
         WriteIntent => TransactionPhase.Intent,
         Decide => TransactionPhase.Decide,
         Resolve { IsCommitted: false } => TransactionPhase.Abort,

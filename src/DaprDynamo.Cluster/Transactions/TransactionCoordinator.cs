@@ -97,7 +97,11 @@ internal sealed class TransactionCoordinator(
         {
             var attempt = MayReadWithoutLocks(run, number) ? null : new TransactionAttempt(node, client, background, run);
             var result = await (attempt?.RunAsync() ?? new AtomicRead(node, client, run).RunAsync());
-            CountIfAborted(result, attempt?.MayHaveApplied == true);
+            if (attempt is not null || result is not null)
+            {
+                CountIfAborted(result, attempt?.MayHaveApplied == true);
+            }
+
             if (result is { Outcome.IsFinal: true })
             {
                 return mayHaveApplied ? AsFirstResponse(result) : result;

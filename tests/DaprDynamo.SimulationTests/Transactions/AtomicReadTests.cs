@@ -6,6 +6,7 @@ using DaprDynamo.Simulation.Scenarios;
 using DaprDynamo.Simulation.Time;
 using DaprDynamo.SimulationTests.Scenarios;
 using Xunit;
+using static DaprDynamo.SimulationTests.Paxos.StoredRegisters;
 using static DaprDynamo.SimulationTests.Transactions.TransactionScenario;
 
 namespace DaprDynamo.SimulationTests.Transactions;
@@ -55,6 +56,50 @@ public sealed class AtomicReadTests
         Assert.InRange(expiredCount, 100, keys.Length - 1);
         Assert.Equal(values.Order(StringComparer.Ordinal), values);
         Assert.InRange(changes, 0, expiredCount * 2 * scenario.Cluster.Nodes.Count);
+    }
+
+    [Fact]
+    public void Keys_with_one_expiry_vanish_together_although_the_coordinator_lags()
+    {
+        foreach (var offsetMs in Enumerable.Range(0, 10).Select(step => step * 50))
+        {
+            using var scenario = Scenario.Start(Engine, nodes: 3);
+            var keys = scenario.SpreadKeys(3);
+            var (coordinator, pair) = (scenario.ReplicasOf(keys[0])[0], keys[1..]);
+            var expiresAtMs = SimulatedClock.UnixMsAt(scenario.Now) + 3_000 + offsetMs;
+            scenario.Transact([.. pair.Select(key => Put(key, "1") with { ExpiresAtMs = expiresAtMs })]);
+            scenario.Run(TimeSpan.FromMilliseconds(expiresAtMs - 800 - SimulatedClock.UnixMsAt(scenario.Now)));
+
+            // Each node learns of the correction with its next heartbeats.
+            foreach (var node in scenario.Cluster.Nodes.Except([coordinator]))
+            {
+                node.WallClock.Skew += TimeSpan.FromMilliseconds(900);
+            }
+
+            while (ReadLinearizable(scenario, coordinator, pair[0]) is not [])
+            {
+                scenario.Run(TimeSpan.FromMilliseconds(2));
+            }
+
+            var records = scenario.Transact(coordinator, new([.. pair.Select(Get)])).Records;
+            Assert.DoesNotContain(records.Values, record => record.IsLive);
+        }
+    }
+
+    [Fact]
+    public void Oversized_read_stops_before_it_has_loaded_all_values()
+    {
+        using var scenario = Scenario.Start(Engine with { Capacity = new() { ConcurrentBatchOperations = 10 } }, nodes: 3);
+        Key[] keys = [.. ManyKeys.Of(100)];
+        scenario.Transact([.. keys.Select(key => Put(key, new string('x', 1_000)))]);
+        scenario.Run(TimeSpan.FromSeconds(1));
+        var sizeBytes = 0L;
+        scenario.Cluster.Network.OnResponseSending = (_, _, response) => sizeBytes += ResponseBundle.SizeBytesOf(response);
+
+        var result = scenario.Transact(scenario.AnyNode(), new([.. keys.Select(Get)]) { MaxReadSizeBytes = 15_000 });
+
+        Assert.Equal(OperationStatus.LeftOut, result.Outcome.Status);
+        Assert.InRange(sizeBytes, 1, 2 * 20_000);
     }
 
     [Fact]

@@ -102,6 +102,8 @@ public static class RequestLabels
                 "Paxos phase 2: the coordinator proposes the new record. It is chosen as soon as a majority of the replicas accepts it.",
             { Phase: "commit" } => "Paxos commit: the replicas store the chosen record. The write is acknowledged once a quorum has it.",
             { Phase: "writeBack" } => "The coordinator stores the value that it read on a majority, so that no later read misses it.",
+            { Phase: "observe" } => "This node reads the keys for which it is the proposer, without locking them. "
+                + "The transaction reads all keys twice, and succeeds if none has changed.",
             { Phase: "begin" } => "The transaction registers or renews its attempt at the anchor, the key that stores its outcome.",
             { Phase: "intent" } => "This node checks the conditions of the keys for which it is the proposer, and locks those keys. "
                 + "It waits if another transaction has locked one.",
