@@ -327,8 +327,8 @@ internal sealed class WriteAheadLog
     private static void Wait(Task written) => written.GetAwaiter().GetResult();
 
     /// <summary>
-    /// The two memtables: <c>Current</c> belongs to the current write-ahead log, and <c>Full</c> belongs to the previous log. <c>Full</c>
-    /// is null once it has been flushed to the database.
+    /// The two memtables: <c>Current</c> belongs to the current write-ahead log, and <c>BeingFlushed</c> belongs to the previous log.
+    /// <c>Full</c> is null once it has been flushed to the database.
     /// </summary>
     private sealed record MemTablePair(MemTable Current, MemTable? BeingFlushed);
 }
