@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text;
-using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Core.Versioning;
 
@@ -139,7 +138,7 @@ internal static class VersionVectorCodec
     private static Actor ReadNodeIdAndGeneration(ulong length, ReadOnlySpan<byte> from, ref int offset)
     {
         RequireValidNodeIdSize(length);
-        var nodeId = NodeId.FromUtf8(from.Slice(offset, (int)length));
+        var nodeId = NodeIdPool.FromUtf8(from.Slice(offset, (int)length));
         offset += (int)length;
         return new Actor(nodeId, Varint.Read(from, ref offset), Epoch: 0);
     }

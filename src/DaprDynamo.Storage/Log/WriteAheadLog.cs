@@ -328,7 +328,7 @@ internal sealed class WriteAheadLog
 
     /// <summary>
     /// The two memtables: <c>Current</c> belongs to the current write-ahead log, and <c>BeingFlushed</c> belongs to the previous log.
-    /// <c>Full</c> is null once it has been flushed to the database.
+    /// It is null once it has been flushed to the database.
     /// </summary>
     private sealed record MemTablePair(MemTable Current, MemTable? BeingFlushed);
 }

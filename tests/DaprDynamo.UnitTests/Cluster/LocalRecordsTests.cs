@@ -58,11 +58,15 @@ public sealed class LocalRecordsTests : IAsyncDisposable
     public void Only_the_designated_classes_call_the_write_methods_of_the_record_store()
     {
         string[] changes =
-            [nameof(IRecordStore.ChangeAsync), nameof(IRecordStore.ChangeRegisterAsync), nameof(IRecordStore.ReplaceCorruptAsync)];
+        [
+            nameof(IRecordStore.ChangeAsync), nameof(IRecordStore.ChangeRegisterAsync), nameof(IRecordStore.ChangeRegistersAsync),
+            nameof(IRecordStore.ChangeSeparatelyAsync), nameof(IRecordStore.ReplaceCorruptAsync),
+        ];
 
-        Assert.Equal(
-            [typeof(LocalRecords).FullName, typeof(MonitoredStore).FullName, typeof(RegisterStore).FullName],
-            TypeDependency.CallersOf(typeof(IRecordStore), changes));
+        // The stores call only themselves, to split a group of changes.
+        Type[] callers = [typeof(IRecordStore), typeof(LocalRecords), typeof(MonitoredStore), typeof(SqliteRecordStore)];
+
+        Assert.Equal(callers.Select(type => type.FullName), TypeDependency.CallersOf(typeof(IRecordStore), changes));
     }
 
     private async Task PutAsync(string key) =>

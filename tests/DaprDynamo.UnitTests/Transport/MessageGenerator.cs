@@ -161,7 +161,7 @@ internal sealed class MessageGenerator(ulong seed)
             Echo()),
         new ReadReplica(Key()) { MaxRecordSizeBytes = Small() },
         new RecordTooLarge(Small()),
-        new OperationCoordinated(new NeedsMemory(1 + Small())),
+        new OperationCoordinated(new NeedsMemory(Math.Max(1, Small()))),
         new OperationCoordinated(OperationResult.TooLate(NodeId())),
         new OperationCoordinated(OperationResult.NotExecuted(OperationStatus.Overloaded, NodeId()) with { IsQueued = true }),
         new CountHints(),

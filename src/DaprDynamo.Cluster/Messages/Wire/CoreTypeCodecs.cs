@@ -90,7 +90,7 @@ internal static class CoreTypeCodecs
 
     private static Register DecodeRegister(ReadOnlyMemory<byte> bytes) => RegisterCodec.Decode(DetachFromMessage(bytes));
 
-    private static string DecodeNodeId(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes) ? NodeId.FromUtf8(bytes) : "";
+    private static string DecodeNodeId(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes) ? NodeIdPool.FromUtf8(bytes) : "";
 
     private static DotRange DotRangeFields(ref FieldCodec f, DotRange m)
     {
