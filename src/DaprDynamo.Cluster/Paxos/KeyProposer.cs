@@ -1032,7 +1032,7 @@ internal sealed class KeyProposer
 
     private Phase StartCommit(Proposal proposal, bool isDeferred)
     {
-        var deadline = new Deadline(Math.Max(Batch.Context.Deadline.Timestamp, Deadline.After(MinCommitTimeout, Time).Timestamp));
+        var deadline = Batch.Context.Deadline.Max(Deadline.After(MinCommitTimeout, Time));
         var request = new CommitRequest(_key, proposal, ReceiverClockReading: default);
         _host.RetainView(Batch.View);
         _commit = new(_host, Batch.Context with { Deadline = deadline }, PaxosPhase.Commit, request, AcceptorIds.AsSpan())

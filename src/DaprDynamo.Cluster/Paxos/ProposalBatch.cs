@@ -145,7 +145,7 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
         ImmutableArray<TracedCalls> traces = [];
         foreach (var queued in operations)
         {
-            deadline = new(Math.Max(deadline.Timestamp, queued.Operation.Deadline.Timestamp));
+            deadline = deadline.Max(queued.Operation.Deadline);
             readLimitBytes = Math.Max(readLimitBytes, ReadLimitBytesOf(queued));
             traces = queued.Operation.Trace?.Calls is { IsRecording: true } calls ? traces.Add(calls) : traces;
         }

@@ -354,7 +354,7 @@ internal sealed class ProposerDriver : IProposerHost
         for (var i = 0; i < calls.Length; i++)
         {
             requests[i] = calls[i].Request;
-            deadline = new(Math.Max(deadline.Timestamp, calls[i].Round.Context.Deadline.Timestamp));
+            deadline = deadline.Max(calls[i].Round.Context.Deadline);
         }
 
         var message = requests is [var only] ? only : new RequestBundle(ImmutableCollectionsMarshal.AsImmutableArray(requests))

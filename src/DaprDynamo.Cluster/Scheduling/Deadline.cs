@@ -17,6 +17,8 @@ public readonly record struct Deadline(long Timestamp)
     /// <summary>Returns the earlier of two deadlines.</summary>
     public Deadline Min(Deadline other) => other.Timestamp < Timestamp ? other : this;
 
+    internal Deadline Max(Deadline other) => other.Timestamp > Timestamp ? other : this;
+
     /// <summary>Whether the deadline has passed.</summary>
     public bool HasPassed(TimeProvider time) => Remaining(time) == TimeSpan.Zero;
 
