@@ -45,10 +45,23 @@ internal static class RequestEventFactory
         return request with
         {
             Calls = [.. current.Select(Of)],
-            QuorumMs = request.IsTransaction ? null : TimeToQuorumMs(QuorumCallsOf(current, request.DurationMs), request.Needed),
+            QuorumMs = request.IsTransaction ? null : QuorumMsOf(request, current),
             QueuedMs = calls.QueuedFor?.TotalMilliseconds,
             BatchedWith = calls.BatchedWith,
         };
+    }
+
+    private static double? QuorumMsOf(RequestEvent request, IReadOnlyList<TracedCall> calls)
+    {
+        var quorumMs = TimeToQuorumMs(QuorumCallsOf(calls, request.DurationMs), request.Needed);
+        if (quorumMs <= request.DurationMs)
+        {
+            return quorumMs;
+        }
+
+        // A write that every replica has accepted is acknowledged without waiting for its commit.
+        var awaited = calls.Where(call => call.Phase != PaxosPhase.Commit).ToList();
+        return request.IsFailure ? null : TimeToQuorumMs(QuorumCallsOf(awaited, request.DurationMs), request.Needed);
     }
 
     /// <summary>Returns the calls whose responses count towards the quorum that the client waited for.</summary>

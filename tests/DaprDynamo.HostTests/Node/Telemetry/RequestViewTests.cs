@@ -93,7 +93,8 @@ public sealed class RequestViewTests(RequestViewTests.ThreeNodes nodes) : IClass
 
         Assert.Equal("conditionalWrite", received.Operation);
         Assert.Equal(["prepare", "accept", "commit"], coordinated.Calls.Select(call => call.Phase).Distinct());
-        Assert.True(coordinated.QuorumMs >= coordinated.Calls.First(call => call.Phase == "commit").StartMs);
+        var acceptStartMs = coordinated.Calls.First(call => call.Phase == "accept").StartMs;
+        Assert.InRange(coordinated.QuorumMs!.Value, acceptStartMs, coordinated.DurationMs);
     }
 
     [Fact]

@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.HttpApi.Guard;
@@ -216,6 +217,38 @@ public sealed class RequestRecorderTests : IDisposable
         _time.Advance(TimeSpan.FromMilliseconds(100));
         _recorder.PublishCompletedOperations();
         Assert.Equal(20, Assert.Single(RecordedRequests()).QuorumMs!.Value, 3);
+    }
+
+    [Theory]
+    [InlineData(OperationStatus.Written, 0, 20.0)]
+    [InlineData(OperationStatus.Written, 1, 20.0)]
+    [InlineData(OperationStatus.Written, 2, 50.0)]
+    [InlineData(OperationStatus.QuorumNotReached, 1, null)]
+    public void Quorum_is_the_commit_only_if_the_response_waited_for_it(OperationStatus status, int commitsInTime, double? quorumMs)
+    {
+        List<OperationTrace.InFlightCall> commits = [];
+        Run(status, needed: 2, call: trace =>
+        {
+            Begin(trace, PaxosPhase.Accept).ForEach(Respond);
+            commits = Begin(trace, PaxosPhase.Commit);
+            commits[..commitsInTime].ForEach(Respond);
+        });
+        commits[commitsInTime..].ForEach(Respond);
+
+        _time.Advance(TimeSpan.FromMilliseconds(100));
+        _recorder.PublishCompletedOperations();
+
+        Assert.Equal(quorumMs, Assert.Single(RecordedRequests()).QuorumMs);
+
+        static List<OperationTrace.InFlightCall> Begin(OperationTrace trace, PaxosPhase phase) =>
+            [.. Enumerable.Range(1, 3).Select(n => trace.Calls.Begin($"node-{n}", CallKind.Write, null, isHedge: false, phase)!)];
+
+        void Respond(OperationTrace.InFlightCall call)
+        {
+            _time.Advance(TimeSpan.FromMilliseconds(10));
+            call.Response = new AcceptorResponse(IsGranted: true, Ballot.None);
+            call.Dispose();
+        }
     }
 
     public void Dispose() => _recorder.Dispose();
