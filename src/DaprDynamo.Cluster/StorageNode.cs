@@ -74,8 +74,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var acceptors = new AcceptorClient(node, acceptor, replicas);
         var forProposals = new Random(random.Next());
         var loader = new LocalCopyLoader(node, local.Records, local.Registers, epochs, acceptor);
-        _proposer = new Proposer(
-            new(node, ringEpochs, acceptors, replicas, peers.Detector, loader, new(node.Clock.ProcessRunId), new(node.Time)), forProposals);
+        _proposer = new(new(node, ringEpochs, acceptors, replicas, peers.Detector, loader, new(node.Clock.ProcessRunId)), forProposals);
         var operations = new KeyOperationCoordinator(node, reads, writes, _proposer, new VoteReader(node, acceptors, peers.Detector));
         var selector = new CoordinatorSelector(node, peers.Detector, peers.Statuses, peers.Links);
         var localCoordinator = new LocalCoordinator(node, operations, localReplica, memory);

@@ -124,7 +124,7 @@ internal sealed class RecordSession(
     /// <summary>Atomically updates a key's Paxos register, its stored record and its receipts (outcomes of idempotent writes).</summary>
     public StoredKey UpdateRegisterAndRecord(Key key, RegisterChange change)
     {
-        var before = new StoredKey(FindRecord(key), FindRegister(key));
+        var before = FindKey(key);
         var after = change(before);
         PutKey(key, before, after);
         return after;
@@ -138,7 +138,7 @@ internal sealed class RecordSession(
             var change = changes[i];
             try
             {
-                var before = new StoredKey(FindRecord(change.Key), FindRegister(change.Key));
+                var before = FindKey(change.Key);
                 PutKey(change.Key, before, change.Apply(before));
                 change.Failure = null;
             }
@@ -237,6 +237,8 @@ internal sealed class RecordSession(
             totals.Apply(key, before, after);
         }
     }
+
+    private StoredKey FindKey(Key key) => new(FindRecord(key), FindRegister(key));
 
     private void PutKey(Key key, StoredKey before, StoredKey after)
     {

@@ -129,6 +129,9 @@ internal sealed class KeyProposer
     /// <summary>The time on the scale of <see cref="OpenAttempts"/>.</summary>
     private TimeSpan Uptime => Time.GetElapsedTime(startingTimestamp: 0);
 
+    /// <inheritdoc cref="ProposalQueue.LimitFor"/>
+    internal long LimitFor(QueuedOperation queued, int limit) => _queue.LimitFor(queued, limit);
+
     internal void Enqueue(QueuedOperation queued)
     {
         queued.HasWaited = _batch is not null;
@@ -1047,7 +1050,8 @@ internal sealed class KeyProposer
     {
         if (_commit is not null && _phase == Phase.Accepting)
         {
-            // An acceptor votes only after it has committed the predecessor, so a lost commit delays nothing.
+            // An acceptor votes only after it has committed the predecessor, so a lost commit delays nothing. The commit is sent
+            // nevertheless, because its response ends this round if the accept is rejected.
             _commit.AddGrantsOf(Round);
         }
 

@@ -37,13 +37,13 @@ internal sealed class ProposalQueue(NodeContext node, ProposerState state)
         _ => false,
     };
 
-    /// <summary>
-    /// Adds an operation, or fails it as overloaded. Blocked operations cannot crowd out the steps that would unblock them.
-    /// </summary>
+    /// <summary>Raises a limit for the steps that unlock keys, so that blocked operations cannot crowd them out.</summary>
+    internal long LimitFor(QueuedOperation queued, int limit) => MayRunWhileLocked(queued.Step) ? 2L * limit : limit;
+
+    /// <summary>Adds an operation, or fails it as overloaded.</summary>
     internal void Add(QueuedOperation queued)
     {
-        var capacity = node.Options.Paxos.MaxQueuedOperationsPerKey * (MayRunWhileLocked(queued.Step) ? 2L : 1);
-        if (_operations.Count >= capacity)
+        if (_operations.Count >= LimitFor(queued, node.Options.Paxos.MaxQueuedOperationsPerKey))
         {
             queued.Fail(OperationStatus.Overloaded);
             queued.ReleaseMemory();

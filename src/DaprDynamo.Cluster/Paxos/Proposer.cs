@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Replication;
 using DaprDynamo.Cluster.Scheduling;
@@ -31,7 +32,7 @@ internal sealed class Proposer(ProposerServices services, Random random)
         [.. Enumerable.Range(0, services.Node.Options.ProposerDriverCount).Select(_ => new ProposerDriver(services, new(random.Next())))];
 
     /// <summary>The inquiries about transactions that block operations. Answer each with <see cref="EndInquiry"/>.</summary>
-    internal InquiryQueue Inquiries => services.Inquiries;
+    internal ChannelReader<Inquiry> Inquiries => services.Inquiries.Reader;
 
     /// <summary>Executes an operation. Completes by its deadline, however long the queue is.</summary>
     internal Task<AttemptResult> ExecuteAsync(RunningOperation operation) => Enqueue(new(operation, services.Node));

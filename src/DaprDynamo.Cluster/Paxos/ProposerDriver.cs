@@ -13,7 +13,11 @@ namespace DaprDynamo.Cluster.Paxos;
 /// <summary>The components that all drivers of a node share.</summary>
 internal sealed record ProposerServices(
     NodeContext Node, RingEpochTracker RingEpochs, AcceptorClient Acceptors, ReplicaClient Replicas, FailureDetector Detector,
-    LocalCopyLoader Loader, ProposerIds Ids, InquiryQueue Inquiries);
+    LocalCopyLoader Loader, ProposerIds Ids)
+{
+    /// <summary>Keeps Paxos from knowing how steps reach other keys. Each locked key has at most two inquiries, which bounds it.</summary>
+    internal Channel<Inquiry> Inquiries { get; } = Channel.CreateUnbounded<Inquiry>();
+}
 
 /// <summary>
 /// Runs the <see cref="KeyProposer"/>s of some keys, and performs their I/O. Each pass drains the inbox, steps every key that has had an
@@ -135,7 +139,7 @@ internal sealed class ProposerDriver : IProposerHost
         }
     }
 
-    public void Inquire(Inquiry inquiry) => _services.Inquiries.Add(inquiry);
+    public void Inquire(Inquiry inquiry) => _services.Inquiries.Writer.TryWrite(inquiry);
 
     public void WakeBy(Deadline deadline) => _requestedWake = _requestedWake.Min(deadline);
 
@@ -219,15 +223,11 @@ internal sealed class ProposerDriver : IProposerHost
         }
     }
 
-    /// <summary>
-    /// A key stays busy after its clients have left, so their limits do not bound the number of busy keys. Blocked keys cannot crowd out
-    /// the steps that would free them.
-    /// </summary>
+    /// <summary>A key stays busy after its clients have left, so their limits do not bound the number of busy keys.</summary>
     private void Admit(QueuedOperation operation)
     {
         var proposer = _proposers.GetOrCreate(operation.Operation.Key);
-        var mayUnlockKeys = operation.Step is RenewAttempt or AskOutcome or Resolve;
-        if (proposer.IsIdle && _wakeTimesOfBusy.Count >= Node.Options.MaxBackgroundTasks * (mayUnlockKeys ? 2L : 1))
+        if (proposer.IsIdle && _wakeTimesOfBusy.Count >= proposer.LimitFor(operation, Node.Options.MaxBackgroundTasks))
         {
             operation.Fail(OperationStatus.Overloaded);
             operation.ReleaseMemory();

@@ -22,7 +22,7 @@ internal sealed class BlockerResolver(NodeContext node, Proposer proposer, StepC
     {
         while (true)
         {
-            var inquiry = await proposer.Inquiries.TakeAsync(stopping);
+            var inquiry = await proposer.Inquiries.ReadAsync(stopping);
             var isStarted = background.TryStart(() => InquireAsync(inquiry));
             if (!isStarted)
             {

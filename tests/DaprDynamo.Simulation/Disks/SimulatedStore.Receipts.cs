@@ -8,8 +8,11 @@ internal sealed partial class SimulatedStore : IReceiptStore
 {
     public IReceiptStore Receipts => this;
 
-    ValueTask<ReceiptLookup> IReceiptStore.FindAsync(Key key, ImmutableArray<ulong> requestIds, CancellationToken cancellationToken) =>
-        Read(() => _paxos.FindReceiptsAsync(key, requestIds), cancellationToken);
+    async ValueTask<ReceiptLookup> IReceiptStore.FindAsync(Key key, ImmutableArray<ulong> requestIds, CancellationToken cancellationToken)
+    {
+        await disk.ReceiptGate;
+        return await Read(() => _paxos.FindReceiptsAsync(key, requestIds), cancellationToken);
+    }
 
     ValueTask<IReadOnlyList<StoredReceipt>> IReceiptStore.ReadPageAsync(
         ReceiptKey after, ulong lastPosition, int limit, CancellationToken cancellationToken) =>

@@ -196,6 +196,20 @@ public class ProposerFaultTests
     }
 
     [Fact]
+    public void Slow_lookup_of_receipts_does_not_hold_up_the_other_requests_of_a_bundle()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var acceptor = scenario.PreferenceList[0];
+        var ballot = new Ballot(1, ProposerId: 1);
+        var slow = new PrepareRequest(TheKey, ballot) { RequestIds = [1] };
+        acceptor.Disk.ReceiptGate = new TaskCompletionSource().Task;
+
+        var response = scenario.Send(acceptor, new RequestBundle([slow, new PrepareRequest(Key.FromText("other key"), ballot)]));
+
+        Assert.True(ResponseBundle.Split(response, 2) is [null, AcceptorResponse { IsGranted: true }]);
+    }
+
+    [Fact]
     public void Two_thousand_interrupted_writes_are_recovered_within_ten_seconds()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);

@@ -73,6 +73,22 @@ public sealed class TransactionLimitTests
     }
 
     [Fact]
+    public void Blocked_keys_at_the_limit_of_busy_keys_do_not_keep_out_the_anchor()
+    {
+        using var scenario = Scenario.Start(Engine with { MaxBackgroundTasks = 4, ProposerDriverCount = 1 }, nodes: 3);
+        var proposer = scenario.AnyNode();
+        var keys = ManyKeys.Of(100).Where(key => scenario.ReplicasOf(key)[0] == proposer).Take(5).ToList();
+        var (anchor, locked) = (keys[0], keys[1..]);
+        var attemptId = scenario.Step(new BeginAttempt(anchor)).Id;
+        locked.ForEach(key => scenario.Lock(key, "abandoned", anchor, attemptId));
+
+        var results = scenario.ExecuteAll(
+            locked.Select(key => (proposer, (KeyOperation)WriteKey.Linearizable(key, null, "1"u8.ToArray(), Condition.None))));
+
+        Assert.All(results, result => Assert.Equal(OperationStatus.Written, result.Status));
+    }
+
+    [Fact]
     public void Recovery_leaves_the_keys_of_a_slow_transaction_alone()
     {
         using var scenario = Scenario.Start(Engine with { Capacity = new() { ConcurrentBatchOperations = 4 } }, nodes: 3);
