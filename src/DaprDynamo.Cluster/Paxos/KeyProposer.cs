@@ -583,13 +583,14 @@ internal sealed class KeyProposer
 
         var hadBallot = State.Leadership is not null;
         State.OnPromiseSeen(joined.PromisedBallot);
-        if (State.Leadership is null)
+        if (hadBallot && State.Leadership is null)
         {
-            return hadBallot ? Retry() : Phase.Planning;
+            return Retry();
         }
 
-        // Later proposals skip phase 1, and start from the local record.
-        return before.Equals(Batch.Record) ? Phase.Planning : StartLocalWrite(Batch.Record, Phase.StoringReadRecord);
+        // Proposals start from the local record. Store it before phase 1, so that a node with a full disk preempts no other proposer.
+        var mayPropose = hadBallot || State.MayHaveProposalInProgress;
+        return mayPropose && !before.Equals(Batch.Record) ? StartLocalWrite(Batch.Record, Phase.StoringReadRecord) : Phase.Planning;
     }
 
     /// <summary>

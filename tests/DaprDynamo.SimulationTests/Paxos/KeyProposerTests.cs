@@ -221,6 +221,24 @@ public sealed class KeyProposerTests : IAsyncLifetime
     }
 
     [Fact]
+    public void Proposer_that_lacks_the_latest_record_stores_it_before_it_preempts_a_rival()
+    {
+        var latest = StoredRegisters.ProposalOf(Rival, "latest").NewRecord;
+        _ = _key.Submit(Overwrite("1"));
+        _key.Respond(Prepare, A, _ => new AcceptorResponse(IsGranted: false, Rival));
+        _key.Respond(Prepare, B, _ => new AcceptorResponse(IsGranted: false, Rival));
+        _key.Respond(Prepare, C, _ => Lost);
+        _key.Advance(TimeSpan.FromMilliseconds(50));
+
+        _key.Grant(Read, A);
+        _key.Respond(Read, B, response => response with { Versions = latest });
+
+        Assert.Equal(latest, Assert.IsType<MergeReplica>(_key.LastRequest).Versions);
+        _key.Grant(PaxosPhase.WriteBack, A);
+        Assert.True(((PrepareRequest)_key.LastRequest).Ballot > Rival);
+    }
+
+    [Fact]
     public void Blocked_write_inquires_after_a_delay_and_fails_without_effect()
     {
         Lock(attemptId: 1, startOrder: 5);

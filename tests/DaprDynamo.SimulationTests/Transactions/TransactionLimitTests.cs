@@ -89,6 +89,24 @@ public sealed class TransactionLimitTests
     }
 
     [Fact]
+    public void Full_replica_that_missed_a_commit_does_not_take_turns_with_the_other_survivor()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var keys = ManyKeys.Of(100).Where(key => scenario.ReplicasOf(key).SequenceEqual(scenario.PreferenceList)).Take(2).ToList();
+        var (proposer, full) = (scenario.PreferenceList[0], scenario.PreferenceList[1]);
+        var unblock = scenario.Cluster.Network.Conditions.Block((_, to, request) => to == full.NodeId && request.IsCommit());
+        scenario.Transact(proposer, new([.. keys.Select(key => Put(key, "1"))]));
+        scenario.Run(TimeSpan.FromMilliseconds(300));
+        proposer.Crash();
+        (full.Disk.IsFull, full.Disk.HasReserve) = (true, true);
+        unblock();
+        scenario.Run(TimeSpan.FromSeconds(15));
+
+        Assert.True(scenario.IsAnyLocked(keys));
+        Assert.Equal(0, scenario.CountRegisterChanges(() => scenario.Run(TimeSpan.FromSeconds(10))));
+    }
+
+    [Fact]
     public void Recovery_leaves_the_keys_of_a_slow_transaction_alone()
     {
         using var scenario = Scenario.Start(Engine with { Capacity = new() { ConcurrentBatchOperations = 4 } }, nodes: 3);
