@@ -97,18 +97,27 @@ internal sealed class ReadinessMonitor(
             // already Ready, but it has a ring change in progress and no tokens yet.
             { State: MemberState.Pending } or { RingChangePhase: not ChangePhase.None, Tokens.IsEmpty: true } =>
                 "The node is joining the ring and copying its partitions.",
-            _ when IsCompletingRestore(view) => DescribeRestore(view),
-            _ => transfer.CountLostPartitionsToCopy(view) is > 0 and var remaining
-                ? $"The node lost its data and must still copy {remaining} partitions from the other replicas."
-                : null,
+            _ when transfer.CountLostPartitionsToCopy(view) is > 0 and var remaining =>
+                $"The node lost its data and must still copy {remaining} partitions from the other replicas.",
+            _ when IsCompletingCopies(view) => DescribeIncompleteCopies(view),
+            _ => null,
         };
     }
 
-    /// <summary>The restore procedure ends when the node is ready, so the node must then be able to serve reads and to vote.</summary>
-    private bool IsCompletingRestore(ClusterView view) => node.Options.RenewGeneration && catchUp.WaitReason is not null
-        && (ledger.IsRefillingAfterDataLoss || ledger.GetIncompleteCopies(view, node.SelfId).Count > 0);
+    /// <summary>
+    /// A node does not vote on the keys of an incomplete copy. If several nodes became ready with such copies, linearizable operations
+    /// would fail on a cluster that looks healthy. Only a declared restore also waits for members that are down, because its procedure
+    /// ends when the node is ready.
+    /// </summary>
+    private bool IsCompletingCopies(ClusterView view) => catchUp.WaitReason is not null
+        && (ledger.IsRefillingAfterDataLoss || ledger.GetIncompleteCopies(view, node.SelfId).Count > 0)
+        && (node.Options.RenewGeneration || CanCompleteCopies(view));
 
-    private string DescribeRestore(ClusterView view) => "The node is merging its restored data with that of the other replicas."
+    /// <summary>Incomplete copies are repaired between ring changes, and may need every member's disk.</summary>
+    private bool CanCompleteCopies(ClusterView view) => !view.Ring.IsChanging
+        && !view.MemberIds.Any(nodeId => detector.IsSuspect(nodeId) || statuses.HealthOf(nodeId) is { IsDiskFaulty: true });
+
+    private string DescribeIncompleteCopies(ClusterView view) => "The node is merging its data with that of the other replicas."
         + (view.MemberIds.Where(detector.IsSuspect).ToList() is { Count: > 0 } suspects
             ? $" It cannot reach {string.Join(", ", suspects)}. Start the missing members, or remove those that are permanently lost."
             : "");

@@ -7,6 +7,7 @@ using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
 using DaprDynamo.SimulationTests.Watches;
+using DaprDynamo.Storage;
 using Xunit;
 
 namespace DaprDynamo.SimulationTests.Scenarios;
@@ -31,6 +32,42 @@ public class NodeReadinessTests
             node.Start();
             scenario.RunUntil(() => scenario.Cluster.Nodes.All(IsReady), "all nodes are ready");
             Assert.Empty(MissingAt(scenario, node));
+        }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Cluster_restored_from_rolling_copies_serves_strong_reads_as_soon_as_it_is_ready(bool isDeclared)
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 5);
+        var nodes = scenario.Cluster.Nodes;
+        ManyKeys.WriteAll(scenario, Keys, quorum: 3);
+        var copies = nodes.Select(CopyAndRestart).ToList();
+        foreach (var (node, copy) in nodes.Zip(copies))
+        {
+            node.Crash();
+            node.RestoreDisk(copy, isDeclared);
+
+            // The nodes then need longer to copy from each other than to compare their records.
+            node.Disk.ExtraLatency = TimeSpan.FromMilliseconds(100);
+        }
+
+        nodes.ToList().ForEach(node => node.Start());
+        scenario.RunUntil(() => nodes.All(IsReady), "all nodes are ready");
+        var reads = scenario.ExecuteAll(Keys.Select(key => (nodes[0], (KeyOperation)new ReadKey(key, null) { IsLinearizable = true })));
+
+        Assert.All(reads, read => Assert.Equal(OperationStatus.Found, read.Status));
+
+        MemoryRecordStore CopyAndRestart(SimulatedNode node)
+        {
+            node.Crash();
+            var copy = node.Disk.TakeSnapshot();
+            node.Start();
+            scenario.RunUntil(() => IsReady(node), "the node is ready");
+            ManyKeys.WriteAll(scenario, [Key.FromText($"after {node.NodeId}")], quorum: 3);
+            scenario.Run(TimeSpan.FromSeconds(2));
+            return copy;
         }
     }
 
