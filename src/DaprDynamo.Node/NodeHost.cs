@@ -1,5 +1,7 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Diagnostics.Metrics;
 using System.Reflection;
+using System.Text.Json.Serialization.Metadata;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Contracts.PublicApi;
@@ -117,11 +119,12 @@ public static class NodeHost
         app.Services.GetRequiredService<ListEndpoints>().Map(api);
         app.Services.GetRequiredService<BatchEndpoint>().Map(api);
         var admin = app.MapGroup("/admin").WithTags("Admin").AddEndpointFilter(clusterToken);
-        admin.AddEndpointFilter(app.Services.GetRequiredService<AdminAuditFilter>());
+        admin.AddEndpointFilter(app.Services.GetRequiredService<AdminAuditFilter>()).AddEndpointFilterFactory(EmptyOptionFilter.Create);
         app.Services.GetRequiredService<AdminEndpoints>().Map(admin);
         app.Services.GetRequiredService<RingChangeEndpoints>().Map(admin);
         app.Services.GetRequiredService<LostRecordEndpoints>().Map(admin);
         var telemetry = app.MapGroup("/telemetry").WithTags("Telemetry").AddEndpointFilter(clusterToken);
+        telemetry.AddEndpointFilterFactory(EmptyOptionFilter.Create);
         app.Services.GetRequiredService<TelemetryEndpoints>().Map(telemetry);
         // Exclude the peer endpoints from the HTTP metrics. With Dapr, a peer link is one long-lived request, which would distort the
         // durations.
@@ -136,6 +139,10 @@ public static class NodeHost
         return host.Services.GetRequiredService<NodeTokens>().Links?.Own ?? "";
     }
 
+    // The configuration binder creates and fills these by reflection.
+    [DynamicDependency(DynamicallyAccessedMemberTypes.All, typeof(ClientOptions))]
+    [DynamicDependency(DynamicallyAccessedMemberTypes.PublicProperties, typeof(KeyValuePair<string, ClientOptions>))]
+    [DynamicDependency(DynamicallyAccessedMemberTypes.All, typeof(Dictionary<string, ClientOptions>))]
     private static void AddNode(IServiceCollection services)
     {
         services.AddValidatedOptions<NodeOptions>(NodeOptions.Section);
@@ -154,7 +161,12 @@ public static class NodeHost
         services.AddHealthChecks().AddCheck<RunningNodeHealthCheck>("node", tags: [HealthExtensions.ReadyTag])
             .AddCheck<StoreHealthCheck>("store", tags: [HealthExtensions.ReadyTag])
             .AddCheck<SidecarHealthCheck>("sidecar", tags: [HealthExtensions.ReadyTag]);
-        services.ConfigureHttpJsonOptions(json => json.SerializerOptions.MaxDepth = KeyApi.MaxAnswerDepth);
+        services.ConfigureHttpJsonOptions(static json =>
+        {
+            // Replace the default resolver, so that a missing type also fails in a process that allows reflection.
+            json.SerializerOptions.TypeInfoResolver = JsonTypeInfoResolver.Combine(NodeJson.Default, ApiDocs.SchemaTypes);
+            json.SerializerOptions.MaxDepth = KeyApi.MaxAnswerDepth;
+        });
         services.AddSingleton<ReplicationMetrics>();
         services.AddSingleton<LastBackup>();
         services.AddSingleton<BackupReportEndpoint>();

@@ -15,7 +15,7 @@ public static partial class StateStoreLauncher
     /// <param name="args">The state store's arguments.</param>
     public static void ReplaceCurrentProgramIfPossible(string[] args)
     {
-        var program = typeof(StateStoreLauncher).Assembly.Location;
+        var program = Path.Combine(AppContext.BaseDirectory, $"{typeof(StateStoreLauncher).Assembly.GetName().Name}.dll");
 
         // The runtime is in shared/Microsoft.NETCore.App/VERSION, below the folder that contains the command.
         var dotnet = Path.GetFullPath("../../../dotnet", RuntimeEnvironment.GetRuntimeDirectory());

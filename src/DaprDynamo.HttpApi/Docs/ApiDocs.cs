@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization.Metadata;
+using DaprDynamo.Contracts.PublicApi;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -21,6 +23,9 @@ public static class ApiDocs
     public const string NonceKey = ScalarOptions.NonceHttpContextItemKey;
 
     private const string DocumentName = "v1";
+
+    /// <summary>The JSON metadata of the key API's types. A host without reflection must add it to its HTTP JSON options.</summary>
+    public static IJsonTypeInfoResolver SchemaTypes { get; } = JsonTypeInfoResolver.Combine(KeyApiJsonContext.Default, SchemaJson.Default);
 
     /// <summary>
     /// Registers the OpenAPI document. It describes the host's typed endpoints, its health endpoints and the given operations.

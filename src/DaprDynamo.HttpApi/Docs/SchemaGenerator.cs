@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -14,6 +15,8 @@ namespace DaprDynamo.HttpApi.Docs;
 /// </summary>
 internal sealed class SchemaGenerator(OpenApiDocument document, OpenApiDocumentTransformerContext context)
 {
+    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { TypeInfoResolver = ApiDocs.SchemaTypes };
+
     internal async Task AddAllAsync(CancellationToken cancellationToken)
     {
         foreach (var record in KeyApiSchemas.All)
@@ -31,7 +34,7 @@ internal sealed class SchemaGenerator(OpenApiDocument document, OpenApiDocumentT
 
     private OpenApiSchema CreateObjectSchema(RecordSchema record, OpenApiSchema documented)
     {
-        var properties = ApiJson.Options.GetTypeInfo(record.Type).Properties;
+        var properties = Json.GetTypeInfo(record.Type).Properties;
         return new()
         {
             Type = JsonSchemaType.Object,
@@ -77,7 +80,7 @@ internal sealed class SchemaGenerator(OpenApiDocument document, OpenApiDocumentT
         _ when type == typeof(int) || type == typeof(long) => new() { Type = JsonSchemaType.Integer },
         _ when type == typeof(DateTimeOffset) => new() { Type = JsonSchemaType.String, Format = "date-time" },
         _ when type == typeof(DateTimeOffset?) => new() { Type = JsonSchemaType.String | JsonSchemaType.Null, Format = "date-time" },
-        _ when ApiJson.Options.GetTypeInfo(type) is { Kind: JsonTypeInfoKind.Enumerable, ElementType: { } element } =>
+        _ when Json.GetTypeInfo(type) is { Kind: JsonTypeInfoKind.Enumerable, ElementType: { } element } =>
             new() { Type = JsonSchemaType.Array, Items = CreateReferenceOrValueSchema(element) },
         _ => throw new NotSupportedException($"No OpenAPI schema is defined for properties of type {type}."),
     };

@@ -115,5 +115,5 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
         ? new(Problem.Conflict(running.Node.NotServingReason ?? "The node has not joined a cluster yet."))
         : null;
 
-    private static IResult Accepted(string message) => Results.Json(new ChangeResponse(message), statusCode: StatusCodes.Status202Accepted);
+    private static IResult Accepted(string message) => Results.Accepted(uri: null, new ChangeResponse(message));
 }

@@ -53,7 +53,7 @@ internal static class PeerTransport
         if (options.Transport == TransportKind.Dapr)
         {
             // The sidecar requests this at startup. An empty object tells it that the app hosts no actors.
-            app.MapGet("/dapr/config", () => new object()).ExcludeFromDescription();
+            app.MapGet("/dapr/config", static () => new DaprAppConfiguration()).ExcludeFromDescription();
             return app.MapPeerLinks();
         }
 
@@ -235,4 +235,6 @@ internal static class PeerTransport
     {
         SkipsTlsVerification = provider.GetRequiredService<NodeOptions>().ConsulSkipTlsVerify,
     };
+
+    internal sealed record DaprAppConfiguration;
 }

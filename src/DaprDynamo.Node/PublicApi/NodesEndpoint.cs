@@ -66,7 +66,7 @@ internal sealed class NodesEndpoint(RunningNode running)
                                 .Select(nodeId => indexes[nodeId]).ToList()),
                     ],
                 },
-                ApiJson.Options);
+                ApiJson.Context.NodesResponse);
             return new CachedResponse((view, formation), body, $"\"{Convert.ToHexStringLower(MD5.HashData(body))}\"");
         }
     }

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using DaprDynamo.ServiceDefaults.Options;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -25,7 +26,10 @@ public static class CredentialsExtensions
     /// Registers <typeparamref name="TTokens"/>, and keeps it and the TLS certificates up to date with their files. Call it before
     /// configuring an endpoint, because it replaces Kestrel's configuration loader.
     /// </summary>
-    public static void AddReloadingCredentials<TOptions, TTokens>(this WebApplicationBuilder builder, string section)
+    public static void AddReloadingCredentials<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] TOptions,
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TTokens>(
+        this WebApplicationBuilder builder, string section)
         where TOptions : class, new()
         where TTokens : class, IHostTokens<TOptions>
     {

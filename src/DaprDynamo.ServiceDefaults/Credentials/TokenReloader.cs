@@ -1,4 +1,4 @@
-using System.Text.Json;
+using System.Diagnostics.CodeAnalysis;
 using DaprDynamo.ServiceDefaults.Options;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
@@ -22,7 +22,7 @@ public interface IHostTokens<in TOptions>
 /// Binds and validates a host's settings again when a settings file changes. It builds a separate configuration, because the host's own
 /// one would publish an edit before it is validated.
 /// </summary>
-internal sealed class TokenReloader<TOptions>(
+internal sealed class TokenReloader<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] TOptions>(
     string section, IReadOnlyList<IConfigurationSource> sources, TOptions initial, IHostTokens<TOptions> tokens, ILogger logger)
     : IReloadable
     where TOptions : class, new()
@@ -67,7 +67,7 @@ internal sealed class TokenReloader<TOptions>(
     private void WarnAboutOtherChanges(TOptions edited)
     {
         var changed = SettingShape.SettingsOf(typeof(TOptions)).Where(setting => !tokens.Reloads(setting.Name))
-            .Where(setting => JsonSerializer.Serialize(setting.GetValue(initial)) != JsonSerializer.Serialize(setting.GetValue(edited)));
+            .Where(setting => !SettingShape.AreEqual(setting.GetValue(initial), setting.GetValue(edited)));
         foreach (var setting in changed)
         {
             logger.LogWarning("The change of {Setting} takes effect only after a restart", $"{section}:{setting.Name}");

@@ -1,21 +1,27 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace DaprDynamo.ServiceDefaults.Health;
 
 /// <summary>Writes the JSON body of a health check response.</summary>
-internal static class HealthBody
+internal static partial class HealthBody
 {
     private const string DetailsHiddenMessage = "Send a token to see the details.";
 
-    public static Task WriteAsync(HttpContext context, HealthReport report, bool withDetails) => context.Response.WriteAsJsonAsync(new
+    // Relaxed escaping keeps descriptions readable. It is safe, because the body is never embedded in HTML.
+    private static readonly HealthJson Relaxed =
+        new(new(JsonSerializerDefaults.Web) { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping });
+
+    public static Task WriteAsync(HttpContext context, HealthReport report, bool withDetails)
     {
-        Status = StatusOf(context.Request, report),
-        Checks = report.Entries.ToDictionary(
-            entry => entry.Key,
-            entry =>
-                new { Status = NameOf(entry.Value.Status), Description = withDetails ? DescriptionOf(entry.Value) : DetailsHiddenMessage }),
-    });
+        var checks = report.Entries.ToDictionary(
+            static entry => entry.Key,
+            entry => new Check(NameOf(entry.Value.Status), withDetails ? DescriptionOf(entry.Value) : DetailsHiddenMessage));
+        return context.Response.WriteAsJsonAsync(new Body(StatusOf(context.Request, report), checks), Relaxed.Body);
+    }
 
     private static string StatusOf(HttpRequest request, HealthReport report)
     {
@@ -42,4 +48,11 @@ internal static class HealthBody
         HealthStatus.Degraded => "degraded",
         _ => "unhealthy",
     };
+
+    private sealed record Body(string Status, Dictionary<string, Check> Checks);
+
+    private sealed record Check(string Status, string Description);
+
+    [JsonSerializable(typeof(Body))]
+    private sealed partial class HealthJson : JsonSerializerContext;
 }

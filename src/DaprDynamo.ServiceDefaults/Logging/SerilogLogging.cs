@@ -8,7 +8,6 @@ using Microsoft.Extensions.Logging;
 using Serilog;
 using Serilog.Core;
 using Serilog.Events;
-using Serilog.Settings.Configuration;
 
 namespace DaprDynamo.ServiceDefaults.Logging;
 
@@ -16,7 +15,6 @@ namespace DaprDynamo.ServiceDefaults.Logging;
 internal static class SerilogLogging
 {
     private const string ConsoleTemplate = "{Timestamp:HH:mm:ss} {Level:u3} {NodeId} {Message:lj}{NewLine}{Exception}";
-    private const string Section = "Serilog";
 
     // The configuration sections that are needed to create Serilog's sinks: the list of sinks, and the settings to which a sink's arguments
     // can refer, such as level switches.
@@ -63,17 +61,14 @@ internal static class SerilogLogging
                     .Filter.ByExcluding(logEvent => IsStartFailure(logEvent)
                         || IsAbortedUpload(logEvent)
                         || (start.HasFailed && logEvent.Exception is OperationCanceledException));
-                if (configuration.GetSection(Section).Exists())
+                if (configuration.GetSection(SerilogSection.Name).Exists())
                 {
-                    // Read the Serilog section only if it exists, because reading it scans every assembly, which takes a tenth of the
-                    // startup time.
-                    logger.ReadFrom.Configuration(
-                        FilterConfiguration(configuration, static key => !IsUnder(key, HostSettings.LogSinks)),
-                        new ConfigurationReaderOptions
-                        {
-                            OnLevelSwitchCreated = (name, created) =>
-                            LinkLevelSwitches(sinkSwitches, name, created)
-                        });
+                    SerilogSection.Apply(
+                        logger,
+                        configuration,
+                        static key => !IsUnder(key, HostSettings.LogSinks),
+                        (name, created) => LinkLevelSwitches(sinkSwitches, name, created),
+                        Console.Error);
                 }
 
                 logger.WriteTo.Sink(destinations.Sink);
@@ -102,9 +97,13 @@ internal static class SerilogLogging
         var sinks = new LoggerConfiguration().MinimumLevel.Verbose();
         if (configuration.GetSection(HostSettings.LogSinks).Exists())
         {
-            var settings = FilterConfiguration(configuration, static key => SinkSections.Any(section => IsUnder(key, section)));
-            var reader = new ConfigurationReaderOptions { OnLevelSwitchCreated = (name, created) => switches[name] = created };
-            return sinks.ReadFrom.Configuration(settings, reader).CreateLogger();
+            SerilogSection.Apply(
+                sinks,
+                configuration,
+                static key => SinkSections.Any(section => IsUnder(key, section)),
+                (name, created) => switches[name] = created,
+                Console.Error);
+            return sinks.CreateLogger();
         }
 
         return options.LogSink is null ? sinks.WriteTo.Console(outputTemplate: ConsoleTemplate, formatProvider: null).CreateLogger() : null;
@@ -122,11 +121,6 @@ internal static class SerilogLogging
             sinkSwitch.MinimumLevelChanged += (_, change) => hostSwitch.MinimumLevel = change.NewLevel;
         }
     }
-
-    private static IConfiguration FilterConfiguration(
-        ConfigurationManager configuration, Func<string, bool> includes) => new ConfigurationBuilder()
-        .AddInMemoryCollection(configuration.GetSection(Section).AsEnumerable().Where(setting => includes(setting.Key)))
-        .Build();
 
     private static bool IsUnder(string key, string section) => $"{key}:".StartsWith($"{section}:", StringComparison.OrdinalIgnoreCase);
 

@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Options;
 
 namespace DaprDynamo.ServiceDefaults.Options;
@@ -13,6 +14,7 @@ internal sealed class AnnotationValidation<T>(string section) : IValidateOptions
         return failures.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(failures);
     }
 
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = SettingShape.MembersAreKept)]
     private static IEnumerable<string> FindFailures(string section, object options)
     {
         var results = new List<ValidationResult>();

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Options;
 
@@ -8,7 +9,9 @@ internal static class SectionBinding
 {
     /// <summary>Binds the section's values to the options object.</summary>
     /// <exception cref="OptionsValidationException">Keys are unknown, or a value cannot be read.</exception>
-    public static void Bind<T>(IConfigurationSection section, T options)
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = SettingShape.MembersAreKept)]
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = SettingShape.MembersAreKept)]
+    public static void Bind<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] T>(IConfigurationSection section, T options)
         where T : class
     {
         List<string> failures = [.. FindErrorsInSection(section, typeof(T))];

@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Reflection;
 using System.Xml.Linq;
@@ -14,11 +15,13 @@ namespace DaprDynamo.ServiceDefaults.Options;
 public sealed record SettingDescription(string Key, string Type, string Default, string Range, string Summary)
 {
     /// <summary>Describes the bindable properties of an options type, in declaration order.</summary>
-    public static IReadOnlyList<SettingDescription> OfOptions<TOptions>(string section)
+    public static IReadOnlyList<SettingDescription> OfOptions<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] TOptions>(
+        string section)
         where TOptions : new() => [.. OfSection(section, typeof(TOptions), ReadXmlSummaries(typeof(TOptions).Assembly))];
 
     /// <summary>Describes settings that have no options type. Each public constant of the given class holds one setting's key.</summary>
-    public static IReadOnlyList<SettingDescription> FromKeyConstants(Type constantsClass)
+    public static IReadOnlyList<SettingDescription> FromKeyConstants(
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicFields)] Type constantsClass)
     {
         ArgumentNullException.ThrowIfNull(constantsClass);
         var documentation = ReadXmlSummaries(constantsClass.Assembly);
@@ -35,6 +38,7 @@ public sealed record SettingDescription(string Key, string Type, string Default,
         ];
     }
 
+    [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = SettingShape.MembersAreKept)]
     private static IEnumerable<SettingDescription> OfSection(string section, Type options, Dictionary<string, string> documentation)
     {
         var defaults = Activator.CreateInstance(options);
@@ -94,7 +98,7 @@ public sealed record SettingDescription(string Key, string Type, string Default,
     /// <summary>Reads the summaries in an assembly's XML documentation, keyed by member ID; empty if the file is missing.</summary>
     private static Dictionary<string, string> ReadXmlSummaries(Assembly assembly)
     {
-        var file = Path.ChangeExtension(assembly.Location, ".xml");
+        var file = Path.Combine(AppContext.BaseDirectory, $"{assembly.GetName().Name}.xml");
         return !File.Exists(file) ? [] : XDocument.Load(file).Descendants("member")
             .ToDictionary(member => member.Attribute("name")!.Value, member => TextOf(member.Element("summary")), StringComparer.Ordinal);
     }

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
@@ -13,7 +14,8 @@ public static class ValidatedOptionsExtensions
     /// so that a misspelt setting is not silently ignored.
     /// </summary>
     /// <typeparam name="T">An options type whose properties are simple values, lists of simple values, or such options types.</typeparam>
-    public static OptionsBuilder<T> AddValidatedOptions<T>(this IServiceCollection services, string section)
+    public static OptionsBuilder<T> AddValidatedOptions<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] T>(
+        this IServiceCollection services, string section)
         where T : class
     {
         ArgumentNullException.ThrowIfNull(services);

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Diagnostics;
 using System.Text;
 using System.Text.Encodings.Web;
@@ -23,7 +24,7 @@ internal sealed class KestrelBadRequestHandler : IObserver<KeyValuePair<string, 
     // requests.
     private const string ProblemType = "urn:daprdynamo:problem:bad-request";
 
-    private static readonly JsonSerializerOptions Json = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonWriterOptions Json = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     private readonly IDisposable _subscription;
 
@@ -79,13 +80,22 @@ internal sealed class KestrelBadRequestHandler : IObserver<KeyValuePair<string, 
     private static byte[] BuildResponse(BadHttpRequestException error, bool hasBody)
     {
         var title = ReasonPhrases.GetReasonPhrase(error.StatusCode);
-        var traceId = ActivityTraceId.CreateRandom().ToHexString();
-        var problem = new { type = ProblemType, title, status = error.StatusCode, detail = error.Message, traceId };
-        var body = JsonSerializer.SerializeToUtf8Bytes(problem, Json);
+        var body = new ArrayBufferWriter<byte>();
+        using (var writer = new Utf8JsonWriter(body, Json))
+        {
+            writer.WriteStartObject();
+            writer.WriteString("type", ProblemType);
+            writer.WriteString("title", title);
+            writer.WriteNumber("status", error.StatusCode);
+            writer.WriteString("detail", error.Message);
+            writer.WriteString("traceId", ActivityTraceId.CreateRandom().ToHexString());
+            writer.WriteEndObject();
+        }
+
         var head = string.Create(
             System.Globalization.CultureInfo.InvariantCulture,
-            $"HTTP/1.1 {error.StatusCode} {title}\r\nContent-Type: application/problem+json\r\nContent-Length: {body.Length}\r\n"
+            $"HTTP/1.1 {error.StatusCode} {title}\r\nContent-Type: application/problem+json\r\nContent-Length: {body.WrittenCount}\r\n"
             + $"Cache-Control: {StandardResponseHeaders.NoStore}\r\nConnection: close\r\nDate: {DateTimeOffset.UtcNow:R}\r\n\r\n");
-        return [.. Encoding.ASCII.GetBytes(head), .. hasBody ? body : []];
+        return [.. Encoding.ASCII.GetBytes(head), .. hasBody ? body.WrittenSpan : []];
     }
 }

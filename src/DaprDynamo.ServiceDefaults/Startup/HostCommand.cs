@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Diagnostics.CodeAnalysis;
 using DaprDynamo.ServiceDefaults.Options;
 
 namespace DaprDynamo.ServiceDefaults.Startup;
@@ -23,14 +24,14 @@ public static class HostCommand
     /// <param name="run">Runs the host and returns the exit code.</param>
     /// <param name="arguments">The host's other arguments, such as <see cref="HostArgument.Http"/>.</param>
     /// <returns>The exit code: 2 for an unknown argument.</returns>
-    public static async Task<int> RunAsync<TOptions>(
+    public static async Task<int> RunAsync<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] TOptions>(
         string[] args, string description, string section, Func<Task<int>> run, params IReadOnlyList<HostArgument> arguments)
         where TOptions : new()
     {
         ArgumentNullException.ThrowIfNull(run);
         if (args.Any(arg => arg is "--help" or "-h" or "-?" or "--version"))
         {
-            return await CreateHelpCommand<TOptions>(description, section, arguments)
+            return await CreateHelpCommand(description, arguments, SettingDescription.OfOptions<TOptions>(section))
                 .Parse(args.Where(arg => arg.StartsWith('-') && !arg.Contains(':', StringComparison.Ordinal)).ToArray()).InvokeAsync();
         }
 
@@ -40,11 +41,12 @@ public static class HostCommand
             return StartupFailure.ExitCodeBadOptions;
         }
 
+        NativeGcVariables.RestartIfIgnored(args);
         return await run();
     }
 
-    private static RootCommand CreateHelpCommand<TOptions>(string description, string section, IReadOnlyList<HostArgument> arguments)
-        where TOptions : new()
+    private static RootCommand CreateHelpCommand(
+        string description, IReadOnlyList<HostArgument> arguments, IReadOnlyList<SettingDescription> settings)
     {
         var command = new RootCommand(description);
         foreach (var argument in arguments.Where(static argument => argument.Description is not null))
@@ -54,7 +56,7 @@ public static class HostCommand
             command.Add(option);
         }
 
-        foreach (var setting in CreateOptionsForSettings<TOptions>(section))
+        foreach (var setting in CreateOptionsFor(settings))
         {
             command.Add(setting);
         }
@@ -86,10 +88,9 @@ public static class HostCommand
         return null;
     }
 
-    private static IEnumerable<Option> CreateOptionsForSettings<TOptions>(string section)
-        where TOptions : new()
+    private static IEnumerable<Option> CreateOptionsFor(IReadOnlyList<SettingDescription> settings)
     {
-        foreach (var setting in SettingDescription.OfOptions<TOptions>(section))
+        foreach (var setting in settings)
         {
             var summary = setting.Summary.Replace("`", "", StringComparison.Ordinal);
             var option = new Option<string>($"--{setting.Key}") { Description = summary };

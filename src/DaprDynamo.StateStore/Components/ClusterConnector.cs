@@ -79,7 +79,7 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
     public void Dispose() => _http.Dispose();
 
     private static DaprDynamoClientOptions OptionsFor(ClusterSettings settings) =>
-        new() { Nodes = settings.Urls, BearerToken = settings.ApiToken };
+        new() { Nodes = settings.Urls, BearerToken = settings.ApiToken, Json = ApiJson.Context.Options };
 
     /// <returns>The value of <see cref="ProbeResult.Failure"/>.</returns>
     private async Task<DaprDynamoException?> ReadKeyAsync(ClusterSettings settings, CancellationToken cancellationToken)

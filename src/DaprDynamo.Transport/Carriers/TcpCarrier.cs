@@ -4,6 +4,8 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Transport.Configuration;
@@ -18,7 +20,7 @@ namespace DaprDynamo.Transport.Carriers;
 /// Opens node-to-node connections (links) directly over TCP. Members know only each other's public HTTP addresses, so this class first asks
 /// the peer over HTTP which TCP port to use. It asks before every connection, because the port may change when the peer restarts.
 /// </summary>
-public sealed class TcpCarrier : ILinkCarrier, IDisposable
+public sealed partial class TcpCarrier : ILinkCarrier, IDisposable
 {
     private const int MaxResponseSizeBytes = 4 * 1024;
     private const int MaxErrorDetailLength = 500;
@@ -130,17 +132,16 @@ public sealed class TcpCarrier : ILinkCarrier, IDisposable
         using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken)
             .ConfigureAwait(false);
         var body = await ReadBodyUpToLimitAsync(response.Content, cancellationToken).ConfigureAwait(false);
-        if (response.StatusCode == HttpStatusCode.OK && ParseJsonOrNull<PeerPort>(body) is { Port: > 0 and <= IPEndPoint.MaxPort } peer)
+        if (response.StatusCode == HttpStatusCode.OK
+            && ParseJsonOrNull(body, PeerPortJson.Default.PeerPort) is { Port: > 0 and <= IPEndPoint.MaxPort } peer)
         {
             return peer;
         }
 
         // Include the response's "detail" text in the error message only if it is short and has no control characters, because the
         // responder is untrusted.
-        var reason = ParseJsonOrNull<ProblemBody>(body)?.Detail is { Length: > 0 and <= MaxErrorDetailLength } detail
-            && !detail.Any(char.IsControl)
-            ? $" Details: {detail}"
-            : "";
+        var detail = ParseJsonOrNull(body, PeerPortJson.Default.ProblemBody)?.Detail;
+        var reason = detail is { Length: > 0 and <= MaxErrorDetailLength } && !detail.Any(char.IsControl) ? $" Details: {detail}" : "";
         throw new LinkRejectedException(
             new PeerFailure(PeerFailureKind.Unreachable,
                 $"Expected {peerId} at {address}, but the response (HTTP {(int)response.StatusCode}) does not appear to come from a "
@@ -174,12 +175,12 @@ public sealed class TcpCarrier : ILinkCarrier, IDisposable
     }
 
     /// <summary>Parses a JSON response; null if it is malformed.</summary>
-    private static T? ParseJsonOrNull<T>(ReadOnlyMemory<byte> json)
+    private static T? ParseJsonOrNull<T>(ReadOnlyMemory<byte> json, JsonTypeInfo<T> type)
         where T : class
     {
         try
         {
-            return JsonSerializer.Deserialize<T>(json.Span, JsonSerializerOptions.Web);
+            return JsonSerializer.Deserialize(json.Span, type);
         }
         catch (JsonException)
         {
@@ -189,6 +190,11 @@ public sealed class TcpCarrier : ILinkCarrier, IDisposable
 
     /// <summary>The problem details (RFC 9457) with which a node rejects the request for its peer port.</summary>
     private sealed record ProblemBody(string? Detail);
+
+    [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+    [JsonSerializable(typeof(PeerPort))]
+    [JsonSerializable(typeof(ProblemBody))]
+    private sealed partial class PeerPortJson : JsonSerializerContext;
 
     private sealed class TcpLink(ConnectionContext connection) : ICarrierConnection
     {

@@ -2,6 +2,7 @@ using System.Collections;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 
 namespace DaprDynamo.Transport.Discovery;
 
@@ -14,6 +15,8 @@ public sealed class ConsulAgent : IDisposable
 {
     private const int MaxResponseSizeBytes = 4 * 1024 * 1024;
     private const string FilteredByAclHeader = "X-Consul-Results-Filtered-By-ACLs";
+
+    private static readonly ConsulJson Json = ConsulJson.Default;
 
     private readonly HttpClient _http;
 
@@ -48,7 +51,7 @@ public sealed class ConsulAgent : IDisposable
     /// <exception cref="ConsulException">The request to Consul failed.</exception>
     public async Task<IReadOnlyList<string>> ServicesTaggedAsync(string tag, CancellationToken cancellationToken)
     {
-        var services = await GetAsync<Dictionary<string, string[]?>>("/v1/catalog/services", cancellationToken).ConfigureAwait(false);
+        var services = await GetAsync("/v1/catalog/services", Json.TagsByService, cancellationToken).ConfigureAwait(false);
         return [.. (services ?? []).Where(service => service.Value?.Contains(tag) == true).Select(service => service.Key)];
     }
 
@@ -56,7 +59,7 @@ public sealed class ConsulAgent : IDisposable
     /// <exception cref="ConsulException">The request to Consul failed.</exception>
     public async Task<IReadOnlyList<ConsulInstance>> InstancesOfAsync(string service, CancellationToken cancellationToken)
     {
-        var entries = await GetAsync<HealthEntry?[]>($"/v1/health/service/{Uri.EscapeDataString(service)}", cancellationToken)
+        var entries = await GetAsync($"/v1/health/service/{Uri.EscapeDataString(service)}", Json.HealthEntryArray, cancellationToken)
             .ConfigureAwait(false);
         return
         [
@@ -73,7 +76,7 @@ public sealed class ConsulAgent : IDisposable
     /// <exception cref="ConsulException">The request to Consul failed.</exception>
     public async Task<(byte[] Value, ulong ModifyIndex)?> ReadKeyAsync(string key, CancellationToken cancellationToken)
     {
-        var entries = await GetAsync<KeyEntry[]>($"/v1/kv/{key}", cancellationToken).ConfigureAwait(false);
+        var entries = await GetAsync($"/v1/kv/{key}", Json.KeyEntryArray, cancellationToken).ConfigureAwait(false);
         return entries is [{ } entry, ..] ? (entry.Value ?? [], entry.ModifyIndex) : null;
     }
 
@@ -86,7 +89,8 @@ public sealed class ConsulAgent : IDisposable
     public async Task<bool> TryWriteKeyAsync(string key, byte[] value, ulong modifyIndex, CancellationToken cancellationToken)
     {
         using var content = new ByteArrayContent(value);
-        return await SendAsync<bool>(HttpMethod.Put, $"/v1/kv/{key}?cas={modifyIndex}", content, cancellationToken).ConfigureAwait(false);
+        var path = $"/v1/kv/{key}?cas={modifyIndex}";
+        return await SendAsync(HttpMethod.Put, path, content, Json.Boolean, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Whether this agent has a service registered under an ID.</summary>
@@ -94,17 +98,17 @@ public sealed class ConsulAgent : IDisposable
     public async Task<bool> IsRegisteredAsync(string serviceId, CancellationToken cancellationToken)
     {
         var path = $"/v1/agent/service/{Uri.EscapeDataString(serviceId)}";
-        return await GetAsync<JsonElement?>(path, cancellationToken).ConfigureAwait(false) is not null;
+        return await GetAsync(path, Json.NullableJsonElement, cancellationToken).ConfigureAwait(false) is not null;
     }
 
     /// <summary>Registers a service with this agent.</summary>
-    /// <param name="registration">The service definition, which is serialized as JSON.</param>
     /// <exception cref="ConsulException">The request to Consul failed.</exception>
-    public async Task RegisterAsync(object registration, CancellationToken cancellationToken)
+    internal async Task RegisterAsync(ServiceDefinition service, CancellationToken cancellationToken)
     {
-        using var content = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(registration));
+        using var content = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(service, Json.ServiceDefinition));
         content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
-        await SendAsync<JsonElement?>(HttpMethod.Put, "/v1/agent/service/register", content, cancellationToken).ConfigureAwait(false);
+        await SendAsync(HttpMethod.Put, "/v1/agent/service/register", content, Json.NullableJsonElement, cancellationToken)
+            .ConfigureAwait(false);
     }
 
     /// <summary>Removes a service's registration.</summary>
@@ -114,14 +118,15 @@ public sealed class ConsulAgent : IDisposable
         // Send an empty body: without one, HttpClient may retry the request, which could remove a newer registration.
         using var content = new ByteArrayContent([]);
         var path = $"/v1/agent/service/deregister/{Uri.EscapeDataString(serviceId)}";
-        await SendAsync<JsonElement?>(HttpMethod.Put, path, content, cancellationToken).ConfigureAwait(false);
+        await SendAsync(HttpMethod.Put, path, content, Json.NullableJsonElement, cancellationToken).ConfigureAwait(false);
     }
 
-    private Task<T?> GetAsync<T>(string path, CancellationToken cancellationToken) =>
-        SendAsync<T>(HttpMethod.Get, path, null, cancellationToken);
+    private Task<T?> GetAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken cancellationToken) =>
+        SendAsync(HttpMethod.Get, path, content: null, type, cancellationToken);
 
     /// <summary>Sends a request and parses the JSON response. Returns the default value for an empty body or status 404.</summary>
-    private async Task<T?> SendAsync<T>(HttpMethod method, string path, HttpContent? content, CancellationToken cancellationToken)
+    private async Task<T?> SendAsync<T>(
+        HttpMethod method, string path, HttpContent? content, JsonTypeInfo<T> type, CancellationToken cancellationToken)
     {
         try
         {
@@ -145,7 +150,7 @@ public sealed class ConsulAgent : IDisposable
             }
 
             var body = await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false);
-            var result = body.Length == 0 ? default : JsonSerializer.Deserialize<T>(body);
+            var result = body.Length == 0 ? default : JsonSerializer.Deserialize(body, type);
             return result is null or ICollection { Count: 0 } && IsFilteredByAcl(response)
                 ? throw new ConsulException(
                     $"Consul at {DisplayAddress} withheld the results of {path}, because this node's Consul token does not have permission to "
@@ -171,14 +176,4 @@ public sealed class ConsulAgent : IDisposable
 
     private static bool IsFilteredByAcl(HttpResponseMessage response) =>
         response.Headers.TryGetValues(FilteredByAclHeader, out var values) && values.Contains("true", StringComparer.OrdinalIgnoreCase);
-
-    private sealed record HealthEntry(NodeEntry? Node, ServiceEntry? Service, CheckEntry?[]? Checks);
-
-    private sealed record NodeEntry(string? Address);
-
-    private sealed record ServiceEntry(string? Address, int Port, Dictionary<string, string>? Meta);
-
-    private sealed record CheckEntry(string? Status);
-
-    private sealed record KeyEntry(byte[]? Value, ulong ModifyIndex);
 }

@@ -71,7 +71,7 @@ public sealed class ConsulDiscovery(ConsulAgent agent, ConsulNode node, Func<ulo
                 return await ClaimBootstrapNodeKeyAsync(self, 0, cancellationToken).ConfigureAwait(false);
             }
 
-            var founder = JsonSerializer.Deserialize<Founder>(written.Value);
+            var founder = JsonSerializer.Deserialize(written.Value, ConsulJson.Default.Founder);
             if (founder == self)
             {
                 // Allow this node to create the cluster. Consul already records it as the bootstrap node, so it may have crashed between
@@ -134,7 +134,7 @@ public sealed class ConsulDiscovery(ConsulAgent agent, ConsulNode node, Func<ulo
 
     private async Task<Approval> ClaimBootstrapNodeKeyAsync(Founder self, ulong modifyIndex, CancellationToken cancellationToken)
     {
-        var json = JsonSerializer.SerializeToUtf8Bytes(self);
+        var json = JsonSerializer.SerializeToUtf8Bytes(self, ConsulJson.Default.Founder);
         var isWritten = await agent.TryWriteKeyAsync(BootstrapNodeKey, json, modifyIndex, cancellationToken).ConfigureAwait(false);
         return isWritten ? Approval.Granted : Approval.Denied("Another node is creating the cluster.");
     }
@@ -173,9 +173,4 @@ public sealed class ConsulDiscovery(ConsulAgent agent, ConsulNode node, Func<ulo
 
     private static string SchemeOf(ConsulInstance instance) =>
         instance.Meta.GetValueOrDefault(ConsulNode.UriSchemeMetadataKey) == Uri.UriSchemeHttps ? Uri.UriSchemeHttps : Uri.UriSchemeHttp;
-
-    /// <summary>The bootstrap node, stored as JSON in Consul. Properties may be added, but never renamed or removed.</summary>
-    /// <param name="IsDurable">Whether the node's data survives a restart.</param>
-    /// <param name="Generation">The storage generation of the node's data directory; null if an earlier release wrote the entry.</param>
-    private sealed record Founder(string? NodeId, bool IsDurable, string? Generation = null);
 }

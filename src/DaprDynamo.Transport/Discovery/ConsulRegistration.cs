@@ -81,14 +81,13 @@ public sealed class ConsulRegistration(
         }
     }
 
-    private object BuildServiceDefinition() => new
-    {
-        ID = ServiceId,
-        Name = node.NodeId,
-        Tags = new[] { ConsulNode.Tag },
-        Address = address.Host,
-        address.Port,
-        Meta = new Dictionary<string, string>(StringComparer.Ordinal)
+    private ServiceDefinition BuildServiceDefinition() => new(
+        ID: ServiceId,
+        Name: node.NodeId,
+        Tags: [ConsulNode.Tag],
+        Address: address.Host,
+        Port: address.Port,
+        Meta: new(StringComparer.Ordinal)
         {
             [ConsulNode.ClusterNameMetadataKey] = node.ClusterName,
             [ConsulNode.UriSchemeMetadataKey] = address.Scheme,
@@ -96,19 +95,15 @@ public sealed class ConsulRegistration(
 
         // Register a readiness check that never deregisters the node; only the separate liveness check does. A node that is copying its
         // data fails the readiness check for minutes, and its peers must be able to find it during that time.
-        Check = BuildHealthCheckDefinition($"service:{ServiceId}", "The node serves clients", "/healthz/ready", deregisterAfter: null),
-        Checks = new[] { BuildHealthCheckDefinition(
-            $"service:{ServiceId}:live", "The node is running", "/healthz/live", deregisterAfter: "1m") },
-    };
+        Check: BuildCheck($"service:{ServiceId}", "The node serves clients", "/healthz/ready", deregisterAfter: null),
+        Checks: [BuildCheck($"service:{ServiceId}:live", "The node is running", "/healthz/live", deregisterAfter: "1m")]);
 
-    private object BuildHealthCheckDefinition(string id, string name, string path, string? deregisterAfter) => new
-    {
-        CheckID = id,
-        Name = name,
-        HTTP = new Uri(address, path).ToString(),
-        Interval = "5s",
-        Timeout = "2s",
-        TLSSkipVerify = SkipsTlsVerification,
-        DeregisterCriticalServiceAfter = deregisterAfter,
-    };
+    private CheckDefinition BuildCheck(string id, string name, string path, string? deregisterAfter) => new(
+        CheckID: id,
+        Name: name,
+        HTTP: new Uri(address, path).ToString(),
+        Interval: "5s",
+        Timeout: "2s",
+        TLSSkipVerify: SkipsTlsVerification,
+        DeregisterCriticalServiceAfter: deregisterAfter);
 }
