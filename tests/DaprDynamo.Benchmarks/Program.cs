@@ -120,8 +120,8 @@ compare.SetAction((parsed, _) => new CompareRun(new CompareOptions(
     UsesTypedClient = parsed.GetValue(typed),
 }).RunAsync());
 
-Option<int> loadSeconds = new("--seconds") { Description = "How long each cluster is under load", DefaultValueFactory = _ => 45 };
-Command coldStart = new("warm-up", "Measure how soon a new cluster reaches its full speed")
+Option<int> loadSeconds = new("--seconds") { Description = "How long each cluster is under load", DefaultValueFactory = _ => 120 };
+Command coldStart = new("warm-up", "Measure how soon a restarted cluster reaches its full speed")
 {
     baselines, loadSeconds, connections, valueSize,
 };

@@ -9,7 +9,7 @@ namespace DaprDynamo.Benchmarks.StateStore;
 /// Compares gets and sets through one real sidecar: the DaprDynamo component with three durable nodes, and Dapr's Redis component with an
 /// fsync for every write. If Redis is not installed, Dapr's in-memory component takes its place. The two take short turns.
 /// </summary>
-internal sealed class StateStoreRun(int connections, TimeSpan duration, bool usesTool)
+internal sealed class StateStoreRun(int connections, TimeSpan duration, bool usesTool, string? publishedFolder)
 {
     private const int KeysPerClient = 100;
     private const double BytesPerMiB = 1024 * 1024;
@@ -21,13 +21,16 @@ internal sealed class StateStoreRun(int connections, TimeSpan duration, bool use
         Option<int> connections = new("--connections") { Description = "How many connections send", DefaultValueFactory = _ => 32 };
         Option<int> seconds = new("--seconds") { Description = "How long each measurement takes", DefaultValueFactory = _ => 6 };
         Option<bool> tool = new("--tool") { Description = "Run 'daprdynamo state-store' instead of the container image's program" };
+        Option<string?> program = new("--program") { Description = "The folder of another build of the state store, to run instead" };
         Command command = new("state-store", "Compare the Dapr state store with Dapr's Redis component; needs daprd")
         {
-            connections, seconds, tool,
+            connections, seconds, tool, program,
         };
-        command.SetAction((parsed, _) =>
-            new StateStoreRun(parsed.GetValue(connections), TimeSpan.FromSeconds(parsed.GetValue(seconds)), parsed.GetValue(tool))
-                .RunAsync());
+        command.SetAction((parsed, _) => new StateStoreRun(
+            parsed.GetValue(connections),
+            TimeSpan.FromSeconds(parsed.GetValue(seconds)),
+            parsed.GetValue(tool),
+            parsed.GetValue(program) is { } folder ? Path.GetFullPath(folder) : null).RunAsync());
         return command;
     }
 
@@ -40,7 +43,7 @@ internal sealed class StateStoreRun(int connections, TimeSpan duration, bool use
         var redisPort = LoopbackPorts.FindFreeRange(1);
         await using var redis = Programs.Find("redis-server") is null ? null : await RedisProcess.StartAsync(redisPort, redisFolder.Path);
         await using var cluster = await NodeCluster.StartAsync(new());
-        await using var component = await StateStoreProcess.StartAsync(sockets.Path, usesTool);
+        await using var component = await StateStoreProcess.StartAsync(sockets.Path, usesTool, publishedFolder);
         var (baselineName, baselineMetadata) =
             redis is null ? ("in-memory", "") : ("redis", $"{{name: redisHost, value: '127.0.0.1:{redisPort}'}}");
         await using var sidecar = await StateSidecar.StartAsync(

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using DaprDynamo.Benchmarks.Load;
 using DaprDynamo.TestKit.Processes;
 using static System.FormattableString;
@@ -6,19 +5,19 @@ using static System.FormattableString;
 namespace DaprDynamo.Benchmarks.WarmUp;
 
 /// <summary>
-/// Measures how soon a new cluster reaches its full speed under a load of four reads for every write. The builds are measured one after
-/// the other, because a waiting cluster would continue to compile its code.
+/// Measures how soon a restarted cluster reaches its full rate of overwrites. The builds are measured one after the other, because a
+/// waiting cluster would continue to compile its code.
 /// </summary>
 /// <param name="baselines">Folders with other builds of the node.</param>
-/// <param name="seconds">How long each cluster is under load.</param>
+/// <param name="seconds">How long each cluster is under load after its restart.</param>
 /// <param name="connections">The number of clients.</param>
 /// <param name="valueSizeBytes">The size of each value in bytes of JSON.</param>
 internal sealed class WarmUpRun(IReadOnlyList<string> baselines, int seconds, int connections, int valueSizeBytes)
 {
-    private const int IntervalSeconds = 3;
+    private const int KeysPerClient = 100;
+    private const double BytesPerMiB = 1024 * 1024;
 
-    // The keys are few, because creating them already warms up the cluster.
-    private const int KeysPerClient = 10;
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
     /// <summary>Runs the benchmark. Returns exit code 0 if every request succeeded.</summary>
     public async Task<int> RunAsync()
@@ -32,29 +31,44 @@ internal sealed class WarmUpRun(IReadOnlyList<string> baselines, int seconds, in
         return failures == 0 ? 0 : 1;
     }
 
+    private static TimeSpan ProcessorTimeOf(NodeCluster cluster) =>
+        cluster.Nodes.Aggregate(TimeSpan.Zero, static (sum, node) => sum + node.ProcessorTime);
+
+    private static Task<RequestStatistics> OverwriteAsync(StoreLoad load) =>
+        load.MeasureSessionsAsync(Interval, static client => client.OverwriteAsync(usesSharedKey: false));
+
     /// <returns>The number of failed requests.</returns>
     private async Task<long> MeasureAsync(string name, string program)
     {
-        var startedAt = Stopwatch.GetTimestamp();
-        await using var cluster = await NodeCluster.StartAsync(
-            new NodeClusterOptions { Program = [program], MoreArguments = [NodeClusterOptions.LongHeartbeatTimeout] });
-        var startupTime = Stopwatch.GetElapsedTime(startedAt);
+        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions { Program = [program] });
         using var load = StoreLoad.OfKeyApi(
             [.. cluster.Nodes.Select(node => node.Address)], connections, connections * KeysPerClient, valueSizeBytes);
-        await load.CreateKeysAsync();
+        await load.CreateSessionsAsync();
 
-        var intervals = new List<RequestStatistics>();
-        for (var elapsed = 0; elapsed < seconds; elapsed += IntervalSeconds)
+        // This also warms up the clients, which would otherwise slow down the first build.
+        await OverwriteAsync(load);
+        await Task.WhenAll(cluster.Nodes.Select(static node => node.StopAsync()));
+        await cluster.StartAllAsync();
+        var startupTime = ProcessorTimeOf(cluster) / cluster.Nodes.Count;
+
+        List<(RequestStatistics Requests, TimeSpan ProcessorTime)> intervals = [];
+        while (intervals.Count * Interval.TotalSeconds < seconds)
         {
-            intervals.Add(await load.MeasureReadWriteMixAsync(TimeSpan.FromSeconds(IntervalSeconds)));
+            var before = ProcessorTimeOf(cluster);
+            var requests = await OverwriteAsync(load);
+            intervals.Add((requests, ProcessorTimeOf(cluster) - before));
         }
 
-        var jitTime = await NodeMetrics.ReadJitTimeAsync(cluster) / cluster.Nodes.Count;
-        var rates = intervals.Select(static interval => Invariant($"{interval.RequestsPerSecond:N0}"));
-        Console.WriteLine(Invariant($"{name}: ready after {startupTime.TotalSeconds:0.0} s"));
-        Console.WriteLine($"  requests per second, every {IntervalSeconds} s: {string.Join("  ", rates)}");
-        var requestCount = intervals.Sum(static interval => interval.Requests);
-        Console.WriteLine(Invariant($"  {requestCount:N0} requests in all; each node compiled for {jitTime.TotalSeconds:0.0} s"));
-        return intervals.Sum(static interval => interval.Failures);
+        var rates = intervals.ConvertAll(static interval => interval.Requests.RequestsPerSecond);
+        var costs = intervals.ConvertAll(static interval => interval.ProcessorTime.TotalMicroseconds / interval.Requests.Requests);
+        var memoryMiB = cluster.Nodes.Average(static node => node.MemorySizeBytes) / BytesPerMiB;
+        Console.WriteLine(
+            Invariant($"{name}, per node: {startupTime.TotalSeconds:0.00} s of CPU until ready, {memoryMiB:0} MiB under load"));
+        Console.WriteLine($"  overwrites per second, every {Interval.Seconds} s: {Join(rates)}");
+        Console.WriteLine($"  CPU time per overwrite in µs: {Join(costs)}");
+        Console.WriteLine(Invariant($"  the first interval reached {rates[0] / rates.Max():0.00} of the best one's rate"));
+        return intervals.Sum(static interval => interval.Requests.Failures);
+
+        static string Join(List<double> figures) => string.Join("  ", figures.Select(static figure => Invariant($"{figure:N0}")));
     }
 }

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.TestKit.InProcess;
@@ -25,7 +24,7 @@ public sealed class PeerTlsTests : IDisposable
     public async Task Nodes_with_certificates_of_one_authority_form_a_cluster(bool hasIntermediate)
     {
         var authority = new TestCertificateAuthority("cluster", _folder, hasIntermediate);
-        await using var cluster = await TestCluster.StartAsync(2, SettingsWith(authority));
+        await using var cluster = await TestCluster.StartAsync(2, authority.CreatePeerSettings());
 
         using var created = await cluster[1].Http.PostAsJsonAsync("/v1/key?quorum=2", new { value = 1 });
 
@@ -35,9 +34,9 @@ public sealed class PeerTlsTests : IDisposable
     [Fact]
     public async Task Node_with_a_certificate_of_another_authority_cannot_join()
     {
-        await using var cluster = await TestCluster.StartAsync(1, SettingsWith(new TestCertificateAuthority("cluster", _folder)));
+        await using var cluster = await TestCluster.StartAsync(1, new TestCertificateAuthority("cluster", _folder).CreatePeerSettings());
 
-        var untrusted = await cluster.AddAsync(2, SettingsWith(new TestCertificateAuthority("strangers", _folder)));
+        var untrusted = await cluster.AddAsync(2, new TestCertificateAuthority("strangers", _folder).CreatePeerSettings());
 
         await Poll.UntilAsync(() => untrusted.Output(100).Contains("certificate", StringComparison.Ordinal), () => untrusted.Output(100));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await untrusted.Http.GetAsync("/healthz/ready")).StatusCode);
@@ -48,7 +47,7 @@ public sealed class PeerTlsTests : IDisposable
     {
         await using var cluster = await TestCluster.StartAsync(1);
 
-        var tlsOnly = await cluster.AddAsync(2, SettingsWith(new TestCertificateAuthority("cluster", _folder)));
+        var tlsOnly = await cluster.AddAsync(2, new TestCertificateAuthority("cluster", _folder).CreatePeerSettings());
 
         await Poll.UntilAsync(() => tlsOnly.Output(100).Contains("does not use TLS", StringComparison.Ordinal), () => tlsOnly.Output(100));
     }
@@ -57,7 +56,7 @@ public sealed class PeerTlsTests : IDisposable
     public async Task Renewed_certificate_is_used_on_both_ports_without_closing_a_connection()
     {
         var files = new TestCertificateAuthority("cluster", _folder);
-        var settings = SettingsWith(files);
+        var settings = files.CreatePeerSettings();
         settings["urls"] = "https://127.0.0.1:0";
         settings["Kestrel:Certificates:Default:Path"] = files.NodeCertificate;
         settings["Kestrel:Certificates:Default:KeyPath"] = files.NodeKey;
@@ -107,64 +106,5 @@ public sealed class PeerTlsTests : IDisposable
             RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null,
         });
         return tls;
-    }
-
-    private static Dictionary<string, string?> SettingsWith(TestCertificateAuthority authority) => new()
-    {
-        ["Kestrel:Endpoints:Peer:Certificate:Path"] = authority.NodeCertificate,
-        ["Kestrel:Endpoints:Peer:Certificate:KeyPath"] = authority.NodeKey,
-        ["Kestrel:Endpoints:Peer:ClientCertificateMode"] = "RequireCertificate",
-        ["Dynamo:PeerAuthority"] = authority.File,
-        ["Dynamo:PeerTlsOnly"] = "true",
-    };
-
-    /// <summary>A certificate authority that issues one loopback certificate, which all nodes of a test share.</summary>
-    private sealed class TestCertificateAuthority
-    {
-        internal TestCertificateAuthority(string name, TempFolder folder, bool hasIntermediate = false, bool isExpired = false)
-        {
-            string Write(string suffix, string pem)
-            {
-                var path = Path.Combine(folder.Path, name + suffix);
-                System.IO.File.WriteAllText(path, pem);
-                return path;
-            }
-
-            var from = DateTimeOffset.UtcNow.AddDays(-1);
-            var to = DateTimeOffset.UtcNow.AddDays(1);
-            using var authorityKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-            var authority = new CertificateRequest($"CN={name}", authorityKey, HashAlgorithmName.SHA256);
-            authority.CertificateExtensions.Add(
-                new X509BasicConstraintsExtension(
-                    certificateAuthority: true, hasPathLengthConstraint: false, pathLengthConstraint: 0, critical: true));
-            using var authorityCertificate = authority.CreateSelfSigned(from, to);
-            File = Write(".pem", authorityCertificate.ExportCertificatePem());
-
-            using var issuerKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-            var issuer = new CertificateRequest($"CN={name} issuer", issuerKey, HashAlgorithmName.SHA256);
-            issuer.CertificateExtensions.Add(authority.CertificateExtensions[0]);
-            using var issued = issuer.Create(authorityCertificate, from, to, RandomNumberGenerator.GetBytes(8));
-            using var intermediate = issued.CopyWithPrivateKey(issuerKey);
-
-            using var nodeKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-            var node = new CertificateRequest("CN=node", nodeKey, HashAlgorithmName.SHA256);
-            var names = new SubjectAlternativeNameBuilder();
-            names.AddIpAddress(IPAddress.Loopback);
-            node.CertificateExtensions.Add(names.Build());
-            using var nodeCertificate = node.Create(
-                hasIntermediate ? intermediate : authorityCertificate,
-                from,
-                isExpired ? from.AddHours(1) : to,
-                RandomNumberGenerator.GetBytes(8));
-            var chain = hasIntermediate ? "\n" + intermediate.ExportCertificatePem() : "";
-            NodeCertificate = Write("-node.pem", nodeCertificate.ExportCertificatePem() + chain);
-            NodeKey = Write("-node.key", nodeKey.ExportPkcs8PrivateKeyPem());
-        }
-
-        internal string File { get; }
-
-        internal string NodeCertificate { get; }
-
-        internal string NodeKey { get; }
     }
 }

@@ -1,41 +1,49 @@
 using DaprDynamo.TestKit.InProcess;
+using DaprDynamo.TestKit.Processes;
 using Xunit;
 
 namespace DaprDynamo.HostTests.PublicApi;
 
 /// <summary>
 /// The public API of one node, in a cluster that all contract tests share. With five nodes and three replicas, the node does not store two
-/// fifths of the keys, so the tests also cover forwarding.
+/// fifths of the keys, so the tests also cover forwarding. The nodes run in the test's process, unless native programs are tested.
 /// </summary>
 public sealed class NodeApi : IApiUnderTest, IAsyncLifetime
 {
-    private TestCluster? _cluster;
+    private const int NodeCount = 5;
+
+    private TestCluster? _hosts;
+    private NodeCluster? _processes;
 
     /// <inheritdoc/>
-    public KeyApi Api => ApiOf(Cluster[1]);
+    public KeyApi Api => Nodes["node-1"];
 
-    public TestCluster Cluster => _cluster ?? throw new InvalidOperationException("The cluster is not started.");
+    /// <summary>A client for each node, by the node's ID.</summary>
+    public IReadOnlyDictionary<string, KeyApi> Nodes => _hosts is { } hosts
+        ? hosts.Nodes.ToDictionary(node => node.Key, node => new KeyApi(hosts.Http, node.Value.Address))
+        : _processes!.Nodes.ToDictionary(node => node.Id, node => new KeyApi(_processes.Http, node.Address));
 
-    /// <summary>Returns a client for the API of the given node.</summary>
-    public KeyApi ApiOf(TestNode node)
+    /// <inheritdoc/>
+    public string Output() => _hosts?.Output(linesOfEach: 15) ?? _processes!.Output(linesOfEach: 15);
+
+    /// <inheritdoc/>
+    public async Task InitializeAsync()
     {
-        ArgumentNullException.ThrowIfNull(node);
-        return new KeyApi(Cluster.Http, node.Address);
+        if (NativePrograms.Folder is null)
+        {
+            _hosts = await TestCluster.StartAsync(NodeCount);
+        }
+        else
+        {
+            _processes = await NodeCluster.StartAsync(new() { Nodes = NodeCount });
+        }
     }
-
-    /// <inheritdoc/>
-    public string Output() => Cluster.Output(linesOfEach: 15);
-
-    /// <inheritdoc/>
-    public async Task InitializeAsync() => _cluster = await TestCluster.StartAsync(5);
 
     /// <inheritdoc/>
     public async Task DisposeAsync()
     {
-        if (_cluster is not null)
-        {
-            await _cluster.DisposeAsync();
-        }
+        await (_hosts?.DisposeAsync() ?? default);
+        await (_processes?.DisposeAsync() ?? default);
     }
 }
 

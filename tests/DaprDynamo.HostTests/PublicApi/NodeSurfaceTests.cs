@@ -13,7 +13,7 @@ public sealed class NodeSurfaceTests(NodeApi target, ITestOutputHelper output) :
     private const int Replicas = 3;
     private const int Partitions = 256;
 
-    private string[] Ids => [.. target.Cluster.Nodes.Keys];
+    private string[] Ids => [.. target.Nodes.Keys];
 
     [Fact]
     public async Task Stats_include_hint_anti_entropy_repair_and_tombstone_counters()
@@ -141,5 +141,5 @@ public sealed class NodeSurfaceTests(NodeApi target, ITestOutputHelper output) :
     private static string[][] Lists(JsonElement lists) =>
         [.. lists.EnumerateArray().Select(list => list.EnumerateArray().Select(id => id.GetString()!).ToArray())];
 
-    private IEnumerable<KeyApi> EveryNode() => target.Cluster.Nodes.Values.Select(target.ApiOf);
+    private IEnumerable<KeyApi> EveryNode() => target.Nodes.Values;
 }

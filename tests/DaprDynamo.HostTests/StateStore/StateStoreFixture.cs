@@ -13,6 +13,7 @@ public sealed class StateStoreFixture : IAsyncLifetime, IDisposable
     private readonly TempFolder _folder = new();
     private TestCluster? _cluster;
     private TestStateStore? _store;
+    private ChildProcess? _nativeStore;
     private FakeSidecar? _sidecar;
 
     internal FakeSidecar Sidecar => _sidecar!;
@@ -27,9 +28,17 @@ public sealed class StateStoreFixture : IAsyncLifetime, IDisposable
 
     public async Task InitializeAsync()
     {
-        _store = await TestStateStore.StartAsync(_folder.Path);
+        if (NativePrograms.Folder is null)
+        {
+            _store = await TestStateStore.StartAsync(_folder.Path);
+        }
+        else
+        {
+            _nativeStore = await StateStoreProcess.StartAsync(_folder.Path);
+        }
+
         _cluster = await TestCluster.StartAsync(3);
-        _sidecar = _store.Connect();
+        _sidecar = new(Path.Combine(_folder.Path, "daprdynamo.sock"), "statestore");
         await _sidecar.InitAsync(NodeAddress);
     }
 
@@ -37,6 +46,7 @@ public sealed class StateStoreFixture : IAsyncLifetime, IDisposable
     {
         _sidecar?.Dispose();
         await (_store?.DisposeAsync() ?? default);
+        await (_nativeStore?.DisposeAsync() ?? default);
         await (_cluster?.DisposeAsync() ?? default);
     }
 

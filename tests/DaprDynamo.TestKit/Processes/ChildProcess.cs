@@ -62,21 +62,17 @@ public sealed class ChildProcess : IAsyncDisposable
     /// <summary>The exit code, which is available only after the process has exited.</summary>
     public int ExitCode => _process.ExitCode;
 
-    /// <summary>
-    /// Starts <c>dotnet assembly arguments...</c>. A relative assembly path is resolved against the test's output directory.
-    /// </summary>
+    /// <summary>Starts <c>dotnet assembly arguments...</c>; see <see cref="NativePrograms.CommandFor"/>.</summary>
     public static ChildProcess Start(
         string name,
         string assemblyFile,
         IEnumerable<string> arguments,
         string workingDirectory,
-        IReadOnlyDictionary<string, string>? environment = null) =>
-        StartProgram(
-            name,
-            Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet",
-            [Path.Combine(AppContext.BaseDirectory, assemblyFile), .. arguments],
-            workingDirectory,
-            environment);
+        IReadOnlyDictionary<string, string>? environment = null)
+    {
+        var command = NativePrograms.CommandFor(assemblyFile);
+        return StartProgram(name, command[0], [.. command[1..], .. arguments], workingDirectory, environment);
+    }
 
     /// <summary>Starts an executable.</summary>
     public static ChildProcess StartProgram(

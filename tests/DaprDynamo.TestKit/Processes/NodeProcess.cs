@@ -101,16 +101,9 @@ public sealed class NodeProcess : IAsyncDisposable
             throw new InvalidOperationException(IsRunning ? $"{Id} is already running." : $"{Id} exited unexpectedly.\n{Output(100)}");
         }
 
-        string[] arguments = [.. Program.Skip(1), .. _arguments];
+        string[] command = [.. Launcher, .. NativePrograms.CommandFor(Program[0]), .. Program.Skip(1), .. _arguments];
         var environment = variables is null ? _environment : _environment.Concat(variables).ToDictionary();
-        _process = Launcher.Count == 0
-            ? ChildProcess.Start(Id, Program[0], arguments, _workingDirectory, environment)
-            : ChildProcess.StartProgram(
-                Id,
-                Launcher[0],
-                [.. Launcher.Skip(1), "dotnet", Path.Combine(AppContext.BaseDirectory, Program[0]), .. arguments],
-                _workingDirectory,
-                environment);
+        _process = ChildProcess.StartProgram(Id, command[0], command[1..], _workingDirectory, environment);
         if (Sidecar is { IsRunning: false } sidecar)
         {
             sidecar.Start();

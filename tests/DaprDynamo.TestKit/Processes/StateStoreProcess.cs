@@ -10,11 +10,12 @@ public static class StateStoreProcess
     /// <summary>Starts the state store, and waits until it serves its socket.</summary>
     /// <param name="socketsFolder">The folder in which the state store creates its socket.</param>
     /// <param name="usesTool">Whether to run <c>daprdynamo state-store</c> instead of the program of the container image.</param>
-    public static async Task<ChildProcess> StartAsync(string socketsFolder, bool usesTool = false)
+    /// <param name="publishedFolder">The folder of another build; null for the current one.</param>
+    public static async Task<ChildProcess> StartAsync(string socketsFolder, bool usesTool = false, string? publishedFolder = null)
     {
         // The working directory also receives the runtime's diagnostic sockets, which a sidecar must not find.
         var workingDirectory = Directory.CreateDirectory(Path.Combine(socketsFolder, "work")).FullName;
-        var assembly = usesTool ? "DaprDynamo.LocalCluster.dll" : "DaprDynamo.StateStore.dll";
+        var assembly = Path.Combine(publishedFolder ?? "", usesTool ? "DaprDynamo.LocalCluster.dll" : "DaprDynamo.StateStore.dll");
         string[] arguments = usesTool ? ["state-store"] : [];
         var process = ChildProcess.Start("state store", assembly, arguments, workingDirectory, VariablesFor(socketsFolder));
         try

@@ -73,7 +73,7 @@ public sealed class ContainerImageTests(BrowserFixture browser) : IClassFixture<
     private async Task<UnpackedImage> UnpackAsync(ImageRegistry registry, string name)
     {
         var root = Directory.CreateDirectory(Path.Combine(_folder.Path, name)).FullName;
-        var configuration = (await registry.UnpackAsync(name, PortalHost.Version, root))["config"]!;
+        var configuration = (await registry.UnpackAsync(name, PortalHost.Version, root, isMultiArch: true))["config"]!;
 
         Assert.Equal("1654", (string?)configuration["User"]);
         Assert.Equal(PortalHost.Version, (string?)configuration["Labels"]!["org.opencontainers.image.version"]);

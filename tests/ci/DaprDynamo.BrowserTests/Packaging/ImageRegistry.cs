@@ -62,16 +62,11 @@ internal sealed class ImageRegistry : IAsyncDisposable
         }
     }
 
-    /// <summary>
-    /// Checks that an image exists for both architectures, unpacks the one for this machine, and returns its configuration.
-    /// </summary>
-    internal async Task<JsonNode> UnpackAsync(string image, string tag, string folder)
+    /// <summary>Unpacks the image for this machine, and returns its configuration.</summary>
+    /// <param name="isMultiArch">Whether to check that the image exists for both architectures.</param>
+    internal async Task<JsonNode> UnpackAsync(string image, string tag, string folder, bool isMultiArch)
     {
-        var digests = (await GetManifestAsync(image, tag, ManifestListType))["manifests"]!.AsArray()
-            .ToDictionary(entry => (string)entry!["platform"]!["architecture"]!, entry => (string)entry!["digest"]!);
-        Assert.Equal(Architectures, digests.Keys.Order());
-        var architecture = RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "arm64" : "amd64";
-        var manifest = await GetManifestAsync(image, digests[architecture], ManifestType);
+        var manifest = await GetManifestAsync(image, isMultiArch ? await FindOwnArchitectureAsync(image, tag) : tag, ManifestType);
         foreach (var layer in manifest["layers"]!.AsArray())
         {
             await using var packed = new GZipStream(
@@ -86,6 +81,14 @@ internal sealed class ImageRegistry : IAsyncDisposable
     {
         _http.Dispose();
         await _server.DisposeAsync();
+    }
+
+    private async Task<string> FindOwnArchitectureAsync(string image, string tag)
+    {
+        var digests = (await GetManifestAsync(image, tag, ManifestListType))["manifests"]!.AsArray()
+            .ToDictionary(entry => (string)entry!["platform"]!["architecture"]!, entry => (string)entry!["digest"]!);
+        Assert.Equal(Architectures, digests.Keys.Order());
+        return digests[RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "arm64" : "amd64"];
     }
 
     private async ValueTask<bool> IsRespondingAsync()

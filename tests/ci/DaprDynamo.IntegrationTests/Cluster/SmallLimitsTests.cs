@@ -140,8 +140,7 @@ public sealed class SmallLimitsTests
             limiter,
             [
                 .. limits,
-                Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet",
-                Path.Combine(AppContext.BaseDirectory, "DaprDynamo.Node.dll"),
+                .. NativePrograms.CommandFor("DaprDynamo.Node.dll"),
                 $"--urls={address}",
                 string.Create(CultureInfo.InvariantCulture, $"--Dynamo:PeerPort={port + 1}"),
                 $"--Dynamo:Storage={storage}",

@@ -71,7 +71,7 @@ public sealed partial class ComposeFileTests
         using var folder = await ComposeFolder.CreateAsync();
         var example = Variable().Matches(await File.ReadAllTextAsync(Path.Combine(folder.Location, ".env.example")));
         var required = example.Select(line => line.Groups["name"].Value)
-            .Except(["SEQ_API_KEY", .. file == ComposeFolder.FurtherHost ? FirstHostOnly : []])
+            .Except(["SEQ_API_KEY", "NODE_IMAGE", .. file == ComposeFolder.FurtherHost ? FirstHostOnly : []])
             .ToList();
 
         Assert.All(example, line => Assert.Empty(line.Groups["value"].Value));

@@ -45,6 +45,7 @@ internal sealed class ComposeFolder : IDisposable
     /// <summary>Returns the environment variables that a user must fill in on the given host.</summary>
     internal static Dictionary<string, string> VariablesOf(int host) => new(StringComparer.Ordinal)
     {
+        ["NODE_IMAGE"] = NativePrograms.Folder is null ? "" : "daprdynamo-node-native",
         ["NODE_ID"] = $"node-{host}",
         ["HOST_ADDRESS"] = AddressOf(host),
         ["FIRST_HOST"] = AddressOf(1),

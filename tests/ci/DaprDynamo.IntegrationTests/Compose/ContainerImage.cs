@@ -36,6 +36,11 @@ internal sealed record ContainerImage(int User, (string Target, string Source)[]
     internal static ContainerImage? Of(string name) => name.Split(':')[0] switch
     {
         "daprdynamo-node" => Published("DaprDynamo.Node"),
+        "daprdynamo-node-native" => Published("DaprDynamo.Node") with
+        {
+            Files = [("/app", NativePrograms.Folder!)],
+            CommandLine = command => ["/app/DaprDynamo.Node", .. command],
+        },
         "daprdynamo-portal" => WithWebAssets(Published("DaprDynamo.Portal")),
 
         // Run the service's command unchanged, because Dapr's images have no entry point.

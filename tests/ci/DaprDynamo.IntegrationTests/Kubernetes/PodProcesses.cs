@@ -76,7 +76,7 @@ internal sealed class PodProcesses : IAsyncDisposable
             environment[name] = value;
         }
 
-        _running[pod.Name] = (address, Start(pod.Name, ["dotnet", Path.Combine(AppContext.BaseDirectory, program)], environment));
+        _running[pod.Name] = (address, Start(pod.Name, NativePrograms.CommandFor(program), environment));
     }
 
     /// <summary>The folder of a pod's volume.</summary>
