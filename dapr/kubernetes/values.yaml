@@ -28,6 +28,7 @@ serviceAccount:
 nodes:
   count: 3
   image:
+    # In production, use daprdynamo-node-native, which runs at full speed as soon as it starts and needs less memory.
     repository: daprdynamo-node
   # "helm upgrade" refuses to stop a ready node while another node is not ready. To skip this check for the next upgrade only, set this
   # value to the current revision plus 1. "helm list" shows the current revision. With 0, the check always runs. This is a revision number
