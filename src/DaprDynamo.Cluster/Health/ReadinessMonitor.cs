@@ -99,23 +99,31 @@ internal sealed class ReadinessMonitor(
                 "The node is joining the ring and copying its partitions.",
             _ when transfer.CountLostPartitionsToCopy(view) is > 0 and var remaining =>
                 $"The node lost its data and must still copy {remaining} partitions from the other replicas.",
-            _ when IsCompletingCopies(view) => DescribeIncompleteCopies(view),
+            _ when IsWaitingForCompleteCopies(view) => DescribeIncompleteCopies(view),
             _ => null,
         };
     }
 
     /// <summary>
-    /// A node does not vote on the keys of an incomplete copy. If several nodes became ready with such copies, linearizable operations
-    /// would fail on a cluster that looks healthy. Only a declared restore also waits for members that are down, because its procedure
-    /// ends when the node is ready.
+    /// A node does not vote on the keys of an incomplete copy, so linearizable operations could fail although all nodes are ready. A node
+    /// that catches up therefore waits for its own copies, and for those of peers that became ready while it was down. Only a declared
+    /// restore also waits for members that are down, because its procedure ends when the node is ready.
     /// </summary>
-    private bool IsCompletingCopies(ClusterView view) => catchUp.WaitReason is not null
-        && (ledger.IsRefillingAfterDataLoss || ledger.GetIncompleteCopies(view, node.SelfId).Count > 0)
-        && (node.Options.RenewGeneration || CanCompleteCopies(view));
+    private bool IsWaitingForCompleteCopies(ClusterView view)
+    {
+        if (catchUp.WaitReason is null)
+        {
+            return false;
+        }
+
+        var isIncomplete = ledger.IsRefillingAfterDataLoss || ledger.GetIncompleteCopies(view, node.SelfId).Count > 0;
+        var isPeerIncomplete = view.MemberIds.Any(nodeId => statuses[nodeId] is { IncompletePartitionCount: > 0 });
+        return (isIncomplete && node.Options.RenewGeneration) || ((isIncomplete || isPeerIncomplete) && CanCompleteCopies(view));
+    }
 
     /// <summary>Incomplete copies are repaired between ring changes, and may need every member's disk.</summary>
-    private bool CanCompleteCopies(ClusterView view) => !view.Ring.IsChanging
-        && !view.MemberIds.Any(nodeId => detector.IsSuspect(nodeId) || statuses.HealthOf(nodeId) is { IsDiskFaulty: true });
+    private bool CanCompleteCopies(ClusterView view) => !view.Ring.IsChanging && node.Disk.State == DiskState.Healthy
+        && !view.MemberIds.Any(nodeId => detector.IsSuspect(nodeId) || statuses.HealthOf(nodeId) is { Disk: not DiskState.Healthy });
 
     private string DescribeIncompleteCopies(ClusterView view) => "The node is merging its data with that of the other replicas."
         + (view.MemberIds.Where(detector.IsSuspect).ToList() is { Count: > 0 } suspects

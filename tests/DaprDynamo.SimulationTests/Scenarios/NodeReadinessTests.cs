@@ -55,9 +55,8 @@ public class NodeReadinessTests
 
         nodes.ToList().ForEach(node => node.Start());
         scenario.RunUntil(() => nodes.All(IsReady), "all nodes are ready");
-        var reads = scenario.ExecuteAll(Keys.Select(key => (nodes[0], (KeyOperation)new ReadKey(key, null) { IsLinearizable = true })));
 
-        Assert.All(reads, read => Assert.Equal(OperationStatus.Found, read.Status));
+        AssertStrongReadsSucceed(scenario);
 
         MemoryRecordStore CopyAndRestart(SimulatedNode node)
         {
@@ -69,6 +68,25 @@ public class NodeReadinessTests
             scenario.Run(TimeSpan.FromSeconds(2));
             return copy;
         }
+    }
+
+    [Fact]
+    public void Returning_node_is_ready_only_after_its_peers_have_completed_their_copies()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 5);
+        var nodes = scenario.Cluster.Nodes;
+        ManyKeys.WriteAll(scenario, Keys, quorum: 3);
+        var (late, wiped) = (nodes[1], nodes.Skip(2).Take(2).ToList());
+        late.Crash();
+        wiped.ForEach(node => node.LoseDisk());
+        wiped.ForEach(node => node.Start());
+        scenario.RunUntil(() => wiped.TrueForAll(IsReady), "the empty nodes have copied from the live ones");
+        wiped.ForEach(node => node.Disk.ExtraLatency = TimeSpan.FromMilliseconds(100));
+
+        late.Start();
+        scenario.RunUntil(() => nodes.All(IsReady), "all nodes are ready");
+
+        AssertStrongReadsSucceed(scenario);
     }
 
     [Fact]
@@ -320,6 +338,12 @@ public class NodeReadinessTests
         scenario.Run(TimeSpan.FromSeconds(30));
 
         Assert.Contains("its disk is full", full.Engine!.NotReadyReason, StringComparison.Ordinal);
+    }
+
+    private static void AssertStrongReadsSucceed(Scenario scenario)
+    {
+        var reads = Keys.Select(key => (scenario.Cluster.Nodes[0], (KeyOperation)new ReadKey(key, null) { IsLinearizable = true }));
+        Assert.All(scenario.ExecuteAll(reads), read => Assert.Equal(OperationStatus.Found, read.Status));
     }
 
     private static bool IsReady(SimulatedNode node) => node.Engine is { NotReadyReason: null };
