@@ -13,7 +13,7 @@ internal static class EmptyOptionFilter
     {
         var names = endpoint.MethodInfo.GetParameters()
             .Where(static parameter => parameter.ParameterType.IsPrimitive).Select(static parameter => parameter.Name!).ToList();
-        return context => names.Find(name => context.HttpContext.Request.Query[name] is [""]) is { } empty
+        return context => names.Find(name => context.HttpContext.Request.Query[name].Contains("")) is { } empty
             ? new(new ProblemResult(Problem.BadRequest($"'{empty}' is empty.")))
             : next(context);
     }

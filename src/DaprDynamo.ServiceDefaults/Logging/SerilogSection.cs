@@ -24,9 +24,14 @@ internal static class SerilogSection
 
     private static readonly Assembly[] SinkAssemblies =
     [
+        typeof(LoggerConfiguration).Assembly,
         typeof(ConsoleLoggerConfigurationExtensions).Assembly, typeof(LoggerSinkConfigurationDebugExtensions).Assembly,
         typeof(FileLoggerConfigurationExtensions).Assembly, typeof(SeqLoggerConfigurationExtensions).Assembly,
     ];
+
+    // These have no sinks, so a native program keeps too little of them to load them.
+    private static readonly string[] HostingAssemblyNames =
+        ["Serilog.AspNetCore", "Serilog.Extensions.Hosting", "Serilog.Extensions.Logging", "Serilog.Settings.Configuration"];
 
     // The debugging output belongs to the process, which may start several hosts concurrently.
     private static readonly Lock SelfLogLock = new();
@@ -51,7 +56,8 @@ internal static class SerilogSection
         try
         {
             // With a list of assemblies, Serilog no longer reads 'Using'.
-            var used = settings.GetSection($"{Name}:Using").GetChildren().Select(static entry => Assembly.Load(entry.Value ?? ""));
+            var used = settings.GetSection($"{Name}:Using").GetChildren().Select(static entry => entry.Value ?? "")
+                .Except(HostingAssemblyNames, StringComparer.OrdinalIgnoreCase).Select(Assembly.Load);
             var reader = new ConfigurationReaderOptions([.. SinkAssemblies.Union(used)]) { OnLevelSwitchCreated = onLevelSwitchCreated };
             foreach (var message in CaptureSelfLog(() => logger.ReadFrom.Configuration(settings, reader)))
             {
@@ -63,7 +69,8 @@ internal static class SerilogSection
         catch (Exception invalid) when (invalid is not OutOfMemoryException)
         {
             var reason = invalid.GetBaseException().Message.ReplaceLineEndings(" ").Trim().TrimEnd('.');
-            throw new StartupFailureException($"Invalid section '{Name}': {reason}. {IncludedSinks}", StartupFailure.ExitCodeBadOptions);
+            var hint = invalid is FileNotFoundException ? $" {IncludedSinks}" : "";
+            throw new StartupFailureException($"Invalid section '{Name}': {reason}.{hint}", StartupFailure.ExitCodeBadOptions);
         }
     }
 

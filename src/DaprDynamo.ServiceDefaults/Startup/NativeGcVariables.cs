@@ -1,12 +1,11 @@
-using System.Collections;
 using System.Runtime.CompilerServices;
-using System.Runtime.InteropServices;
+using System.Text.RegularExpressions;
 
 namespace DaprDynamo.ServiceDefaults.Startup;
 
 /// <summary>
-/// Makes settings such as <c>DOTNET_GCHeapHardLimit=0x8000000</c> work in a native program. Its runtime reads hexadecimal numbers only
-/// without the prefix, and would otherwise run without the memory limit.
+/// Makes settings such as <c>DOTNET_GCHeapHardLimit=0x8000000</c> work in a native program. Its runtime ignores numbers that start with
+/// <c>0x</c> and names that start with <c>COMPlus_</c>, and would run without the memory limit.
 /// </summary>
 internal static partial class NativeGcVariables
 {
@@ -18,20 +17,15 @@ internal static partial class NativeGcVariables
             return;
         }
 
-        var variables = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
-            .Select(static entry => $"{entry.Key}={entry.Value}").ToList();
-        var corrected = variables.Select(WithoutPrefix).ToList();
+        // The first of two variables with one name takes effect, and DOTNET_ has precedence.
+        var variables = ProcessImage.ReadVariables().OrderBy(static each => each.StartsWith("COMPlus_", StringComparison.Ordinal)).ToList();
+        var corrected = variables.ConvertAll(static each => GcVariable().Replace(each, "DOTNET_${name}="));
         if (!corrected.SequenceEqual(variables))
         {
-            // A null ends each list.
-            _ = Execute(program, [program, .. args, null], [.. corrected, null]);
+            ProcessImage.Replace(program, args, corrected);
         }
     }
 
-    private static string WithoutPrefix(string variable) => variable.StartsWith("DOTNET_GC", StringComparison.Ordinal)
-        ? variable.Replace("=0x", "=", StringComparison.OrdinalIgnoreCase)
-        : variable;
-
-    [LibraryImport("libc", EntryPoint = "execve", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Execute(string path, string?[] arguments, string?[] variables);
+    [GeneratedRegex(@"^(DOTNET|COMPlus)_(?<name>(GC|gc)\w+)=(0[xX])*")]
+    private static partial Regex GcVariable();
 }

@@ -82,7 +82,7 @@ public sealed class NodeProgramTests : IDisposable
     public async Task Empty_or_malformed_number_or_flag_is_rejected()
     {
         await using var cluster = await StartAsync();
-        string[] paths = ["/admin/keys?limit=", "/admin/keys?limit=x", "/admin/plan?join=a&rebalance=", "/telemetry/events?wait="];
+        string[] paths = ["/admin/keys?limit=", "/admin/keys?limit=x", "/admin/keys?limit=&limit=", "/telemetry/events?wait="];
 
         var responses = await Task.WhenAll(paths.Select(path => cluster.Http.GetAsync(new Uri(cluster.Nodes[0].Address, path))));
 
@@ -107,8 +107,10 @@ public sealed class NodeProgramTests : IDisposable
         Assert.All(names, name => Assert.Contains($"\n{name}", metrics, StringComparison.Ordinal));
     }
 
-    [Fact]
-    public async Task Settings_of_every_kind_are_bound_and_the_memory_limit_applies()
+    [Theory]
+    [InlineData("DOTNET_")]
+    [InlineData("COMPlus_")]
+    public async Task Settings_of_every_kind_are_bound_and_runtime_variables_apply(string prefix)
     {
         const long MemorySizeBytes = 256 << 20;
         const string Token = "the token of the client 'shop'";
@@ -117,7 +119,7 @@ public sealed class NodeProgramTests : IDisposable
             $"--Dynamo:Clients:shop:Tokens:0={Token}", "--Dynamo:Clients:shop:Read:0=cart");
         var node = cluster.Nodes[0];
         await node.StopAsync();
-        node.Start(new Dictionary<string, string> { ["DOTNET_GCTotalPhysicalMemory"] = $"0x{MemorySizeBytes:x}" });
+        node.Start(new Dictionary<string, string> { [$"{prefix}GCTotalPhysicalMemory"] = $"0x{MemorySizeBytes:x}" });
         await node.WaitUntilReadyAsync();
 
         var diagnostics = await node.GetAsync<DiagnosticsResponse>("/admin/diagnostics");
@@ -161,7 +163,9 @@ public sealed class NodeProgramTests : IDisposable
         var file = Path.Combine(_folder.Path, "node.log");
         await using var cluster = await StartAsync(
             "--Serilog:LevelSwitches:$level=Information", "--Serilog:MinimumLevel:ControlledBy=$level", "--Serilog:Properties:Team=shop",
-            "--Serilog:WriteTo:0:Name=Console", $"--Serilog:WriteTo:0:Args:formatter={CompactFormatter}",
+            "--Serilog:Enrich:0=FromLogContext", "--Serilog:Using:1=Serilog.AspNetCore", "--Serilog:WriteTo:0:Name=Logger",
+            "--Serilog:WriteTo:0:Args:configureLogger:WriteTo:0:Name=Console",
+            $"--Serilog:WriteTo:0:Args:configureLogger:WriteTo:0:Args:formatter={CompactFormatter}",
             "--Serilog:WriteTo:1:Name=File", $"--Serilog:WriteTo:1:Args:path={file}", "--Serilog:WriteTo:1:Args:fileSizeLimitBytes=99999",
             "--Serilog:WriteTo:1:Args:flushToDiskInterval=00:00:01", "--Serilog:WriteTo:1:Args:encoding=System.Text.Encoding::Latin1",
             "--Serilog:WriteTo:2:Name=Seq", $"--Serilog:WriteTo:2:Args:serverUrl={seq.Url}",
