@@ -144,7 +144,7 @@ internal sealed class ReplicaClient(
     internal async Task<PeerFailure?> EnsurePeerClockKnownAsync(
         ClusterView view, string nodeId, Deadline deadline, CancellationToken cancellationToken)
     {
-        if (statuses.EstimatePeerClockAt(nodeId, node.Time.GetTimestamp(), _maxPeerClockReadingAge) is not null)
+        if (IsPeerClockKnown(nodeId))
         {
             return null;
         }
@@ -152,10 +152,17 @@ internal sealed class ReplicaClient(
         // Ping the peer to get a reading of its clock. Heartbeats keep the reading fresh, so this is usually needed only for the first
         // message after a start.
         var response = await PingWithLongTimeoutAsync(view, nodeId, deadline, cancellationToken);
-        return response is PeerFailure { Kind: PeerFailureKind.NoAnswer } timeout
-            ? timeout with { Kind = PeerFailureKind.Unreachable }
-            : response as PeerFailure;
+        if (response is not PeerFailure { Kind: PeerFailureKind.NoAnswer } timeout)
+        {
+            return response as PeerFailure;
+        }
+
+        // A heartbeat or another request's ping may have brought a reading while this one was late.
+        return IsPeerClockKnown(nodeId) ? null : timeout with { Kind = PeerFailureKind.Unreachable };
     }
+
+    private bool IsPeerClockKnown(string nodeId) =>
+        statuses.EstimatePeerClockAt(nodeId, node.Time.GetTimestamp(), _maxPeerClockReadingAge) is not null;
 
     /// <summary>
     /// Pings a peer, with a timeout that is long enough for a busy peer, but normally leaves time before the deadline to try another

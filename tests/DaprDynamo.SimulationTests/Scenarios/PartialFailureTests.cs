@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
@@ -29,6 +30,27 @@ public class PartialFailureTests
 
         // Skip the first writes, from which the coordinator learns that the disk is slow.
         Assert.All(times.Skip(5), time => Assert.InRange(time, TimeSpan.Zero, TimeSpan.FromMilliseconds(150)));
+    }
+
+    [Fact]
+    public void Lost_ping_does_not_fail_a_request_if_another_ping_has_read_the_clock()
+    {
+        var engine = new StorageNodeOptions { HeartbeatIntervalMs = 60_000, HeartbeatTimeoutMs = 100, MessageLifetimeMs = 2_000 };
+        using var scenario = Scenario.Start(engine, nodes: 2, quorum: new QuorumSettings(1, 1, 1));
+        var at = scenario.PreferenceList[1];
+        var read = new ReadKey(Scenario.SomeKey, Quorum: null) { IsLinearizable = true };
+        scenario.Run(TimeSpan.FromSeconds(5));
+        var (network, pingCount) = (scenario.Cluster.Network, 0);
+        network.OnRequestSending += (_, _, request) =>
+        {
+            pingCount += request is Ping ? 1 : 0;
+            network.Conditions.Isolate(pingCount == 1 ? new HashSet<string> { at.NodeId } : null);
+        };
+
+        var results = scenario.ExecuteAll([(at, read), (at, read)]);
+
+        Assert.Equal(2, pingCount);
+        Assert.All(results, result => Assert.Equal(OperationStatus.NotFound, result.Status));
     }
 
     [Theory]
