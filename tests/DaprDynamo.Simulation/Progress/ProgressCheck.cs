@@ -19,6 +19,8 @@ namespace DaprDynamo.Simulation.Progress;
 /// </summary>
 internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluster, FaultInjector faults, RunOptions options, Random random)
 {
+    internal const int MaxTransactionKeys = 40;
+
     private const string KeyPrefix = "probe-";
     private const int ProbesPerPhase = 12;
     private const int MaxIdlePeriods = 4;
@@ -117,7 +119,7 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
         }
 
         // The other checks allow a fixed time for the recovery of all proposals.
-        var largeKeyCount = Math.Min(40, options.Engine.Paxos.MaxConcurrentRecoveries * 5);
+        var largeKeyCount = Math.Min(MaxTransactionKeys, options.Engine.Paxos.MaxConcurrentRecoveries * 5);
         var keys = Enumerable.Range(0, random.Pick([3, largeKeyCount])).Select(_ => NewKey()).ToList();
         _client.SendOnce(CreateProbe(ProbeKind.TransactionOnAnchor, keys[0]) with { OtherKeys = [.. keys.Skip(1)] }, random.Pick(running));
         var roundTime = (options.Network.MaxDelay * 2) + options.Disks.MaxSyncDelay;

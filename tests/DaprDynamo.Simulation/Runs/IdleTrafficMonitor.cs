@@ -1,5 +1,6 @@
 using System.Globalization;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Progress;
@@ -17,6 +18,7 @@ internal sealed class IdleTrafficMonitor(Simulator simulator, SimulatedCluster c
     private const int MaxBurstRequests = 40;
     private const double MaxRequestsPerSecond = 4;
     private const int MaxBurstPerKey = 10;
+    private const string PaxosRead = "Paxos read";
 
     private readonly Dictionary<(string From, string To, string What, Key? Key), int> _sent = [];
     private readonly List<string> _violations = [];
@@ -52,6 +54,9 @@ internal sealed class IdleTrafficMonitor(Simulator simulator, SimulatedCluster c
         {
             var pages = what == nameof(CompareRoots) ? rootPages : 1;
             var limit = key is null ? pages * (MaxBurstRequests + (seconds * MaxRequestsPerSecond)) : MaxBurstPerKey + retries;
+
+            // Each intent of an interrupted transaction asks the anchor for the outcome, which takes a read but no ballot.
+            limit += what == PaxosRead ? ProgressCheck.MaxTransactionKeys : 0;
             limit += what is nameof(ReadReplica) or nameof(ReadChanges) ? WatchBacklogRequestAllowance : 0;
 
             // Exempt heartbeats from the limit, and also the probes of missing seeds, which are sent as often as heartbeats.
@@ -60,7 +65,7 @@ internal sealed class IdleTrafficMonitor(Simulator simulator, SimulatedCluster c
                 _violations.Add(string.Create(
                     CultureInfo.InvariantCulture,
                     $"{nameof(IdleTrafficMonitor)}: {from} sent {count} {what} requests to {to} in {seconds:F1} s "
-                        + $"without client traffic."));
+                        + $"without client traffic{(key is null ? "" : $", for {key}")}."));
             }
         }
     }
@@ -76,7 +81,8 @@ internal sealed class IdleTrafficMonitor(Simulator simulator, SimulatedCluster c
         };
         foreach (var key in keys)
         {
-            var sent = (from, to, request.GetType().Name, key);
+            var isReadOfKey = key is not null && request is PrepareRequest prepare && prepare.Ballot == Ballot.None;
+            var sent = (from, to, isReadOfKey ? PaxosRead : request.GetType().Name, key);
             _sent[sent] = _sent.GetValueOrDefault(sent) + 1;
         }
     }
