@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -9,6 +10,9 @@ namespace DaprDynamo.HostTests.PublicApi;
 /// </summary>
 public abstract class BatchContract(IApiUnderTest target, ITestOutputHelper output) : ApiContract(target, output)
 {
+    /// <summary>Whether a proxy may close the connection during an upload that the node has rejected, as daprd does.</summary>
+    protected virtual bool MayResetRejectedUpload => false;
+
     private const string ProblemPrefix = "urn:daprdynamo:problem:";
 
     [Fact]
@@ -224,8 +228,15 @@ public abstract class BatchContract(IApiUnderTest target, ITestOutputHelper outp
         var oversized = $$"""{"create":"{{NewKey()}}","value":"{{new string('v', 1024 * 1024)}}"}""";
         Assert.Equal([413, 404], (await BatchAsync(oversized, $$"""{"get":"{{NewKey()}}"}""")).Select(StatusOf));
         var tooLarge = BodyOf([.. keys.Select(_ => $$"""{"create":"{{NewKey()}}","value":{{value}}}""")]);
-        var rejected = (await Api.SendAsync(HttpMethod.Post, "/v1", tooLarge, ("Expect", "100-continue"))).ShouldBeProblem(413);
-        Assert.Contains("batch is too large", rejected.Json.GetProperty("detail").GetString(), StringComparison.Ordinal);
+        try
+        {
+            var rejected = (await Api.SendAsync(HttpMethod.Post, "/v1", tooLarge, ("Expect", "100-continue"))).ShouldBeProblem(413);
+            Assert.Contains("batch is too large", rejected.Json.GetProperty("detail").GetString(), StringComparison.Ordinal);
+        }
+        catch (HttpRequestException reset) when (MayResetRejectedUpload && reset.InnerException is IOException)
+        {
+            Assert.Equal(404, (await Api.GetAsync(JsonNode.Parse(tooLarge)!["operations"]![0]!["create"]!.ToString())).Status);
+        }
     }
 
     private static string BodyOf(params string[] operations) => $$"""{"operations":[{{string.Join(',', operations)}}]}""";

@@ -46,7 +46,10 @@ public sealed class ValuesOnASidecar(SidecarApi api, ITestOutputHelper output) :
 public sealed class Base64UrlKeysOnASidecar(SidecarApi api, ITestOutputHelper output) : Base64UrlKeysContract(api, output);
 
 [Collection(SidecarApiCollection.Name)]
-public sealed class BatchOnASidecar(SidecarApi api, ITestOutputHelper output) : BatchContract(api, output);
+public sealed class BatchOnASidecar(SidecarApi api, ITestOutputHelper output) : BatchContract(api, output)
+{
+    protected override bool MayResetRejectedUpload => Programs.Daprd is not null;
+}
 
 [Collection(SidecarApiCollection.Name)]
 public sealed class TransactionOnASidecar(SidecarApi api, ITestOutputHelper output) : TransactionContract(api, output);
