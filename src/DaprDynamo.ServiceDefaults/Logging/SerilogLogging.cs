@@ -67,8 +67,7 @@ internal static class SerilogLogging
                         logger,
                         configuration,
                         static key => !IsUnder(key, HostSettings.LogSinks),
-                        (name, created) => LinkLevelSwitches(sinkSwitches, name, created),
-                        Console.Error);
+                        (name, created) => LinkLevelSwitches(sinkSwitches, name, created));
                 }
 
                 logger.WriteTo.Sink(destinations.Sink);
@@ -101,8 +100,7 @@ internal static class SerilogLogging
                 sinks,
                 configuration,
                 static key => SinkSections.Any(section => IsUnder(key, section)),
-                (name, created) => switches[name] = created,
-                Console.Error);
+                (name, created) => switches[name] = created);
             return sinks.CreateLogger();
         }
 

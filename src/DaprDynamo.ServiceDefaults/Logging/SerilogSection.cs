@@ -36,9 +36,9 @@ internal static class SerilogSection
     // The debugging output belongs to the process, which may start several hosts concurrently.
     private static readonly Lock SelfLogLock = new();
 
+    /// <summary>Writes one line to standard error for each entry that Serilog skips. That does not prevent the start.</summary>
     /// <param name="includes">Selects the settings by their keys.</param>
     /// <param name="onLevelSwitchCreated">Receives each named level switch.</param>
-    /// <param name="errors">Receives one line for each entry that Serilog skips. That does not prevent the start.</param>
     /// <exception cref="StartupFailureException">A setting names a missing assembly or type, or has an invalid value.</exception>
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicProperties, typeof(Encoding))]
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicProperties, typeof(CultureInfo))]
@@ -48,8 +48,7 @@ internal static class SerilogSection
         LoggerConfiguration logger,
         IConfiguration configuration,
         Func<string, bool> includes,
-        Action<string, LoggingLevelSwitch> onLevelSwitchCreated,
-        TextWriter errors)
+        Action<string, LoggingLevelSwitch> onLevelSwitchCreated)
     {
         var settings = new ConfigurationBuilder()
             .AddInMemoryCollection(configuration.GetSection(Name).AsEnumerable().Where(setting => includes(setting.Key))).Build();
@@ -63,7 +62,7 @@ internal static class SerilogSection
             {
                 // The message starts with a timestamp, and may end with a list of all configuration methods.
                 var reason = message[(message.IndexOf(' ', StringComparison.Ordinal) + 1)..].Split(" Candidate methods")[0];
-                errors.WriteLine($"Error: an entry in the section '{Name}' is invalid, and is ignored. {reason} {IncludedSinks}");
+                Console.Error.WriteLine($"Error: an entry in the section '{Name}' is invalid, and is ignored. {reason} {IncludedSinks}");
             }
         }
         catch (Exception invalid) when (invalid is not OutOfMemoryException)
