@@ -86,8 +86,8 @@ public sealed class RecordingNode : IAsyncLifetime, IStartupFilter
     private IResult? Fake(HttpRequest request) => (request.Method, request.Path.Value) switch
     {
         (_, KeyApi.NodesPath) => Results.NotFound(),
-        ("GET", ControlEndpoints.Path) => Results.Json(HasLeft ? [] : new[] { LocalNode() }),
-        ("POST", ControlEndpoints.Path) => Results.Json(LocalNode()),
+        ("GET", ControlEndpoints.Path) => Results.Json(HasLeft ? [] : new[] { LocalNode() }, ApiJson.Options),
+        ("POST", ControlEndpoints.Path) => Results.Json(LocalNode(), ApiJson.Options),
         ("DELETE", $"{ControlEndpoints.Path}/{MemberId}") => Results.Accepted(),
         ("GET", "/admin/members") => Results.Json(Members()),
         ("GET", "/admin/lost-records") => Results.Json(
