@@ -28,6 +28,7 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
     private readonly Dictionary<(Key Key, ProposalId Id), HashSet<string>> _peerVotes = [];
     private readonly List<string> _violations = [];
     private bool _isOver;
+    private bool _isAuditRunning;
 
     internal RegisterLog Log { get; } = new();
 
@@ -58,7 +59,16 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
         }
     }
 
-    /// <summary>Ends that check before the last phases, whose requests, faults and stopped nodes may leave a proposal open.</summary>
+    /// <summary>Runs the audit. If it has to lock its keys, their proposals count as open only from its response on.</summary>
+    internal bool RunAudit(Func<bool> audit)
+    {
+        _isAuditRunning = true;
+        var result = audit();
+        _isAuditRunning = false;
+        return result;
+    }
+
+    /// <summary>Ends the check for open proposals before the last phases, whose requests and faults may leave one open.</summary>
     internal void End() => _isOver = true;
 
     private void Watch(SimulatedNode node)
@@ -164,7 +174,7 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
 
     private void Poll()
     {
-        if (_isOver || !cluster.IsRingStable || !cluster.Nodes.All(node => node.Engine!.NotServingReason is null))
+        if (_isOver || _isAuditRunning || !cluster.IsRingStable || !cluster.Nodes.All(node => node.Engine!.NotServingReason is null))
         {
             _uncommittedProposals.Clear();
         }

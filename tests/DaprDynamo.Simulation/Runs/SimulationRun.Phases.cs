@@ -14,7 +14,7 @@ internal sealed partial class SimulationRun
         Func<bool>[] phases =
         [
             Start, RunWorkload, () => Converge("after healing"), RunQuietPeriod, () => Converge("after the quiet period"),
-            AuditTransactions, WaitUntilIdle, CheckProgressAfterReaping, Stop,
+            () => _monitors.Registers.RunAudit(AuditTransactions), WaitUntilIdle, CheckProgressAfterReaping, Stop,
         ];
         foreach (var phase in phases)
         {
