@@ -1,10 +1,8 @@
-using System.Buffers;
 using System.Diagnostics;
 using System.Globalization;
-using System.Text.Encodings.Web;
 using System.Text.Json;
+using DaprDynamo.ServiceDefaults.Refusals;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.WebUtilities;
 
 namespace DaprDynamo.HttpApi.Problems;
 
@@ -47,9 +45,6 @@ public abstract record HttpProblem(int Status, string Type, string Detail)
     /// <summary>The message for an HTTP method that the path does not support.</summary>
     protected const string MethodNotAllowedDetail =
         "This path does not support the request's HTTP method. The Allow header lists the supported methods.";
-
-    // Relaxed escaping keeps messages readable. It is safe, because the body is never embedded in HTML.
-    private static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <summary>
     /// The latest problem that this host created for the current request, for the request's trace; null if there is none. Ordinary
@@ -103,19 +98,7 @@ public abstract record HttpProblem(int Status, string Type, string Detail)
             Activity.Current?.SetCustomProperty(nameof(HttpProblem), this with { WriteExtraJsonProperties = null });
         }
 
-        var body = new ArrayBufferWriter<byte>();
-        using (var writer = new Utf8JsonWriter(body, WriterOptions))
-        {
-            writer.WriteStartObject();
-            writer.WriteString("type", Type);
-            writer.WriteString("title", ReasonPhrases.GetReasonPhrase(Status));
-            writer.WriteNumber("status", Status);
-            writer.WriteString("detail", Detail);
-            writer.WriteString("traceId", Activity.Current?.TraceId.ToHexString() ?? requestId);
-            WriteExtraJsonProperties?.Invoke(writer);
-            writer.WriteEndObject();
-        }
-
-        return body.WrittenMemory;
+        var traceId = Activity.Current?.TraceId.ToHexString() ?? requestId;
+        return ProblemJson.Serialize(Type, Status, Detail, traceId, WriteExtraJsonProperties);
     }
 }

@@ -1,8 +1,5 @@
-using System.Buffers;
 using System.Diagnostics;
 using System.Text;
-using System.Text.Encodings.Web;
-using System.Text.Json;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
@@ -23,8 +20,6 @@ internal sealed class KestrelBadRequestHandler : IObserver<KeyValuePair<string, 
     // The "type" of the error responses that this class writes. It must match the type that the node and the portal use for other bad
     // requests.
     private const string ProblemType = "urn:daprdynamo:problem:bad-request";
-
-    private static readonly JsonWriterOptions Json = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     private readonly IDisposable _subscription;
 
@@ -80,22 +75,11 @@ internal sealed class KestrelBadRequestHandler : IObserver<KeyValuePair<string, 
     private static byte[] BuildResponse(BadHttpRequestException error, bool hasBody)
     {
         var title = ReasonPhrases.GetReasonPhrase(error.StatusCode);
-        var body = new ArrayBufferWriter<byte>();
-        using (var writer = new Utf8JsonWriter(body, Json))
-        {
-            writer.WriteStartObject();
-            writer.WriteString("type", ProblemType);
-            writer.WriteString("title", title);
-            writer.WriteNumber("status", error.StatusCode);
-            writer.WriteString("detail", error.Message);
-            writer.WriteString("traceId", ActivityTraceId.CreateRandom().ToHexString());
-            writer.WriteEndObject();
-        }
-
+        var body = ProblemJson.Serialize(ProblemType, error.StatusCode, error.Message, ActivityTraceId.CreateRandom().ToHexString());
         var head = string.Create(
             System.Globalization.CultureInfo.InvariantCulture,
-            $"HTTP/1.1 {error.StatusCode} {title}\r\nContent-Type: application/problem+json\r\nContent-Length: {body.WrittenCount}\r\n"
+            $"HTTP/1.1 {error.StatusCode} {title}\r\nContent-Type: application/problem+json\r\nContent-Length: {body.Length}\r\n"
             + $"Cache-Control: {StandardResponseHeaders.NoStore}\r\nConnection: close\r\nDate: {DateTimeOffset.UtcNow:R}\r\n\r\n");
-        return [.. Encoding.ASCII.GetBytes(head), .. hasBody ? body.WrittenSpan : []];
+        return [.. Encoding.ASCII.GetBytes(head), .. hasBody ? body.Span : []];
     }
 }
