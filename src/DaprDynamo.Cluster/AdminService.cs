@@ -15,7 +15,6 @@ namespace DaprDynamo.Cluster;
 public sealed class AdminService
 {
     private readonly NodeContext _node;
-    private readonly TransferLedger _transferLedger;
     private readonly IRecordIndex _index;
     private readonly HintStore _hints;
     private readonly LostRecordLedger _losses;
@@ -30,7 +29,6 @@ public sealed class AdminService
 
     internal AdminService(
         NodeContext node,
-        TransferLedger ledger,
         IRecordIndex index,
         HintStore hints,
         LostRecordLedger losses,
@@ -41,7 +39,6 @@ public sealed class AdminService
         RemovedMemberMonitor removedMembers)
     {
         _node = node;
-        _transferLedger = ledger;
         _index = index;
         _hints = hints;
         _losses = losses;
@@ -164,7 +161,7 @@ public sealed class AdminService
     /// Returns whether this node's copy of a partition holds every write that Paxos has chosen for the partition's keys. Only then may this
     /// node vote in Paxos for those keys.
     /// </summary>
-    public bool HasCompleteCopy(int partition) => _transferLedger.HasCompleteCopy(_node.Members.Current, _node.SelfId, partition);
+    public bool HasCompleteCopy(int partition) => _node.Recovery.MayVote(_node.Members.Current, partition);
 
     /// <summary>Acknowledges this node's lost records, so that alerts and listings stop reporting them.</summary>
     /// <param name="total">The <see cref="LostRecords.Total"/> that the operator has seen.</param>

@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Gossip;
 using DaprDynamo.Cluster.Health;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Recovery;
 
 namespace DaprDynamo.Cluster;
 
@@ -10,20 +11,18 @@ internal sealed class HealthMonitoring
 {
     internal HealthMonitoring(
         NodeContext node, IRecordStore store, LocalState local, PeerServices peers, MemberGossip gossip, RingMaintenance ring,
-        ReplicaMaintenance maintenance, RestoredBackupCheck backupCheck)
+        ReplicaMaintenance maintenance)
     {
-        var catchUp = new CatchUpTracker(node, local.Ledger, peers.Statuses, maintenance.ExchangeScheduler);
+        var catchUp = new CatchUpTracker(node, peers.Statuses, maintenance.ExchangeScheduler);
         Readiness = new ReadinessMonitor(
-            node, gossip, local.Ledger, local.Hints, peers.Detector, peers.Statuses, peers.Links, ring.OwnershipTransfer, ring.Coordinator,
-            catchUp);
+            node, gossip, local.Hints, peers.Detector, peers.Statuses, peers.Links, ring.OwnershipTransfer, ring.Coordinator, catchUp);
         StopCheck = new StopCheck(node, gossip, ring.Coordinator, local.Hints, local.Losses, peers.Client, maintenance.ExchangeScheduler);
-        Loops = [backupCheck.RunAfterCheck(Readiness.RunAsync), new DiskMonitor(node, store, peers.Statuses).RunAsync];
+        DiskMonitor = new DiskMonitor(node, store, peers.Statuses);
     }
 
     internal ReadinessMonitor Readiness { get; }
 
     internal StopCheck StopCheck { get; }
 
-    /// <summary>The background loops.</summary>
-    internal IReadOnlyList<Func<CancellationToken, Task>> Loops { get; }
+    internal DiskMonitor DiskMonitor { get; }
 }

@@ -1,4 +1,3 @@
-using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 
@@ -9,7 +8,6 @@ namespace DaprDynamo.Cluster;
 /// that they use.
 /// </summary>
 /// <param name="Store">The store, for components that keep their own metadata.</param>
-/// <param name="Ledger">Tracks the partitions that the node has not fully copied from other replicas.</param>
 /// <param name="Records">The node's replica of each key.</param>
 /// <param name="Registers">The Paxos state of each key.</param>
 /// <param name="Hints">The records that the node holds for unreachable replicas.</param>
@@ -18,5 +16,5 @@ namespace DaprDynamo.Cluster;
 /// <param name="Losses">The records that no replica could restore.</param>
 /// <param name="Pending">The uncommitted proposals, as readers see them.</param>
 internal sealed record LocalState(
-    IRecordStore Store, TransferLedger Ledger, LocalRecords Records, RegisterStore Registers, HintStore Hints, TombstoneFences Fences,
+    IRecordStore Store, LocalRecords Records, RegisterStore Registers, HintStore Hints, TombstoneFences Fences,
     LostRecordLedger Losses, PendingProposals Pending);

@@ -6,6 +6,7 @@ using DaprDynamo.Cluster.Operations;
 using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Recovery;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Cluster.Watches;
 

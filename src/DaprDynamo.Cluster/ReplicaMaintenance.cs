@@ -1,5 +1,4 @@
 using DaprDynamo.Cluster.AntiEntropy;
-using DaprDynamo.Cluster.Gossip;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Reaping;
@@ -15,7 +14,7 @@ internal sealed class ReplicaMaintenance
 {
     internal ReplicaMaintenance(
         NodeContext node, RingEpochTracker epochs, LocalState local, PeerServices peers, RingChangeBarrier barrier,
-        RestoredBackupCheck backupCheck, ReapingGate reapingGate, Random random)
+        ReapingGate reapingGate, Random random)
     {
         ExchangeResponder = new ExchangeResponder(node, local.Records.Index);
         TombstoneResponder = new TombstoneResponder(node, local.Records, local.Registers, local.Hints, local.Fences, reapingGate);
@@ -23,18 +22,11 @@ internal sealed class ReplicaMaintenance
         var registerRepair = new RegisterRepair(node, local.Registers, merger, peers.Client, peers.Detector);
         CorruptRecordRepair = new RecordRepair(node, local.Records, local.Losses, registerRepair, peers.Client, peers.Detector);
         ExchangeScheduler = new ExchangeScheduler(
-            node, local.Ledger, local.Records.Index, peers.Client, peers.Detector, peers.Statuses, random);
+            node, local.Records.Index, peers.Client, peers.Detector, peers.Statuses, random);
         Reaper = new TombstoneReaper(node, local.Records, local.Registers, local.Fences, peers.Client, peers.Detector, TombstoneResponder);
         var handoff = new HintedHandoff(node, epochs, local.Hints, peers.Client, peers.Detector, barrier);
         Scrubber = new Scrubber(node, local.Store, local.Records, local.Registers);
-        Loops =
-        [
-            backupCheck.RunAfterCheck(handoff.RunAsync),
-            Scrubber.RunAsync,
-            CorruptRecordRepair.RunAsync,
-            backupCheck.RunAfterCheck(ExchangeScheduler.RunAsync),
-            backupCheck.RunAfterCheck(Reaper.RunAsync),
-        ];
+        Loops = [handoff.RunAsync, Scrubber.RunAsync, CorruptRecordRepair.RunAsync, ExchangeScheduler.RunAsync, Reaper.RunAsync];
     }
 
     /// <summary>Responds to the anti-entropy requests of peers.</summary>

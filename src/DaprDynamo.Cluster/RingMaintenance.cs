@@ -15,23 +15,21 @@ internal sealed class RingMaintenance
 {
     private readonly NodeContext _node;
     private readonly RingEpochTracker _ringEpochTracker;
-    private readonly TransferLedger _transferLedger;
 
     internal RingMaintenance(
         NodeContext node, RingEpochTracker epochs, LocalState local, PeerServices peers, RingChangeBarrier barrier, MemberGossip gossip,
-        RestoredBackupCheck backupCheck, Random random)
+        Random random)
     {
         _node = node;
         _ringEpochTracker = epochs;
-        _transferLedger = local.Ledger;
         var handoff = new RecordHandoff(node, local.Records, peers.Client);
-        TransferSource = new TransferSource(node, epochs, local.Ledger, local.Records, local.Registers);
+        TransferSource = new TransferSource(node, epochs, local.Records, local.Registers);
         Merger = new KeyStateMerger(node, local.Registers, peers.Client);
         var transfer = new KeyStateTransfer(node, peers.Client, TransferSource, Merger, handoff);
         var leaveHandoff = new LeaveHandoff(node, local.Records, local.Losses, barrier, transfer);
-        var copy = new PartitionCopier(node, local.Ledger, peers.Statuses, transfer, barrier);
-        var copyRepair = new IncompleteCopyRepair(node, local.Ledger, peers.Detector, transfer);
-        OwnershipTransfer = new OwnershipTransfer(node, local.Ledger, local.Hints, barrier, copy, copyRepair, leaveHandoff);
+        var copy = new PartitionCopier(node, peers.Statuses, transfer, barrier);
+        var copyRepair = new IncompleteCopyRepair(node, peers.Detector, transfer);
+        OwnershipTransfer = new OwnershipTransfer(node, local.Hints, barrier, copy, copyRepair, leaveHandoff);
         Leases = new RingChangeLeases(node.Members, peers.Detector, node.Time);
         var proposals = new RingChangeProposer(node, peers.Client, peers.Statuses, barrier, Leases);
         var leader = new RingChangeLeader(
@@ -39,9 +37,8 @@ internal sealed class RingMaintenance
         Coordinator = new RingChangeCoordinator(
             node, peers.Client, peers.Detector, Leases, proposals, leader, leaveHandoff, gossip, random);
         var registerCleaner = new OrphanedRegisterCleaner(node, local.Records, local.Registers, peers.Detector, peers.Statuses);
-        var orphans = new OrphanedRecordCleaner(
-            node, local.Ledger, local.Records, peers.Detector, barrier, handoff, registerCleaner);
-        Loops = [Coordinator.RunAsync, backupCheck.RunAfterCheck(OwnershipTransfer.RunAsync), backupCheck.RunAfterCheck(orphans.RunAsync)];
+        var orphans = new OrphanedRecordCleaner(node, local.Records, peers.Detector, barrier, handoff, registerCleaner);
+        Loops = [Coordinator.RunAsync, OwnershipTransfer.RunAsync, orphans.RunAsync];
     }
 
     /// <summary>Drives joins, leaves, removals and rebalancing.</summary>
@@ -78,7 +75,7 @@ internal sealed class RingMaintenance
         _node.Members.Current.MembershipDigest, _ringEpochTracker.OldestActiveEpoch, OwnershipTransfer.LastTransferredRingEpoch,
         _node.Members.PersistedEpoch, OwnershipTransfer.Progress)
     {
-        IncompletePartitionCount = _transferLedger.GetIncompleteCopies(_node.Members.Current, _node.SelfId).Count,
-        PreviousOwnersToCopyFrom = _transferLedger.GetOwnersStillToCopyFrom(_node.Members.Current, _node.SelfId),
+        IncompletePartitionCount = _node.Recovery.GetIncompleteCopies(_node.Members.Current).Count,
+        PreviousOwnersToCopyFrom = _node.Recovery.GetOwnersStillToCopyFrom(_node.Members.Current),
     };
 }

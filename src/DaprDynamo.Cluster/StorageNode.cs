@@ -47,30 +47,30 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         _node = node;
         var memory = new RecordMemory(node.Options.Capacity, node.Time);
         var localReplica = new LocalReplica(
-            node, local.Ledger, ports.Store, local.Records, local.Hints, local.Fences, local.Losses, local.Pending, memory);
+            node, ports.Store, local.Records, local.Hints, local.Fences, local.Losses, local.Pending, memory);
         var peers = PeerServices.Create(node, localReplica, transport);
         var replicas = peers.Client;
         var ringEpochs = new RingEpochTracker(node.Members);
         var barrier = new RingChangeBarrier(node, peers.Detector, peers.Statuses, ringEpochs);
 
         // Create the components for membership, ring changes and replica maintenance.
-        var backupCheck = new RestoredBackupCheck(
-            node, local.Ledger, local.Records, local.Registers, local.Hints, replicas, peers.Detector, forGossip);
-        var bootstrapper = new ClusterBootstrapper(node, local.Ledger, local.Records, peers.Statuses, transport, forGossip);
-        var sync = new MemberSync(node, local.Ledger, replicas, backupCheck);
         var reapingGate = new ReapingGate(node.Time, TimeSpan.FromMilliseconds(node.Options.Capacity.MaxReapingWaitMs));
-        var watermarks = new DiskWatermarkUpdater(node, local.Records, local.Hints, peers.Statuses, peers.Detector, reapingGate);
-        _gossip = new MemberGossip(node, peers.Detector, peers.Statuses, transport, bootstrapper, sync, backupCheck, watermarks, forGossip);
-        var ring = new RingMaintenance(node, ringEpochs, local, peers, barrier, _gossip, backupCheck, forChanges);
-        var maintenance = new ReplicaMaintenance(node, ringEpochs, local, peers, barrier, backupCheck, reapingGate, forExchanges);
-        _health = new HealthMonitoring(node, ports.Store, local, peers, _gossip, ring, maintenance, backupCheck);
+        var recovery = new NodeRecovery(node, local, peers, reapingGate, forGossip);
+        var bootstrapper = new ClusterBootstrapper(node, local.Records, peers.Statuses, transport, forGossip);
+        var sync = new MemberSync(node, replicas, recovery.Rollbacks);
+        _gossip = new MemberGossip(
+            node, peers.Detector, peers.Statuses, transport, bootstrapper, sync, recovery.Rollbacks, recovery.Generations,
+            recovery.Watermarks, forGossip);
+        var ring = new RingMaintenance(node, ringEpochs, local, peers, barrier, _gossip, forChanges);
+        var maintenance = new ReplicaMaintenance(node, ringEpochs, local, peers, barrier, reapingGate, forExchanges);
+        _health = new HealthMonitoring(node, ports.Store, local, peers, _gossip, ring, maintenance);
 
         // Create the components that execute client operations.
         _background = new BackgroundWork(node.Options.MaxBackgroundTasks, node.Logger);
         var reads = new ReadCoordinator(node, replicas, peers.Detector, memory, _background);
         var writes = new WriteCoordinator(
             node, replicas, peers.Detector, local.Records, local.Hints, epochs, maintenance.CorruptRecordRepair, _background);
-        var acceptor = new Acceptor(node, local.Ledger, local.Records, local.Registers, local.Pending, local.Fences);
+        var acceptor = new Acceptor(node, local.Records, local.Registers, local.Pending, local.Fences);
         var acceptors = new AcceptorClient(node, acceptor, replicas);
         var forProposals = new Random(random.Next());
         var loader = new LocalCopyLoader(node, local.Records, local.Registers, epochs, acceptor);
@@ -87,25 +87,28 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var steps = new StepClient(node, router, batches);
         var resolver = new BlockerResolver(node, _proposer, steps, _background);
         var transactions = new TransactionCoordinator(node, router, steps, peers.Detector, _background, forProposals, ports.Observer);
-        var lister = new KeyLister(local.Records, local.Pending, local.Ledger, node.Space, node.Time, node.Options.Capacity);
+        var lister = new KeyLister(local.Records, local.Pending, node.Recovery, node.Space, node.Time, node.Options.Capacity);
         var scan = new ClusterScan(node, ringEpochs, new KeyCoverage(node, replicas, peers.Detector, lister), router.ExecuteAsync);
-        var hintCounter = new HintCounter(node, local.Hints, local.Losses, local.Ledger, replicas, peers.Detector);
+        var hintCounter = new HintCounter(node, local.Hints, local.Losses, replicas, peers.Detector);
         Keys = new KeyService(router, batches, transactions, scan, hintCounter);
         Admin = new AdminService(
-            node, local.Ledger, local.Records.Index, local.Hints, local.Losses, peers, ring, maintenance, _health, _gossip.RemovedMembers);
+            node, local.Records.Index, local.Hints, local.Losses, peers, ring, maintenance, _health, _gossip.RemovedMembers);
         _changeLog = changeLog;
         Watches = new WatchService(node, ringEpochs, local.Records, changeLog, peers, memory, router, () => NotServingReason is null);
 
-        var gate = new RingEpochGate(node.Members, ringEpochs, backupCheck);
+        var gate = new RingEpochGate(node.Members, ringEpochs);
         _peerRequestHandler = new PeerRequestHandler(
             gate, router, new BundleResponder(node, replicas, memory), localReplica, memory, acceptor,
-            lister, hintCounter, Watches.ChangeLogServer, _gossip, sync, watermarks, ring, maintenance, _health.Readiness);
-        var recovery = new ProposalRecovery(node, local.Registers, local.Pending, _proposer, peers.Detector, steps);
+            lister, hintCounter, Watches.ChangeLogServer, _gossip, sync, recovery.Watermarks, ring, maintenance, _health.Readiness);
+        var proposalRecovery = new ProposalRecovery(node, local.Registers, local.Pending, _proposer, peers.Detector, steps);
         var heartbeats = new HeartbeatSender(node, replicas, peers.Detector, peers.RoundTrips, forHeartbeats);
+
+        // These loops use the stored records, or rely on the stored membership.
+        Func<CancellationToken, Task>[] afterCheck =
+            [.. ring.Loops, .. maintenance.Loops, proposalRecovery.RunAsync, _gossip.SeedSync.RunAsync, _health.Readiness.RunAsync];
         _loops = new BackgroundLoops(node.Time, node.Logger, [
-            _gossip.RunAsync, heartbeats.RunAsync, .. ring.Loops, .. maintenance.Loops, backupCheck.RunAfterCheck(recovery.RunAsync),
-            .. Watches.Loops, backupCheck.RunAfterCheck(_gossip.SeedSync.RunAsync), .. _health.Loops, local.Registers.Retention.RunAsync,
-            _gossip.RemovedMembers.RunAsync, resolver.RunAsync,
+            _gossip.RunAsync, heartbeats.RunAsync, .. afterCheck.Select(recovery.Rollbacks.StartAfterCheck), .. Watches.Loops,
+            _health.DiskMonitor.RunAsync, local.Registers.Retention.RunAsync, _gossip.RemovedMembers.RunAsync, resolver.RunAsync,
         ]);
     }
 
@@ -170,7 +173,6 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
                 "'Dynamo:Replaces' is set, but the node has no way to find the cluster. Set 'Dynamo:Seeds', or use Consul discovery.");
         }
 
-        var ledger = await TransferLedger.OpenAsync(store, cancellationToken);
         var clusterTime = new ClusterTime(time);
         var records = new LocalRecords(store, membership.Settings.Space, time, clusterTime, options.Capacity, options.Watches);
         if (members.OwnRecord is { State: MemberState.Left, IsRemoved: false })
@@ -198,7 +200,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var hints = new HintStore(store, options.MaxHints, options.Capacity.MaxCorruptHintsDeletedPerRead, records.ChangeLogRecorder);
         var losses = await LostRecordLedger.OpenAsync(store, cancellationToken);
         var pending = new PendingProposals(registers, store.Index, node.Space, node.Members.Current.Settings.Quorum.Replicas);
-        var local = new LocalState(store, ledger, records, registers, hints, fences, losses, pending);
+        var local = new LocalState(store, records, registers, hints, fences, losses, pending);
         var changeLog = await ChangeLogStore.OpenAsync(node, store, records.ChangeLogRecorder, cancellationToken);
         var engine = new StorageNode(node, local, epochs, changeLog, ports);
         await engine._gossip.RunLocalStartupStepsAsync();

@@ -20,7 +20,6 @@ namespace DaprDynamo.Cluster.AntiEntropy;
 internal sealed class AntiEntropyExchange(
     NodeContext node,
     IRecordIndex index,
-    TransferLedger ledger,
     ReplicaClient replicas,
     ClusterView view,
     string peerId,
@@ -107,7 +106,7 @@ internal sealed class AntiEntropyExchange(
         var shared = view.PartitionsSharedBy(node.SelfId, peerId).Where(partition => partition >= first);
         foreach (var partition in shared.TakeWhile(_ => roots.Count < node.Options.Capacity.MaxPartitionsPerComparison))
         {
-            if (!ledger.NeedsRefillAfterDataLoss(partition) && index.SummaryOf(partition)?.Tree is { } tree)
+            if (node.Recovery.State.MayRead(partition) && index.SummaryOf(partition)?.Tree is { } tree)
             {
                 roots.Add(new PartitionRoot(partition, tree.Root));
             }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Core.Recovery;
 
 namespace DaprDynamo.Cluster.AntiEntropy;
 
@@ -53,7 +54,7 @@ internal sealed class ExchangeRound
                 return null;
             }
 
-            var remembered = node.Members.DiskWatermarks.GetRemembered(nodeId);
+            var remembered = node.Recovery.State.Watermarks.RememberedOf(nodeId);
             hasNews |= pong.Status.DiskWatermark > remembered.LatestReceived || view.RingEpoch != remembered.LatestRingEpoch;
         }
 

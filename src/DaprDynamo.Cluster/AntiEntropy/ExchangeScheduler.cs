@@ -12,7 +12,7 @@ namespace DaprDynamo.Cluster.AntiEntropy;
 /// the next one with that peer runs sooner.
 /// </summary>
 internal sealed class ExchangeScheduler(
-    NodeContext node, TransferLedger ledger, IRecordIndex index, ReplicaClient replicas, FailureDetector detector,
+    NodeContext node, IRecordIndex index, ReplicaClient replicas, FailureDetector detector,
     PeerStatusTable statuses, Random random)
 {
     private static readonly TimeSpan MinPauseBetweenExchanges = TimeSpan.FromMilliseconds(250);
@@ -75,7 +75,9 @@ internal sealed class ExchangeScheduler(
         var state = _round?.Advance(view, CompletedComparisons) ?? ExchangeRoundState.Void;
         if (state == ExchangeRoundState.Complete)
         {
-            await node.Members.DiskWatermarks.TryRecordReceivedAsync(_round!.Versions, _round.RingEpoch);
+            // Peers reap tombstones on the strength of these watermarks, so they must not be visible before they are durable.
+            var round = _round!;
+            await node.Recovery.TrySaveWatermarksAsync(recovery => recovery.WithReceived(round.Versions, round.RingEpoch));
         }
 
         if (state != ExchangeRoundState.InProgress)
@@ -90,7 +92,7 @@ internal sealed class ExchangeScheduler(
     }
 
     private bool IsWaitingForRound(string nodeId) =>
-        statuses.LatestOf(nodeId)?.UrgentWatermark > node.Members.DiskWatermarks.GetRemembered(nodeId).LatestReceived;
+        statuses.LatestOf(nodeId)?.UrgentWatermark > node.Recovery.State.Watermarks.RememberedOf(nodeId).LatestReceived;
 
     private void TrackPeersThatCatchUp(List<string> peerIds)
     {
@@ -125,7 +127,7 @@ internal sealed class ExchangeScheduler(
     {
         try
         {
-            var exchange = new AntiEntropyExchange(node, index, ledger, replicas, view, peerId, _throttle, CompletedComparisons)
+            var exchange = new AntiEntropyExchange(node, index, replicas, view, peerId, _throttle, CompletedComparisons)
             {
                 ContinuesAfterRejectedRepairs = IsExpedited(peerId),
             };

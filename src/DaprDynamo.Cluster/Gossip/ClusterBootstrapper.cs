@@ -14,7 +14,7 @@ namespace DaprDynamo.Cluster.Gossip;
 /// node.
 /// </summary>
 internal sealed class ClusterBootstrapper(
-    NodeContext node, TransferLedger ledger, LocalRecords records, PeerStatusTable statuses, IReplicaTransport transport, Random random)
+    NodeContext node, LocalRecords records, PeerStatusTable statuses, IReplicaTransport transport, Random random)
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan SeedContactTimeout = TimeSpan.FromMilliseconds(500);
@@ -275,7 +275,7 @@ internal sealed class ClusterBootstrapper(
         {
             // Persist that all partitions must be copied again, and only then persist the membership. In this order, the empty store is
             // never mistaken for a complete copy, either by this node after a crash or by peers that copy from it.
-            await ledger.BeginRefillAsync();
+            await node.Recovery.SaveTransferAsync(static task => task.IsRefill ? task : task.WithNewRefill());
         }
 
         node.Members.MayRejoin = self.State == MemberState.Left || self.IsRemoved;

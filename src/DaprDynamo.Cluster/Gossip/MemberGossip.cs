@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Recovery;
 using DaprDynamo.Core.Membership;
 
 namespace DaprDynamo.Cluster.Gossip;
@@ -18,7 +19,8 @@ internal sealed class MemberGossip(
     IReplicaTransport transport,
     ClusterBootstrapper bootstrapper,
     MemberSync sync,
-    RestoredBackupCheck backupCheck,
+    RollbackHandler rollbacks,
+    StorageGenerations generations,
     DiskWatermarkUpdater watermarks,
     Random random)
 {
@@ -42,9 +44,9 @@ internal sealed class MemberGossip(
     internal bool HasCompletedInitialSync { get; private set; }
 
     /// <summary>A message that says why the node cannot serve clients; null if it can.</summary>
-    internal string? NotServingReason { get => backupCheck.NotServingReason ?? field; private set; } = "The node has just started.";
+    internal string? NotServingReason { get => rollbacks.PurgeDescription ?? field; private set; } = "The node has just started.";
 
-    internal bool MayServe => HasCompletedInitialSync && backupCheck.NotServingReason is null;
+    internal bool MayServe => HasCompletedInitialSync && node.Recovery.State.MayServeClients;
 
     /// <summary>
     /// Runs the startup steps that need no peer. A node without seeds creates its cluster here, and the only member of a cluster can serve
@@ -52,7 +54,7 @@ internal sealed class MemberGossip(
     /// </summary>
     internal async Task RunLocalStartupStepsAsync()
     {
-        await backupCheck.BeginAsync();
+        await rollbacks.BeginAsync();
         if (node.Members is { ClusterId: null, Options.Discovery.IsStandalone: true })
         {
             await bootstrapper.CreateClusterAsync();
@@ -74,7 +76,7 @@ internal sealed class MemberGossip(
         {
             if (stopping.IsCancellationRequested)
             {
-                await backupCheck.RecordCleanShutdownAsync();
+                await generations.RecordCleanShutdownAsync();
             }
         }
     }
@@ -82,9 +84,9 @@ internal sealed class MemberGossip(
     private async Task RunGossipLoopAsync(CancellationToken stopping)
     {
         await WaitForTransportAsync(stopping);
-        if (!backupCheck.IsCompleted)
+        if (!node.Recovery.State.HasCompletedCheck)
         {
-            await backupCheck.RunAsync(nodeId => sync.PullAsync(nodeId, stopping), stopping);
+            await rollbacks.CheckAsync(nodeId => sync.PullAsync(nodeId, stopping), stopping);
             sync.ClearSyncedMembers();
         }
 
@@ -111,7 +113,7 @@ internal sealed class MemberGossip(
             else
             {
                 await FlushMembershipAsync();
-                await backupCheck.HandleRollbackAsync(stopping);
+                await rollbacks.HandleEvidenceAsync(stopping);
                 watermarks.StartUpdateIfDue();
                 await SyncWithDivergedMembersAsync(stopping);
                 await bootstrapper.ContactSeedsWithoutClusterAsync(stopping);
@@ -243,10 +245,10 @@ internal sealed class MemberGossip(
             .ToList();
         var isKnownToPeers = own.State != MemberState.New || view.MemberIds.Except(synced).All(detector.IsSuspect);
         HasCompletedInitialSync = synced.Count * 2 > view.MemberIds.Length && isKnownToPeers;
-        if (!HasCompletedInitialSync
+        if (!HasCompletedInitialSync && node.Recovery.State.HasCompletedCheck
             && node.Time.GetElapsedTime(_initialSyncStartedAt).TotalMilliseconds > node.Options.MembershipSyncTimeoutMs)
         {
-            await backupCheck.PrepareToServeWithoutMajorityAsync();
+            await generations.PrepareToServeWithoutMajorityAsync();
             HasCompletedInitialSync = true;
         }
 

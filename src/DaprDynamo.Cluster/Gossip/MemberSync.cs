@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Recovery;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
 using Microsoft.Extensions.Logging;
@@ -12,7 +13,7 @@ namespace DaprDynamo.Cluster.Gossip;
 /// Synchronizes member records with one peer (push-pull gossip). The initiator sends the versions that it has. The peer responds with its
 /// newer records and the IDs of those that it needs, which the initiator then sends. Also tracks the peers with which a sync has completed.
 /// </summary>
-internal sealed class MemberSync(NodeContext node, TransferLedger ledger, ReplicaClient replicas, RestoredBackupCheck backupCheck)
+internal sealed class MemberSync(NodeContext node, ReplicaClient replicas, RollbackHandler rollbacks)
 {
     private static readonly TimeSpan SyncTimeout = TimeSpan.FromSeconds(2);
 
@@ -153,7 +154,7 @@ internal sealed class MemberSync(NodeContext node, TransferLedger ledger, Replic
 
     private async Task MergeAsync(ImmutableArray<MemberRecord> received)
     {
-        var records = backupCheck.WithholdNewerOwnRecord([.. received.Select(ReplaceSuccessorWithRemoval)]);
+        var records = rollbacks.WithholdNewerOwnRecord([.. received.Select(ReplaceSuccessorWithRemoval)]);
         if (records.IsEmpty)
         {
             return;
@@ -163,7 +164,7 @@ internal sealed class MemberSync(NodeContext node, TransferLedger ledger, Replic
         {
             // Persist that all partitions must be copied again before merging the member records. Once the merged view assigns partitions
             // to this node, it receives requests for them.
-            await ledger.RestartRefillAsync();
+            await node.Recovery.SaveTransferAsync(static task => task.WithNewRefill());
             node.Logger.LogWarning(
                 "{NodeId} was offline while a removed member's data was redistributed. "
                 + "The node is copying all its data again from the other replicas",
@@ -237,7 +238,7 @@ internal sealed class MemberSync(NodeContext node, TransferLedger ledger, Replic
 
     /// <summary>
     /// Forgets with which members this node has exchanged membership records, so that it does so again. Exchanges that happened during the
-    /// startup check for a restored backup do not count, because this node had not yet announced its restart in them.
+    /// startup check for a rollback do not count, because this node had not yet announced its restart in them.
     /// </summary>
     internal void ClearSyncedMembers()
     {

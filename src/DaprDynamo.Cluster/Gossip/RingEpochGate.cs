@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Core.Membership;
 
 namespace DaprDynamo.Cluster.Gossip;
@@ -20,10 +21,10 @@ namespace DaprDynamo.Cluster.Gossip;
 /// after it left.</item>
 /// <item>An unknown sender. It may belong to a different cluster.</item>
 /// <item>A sender whose release is incompatible. It may still gossip, because that is how it announces its upgrade.</item>
-/// <item>A request for stored records while the <see cref="RestoredBackupCheck"/> is pending.</item>
+/// <item>A request that <see cref="RecordGate"/> rejects, because either node may have been restored.</item>
 /// </list>
 /// </summary>
-internal sealed class RingEpochGate(IMembership membership, RingEpochTracker epochs, RestoredBackupCheck backupCheck)
+internal sealed class RingEpochGate(MemberTable membership, RingEpochTracker epochs)
 {
     private static readonly PeerFailure OutdatedRing =
         new(PeerFailureKind.StaleView, "The request is based on an outdated version of the ring.");
@@ -46,7 +47,7 @@ internal sealed class RingEpochGate(IMembership membership, RingEpochTracker epo
             return new PeerFailure(PeerFailureKind.Refused, IncompatibleRelease.Describe(sender!));
         }
 
-        if (backupCheck.Check(request, senderId) is { } rejection)
+        if (RecordGate.CheckIncoming(membership, request, senderId) is { } rejection)
         {
             return rejection;
         }

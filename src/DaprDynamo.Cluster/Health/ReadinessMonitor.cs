@@ -5,7 +5,9 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Rebalancing;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Recovery;
 using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Recovery;
 
 namespace DaprDynamo.Cluster.Health;
 
@@ -17,7 +19,6 @@ namespace DaprDynamo.Cluster.Health;
 internal sealed class ReadinessMonitor(
     NodeContext node,
     MemberGossip gossip,
-    TransferLedger ledger,
     HintStore hints,
     FailureDetector detector,
     PeerStatusTable statuses,
@@ -35,7 +36,8 @@ internal sealed class ReadinessMonitor(
     };
 
     /// <summary>A message that says why the node is not ready; null if it is ready.</summary>
-    internal string? NotReadyReason => node.Disk.FaultDescription ?? DescribeMembershipProblem() ?? catchUp.WaitReason;
+    internal string? NotReadyReason => node.Disk.FaultDescription ?? DescribeMembershipProblem()
+        ?? (catchUp.State.HasCaughtUp ? null : catchUp.WaitReason);
 
     internal Task RunAsync(CancellationToken stopping) => catchUp.RunAsync(() => DescribeMembershipProblem() is null, stopping);
 
@@ -44,11 +46,12 @@ internal sealed class ReadinessMonitor(
     {
         ImmutableArray<string> suspectIds = [.. node.Members.Current.MemberIds.Where(detector.IsSuspect)];
         var hasBrokenLink = links.Check(suspectIds);
+        var recovery = catchUp.State;
         return new(
             node.Disk.State,
             IsReady: NotReadyReason is null,
-            IsCatchingUp: catchUp.WaitReason is not null,
-            ledger.IsRefillingAfterDataLoss,
+            IsCatchingUp: !recovery.HasCaughtUp,
+            recovery.Transfer.IsRefill,
             hints.HadHintsAtLastCount(senderId))
         {
             SuspectIds = suspectIds,
@@ -82,7 +85,8 @@ internal sealed class ReadinessMonitor(
     }
 
     private bool ExchangesNoRecords(string nodeId) => nodeId != node.SelfId
-        && (node.Members.DiskWatermarks.IsPossiblyStale(nodeId) || statuses.LatestOf(nodeId) is { BlocksRequesterRecords: true });
+        && (node.Recovery.State.ExchangeWith(nodeId) == RecordExchange.LookupsOnly
+            || statuses.LatestOf(nodeId) is { BlocksRequesterRecords: true });
 
     private string? DescribeMembershipProblem()
     {
@@ -99,27 +103,15 @@ internal sealed class ReadinessMonitor(
                 "The node is joining the ring and copying its partitions.",
             _ when transfer.CountLostPartitionsToCopy(view) is > 0 and var remaining =>
                 $"The node lost its data and must still copy {remaining} partitions from the other replicas.",
-            _ when IsWaitingForCompleteCopies(view) => DescribeIncompleteCopies(view),
+            _ when catchUp.State.MustAwaitCompleteCopies(CollectCompletionEvidence(view)) => DescribeIncompleteCopies(view),
             _ => null,
         };
     }
 
-    /// <summary>
-    /// A node does not vote on the keys of an incomplete copy, so linearizable operations could fail although all nodes are ready. A node
-    /// that catches up therefore waits for its own copies, and for those of peers that became ready while it was down. Only a declared
-    /// restore also waits for members that are down, because its procedure ends when the node is ready.
-    /// </summary>
-    private bool IsWaitingForCompleteCopies(ClusterView view)
-    {
-        if (catchUp.WaitReason is null)
-        {
-            return false;
-        }
-
-        var isIncomplete = ledger.IsRefillingAfterDataLoss || ledger.GetIncompleteCopies(view, node.SelfId).Count > 0;
-        var isPeerIncomplete = view.MemberIds.Any(nodeId => statuses[nodeId] is { IncompletePartitionCount: > 0 });
-        return (isIncomplete && node.Options.RenewGeneration) || ((isIncomplete || isPeerIncomplete) && CanCompleteCopies(view));
-    }
+    private CompletionEvidence CollectCompletionEvidence(ClusterView view) => new(
+        HasIncompleteCopy: node.Recovery.GetIncompleteCopies(view).Count > 0,
+        HasIncompletePeer: view.MemberIds.Any(nodeId => statuses[nodeId] is { IncompletePartitionCount: > 0 }),
+        CanCompleteCopies(view));
 
     /// <summary>Incomplete copies are repaired between ring changes, and may need every member's disk.</summary>
     private bool CanCompleteCopies(ClusterView view) => !view.Ring.IsChanging && node.Disk.State == DiskState.Healthy

@@ -12,7 +12,7 @@ namespace DaprDynamo.Cluster.Listing;
 /// The exception is a lost record, so the members report those too.
 /// </summary>
 internal sealed class HintCounter(
-    NodeContext node, HintStore hints, LostRecordLedger losses, TransferLedger ledger, ReplicaClient replicas, FailureDetector detector)
+    NodeContext node, HintStore hints, LostRecordLedger losses, ReplicaClient replicas, FailureDetector detector)
 {
     /// <summary>Asks every member for its current number of hints. The counts in heartbeats are too old to prove anything.</summary>
     internal async Task<PendingHintCount> CountInClusterAsync(Deadline deadline, CancellationToken cancellationToken)
@@ -36,7 +36,7 @@ internal sealed class HintCounter(
     /// </summary>
     internal async Task<PeerResponse> CountLocallyAsync()
     {
-        if (ledger.GetIncompleteCopies(node.Members.Current, node.SelfId).Count > 0)
+        if (node.Recovery.GetIncompleteCopies(node.Members.Current).Count > 0)
         {
             return new PeerFailure(PeerFailureKind.NotCopied, "The node has yet to copy writes from previous owners of its partitions.");
         }

@@ -15,7 +15,8 @@ namespace DaprDynamo.Cluster.Listing;
 /// and the next page can resume there.
 /// </summary>
 internal sealed class KeyLister(
-    LocalRecords records, PendingProposals pending, TransferLedger ledger, PartitionSpace space, TimeProvider time, CapacityLimits limits)
+    LocalRecords records, PendingProposals pending, RecoveryLedger recovery, PartitionSpace space, TimeProvider time,
+    CapacityLimits limits)
 {
     /// <summary>The maximum number of keys in a page.</summary>
     internal const int MaxKeysPerPage = 500;
@@ -29,7 +30,7 @@ internal sealed class KeyLister(
             return new PeerFailure(PeerFailureKind.Refused, "Unknown partitions, or too many keys requested.");
         }
 
-        if (request.Partitions.Any(ledger.NeedsRefillAfterDataLoss))
+        if (!request.Partitions.All(recovery.State.MayRead))
         {
             return new PeerFailure(PeerFailureKind.NotCopied, "The node lost its data and is still copying some of the partitions.");
         }

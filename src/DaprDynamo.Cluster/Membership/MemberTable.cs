@@ -1,4 +1,3 @@
-using DaprDynamo.Cluster.Gossip;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
@@ -38,8 +37,8 @@ internal sealed class MemberTable : IMembership
 
     internal MembershipOptions Options { get; }
 
-    /// <summary>The persisted counters, of this node and its peers, that reveal a data directory that was restored from a backup.</summary>
-    internal required DiskWatermarks DiskWatermarks { get; init; }
+    /// <summary>Whether the node's data can be trusted. It governs the node's own member record, and learns of each new member.</summary>
+    internal required RecoveryLedger Recovery { get; init; }
 
     /// <summary>The address at which peers reach this node.</summary>
     internal Uri Address { get; private set; }
@@ -64,12 +63,6 @@ internal sealed class MemberTable : IMembership
 
     /// <summary>Whether this node was already a member of a cluster with other members when this process started.</summary>
     internal bool IsRestart { get; private init; }
-
-    /// <summary>
-    /// Whether the <see cref="RestoredBackupCheck"/> is still pending. Until it completes, this node must not publish a new version of its
-    /// own member record. The check detects a rollback by the peers holding a higher version, and a new one could hide that.
-    /// </summary>
-    internal bool IsBackupCheckPending { get; set; }
 
     /// <inheritdoc/>
     public string SelfId => Options.NodeId;
@@ -96,10 +89,9 @@ internal sealed class MemberTable : IMembership
         var isRestart = saved is not null && view.MemberIds.Length > 1 && view.MemberIds.Contains(options.NodeId);
         var table = new MemberTable(options, store, logger, changed, clusterId, view, persisted)
         {
-            DiskWatermarks = await DiskWatermarks.OpenAsync(store, saved is null ? null : view, options.NodeId, cancellationToken),
+            Recovery = await RecoveryLedger.OpenAsync(store, saved is null ? null : view, options.NodeId, cancellationToken),
             WasMemberBeforeStartup = saved is not null,
             IsRestart = isRestart,
-            IsBackupCheckPending = isRestart,
             MayRejoin = view.Members.GetValueOrDefault(options.NodeId) switch
             {
                 { State: MemberState.Left, IsRemoved: false } => true,
@@ -121,14 +113,14 @@ internal sealed class MemberTable : IMembership
     }
 
     /// <summary>
-    /// Changes this node's address and publishes it in the node's membership entry. If the startup check for a restored backup is still
+    /// Changes this node's address and publishes it in the node's membership entry. If the startup check for a rollback is still
     /// pending, <see cref="FlushAsync"/> publishes the address after that check.
     /// </summary>
     /// <exception cref="StoreException">The membership entry could not be persisted.</exception>
     internal Task SetAddressAsync(Uri address)
     {
         Address = address;
-        if (IsBackupCheckPending)
+        if (!Recovery.State.HasCompletedCheck)
         {
             return Task.CompletedTask;
         }
@@ -192,7 +184,7 @@ internal sealed class MemberTable : IMembership
             });
         }
 
-        if (!_hasPublishedSettings && !IsBackupCheckPending)
+        if (!_hasPublishedSettings && Recovery.State.HasCompletedCheck)
         {
             await PublishSettingsAsync();
             _hasPublishedSettings = true;
@@ -240,6 +232,7 @@ internal sealed class MemberTable : IMembership
                 _logger.LogWarning(failure, "Failed to save the member list; retrying");
             }
 
+            Recovery.Apply(state => state.WithMembers(view.Members.Values.Where(member => member.NodeId != SelfId)));
             ClusterId = effectiveClusterId;
             _current = view;
             return true;
@@ -273,7 +266,8 @@ internal sealed class MemberTable : IMembership
     private ClusterView EnsureEpochAdvances(ClusterView view)
     {
         var isLater = view.RingEpoch > _current.RingEpoch || (view.RingEpoch == _current.RingEpoch && view.HasSameRingAs(_current));
-        return isLater || IsBackupCheckPending || view.Members.GetValueOrDefault(SelfId) is not { IsInCluster: true, IsRemoved: false } own
+        return isLater || !Recovery.State.HasCompletedCheck
+            || view.Members.GetValueOrDefault(SelfId) is not { IsInCluster: true, IsRemoved: false } own
             ? view
             : view.With(
                 [(own.WithNextVersion() with { RingChangeStepCount = own.RingChangeStepCount + _current.RingEpoch - view.RingEpoch + 1 })

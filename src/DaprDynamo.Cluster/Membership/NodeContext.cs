@@ -21,6 +21,8 @@ internal sealed class NodeContext(
 
     internal MemberTable Members => members;
 
+    internal RecoveryLedger Recovery => members.Recovery;
+
     /// <summary>The cluster's hash space and its partitions.</summary>
     internal PartitionSpace Space => members.Options.Settings.Space;
 

@@ -110,7 +110,7 @@ public abstract record PeerRequest
                     QuorumOperationFields(ref f, m?.Operation), new(f.Fixed64(6, m?.Id.Session), f.Number(7, m?.Id.Number)),
                     f.PeerClockReading(8, m?.ReceiverClockReading))))
             ?? VariantField(ref f, 6, m as Ping, (ref f, m) =>
-                new() { Remembered = f.LengthDelimitedField(1, m?.Remembered, RememberedWatermarks.Fields) })
+                new() { Remembered = f.LengthDelimitedField(1, m?.Remembered, CoreTypeCodecs.Remembered) })
             ?? VariantField(ref f, 7, m as StoreHint, (ref f, m) =>
                 new(
                     f.NodeId(1, m?.OwnerId),

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Merkle;
+using DaprDynamo.Core.Recovery;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 

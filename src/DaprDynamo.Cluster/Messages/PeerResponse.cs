@@ -1,6 +1,7 @@
 using DaprDynamo.Cluster.Messages.Wire;
 using DaprDynamo.Core.Merkle;
 using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Recovery;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Messages;
@@ -45,7 +46,7 @@ public abstract record PeerResponse
         {
             WallClockUnixMs = f.Number(14, m?.WallClockUnixMs),
             Health = f.LengthDelimitedField(15, m?.Health, NodeHealthFields) ?? NodeHealth.NotReady,
-            Remembered = f.LengthDelimitedField(20, m?.Remembered, RememberedWatermarks.Fields) ?? RememberedWatermarks.None,
+            Remembered = f.LengthDelimitedField(20, m?.Remembered, CoreTypeCodecs.Remembered) ?? RememberedWatermarks.None,
             StorageGeneration = f.Fixed64(21, m?.StorageGeneration),
             HasUnsettledWrites = f.Flag(22, m?.HasUnsettledWrites),
             UrgentWatermark = f.Number(23, m?.UrgentWatermark),

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Recovery;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 

@@ -15,7 +15,7 @@ namespace DaprDynamo.Cluster.Paxos;
 /// (<see cref="PendingProposals"/>), and see its write once that is committed to the key's record.
 /// </summary>
 internal sealed class Acceptor(
-    NodeContext node, TransferLedger ledger, LocalRecords records, RegisterStore registers, PendingProposals pending,
+    NodeContext node, LocalRecords records, RegisterStore registers, PendingProposals pending,
     TombstoneFences fences)
 {
     /// <summary>
@@ -301,7 +301,7 @@ internal sealed class Acceptor(
         var view = node.Members.Current;
         var partition = view.Settings.Space.PartitionOf(key);
         return view.IsReplica(node.SelfId, partition)
-            ? new(IsReplica: true, ledger.HasCompleteCopy(view, node.SelfId, partition), pending.IsTracking(partition))
+            ? new(IsReplica: true, node.Recovery.MayVote(view, partition), pending.IsTracking(partition))
             : default;
     }
 

@@ -9,7 +9,6 @@ namespace DaprDynamo.Cluster.Peers;
 /// <summary>Reads and merges this node's replica of each key, for local coordinators and for peers alike.</summary>
 internal sealed class LocalReplica(
     NodeContext node,
-    TransferLedger ledger,
     IRecordStore store,
     LocalRecords records,
     HintStore hints,
@@ -68,7 +67,7 @@ internal sealed class LocalReplica(
 
         var isNewOwner = !view.Ring.OldRing.PreferenceListOf(partition).ReplicaIds.Contains(node.SelfId)
             && view.Ring.NewRing.PreferenceListOf(partition).ReplicaIds.Contains(node.SelfId);
-        return isNewOwner && !ledger.HasCopiedPartition(view, partition)
+        return isNewOwner && !node.Recovery.State.Transfer.HasCopiedForRingChange(view.ChangingMembers, partition)
             ? new PeerFailure(PeerFailureKind.NotCopied, "The node was offline during a ring change and has not copied this partition yet.")
             : null;
     }
@@ -79,7 +78,7 @@ internal sealed class LocalReplica(
     /// </summary>
     internal async Task<PeerResponse> ReadAsync(ClusterView view, Key key, int maxSizeBytes, CancellationToken cancellationToken)
     {
-        if (ledger.NeedsRefillAfterDataLoss(view.Settings.Space.PartitionOf(key)))
+        if (!node.Recovery.State.MayRead(view.Settings.Space.PartitionOf(key)))
         {
             return new PeerFailure(PeerFailureKind.NotCopied, "The node lost its data and is still copying this partition.");
         }

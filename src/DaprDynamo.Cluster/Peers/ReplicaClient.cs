@@ -5,6 +5,7 @@ using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Quorum;
+using DaprDynamo.Core.Recovery;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 
@@ -119,7 +120,7 @@ internal sealed class ReplicaClient(
 
     internal Task<PeerResponse> PingAsync(ClusterView view, string nodeId, Deadline deadline, CancellationToken cancellationToken) =>
         RequestAsync(
-            view, nodeId, new Ping { Remembered = node.Members.DiskWatermarks.GetRemembered(nodeId) }, deadline, cancellationToken);
+            view, nodeId, new Ping { Remembered = node.Recovery.State.Watermarks.RememberedOf(nodeId) }, deadline, cancellationToken);
 
     /// <summary>
     /// Returns the reading of a replica's clock for an <see cref="ExpiringRequest"/> whose data was read after a timestamp.
@@ -132,9 +133,9 @@ internal sealed class ReplicaClient(
             return node.Clock.ReadingAt(readStartedAt);
         }
 
-        return node.Members.DiskWatermarks.HasPurgedSince(readStartedAt)
-            ? null
-            : statuses.EstimatePeerClockAt(nodeId, readStartedAt, _maxPeerClockReadingAge);
+        return node.Recovery.State.MaySendRecordReadAt(readStartedAt)
+            ? statuses.EstimatePeerClockAt(nodeId, readStartedAt, _maxPeerClockReadingAge)
+            : null;
     }
 
     /// <summary>
@@ -205,29 +206,12 @@ internal sealed class ReplicaClient(
         PeerRequest request,
         Deadline deadline,
         CancellationToken cancellationToken,
-        RequestBundler? bundler = null) => FirstOf(request).ExchangesRecords && RejectRecordExchange(nodeId, request) is { } rejection
+        RequestBundler? bundler = null) => RecordGate.CheckOutgoing(node.Members, FirstOf(request), nodeId) is { } rejection
         ? Task.FromResult<PeerResponse>(rejection)
         : RequestDespiteRollbackAsync(view, nodeId, request, deadline, cancellationToken, bundler);
 
     /// <summary>The requests of a bundle that is sent as a whole are all for the acceptor, so the same checks apply to each.</summary>
     private static PeerRequest FirstOf(PeerRequest request) => request is RequestBundle bundle ? bundle.Requests[0] : request;
-
-    private PeerFailure? RejectRecordExchange(string nodeId, PeerRequest request)
-    {
-        if (!node.Members.DiskWatermarks.MayExchangeRecordsWith(nodeId))
-        {
-            return RestoreNotRuledOut(nodeId);
-        }
-
-        // A refill must not wait for that peer, whose own purge may be waiting for the refill.
-        var kind = request is PullRecords ? PeerFailureKind.NotCopied : PeerFailureKind.Unreachable;
-        return node.Members.DiskWatermarks.IsPossiblyStale(nodeId)
-            ? new(kind, $"{nodeId} may have been restored too, and has yet to check its data with all members.") { WasNeverSent = true }
-            : null;
-    }
-
-    private PeerFailure RestoreNotRuledOut(string nodeId) =>
-        new(PeerFailureKind.Unreachable, $"{nodeId} has not confirmed that the data of {node.SelfId} is current.") { WasNeverSent = true };
 
     internal async Task<PeerResponse> RequestDespiteRollbackAsync(
         ClusterView view,
@@ -261,7 +245,7 @@ internal sealed class ReplicaClient(
 
         if (response is Pong pong)
         {
-            node.Members.DiskWatermarks.Observe(nodeId, pong, node.Members.OwnRecord);
+            ObserveWatermarks(nodeId, pong);
             statuses.Record(nodeId, pong, started);
             node.ClusterTime.AddSample(nodeId, pong.WallClockUnixMs, started);
             node.UpdateClusterTime();
@@ -273,6 +257,12 @@ internal sealed class ReplicaClient(
         }
 
         return response;
+    }
+
+    private void ObserveWatermarks(string nodeId, Pong pong)
+    {
+        var evidence = new RollbackEvidence(pong.Status.DiskWatermark, pong.Remembered, pong.MayBeRolledBack, pong.StorageGeneration);
+        node.Recovery.Apply(state => state.WithResponseFrom(nodeId, evidence, node.Members.OwnRecord));
     }
 
     /// <summary>
@@ -337,9 +327,9 @@ internal sealed class ReplicaClient(
             return failure;
         }
 
-        if (node.Members.DiskWatermarks.HasPurgedSince(readStartedAt))
+        if (RecordGate.CheckOutgoingRecord(node.Members, readStartedAt, nodeId) is { } purged)
         {
-            return RestoreNotRuledOut(nodeId);
+            return purged;
         }
 
         if (statuses.EstimatePeerClockAt(nodeId, readStartedAt, _maxPeerClockReadingAge) is not { } echo)

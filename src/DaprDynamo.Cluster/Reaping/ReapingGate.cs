@@ -1,4 +1,4 @@
-using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Recovery;
 
 namespace DaprDynamo.Cluster.Reaping;
 

@@ -9,7 +9,7 @@ namespace DaprDynamo.Cluster.Rebalancing;
 /// <see cref="CopySources"/>). It pulls from those owners when they return. An owner may be permanently lost, or may lack writes itself, so
 /// a copy also counts as complete once the node has pulled from every member.
 /// </summary>
-internal sealed class IncompleteCopyRepair(NodeContext node, TransferLedger ledger, FailureDetector detector, KeyStateTransfer transfer)
+internal sealed class IncompleteCopyRepair(NodeContext node, FailureDetector detector, KeyStateTransfer transfer)
 {
     private const string AlertName = "incomplete copies";
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
@@ -31,7 +31,7 @@ internal sealed class IncompleteCopyRepair(NodeContext node, TransferLedger ledg
             _lastPulls.Clear();
         }
 
-        foreach (var (partition, sources) in ledger.GetIncompleteCopies(view, node.SelfId))
+        foreach (var (partition, sources) in node.Recovery.GetIncompleteCopies(view))
         {
             if (node.Members.Current.RingEpoch != view.RingEpoch)
             {
@@ -39,12 +39,12 @@ internal sealed class IncompleteCopyRepair(NodeContext node, TransferLedger ledg
             }
 
             var updated = await PullMissingSourcesAsync(view, partition, sources, stopping);
-            await ledger.SaveCopySourcesAsync(partition, updated);
+            await node.Recovery.SaveTransferAsync(task => task.WithSources(partition, updated));
         }
 
-        if (ledger.GetIncompleteCopies(view, node.SelfId) is { Count: > 0 and var incompleteCount })
+        if (node.Recovery.GetIncompleteCopies(view) is { Count: > 0 and var incompleteCount })
         {
-            var awaited = ledger.GetOwnersStillToCopyFrom(view, node.SelfId) is { IsEmpty: false } owners
+            var awaited = node.Recovery.GetOwnersStillToCopyFrom(view) is { IsEmpty: false } owners
                 ? string.Join(" or ", owners)
                 : "all members";
             node.Alerts.Warn(

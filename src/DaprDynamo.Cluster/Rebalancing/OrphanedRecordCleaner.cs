@@ -16,7 +16,6 @@ namespace DaprDynamo.Cluster.Rebalancing;
 /// </summary>
 internal sealed class OrphanedRecordCleaner(
     NodeContext node,
-    TransferLedger ledger,
     LocalRecords records,
     FailureDetector detector,
     RingChangeBarrier barrier,
@@ -37,7 +36,7 @@ internal sealed class OrphanedRecordCleaner(
             var view = node.Members.Current;
             var isDue = view.RingEpoch != doneEpoch
                 || node.Time.GetElapsedTime(doneAt).TotalMilliseconds >= node.Options.ExchangeIntervalMs;
-            if (isDue && !view.Ring.IsChanging && !ledger.IsRefillingAfterDataLoss
+            if (isDue && !view.Ring.IsChanging && !node.Recovery.State.HasLostData
                 && barrier.HaveAllFinishedOlderRequests(view, view.RingEpoch))
             {
                 try

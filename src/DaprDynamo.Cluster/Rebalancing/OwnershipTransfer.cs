@@ -7,6 +7,7 @@ using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Replication;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Recovery;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using Microsoft.Extensions.Logging;
@@ -20,7 +21,7 @@ namespace DaprDynamo.Cluster.Rebalancing;
 /// <see cref="PartitionCopier"/> copies each partition.
 /// </summary>
 internal sealed class OwnershipTransfer(
-    NodeContext node, TransferLedger ledger, HintStore hints, RingChangeBarrier barrier, PartitionCopier copy,
+    NodeContext node, HintStore hints, RingChangeBarrier barrier, PartitionCopier copy,
     IncompleteCopyRepair completion, LeaveHandoff leaveHandoff)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
@@ -65,10 +66,10 @@ internal sealed class OwnershipTransfer(
     }
 
     /// <summary>Counts the partitions that the node has lost with its disk and can still copy from a live replica.</summary>
-    internal int CountLostPartitionsToCopy(
-        ClusterView view) => !ledger.IsRefillingAfterDataLoss ? 0 : Enumerable.Range(0, view.Settings.Space.Count)
-        .Count(partition =>
-            view.IsReplica(node.SelfId, partition) && ledger.NeedsRefillAfterDataLoss(partition) && !copy.HasNoLiveSource(partition));
+    internal int CountLostPartitionsToCopy(ClusterView view) => node.Recovery.State is { Transfer.IsRefill: true } state
+        ? Enumerable.Range(0, view.Settings.Space.Count)
+            .Count(partition => view.IsReplica(node.SelfId, partition) && !state.MayRead(partition) && !copy.HasNoLiveSource(partition))
+        : 0;
 
     /// <summary>Estimates the size of a record on the wire, in bytes.</summary>
     internal static long SizeBytesOf(Key key, DottedVersionVectorSet versions) =>
@@ -93,7 +94,7 @@ internal sealed class OwnershipTransfer(
                 await Task.Delay(RetryDelay, node.Time, stopping);
             }
 
-            var isIdle = node.Members.Current.ChangingMembers.IsEmpty && !ledger.IsRefillingAfterDataLoss;
+            var isIdle = node.Members.Current.ChangingMembers.IsEmpty && !node.Recovery.State.Transfer.IsRefill;
             await node.Members.Changed.WaitAsync(isIdle ? IdleInterval : PollInterval, stopping);
         }
     }
@@ -101,7 +102,7 @@ internal sealed class OwnershipTransfer(
     private async Task RunPendingTransferAsync(CancellationToken stopping)
     {
         var view = node.Members.Current;
-        if (ledger.CurrentTransfer is { IsRefill: true } refill)
+        if (node.Recovery.State.Transfer is { IsRefill: true } refill)
         {
             await RefillAsync(view, refill, stopping);
         }
@@ -116,7 +117,7 @@ internal sealed class OwnershipTransfer(
         }
     }
 
-    private async Task RefillAsync(ClusterView view, TransferLedger.TransferTask refill, CancellationToken stopping)
+    private async Task RefillAsync(ClusterView view, TransferTask refill, CancellationToken stopping)
     {
         if (_latestRefillTask?.Number != refill.Number)
         {
@@ -132,7 +133,7 @@ internal sealed class OwnershipTransfer(
         var isCopied = await CopyAsync(view, refill, [.. owned], stopping);
         if (isCopied)
         {
-            await ledger.FinishAsync(refill);
+            await node.Recovery.SaveTransferAsync(task => task.WithFinished(refill.Number));
             node.Logger.LogInformation("{NodeId} has recovered all its partitions", node.SelfId);
         }
     }
@@ -153,7 +154,7 @@ internal sealed class OwnershipTransfer(
     /// </summary>
     private async Task TransferForRingChangeAsync(ClusterView view, CancellationToken stopping)
     {
-        var task = await ledger.BeginAsync(view);
+        var task = await node.Recovery.SaveTransferAsync(current => current.WithRingChange(view.ChangingMembers));
         if (task.IsRefill)
         {
             return;
@@ -192,7 +193,7 @@ internal sealed class OwnershipTransfer(
     /// <summary>Copies the partitions that a transfer task has not copied yet, several concurrently.</summary>
     /// <returns>True if all are copied; false if some must be retried, or the ring epoch has changed.</returns>
     private async Task<bool> CopyAsync(
-        ClusterView view, TransferLedger.TransferTask task, ImmutableArray<int> partitions, CancellationToken stopping)
+        ClusterView view, TransferTask task, ImmutableArray<int> partitions, CancellationToken stopping)
     {
         var remaining = new Queue<int>(partitions.Where(partition => !task.CopiedPartitions.Contains(partition)));
         if (remaining.Count == partitions.Length || Volatile.Read(ref _partitionsTotal) == 0)
@@ -233,11 +234,12 @@ internal sealed class OwnershipTransfer(
                 var copied = await copy.CopyAsync(view, partition, stopping);
                 if (copied is not null)
                 {
-                    await ledger.SaveCopySourcesAsync(partition, copied.Sources);
+                    await node.Recovery.SaveTransferAsync(current => current.WithSources(partition, copied.Sources));
                     // Mark the partition as copied, and add its size to the byte count in the same step instead of page by page. The
                     // transfer's total size is extrapolated from the bytes per copied partition, so both counts must advance together.
                     var sizeBytesDone = Interlocked.Add(ref _bytesCopied, copied.SizeBytes);
-                    await ledger.MarkCopiedAsync(task, partition, sizeBytesDone, wasEmpty: copied.SizeBytes == 0);
+                    await node.Recovery.SaveTransferAsync(
+                        current => current.WithCopied(task.Number, partition, sizeBytesDone), persist: copied.SizeBytes > 0);
                     Interlocked.Increment(ref _partitionsDone);
                 }
                 else

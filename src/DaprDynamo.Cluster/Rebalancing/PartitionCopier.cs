@@ -12,10 +12,11 @@ namespace DaprDynamo.Cluster.Rebalancing;
 /// them in any quorum. If one of those members is down or may itself lack writes, or if this node is recovering from a lost disk, it copies
 /// from all other replicas instead.
 /// </summary>
-internal sealed class PartitionCopier(
-    NodeContext node, TransferLedger ledger, PeerStatusTable statuses, KeyStateTransfer transfer, RingChangeBarrier barrier)
+internal sealed class PartitionCopier(NodeContext node, PeerStatusTable statuses, KeyStateTransfer transfer, RingChangeBarrier barrier)
 {
     private readonly ConcurrentDictionary<int, ImmutableArray<string>> _awaitedOwnersByPartition = [];
+
+    private bool IsRefill => node.Recovery.State.Transfer.IsRefill;
 
     /// <summary>Copies a partition's records, Paxos registers and receipts (outcomes of idempotent writes).</summary>
     /// <param name="view">The view that the transfer uses.</param>
@@ -27,7 +28,7 @@ internal sealed class PartitionCopier(
         var outgoingOwners = otherOwners.RemoveAll(view.Ring.NewRing.PreferenceListOf(partition).ReplicaIds.Contains);
         var pulls = new Dictionary<string, PullResult>(StringComparer.Ordinal);
         var sizeBytes = 0L;
-        if (outgoingOwners.Length > 0 && !ledger.IsRefillingAfterDataLoss && !outgoingOwners.Any(barrier.IsDown))
+        if (outgoingOwners.Length > 0 && !IsRefill && !outgoingOwners.Any(barrier.IsDown))
         {
             sizeBytes += await CopyFromAsync(outgoingOwners);
             if (pulls.Values.All(pull => pull == PullResult.Complete))
@@ -38,8 +39,7 @@ internal sealed class PartitionCopier(
 
         // Pull from every previous owner that is not down, because any of them may be the only reachable one that has a write.
         var sources = otherOwners.RemoveAll(nodeId => pulls.ContainsKey(nodeId) || barrier.IsDown(nodeId));
-        var faulty =
-            sources.RemoveAll(nodeId => !ledger.IsRefillingAfterDataLoss || statuses.HealthOf(nodeId) is not { IsDiskFaulty: true });
+        var faulty = sources.RemoveAll(nodeId => !IsRefill || statuses.HealthOf(nodeId) is not { IsDiskFaulty: true });
         sizeBytes += await CopyFromAsync(sources.RemoveAll(faulty.Contains));
 
         // Pull from replicas with a faulty disk only if no other replica supplied data, because waiting for a faulty disk could block this
@@ -113,7 +113,7 @@ internal sealed class PartitionCopier(
         // data, unless the operator has given it up.
         var mayReturn = otherOwners.Where(nodeId => RingChangeBarrier.MayStillRespond(view, nodeId, barrier.IsDown));
         return pulls.Values.Any(pull => pull is PullResult.Complete or PullResult.Incomplete)
-            || (ledger.IsRefillingAfterDataLoss && mayReturn.All(pulls.ContainsKey));
+            || (IsRefill && mayReturn.All(pulls.ContainsKey));
     }
 }
 

@@ -38,7 +38,7 @@ namespace DaprDynamo.Cluster.Rebalancing;
 /// skip a member that is down, provided that a majority confirms. If that member returns with an outdated view, <see cref="RingEpochGate"/>
 /// rejects its requests.
 /// </para>
-/// The phase and the copy progress (<see cref="TransferLedger"/>) are persisted, so a change resumes after a restart. If a member fails
+/// The phase and the copy progress (<see cref="RecoveryLedger"/>) are persisted, so a change resumes after a restart. If a member fails
 /// during a change:
 /// <list type="bullet">
 /// <item>The joining or leaving node: it leads its own change, so no other change can start until it returns or is removed.</item>

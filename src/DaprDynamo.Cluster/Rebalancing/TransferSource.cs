@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Recovery;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 
@@ -12,8 +13,7 @@ namespace DaprDynamo.Cluster.Rebalancing;
 /// Reads the pages of a partition's state for a <see cref="KeyStateTransfer"/>. To protect client requests, it limits the number
 /// of concurrent reads, and delays them while client latency is high.
 /// </summary>
-internal sealed class TransferSource(
-    NodeContext node, RingEpochTracker epochs, TransferLedger ledger, LocalRecords records, RegisterStore registers)
+internal sealed class TransferSource(NodeContext node, RingEpochTracker epochs, LocalRecords records, RegisterStore registers)
 {
     private static readonly TimeSpan DelayUnderClientLoad = TimeSpan.FromMilliseconds(20);
 
@@ -41,7 +41,7 @@ internal sealed class TransferSource(
 
     private async Task<PeerResponse> ReadKeysAsync(PullRecords request, CancellationToken cancellationToken)
     {
-        if (ledger.NeedsRefillAfterDataLoss(request.Partition))
+        if (!node.Recovery.State.MayRead(request.Partition))
         {
             return new PeerFailure(PeerFailureKind.NotCopied,
                 "The node cannot send this partition, because it has not finished copying the partition from other nodes.");
@@ -142,7 +142,7 @@ internal sealed class TransferSource(
 
         RecordsPulled Page(bool isLast) => new(page.ToImmutable(), isLast)
         {
-            MayLackRecords = hasCorrupt || ledger.IncompleteCopies.ContainsKey(request.Partition),
+            MayLackRecords = hasCorrupt || node.Recovery.State.CopyOf(request.Partition) != CopyState.Complete,
             Registers = [.. pageRegisters],
             HighestDroppedBallotNumber = registers.HighestDroppedBallotNumber,
         };

@@ -80,7 +80,7 @@ internal sealed class RecordRepair(
                 {
                     // Count the loss before removing its only evidence, so that a crash in between cannot hide it.
                     await losses.AddAsync(key);
-                    await node.Members.DiskWatermarks.RecordLossAsync();
+                    await node.Recovery.SaveWatermarksAsync(static state => state.WithLostRecord());
                 }
 
                 // Store the fetched record only if it exists and this node is still a replica. Otherwise just remove the corrupt record,

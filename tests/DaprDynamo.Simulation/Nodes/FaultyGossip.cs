@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Recovery;
 
 namespace DaprDynamo.Simulation.Nodes;
 

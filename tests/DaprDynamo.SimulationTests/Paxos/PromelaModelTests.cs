@@ -3,7 +3,7 @@ using Xunit;
 
 namespace DaprDynamo.SimulationTests.Paxos;
 
-/// <summary>Has Spin explore every interleaving of the models of Paxos. Each model's header says what it checks.</summary>
+/// <summary>Has Spin explore every interleaving of the models of Paxos and of recovery. Each model's header says what it checks.</summary>
 [Trait("Check", "Release")]
 public class PromelaModelTests
 {
@@ -13,6 +13,7 @@ public class PromelaModelTests
     [InlineData("register.pml")]
     [InlineData("pending.pml")]
     [InlineData("transaction.pml")]
+    [InlineData("recovery.pml")]
     public async Task Assertions_hold_in_every_interleaving(string model)
     {
         var report = await VerifyAsync(model);
@@ -40,6 +41,14 @@ public class PromelaModelTests
     [InlineData("transaction.pml", "DECIDE_AFTER_ABORT")]
     [InlineData("transaction.pml", "NO_SECOND_PASS")]
     [InlineData("transaction.pml", "READ_PAST_DECISION")]
+    [InlineData("recovery.pml", "NO_CONFIRMATION")]
+    [InlineData("recovery.pml", "STALE_PEER_TRUSTED")]
+    [InlineData("recovery.pml", "NEW_MEMBER_TRUSTED")]
+    [InlineData("recovery.pml", "RESTART_FORGETS")]
+    [InlineData("recovery.pml", "PURGE_WITHOUT_RECEIPT")]
+    [InlineData("recovery.pml", "STALE_REFERENCE")]
+    [InlineData("recovery.pml", "VOTES_WHILE_REFILLING")]
+    [InlineData("recovery.pml", "VOTES_ON_INCOMPLETE")]
     public async Task Assertion_fails_if_a_rule_is_removed(string model, string macro) =>
         Assert.Contains("assertion violated (", await VerifyAsync(model, $"-D{macro}"), StringComparison.Ordinal);
 

@@ -19,12 +19,12 @@ public partial class LayerTests
 
     private static readonly Dictionary<string, string[]> Layers = new(StringComparer.Ordinal)
     {
-        ["DaprDynamo.Core"] = ["Ring", "Versioning", "Membership", "Merkle", "Quorum", "Paxos", "Transactions"],
+        ["DaprDynamo.Core"] = ["Ring", "Versioning", "Membership", "Recovery", "Merkle", "Quorum", "Paxos", "Transactions"],
         ["DaprDynamo.Cluster"] =
         [
             "Scheduling", "Configuration", "Messages", "Diagnostics", "Records", "Membership", "Peers",
-            "Replication", "Paxos", "AntiEntropy", "Reaping", "Gossip", "Rebalancing", "Health", "Listing", "Watches", "Operations",
-            "Transactions",
+            "Replication", "Paxos", "AntiEntropy", "Reaping", "Recovery", "Gossip", "Rebalancing", "Health", "Listing", "Watches",
+            "Operations", "Transactions",
         ],
         ["DaprDynamo.Storage"] = ["Configuration", "Disk", "Counts", "Commits", "Database", "Memory", "Log", "Maintenance", "Listing"],
         ["DaprDynamo.Transport"] = ["Configuration", "Protocol", "Frames", "Links", "Carriers", "Discovery"],

@@ -16,7 +16,7 @@ internal static class KeyListers
         var records = new LocalRecords(store, space, time, new ClusterTime(time), new(), new());
         var retention = new ReceiptRetention(store.Receipts, new(), time, NullLogger.Instance);
         var registers = await RegisterStore.OpenAsync(store, records, retention, CancellationToken.None);
-        var ledger = await TransferLedger.OpenAsync(store, CancellationToken.None);
+        var ledger = await RecoveryLedger.OpenAsync(store, savedView: null, "node-1", CancellationToken.None);
         return new(records, new PendingProposals(registers, store.Index, space, replicaCount: 3), ledger, space, time, limits);
     }
 }

@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Unicode;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Recovery;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 
@@ -35,6 +36,12 @@ internal static class CoreTypeCodecs
         record => record.IsEmpty ? default : RecordCodec.Encode(record),
         bytes => bytes.IsEmpty ? DottedVersionVectorSet.Empty : RecordCodec.Decode(DetachFromMessage(bytes), skipChecksum: true),
         mayBeLarge: true);
+
+    internal static RememberedWatermarks Remembered(ref FieldCodec f, RememberedWatermarks? m) =>
+        new(f.Number(1, m?.Latest), f.List(2, m?.Received, DiskVersionFields)) { LatestRingEpoch = f.Number(3, m?.LatestRingEpoch) };
+
+    private static DiskVersion DiskVersionFields(ref FieldCodec f, DiskVersion m) =>
+        new(f.Fixed64(1, m.HistoryId), f.Number(2, m.Watermark));
 
     internal static ImmutableArray<ulong> Hashes(ref FieldCodec f, ImmutableArray<ulong> m) => f.RawContent(
         m, hashes => MemoryMarshal.AsBytes(hashes.AsSpan()).ToArray(), bytes => [.. MemoryMarshal.Cast<byte, ulong>(bytes.Span)]);

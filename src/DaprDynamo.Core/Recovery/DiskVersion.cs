@@ -1,27 +1,23 @@
-using DaprDynamo.Cluster.Messages.Wire;
-
-namespace DaprDynamo.Cluster.Messages;
+namespace DaprDynamo.Core.Recovery;
 
 /// <summary>
 /// A state of a node's disk. Within one history, the disk has not been replaced or restored, and has lost no record. Only then does a
 /// later state derive from an earlier one. A history also ends after about a year of changes, which only makes a purge more cautious.
 /// </summary>
 /// <param name="HistoryId">Distinguishes histories whose watermarks are equal, as after two restores of one snapshot.</param>
-/// <param name="Watermark">See <see cref="MemberStatus.DiskWatermark"/>. Its high bits number the replacements and restores.</param>
-internal readonly record struct DiskVersion(ulong HistoryId, ulong Watermark)
+/// <param name="Watermark">See <see cref="SavedWatermarks"/>. Its high bits number the replacements and restores.</param>
+public readonly record struct DiskVersion(ulong HistoryId, ulong Watermark)
 {
     private const int Shift = 26;
 
     /// <summary>Returns whether the disk was neither replaced nor restored between two watermarks, as far as they show.</summary>
-    internal static bool AreContinuous(ulong watermark, ulong other) => watermark >> Shift == other >> Shift;
+    public static bool AreContinuous(ulong watermark, ulong other) => watermark >> Shift == other >> Shift;
 
     /// <summary>
     /// Returns the first watermark after a restore. It skips a range, because an absent peer may remember a higher watermark than the given
     /// one, and must not be taken for the witness of another rollback.
     /// </summary>
     internal static ulong FirstAfterRestore(ulong watermark) => ((watermark >> Shift) + 2) << Shift;
-
-    internal static DiskVersion Fields(ref FieldCodec f, DiskVersion m) => new(f.Fixed64(1, m.HistoryId), f.Number(2, m.Watermark));
 
     internal bool HasSameHistoryAs(DiskVersion other) => HistoryId == other.HistoryId && AreContinuous(Watermark, other.Watermark);
 }

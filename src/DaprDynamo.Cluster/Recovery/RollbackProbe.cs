@@ -2,9 +2,9 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 
-namespace DaprDynamo.Cluster.Gossip;
+namespace DaprDynamo.Cluster.Recovery;
 
-/// <summary>Collects the evidence for <see cref="RestoredBackupCheck"/>: what the other members remember of this node.</summary>
+/// <summary>Collects the evidence for <see cref="RollbackHandler"/>: what the other members remember of this node.</summary>
 internal sealed class RollbackProbe(NodeContext node, ReplicaClient replicas)
 {
     /// <summary>

@@ -3,11 +3,12 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Reaping;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Recovery;
 
-namespace DaprDynamo.Cluster.Gossip;
+namespace DaprDynamo.Cluster.Recovery;
 
 /// <summary>
-/// Increments this node's disk watermark while its data changes, and reports it in heartbeat responses. See <see cref="DiskWatermarks"/>.
+/// Increments this node's disk watermark while its data changes, and reports it in heartbeat responses. See <see cref="SavedWatermarks"/>.
 /// </summary>
 internal sealed class DiskWatermarkUpdater(
     NodeContext node, LocalRecords records, HintStore hints, PeerStatusTable statuses, FailureDetector detector, ReapingGate gate)
@@ -21,26 +22,28 @@ internal sealed class DiskWatermarkUpdater(
     private long _changeCountAtLastUpdate = Unknown;
     private long _hintChangeCountWhenEmpty = Unknown;
 
-    private DiskWatermarks Watermarks => node.Members.DiskWatermarks;
-
     /// <summary>Reads the watermarks in a heartbeat, and adds this node's to the response.</summary>
     internal Pong ExchangeWatermarks(Ping ping, Pong pong)
     {
-        Watermarks.Observe(ping);
+        if (ping.Remembered is { } remembered)
+        {
+            node.Recovery.Apply(state => state.WithHeartbeatFrom(ping.SenderId, remembered.Latest));
+        }
 
         // Read this before the version, which must be later than the removal of the last hint, and than the loss of a corrupt record.
         var isUnsettled = Volatile.Read(ref _hintChangeCountWhenEmpty) != hints.ChangeCount || records.CorruptKeys.Count > 0;
-        var version = Watermarks.GetVersionToReport(ping.SenderId, node.Members.OwnRecord);
+        var recovery = node.Recovery.State;
+        var version = recovery.VersionToReport(ping.SenderId, node.Members.OwnRecord);
         return pong with
         {
             Status = pong.Status with { DiskWatermark = version.Watermark },
             DiskHistoryId = version.HistoryId,
-            Remembered = Watermarks.GetRemembered(ping.SenderId),
-            StorageGeneration = node.Members.IsBackupCheckPending ? 0 : records.StorageGeneration,
+            Remembered = recovery.Watermarks.RememberedOf(ping.SenderId),
+            StorageGeneration = recovery.HasCompletedCheck ? records.StorageGeneration : 0,
             HasUnsettledWrites = isUnsettled,
             MayBeRolledBack =
-                Watermarks.MayBeRolledBack(nodeId => RingChangeBarrier.MayStillRespond(node.Members.Current, nodeId, detector.IsSuspect)),
-            BlocksRequesterRecords = Watermarks.BlocksRecordsOf(ping.SenderId),
+                recovery.MayBeRolledBack(nodeId => RingChangeBarrier.MayStillRespond(node.Members.Current, nodeId, detector.IsSuspect)),
+            BlocksRequesterRecords = recovery.ExchangeWith(ping.SenderId) != RecordExchange.Open,
             UrgentWatermark = gate.UrgentWatermark,
         };
     }
@@ -67,10 +70,13 @@ internal sealed class DiskWatermarkUpdater(
         try
         {
             var hasHints = hintChanges != _hintChangeCountWhenEmpty && (await hints.CountAsync()).Count > 0;
-            await (changes == _changeCountAtLastUpdate ? Watermarks.TryFlushAsync() : Watermarks.IncrementAsync(node.Members.OwnRecord));
+            var self = node.Members.OwnRecord;
+            await (changes == _changeCountAtLastUpdate
+                ? node.Recovery.TryFlushAsync()
+                : node.Recovery.SaveWatermarksAsync(state => state.WithNextWatermark(self)));
             _changeCountAtLastUpdate = changes;
             Volatile.Write(ref _hintChangeCountWhenEmpty, hasHints ? Unknown : hintChanges);
-            gate.Advance(startedAtMs, Watermarks.GetDurableWatermark(node.Members.OwnRecord), FindLowestReceivedWatermark());
+            gate.Advance(startedAtMs, node.Recovery.State.DurableWatermarks.OwnWatermark(self), FindLowestReceivedWatermark());
         }
         catch (StoreException)
         {

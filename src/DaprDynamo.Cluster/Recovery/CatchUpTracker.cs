@@ -2,25 +2,22 @@ using DaprDynamo.Cluster.AntiEntropy;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Core.Recovery;
 
-namespace DaprDynamo.Cluster.Health;
+namespace DaprDynamo.Cluster.Recovery;
 
 /// <summary>
-/// Tracks whether the node has received the writes that it missed while it was down, or while its disk was faulty: the hints that its live
-/// peers store for it, and whatever one anti-entropy pass over each shared partition finds. Only the node's own outages start a catch-up,
-/// so a peer that fails never makes the node unready.
+/// Does the work of <see cref="RecoveryStage.CatchingUp"/>. The node needs the hints that its live peers store for it, and whatever one
+/// anti-entropy pass over each shared partition finds. Only the node's own outages start a catch-up, so a peer that fails never makes the
+/// node unready.
 /// </summary>
-internal sealed class CatchUpTracker(NodeContext node, TransferLedger ledger, PeerStatusTable peers, ExchangeScheduler exchanges)
+internal sealed class CatchUpTracker(NodeContext node, PeerStatusTable peers, ExchangeScheduler exchanges)
 {
     private static readonly StepResult CheckingForMissedWrites = StepResult.Blocked("The node is checking for writes that it missed.");
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>
-    /// The longest time that this node stays unready while it catches up from peers that were down at the same time, or that have no
-    /// index. Without this limit, a restart of the whole cluster would leave every node unready for the minutes that it takes to compare
-    /// large stores, and one node that cannot build its index would keep all others unready after their restarts.
-    /// </summary>
+    /// <summary>The limit in <see cref="RecoveryState.MustAwait"/>.</summary>
     private static readonly TimeSpan MaxCatchUpTimeAfterJointOutage = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan ClusterTimeTimeout = TimeSpan.FromSeconds(10);
@@ -30,8 +27,11 @@ internal sealed class CatchUpTracker(NodeContext node, TransferLedger ledger, Pe
     private volatile StepResult _progress = CheckingForMissedWrites;
     private volatile int _handledDiskFaultCount;
 
-    /// <summary>A message that says why the node has not yet caught up on the writes that it missed; null once it has caught up.</summary>
-    internal string? WaitReason => (HasNewDiskFault ? CheckingForMissedWrites : _progress).WaitReason;
+    /// <summary>The node's state, including a disk fault that the loop has yet to notice.</summary>
+    internal RecoveryState State => HasNewDiskFault ? node.Recovery.State.WithCaughtUp(false) : node.Recovery.State;
+
+    /// <summary>What the node is waiting for, as long as it has not caught up.</summary>
+    internal string WaitReason => _progress.WaitReason ?? CheckingForMissedWrites.WaitReason!;
 
     private bool HasNewDiskFault => node.Disk.FaultCount != _handledDiskFaultCount;
 
@@ -47,6 +47,7 @@ internal sealed class CatchUpTracker(NodeContext node, TransferLedger ledger, Pe
             if (HasNewDiskFault || node.Disk.IsFaulty)
             {
                 _progress = CheckingForMissedWrites;
+                node.Recovery.Apply(static state => state.WithCaughtUp(false));
                 _handledDiskFaultCount = node.Disk.FaultCount;
                 var now = node.Time.GetTimestamp();
                 attempt = new Attempt(now, comparedSince: now);
@@ -54,6 +55,7 @@ internal sealed class CatchUpTracker(NodeContext node, TransferLedger ledger, Pe
             else if (_progress.IsBlocked)
             {
                 _progress = CheckCatchUpProgress(attempt, node.Members.Current, isOtherwiseReady());
+                node.Recovery.Apply(state => state.WithCaughtUp(!_progress.IsBlocked));
             }
 
             await Task.Delay(_progress.IsBlocked ? PollInterval : IdleInterval, node.Time, stopping);
@@ -81,13 +83,8 @@ internal sealed class CatchUpTracker(NodeContext node, TransferLedger ledger, Pe
             live.FindAll(nodeId => attempt.EarliestValidAntiEntropyStart is { } since && HasUncomparedPartitions(view, nodeId, since));
         uncompared.ForEach(exchanges.ExpediteExchangeWith);
 
-        var awaited = live.FindAll(nodeId => uncompared.Contains(nodeId) || !attempt.PeersWithNoHintsForThisNode.Contains(nodeId));
-        if (node.Time.GetElapsedTime(attempt.WaitingForCatchUpSince) >= MaxCatchUpTimeAfterJointOutage)
-        {
-            awaited.RemoveAll(attempt.WasAlsoCatchingUpByPeer.GetValueOrDefault);
-            awaited.RemoveAll(nodeId => exchanges.LatestReports.Any(report => report.PeerId == nodeId && report.IsPeerIndexing));
-        }
-
+        var isOverdue = node.Time.GetElapsedTime(attempt.WaitingForCatchUpSince) >= MaxCatchUpTimeAfterJointOutage;
+        var awaited = live.FindAll(nodeId => RecoveryState.MustAwait(EvidenceOf(nodeId, attempt, !uncompared.Contains(nodeId)), isOverdue));
         if (awaited.Count == 0)
         {
             return CheckClusterTime(attempt, view, live.Count);
@@ -102,6 +99,12 @@ internal sealed class CatchUpTracker(NodeContext node, TransferLedger ledger, Pe
             ? StepResult.Blocked("The node cannot copy the writes that it missed, because its disk is full.")
             : StepResult.Blocked($"The node is copying the writes that it missed from {string.Join(", ", awaited)}.");
     }
+
+    private CatchUpEvidence EvidenceOf(string nodeId, Attempt attempt, bool isCompared) => new(
+        MayHaveHints: !attempt.PeersWithNoHintsForThisNode.Contains(nodeId),
+        isCompared,
+        attempt.WasAlsoCatchingUpByPeer.GetValueOrDefault(nodeId),
+        IsIndexing: exchanges.LatestReports.Any(report => report.PeerId == nodeId && report.IsPeerIndexing));
 
     /// <summary>
     /// Keeps the node unready until it knows the cluster time, which it needs to serve values with a TTL. The wait is bounded, and skipped
@@ -132,7 +135,7 @@ internal sealed class CatchUpTracker(NodeContext node, TransferLedger ledger, Pe
     /// </summary>
     private bool HasUncomparedPartitions(ClusterView view, string nodeId, long since) => peers.HealthOf(nodeId) is not { IsRefilling: true }
         && !exchanges.CompletedComparisons.AreComparedSince(
-            nodeId, view.PartitionsSharedBy(node.SelfId, nodeId).Where(partition => !ledger.NeedsRefillAfterDataLoss(partition)), since);
+            nodeId, view.PartitionsSharedBy(node.SelfId, nodeId).Where(node.Recovery.State.MayRead), since);
 
     /// <summary>The progress of catching up on the writes that the node missed during one outage.</summary>
     private sealed class Attempt(long startedAt, long? comparedSince)

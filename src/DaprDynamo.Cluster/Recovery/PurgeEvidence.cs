@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
-using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Recovery;
 
-namespace DaprDynamo.Cluster.Gossip;
+namespace DaprDynamo.Cluster.Recovery;
 
 /// <summary>Derives from the members' heartbeats which replicas of a partition have received a restored node's records.</summary>
 /// <param name="SelfId">The restored node.</param>
@@ -20,17 +20,31 @@ internal sealed record PurgeEvidence(
     ImmutableDictionary<string, RollbackWitness> Witnesses,
     ulong WatermarkAtStart)
 {
+    private readonly Dictionary<int, ImmutableArray<string>?> _referencesByPartition = [];
+
     /// <summary>The members that the operator has not given up, and that are therefore worth waiting for.</summary>
     internal required ImmutableArray<string> AwaitableIds { get; init; }
 
     /// <summary>The peers that have not ruled out a restore of their own.</summary>
     internal ImmutableArray<string> PossiblyStaleIds => View.MemberIds.RemoveAll(nodeId => nodeId == SelfId || IsCurrent(nodeId));
 
+    /// <summary>Applies <see cref="RestoreRules.SelectReferenceReplicas"/>, once per partition. Not thread-safe.</summary>
+    internal ImmutableArray<string>? SelectReferences(int partition)
+    {
+        if (!_referencesByPartition.TryGetValue(partition, out var referenceIds))
+        {
+            referenceIds = RestoreRules.SelectReferenceReplicas(Of(partition));
+            _referencesByPartition[partition] = referenceIds;
+        }
+
+        return referenceIds;
+    }
+
     /// <summary>
     /// Returns the evidence of a partition's other replicas. One that has acquired the partition since the copy may have acquired it empty.
     /// It counts only if no earlier replica is left, and it has exchanged data with the restored node in the current ring.
     /// </summary>
-    internal Dictionary<string, ReplicaEvidence> Of(int partition)
+    private Dictionary<string, ReplicaEvidence> Of(int partition)
     {
         var others = View.ReadPlacement.PreferenceListOf(partition).ReplicaIds.Remove(SelfId);
         var earlier = others.RemoveAll(nodeId => !ViewInCopy.IsReplica(nodeId, partition));

@@ -8,7 +8,7 @@ using Xunit;
 namespace DaprDynamo.UnitTests.Cluster;
 
 /// <summary>Tests the persisted format of the ledger, in which a node tracks the partitions that it must copy.</summary>
-public sealed class TransferLedgerTests : IAsyncDisposable
+public sealed class RecoveryLedgerTests : IAsyncDisposable
 {
     private readonly MemoryRecordStore _store = new(new PartitionSpace(16));
 
@@ -17,23 +17,23 @@ public sealed class TransferLedgerTests : IAsyncDisposable
     [Fact]
     public async Task Saving_the_source_nodes_of_a_copy_only_appends_to_the_stored_transfer_progress()
     {
-        var ledger = await TransferLedger.OpenAsync(_store, default);
-        await ledger.BeginRefillAsync();
-        await ledger.MarkCopiedAsync(ledger.CurrentTransfer, partition: 3, sizeBytesDone: 5, wasEmpty: false);
+        var ledger = await OpenAsync();
+        var refill = await ledger.SaveTransferAsync(task => task.WithNewRefill());
+        await ledger.SaveTransferAsync(task => task.WithCopied(refill.Number, partition: 3, sizeBytesDone: 5));
         var before = (await _store.ReadMetadataAsync("transfer", default))!;
         Assert.Equal([6, .. Encoding.UTF8.GetBytes("refill"), 1, 3, 5, 0, 0, 0, 0, 0, 0, 0], before);
 
-        await ledger.SaveCopySourcesAsync(
-            3,
-            new CopySources(
-                2,
-                [new("node-1", DiskGeneration: 7, IsTransferComplete: true), new("node-2", DiskGeneration: 0, IsTransferComplete: false)]));
+        var copiedFromOne = new CopySources(
+            2, [new("node-1", DiskGeneration: 7, IsTransferComplete: true), new("node-2", DiskGeneration: 0, IsTransferComplete: false)]);
+        await ledger.SaveTransferAsync(task => task.WithSources(3, copiedFromOne));
         Assert.Equal(before, (await _store.ReadMetadataAsync("transfer", default))![..before.Length]);
-        var (partition, sources) = Assert.Single((await TransferLedger.OpenAsync(_store, default)).IncompleteCopies);
+        var (partition, sources) = Assert.Single((await OpenAsync()).State.Transfer.IncompleteCopies);
         Assert.Equal((3, 2), (partition, sources.RequiredTransferCount));
         Assert.Equal([new("node-1", 7, true), new("node-2", 0, false)], sources.Sources.ToArray());
 
-        await ledger.SaveCopySourcesAsync(3, sources.WithCompletedTransfersFrom("node-2"));
+        await ledger.SaveTransferAsync(task => task.WithSources(3, sources.WithCompletedTransfersFrom("node-2")));
         Assert.Equal(before, await _store.ReadMetadataAsync("transfer", default));
     }
+
+    private Task<RecoveryLedger> OpenAsync() => RecoveryLedger.OpenAsync(_store, savedView: null, "node-3", default);
 }

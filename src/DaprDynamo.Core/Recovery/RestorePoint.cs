@@ -1,13 +1,12 @@
 using System.Collections.Immutable;
-using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Versioning;
 
-namespace DaprDynamo.Cluster.Membership;
+namespace DaprDynamo.Core.Recovery;
 
 /// <summary>A start of this node, before which its data directory may have been replaced with an older copy.</summary>
 /// <param name="Version">The state of the disk at that start.</param>
 /// <param name="LaterGenerations">The storage generations under which this node and the peers that it reached have written since.</param>
-internal sealed record RestorePoint(DiskVersion Version, ImmutableSortedSet<ulong> LaterGenerations)
+public sealed record RestorePoint(DiskVersion Version, ImmutableSortedSet<ulong> LaterGenerations)
 {
     /// <summary>At this limit, every value counts as new, so none is erased.</summary>
     private const int MaxGenerations = 512;
@@ -15,7 +14,7 @@ internal sealed record RestorePoint(DiskVersion Version, ImmutableSortedSet<ulon
     private bool IsFull => LaterGenerations.Count >= MaxGenerations;
 
     /// <summary>Returns whether a value may have been written after this start.</summary>
-    internal bool MayPrecede(Dot dot) => IsFull || LaterGenerations.Contains(dot.Actor.Generation);
+    public bool MayPrecede(Dot dot) => IsFull || LaterGenerations.Contains(dot.Actor.Generation);
 
     internal RestorePoint WithGeneration(ulong generation) =>
         IsFull ? this : this with { LaterGenerations = LaterGenerations.Add(generation) };

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using DaprDynamo.Core.Versioning;
 
-namespace DaprDynamo.Core.Membership;
+namespace DaprDynamo.Core.Recovery;
 
 /// <summary>How a replica's data relates to the copy from which another node's data directory was restored.</summary>
 public enum ReplicaEvidence

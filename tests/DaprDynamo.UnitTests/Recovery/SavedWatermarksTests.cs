@@ -1,7 +1,7 @@
-using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Core.Recovery;
 using Xunit;
 
-namespace DaprDynamo.UnitTests.Cluster;
+namespace DaprDynamo.UnitTests.Recovery;
 
 public class SavedWatermarksTests
 {

@@ -4,11 +4,11 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
-using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Recovery;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 
-namespace DaprDynamo.Cluster.Gossip;
+namespace DaprDynamo.Cluster.Recovery;
 
 /// <summary>The state of a purge after one attempt.</summary>
 /// <param name="Progress">Whether the purge is done, or what it is waiting for.</param>
@@ -95,7 +95,7 @@ internal sealed class RestoredDataPurger(
         var last = registerPage.TakeLast(1).Select(pair => pair.Key).Concat(recordPage.TakeLast(1).Select(pair => pair.Key)).Min();
         var listed = registerPage.Select(pair => pair.Key).Union(recordPage.Select(pair => pair.Key));
         List<Key> keys = [.. listed.Where(key => key <= last).Order().Take(PageSize)];
-        if (keys.Count == 0 || SelectReferences(_nextPartition) is { IsEmpty: true })
+        if (keys.Count == 0 || _evidence.SelectReferences(_nextPartition) is { IsEmpty: true })
         {
             _hasUnprovenPartitions |= keys.Count > 0;
             _nextPartition++;
@@ -122,7 +122,7 @@ internal sealed class RestoredDataPurger(
     private async Task<StepResult> PurgeKeyAsync(Key key, Func<Key, Reference, Task> purgeAsync, CancellationToken stopping)
     {
         var partition = node.Space.PartitionOf(key);
-        if (SelectReferences(partition) is not { } referenceIds)
+        if (_evidence.SelectReferences(partition) is not { } referenceIds)
         {
             return WaitFor(_evidence.ListAwaitedMembers(partition));
         }
@@ -171,8 +171,6 @@ internal sealed class RestoredDataPurger(
         }
     }
 
-    private ImmutableArray<string>? SelectReferences(int partition) => RestoreRules.SelectReferenceReplicas(_evidence.Of(partition));
-
     /// <summary>Asks all members for a new report, because an earlier one is outdated if its sender has since been restored too.</summary>
     private async Task<PurgeEvidence> CollectEvidenceAsync(CancellationToken stopping)
     {
@@ -181,8 +179,8 @@ internal sealed class RestoredDataPurger(
         var responses = await Task.WhenAll(askedIds.Select(nodeId => RequestAsync(nodeId, Ping.Instance, stopping)));
         var pongs = askedIds.Zip(responses).Where(static pair => pair.Second is Pong)
             .ToImmutableDictionary(static pair => pair.First, static pair => (Pong)pair.Second);
-        var watermarks = node.Members.DiskWatermarks;
-        return new(node.SelfId, view, _viewInCopy, pongs, watermarks.Witnesses, watermarks.WatermarkAtStart)
+        var state = node.Recovery.State;
+        return new(node.SelfId, view, _viewInCopy, pongs, state.Witnesses, state.ThisStart.Version.Watermark)
         {
             AwaitableIds = [.. view.MemberIds.Where(nodeId => RingChangeBarrier.MayStillRespond(view, nodeId, detector.IsSuspect))],
         };
