@@ -42,7 +42,7 @@ public class RecoveryStateTests
 
     /// <summary>Tries every sequence of six events. None of them is a response of the witness, so none may open the exchange.</summary>
     [Fact]
-    public void Neither_writes_nor_restarts_nor_other_peers_hide_a_rollback_from_an_absent_witness()
+    public void No_write_restart_or_other_peer_hides_a_rollback_from_an_absent_witness()
     {
         Func<RecoveryState, RecoveryState>[] events =
         [
