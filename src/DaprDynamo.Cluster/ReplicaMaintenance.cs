@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Reaping;
 using DaprDynamo.Cluster.Replication;
+using DaprDynamo.Cluster.Transfers;
 
 namespace DaprDynamo.Cluster;
 
@@ -14,15 +15,15 @@ internal sealed class ReplicaMaintenance
 {
     internal ReplicaMaintenance(
         NodeContext node, RingEpochTracker epochs, LocalState local, PeerServices peers, RingChangeBarrier barrier,
-        ReapingGate reapingGate, Random random)
+        KeyStateTransfer transfer, ReapingGate reapingGate, Random random)
     {
         ExchangeResponder = new ExchangeResponder(node, local.Records.Index);
         TombstoneResponder = new TombstoneResponder(node, local.Records, local.Registers, local.Hints, local.Fences, reapingGate);
         var merger = new KeyStateMerger(node, local.Registers, peers.Client);
         var registerRepair = new RegisterRepair(node, local.Registers, merger, peers.Client, peers.Detector);
         CorruptRecordRepair = new RecordRepair(node, local.Records, local.Losses, registerRepair, peers.Client, peers.Detector);
-        ExchangeScheduler = new ExchangeScheduler(
-            node, local.Records.Index, peers.Client, peers.Detector, peers.Statuses, random);
+        var pages = new PageRepair(node, local.Records.Index, transfer);
+        ExchangeScheduler = new ExchangeScheduler(node, local.Records.Index, pages, peers.Client, peers.Detector, peers.Statuses, random);
         Reaper = new TombstoneReaper(node, local.Records, local.Registers, local.Fences, peers.Client, peers.Detector, TombstoneResponder);
         var handoff = new HintedHandoff(node, epochs, local.Hints, peers.Client, peers.Detector, barrier);
         Scrubber = new Scrubber(node, local.Store, local.Records, local.Registers);

@@ -4,6 +4,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Rebalancing;
 using DaprDynamo.Cluster.Replication;
+using DaprDynamo.Cluster.Transfers;
 
 namespace DaprDynamo.Cluster;
 
@@ -25,10 +26,10 @@ internal sealed class RingMaintenance
         var handoff = new RecordHandoff(node, local.Records, peers.Client);
         TransferSource = new TransferSource(node, epochs, local.Records, local.Registers);
         Merger = new KeyStateMerger(node, local.Registers, peers.Client);
-        var transfer = new KeyStateTransfer(node, peers.Client, TransferSource, Merger, handoff);
-        var leaveHandoff = new LeaveHandoff(node, local.Records, local.Losses, barrier, transfer);
-        var copy = new PartitionCopier(node, peers.Statuses, transfer, barrier);
-        var copyRepair = new IncompleteCopyRepair(node, peers.Detector, transfer);
+        Transfer = new KeyStateTransfer(node, peers.Client, TransferSource, Merger, handoff);
+        var leaveHandoff = new LeaveHandoff(node, local.Records, local.Losses, barrier, Transfer);
+        var copy = new PartitionCopier(node, peers.Statuses, Transfer, barrier);
+        var copyRepair = new IncompleteCopyRepair(node, peers.Detector, Transfer);
         OwnershipTransfer = new OwnershipTransfer(node, local.Hints, barrier, copy, copyRepair, leaveHandoff);
         Leases = new RingChangeLeases(node.Members, peers.Detector, node.Time);
         var proposals = new RingChangeProposer(node, peers.Client, peers.Statuses, barrier, Leases);
@@ -52,6 +53,9 @@ internal sealed class RingMaintenance
 
     /// <summary>Serves pages of this node's partitions to the members that copy them.</summary>
     internal TransferSource TransferSource { get; }
+
+    /// <summary>Copies pages of partitions between this node and a peer.</summary>
+    internal KeyStateTransfer Transfer { get; }
 
     /// <summary>Stores the state of keys that other members hand over.</summary>
     internal KeyStateMerger Merger { get; }

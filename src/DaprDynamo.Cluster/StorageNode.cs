@@ -62,7 +62,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
             node, peers.Detector, peers.Statuses, transport, bootstrapper, sync, recovery.Rollbacks, recovery.Generations,
             recovery.Watermarks, forGossip);
         var ring = new RingMaintenance(node, ringEpochs, local, peers, barrier, _gossip, forChanges);
-        var maintenance = new ReplicaMaintenance(node, ringEpochs, local, peers, barrier, reapingGate, forExchanges);
+        var maintenance = new ReplicaMaintenance(node, ringEpochs, local, peers, barrier, ring.Transfer, reapingGate, forExchanges);
         _health = new HealthMonitoring(node, ports.Store, local, peers, _gossip, ring, maintenance);
 
         // Create the components that execute client operations.

@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Numerics;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
@@ -16,10 +18,12 @@ namespace DaprDynamo.Cluster.AntiEntropy;
 /// <item>For the leaves that differ, this node sends a digest of each record. The peer responds with the keys that differ.</item>
 /// <item>Each such key is read from both nodes, merged, and written to whichever is behind, as in read repair.</item>
 /// </list>
+/// Where keys differ widely, as after a long absence, <see cref="PageRepair"/> replaces steps 2 and 3 at the speed of a join.
 /// </summary>
 internal sealed class AntiEntropyExchange(
     NodeContext node,
     IRecordIndex index,
+    PageRepair pages,
     ReplicaClient replicas,
     ClusterView view,
     string peerId,
@@ -29,12 +33,16 @@ internal sealed class AntiEntropyExchange(
     private static readonly TimeSpan CompareTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RepairTimeout = TimeSpan.FromSeconds(5);
 
+    // Only pages run concurrently. The peer limits its concurrent merges, and the throttle is not thread-safe.
+    private readonly AsyncSerializer _keyRepairs = new();
+    private readonly ConcurrentDictionary<int, bool> _partitionsWithSkippedRecords = [];
     private int _comparedPartitionCount;
     private int _differingPartitionCount;
     private int _repairedRecordCount;
     private volatile bool _isIncomplete;
     private volatile bool _isAborted;
-    private volatile bool _hasSkippedRecords;
+    private volatile bool _hasPulledPage;
+    private volatile bool _hasFailedPage;
     private volatile bool _peerRejectsRepairs;
 
     /// <summary>
@@ -57,9 +65,10 @@ internal sealed class AntiEntropyExchange(
                 break;
             }
 
-            var response = await SendAsync<RootsCompared>(new CompareRoots(roots), stopping);
-            if (response is null)
+            var deadline = Deadline.After(CompareTimeout, node.Time);
+            if (await replicas.RequestAsync(view, peerId, new CompareRoots(roots), deadline, stopping) is not RootsCompared response)
             {
+                _isIncomplete = true;
                 break;
             }
 
@@ -76,16 +85,7 @@ internal sealed class AntiEntropyExchange(
                 passes.Add(peerId, partition, new(started, IsTwoWay: true));
             }
 
-            foreach (var theirs in response.Different)
-            {
-                _differingPartitionCount++;
-                _hasSkippedRecords = false;
-                var isRepaired = await RepairPartitionAsync(theirs, stopping);
-                if (isRepaired)
-                {
-                    passes.Add(peerId, theirs.Partition, new(started, IsTwoWay: !_hasSkippedRecords));
-                }
-            }
+            await RepairPartitionsAsync(new(response.Different), started, stopping);
         }
 
         return new ExchangeReport(
@@ -119,9 +119,29 @@ internal sealed class AntiEntropyExchange(
         return roots.ToImmutable();
     }
 
-    /// <summary>
-    /// Compares the records in the differing Merkle leaves of one partition with the peer's, and repairs the keys that differ.
-    /// </summary>
+    /// <summary>Repairs one partition at a time, until one differs widely. From then on, it repairs as many as a join copies.</summary>
+    private async Task RepairPartitionsAsync(Queue<PartitionLeaves> different, long exchangeStartedAt, CancellationToken stopping)
+    {
+        _differingPartitionCount += different.Count;
+        while (different.Count > 0 && !_hasPulledPage)
+        {
+            await RepairAndRecordAsync(different.Dequeue());
+        }
+
+        await Workers.ForEachAsync(different, node.Options.MaxTransfers, RepairAndRecordAsync);
+
+        async Task RepairAndRecordAsync(PartitionLeaves theirs)
+        {
+            var isRepaired = await RepairPartitionAsync(theirs, stopping);
+            if (isRepaired)
+            {
+                var isTwoWay = !_partitionsWithSkippedRecords.ContainsKey(theirs.Partition);
+                passes.Add(peerId, theirs.Partition, new(exchangeStartedAt, isTwoWay));
+            }
+        }
+    }
+
+    /// <summary>Walks through the differing Merkle leaves of one partition in key order, and repairs one range after another.</summary>
     /// <returns>Whether the whole partition was processed; false if the exchange was aborted, or the local tree is missing.</returns>
     private async Task<bool> RepairPartitionAsync(PartitionLeaves theirs, CancellationToken stopping)
     {
@@ -130,34 +150,94 @@ internal sealed class AntiEntropyExchange(
             return false;
         }
 
+        var partition = theirs.Partition;
         var leaves = HashTree.DifferingLeavesMask(tree, HashTree.FromLeaves(theirs.Leaves));
-        var limit = node.Options.Capacity.MaxDigestsPerComparison;
         Key? after = null;
+        var isWide = false;
         while (leaves != 0 && !_isAborted)
         {
-            var started = node.Time.GetTimestamp();
-            var page = await index.ReadDigestsAsync(theirs.Partition, leaves, after, limit, stopping);
-            var upTo = page.Count < limit ? null : page[^1].Key;
-            var request = new CompareKeys(theirs.Partition, leaves, after, upTo, [.. page]);
-            var response = await SendAsync<KeysCompared>(request, stopping);
-            if (response is not null)
+            var range = isWide && MayPullPages(partition)
+                ? await MergePageAsync(partition, after, stopping)
+                : await CompareRangeAsync(partition, leaves, after, stopping);
+            isWide = range?.IsWide ?? false;
+            if (range is null || (isWide && range.IsComparedOnly && MayPullPages(partition)))
             {
-                foreach (var batch in response.Different.Chunk(node.Options.Capacity.MaxConcurrentAntiEntropyRepairs))
-                {
-                    await Task.WhenAll(batch.Select(key => RepairKeyAsync(key, stopping)));
-                    await throttle.PauseAfterStepAsync(started, stopping);
-                    started = node.Time.GetTimestamp();
-                }
-
-                upTo = response.ComparedUpTo is { } compared && compared > after ? compared : upTo;
+                // Process the same range in the other way.
+                continue;
             }
 
-            if (upTo is null)
+            var continues = range.Different.IsEmpty || await _keyRepairs.RunAsync(() => RepairKeysAsync(range, stopping));
+            if (!continues || range.UpTo is null)
             {
                 break;
             }
 
-            after = upTo;
+            after = range.UpTo;
+        }
+
+        return !_isAborted;
+    }
+
+    /// <summary>A page of a gained partition would make the peer fence off requests that the ring change still allows.</summary>
+    private bool MayPullPages(int partition) => !_hasFailedPage && !view.Ring.IsBeingAcquiredBy(node.SelfId, partition);
+
+    /// <returns>Null if the exchange was aborted.</returns>
+    private async Task<KeyRange?> CompareRangeAsync(int partition, ulong leaves, Key? after, CancellationToken stopping)
+    {
+        var started = node.Time.GetTimestamp();
+        var limit = node.Options.Capacity.MaxDigestsPerComparison;
+        var digests = await index.ReadDigestsAsync(partition, leaves, after, limit, stopping);
+        var upTo = digests.Count < limit ? null : digests[^1].Key;
+        var request = new CompareKeys(partition, leaves, after, upTo, [.. digests]);
+        var response = await replicas.RequestAsync(view, peerId, request, Deadline.After(CompareTimeout, node.Time), stopping);
+        RecordFailureIfAny(response, partition);
+        if (response is not KeysCompared compared)
+        {
+            return _isAborted ? null : new(upTo, []);
+        }
+
+        upTo = compared.ComparedUpTo is { } last && last > after ? last : upTo;
+
+        // A page would also hold the keys of the equal leaves.
+        var comparedCount = digests.Count(entry => upTo is null || entry.Key <= upTo);
+        var keyCount = (long)comparedCount * BitOperations.PopCount(HashTree.AllLeaves) / BitOperations.PopCount(leaves);
+        return new(upTo, compared.Different)
+        {
+            IsWide = pages.IsWide(compared.Different.Length, keyCount),
+            IsComparedOnly = true,
+            UnthrottledTicks = node.Time.GetTimestamp() - started,
+        };
+    }
+
+    /// <returns>Null if the page has failed. The exchange then continues key by key.</returns>
+    private async Task<KeyRange?> MergePageAsync(int partition, Key? after, CancellationToken stopping)
+    {
+        if (await pages.RepairAsync(view, peerId, partition, after, stopping) is not { } page)
+        {
+            _hasFailedPage = true;
+            return null;
+        }
+
+        _hasPulledPage = true;
+        CountRepairs(page.RepairedCount);
+        if (page.MayLackRecords)
+        {
+            _isIncomplete = true;
+            _partitionsWithSkippedRecords[partition] = true;
+        }
+
+        return new(page.UpTo, page.StillDifferent) { IsWide = page.IsWide };
+    }
+
+    /// <returns>Whether the exchange continues.</returns>
+    private async Task<bool> RepairKeysAsync(KeyRange range, CancellationToken stopping)
+    {
+        var started = node.Time.GetTimestamp() - range.UnthrottledTicks;
+        foreach (var batch in range.Different.Chunk(node.Options.Capacity.MaxConcurrentAntiEntropyRepairs).TakeWhile(_ => !_isAborted))
+        {
+            await Task.WhenAll(batch.Select(key => RepairKeyAsync(key, stopping)));
+            await throttle.PauseAfterStepAsync(started, stopping);
+            started = node.Time.GetTimestamp();
         }
 
         return !_isAborted;
@@ -166,13 +246,14 @@ internal sealed class AntiEntropyExchange(
     /// <summary>Reads a key from both replicas, and writes the merged versions to each replica that lacks some of them.</summary>
     private async Task RepairKeyAsync(Key key, CancellationToken stopping)
     {
+        var partition = node.Space.PartitionOf(key);
         var readAt = node.Time.GetTimestamp();
         var deadline = Deadline.After(RepairTimeout, node.Time);
         var responses = await Task.WhenAll(
             replicas.ReadAsync(view, node.SelfId, key, deadline, stopping), replicas.ReadAsync(view, peerId, key, deadline, stopping));
         if (responses is not [ReplicaRead own, ReplicaRead theirs])
         {
-            Array.ForEach(responses, RecordFailureIfAny);
+            Array.ForEach(responses, response => RecordFailureIfAny(response, partition));
             return;
         }
 
@@ -189,7 +270,7 @@ internal sealed class AntiEntropyExchange(
 
             if (nodeId == peerId && _peerRejectsRepairs)
             {
-                _hasSkippedRecords = true;
+                _partitionsWithSkippedRecords[partition] = true;
                 return;
             }
 
@@ -197,33 +278,30 @@ internal sealed class AntiEntropyExchange(
             if (nodeId == peerId && response is PeerFailure && ContinuesAfterRejectedRepairs)
             {
                 _peerRejectsRepairs = true;
-                _hasSkippedRecords = true;
+                _partitionsWithSkippedRecords[partition] = true;
                 _isIncomplete = true;
                 return;
             }
 
-            RecordFailureIfAny(response);
+            RecordFailureIfAny(response, partition);
             if (response is ReplicaMerged)
             {
-                Interlocked.Increment(ref _repairedRecordCount);
-                node.Statistics.CountAntiEntropyRepair();
+                CountRepairs(1);
             }
         }
     }
 
-    private async Task<T?> SendAsync<T>(PeerRequest request, CancellationToken stopping)
-        where T : PeerResponse
+    private void CountRepairs(int count)
     {
-        var response = await replicas.RequestAsync(view, peerId, request, Deadline.After(CompareTimeout, node.Time), stopping);
-        RecordFailureIfAny(response);
-        return response as T;
+        Interlocked.Add(ref _repairedRecordCount, count);
+        node.Statistics.CountAntiEntropyRepairs(count);
     }
 
     /// <summary>
     /// If the peer's response is a failure, records that this anti-entropy exchange is incomplete. After a failure due to a corrupt record,
     /// the exchange skips that record and continues. Any other failure ends the exchange.
     /// </summary>
-    private void RecordFailureIfAny(PeerResponse response)
+    private void RecordFailureIfAny(PeerResponse response, int partition)
     {
         // If the request succeeded, return without touching the flags that mark the anti-entropy exchange as failed. Repairs run
         // concurrently, so assigning the flags here could erase another repair's failure.
@@ -235,11 +313,24 @@ internal sealed class AntiEntropyExchange(
         _isIncomplete = true;
         if (failure.IsCorrupt)
         {
-            _hasSkippedRecords = true;
+            _partitionsWithSkippedRecords[partition] = true;
         }
         else
         {
             _isAborted = true;
         }
+    }
+
+    /// <summary>A range of a partition's keys, and those among them that have yet to be repaired.</summary>
+    /// <param name="UpTo">The last key; null if the range reaches the end of the partition.</param>
+    private sealed record KeyRange(Key? UpTo, ImmutableArray<Key> Different)
+    {
+        internal bool IsWide { get; init; }
+
+        /// <summary>Whether only digests were compared, so that a page can still replace the repair of each key.</summary>
+        internal bool IsComparedOnly { get; init; }
+
+        /// <summary>The duration of the comparison, which the next pause must cover too.</summary>
+        internal long UnthrottledTicks { get; init; }
     }
 }

@@ -12,7 +12,7 @@ namespace DaprDynamo.Cluster.AntiEntropy;
 /// the next one with that peer runs sooner.
 /// </summary>
 internal sealed class ExchangeScheduler(
-    NodeContext node, IRecordIndex index, ReplicaClient replicas, FailureDetector detector,
+    NodeContext node, IRecordIndex index, PageRepair pages, ReplicaClient replicas, FailureDetector detector,
     PeerStatusTable statuses, Random random)
 {
     private static readonly TimeSpan MinPauseBetweenExchanges = TimeSpan.FromMilliseconds(250);
@@ -127,7 +127,7 @@ internal sealed class ExchangeScheduler(
     {
         try
         {
-            var exchange = new AntiEntropyExchange(node, index, replicas, view, peerId, _throttle, CompletedComparisons)
+            var exchange = new AntiEntropyExchange(node, index, pages, replicas, view, peerId, _throttle, CompletedComparisons)
             {
                 ContinuesAfterRejectedRepairs = IsExpedited(peerId),
             };

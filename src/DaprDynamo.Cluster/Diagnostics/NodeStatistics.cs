@@ -84,7 +84,7 @@ public sealed class NodeStatistics
 
     internal void CountReadRepairSkipped() => Interlocked.Increment(ref _readRepairsSkipped);
 
-    internal void CountAntiEntropyRepair() => Interlocked.Increment(ref _antiEntropyRepairs);
+    internal void CountAntiEntropyRepairs(int count) => Interlocked.Add(ref _antiEntropyRepairs, count);
 
     internal void CountHedge() => Interlocked.Increment(ref _hedgedRequests);
 

@@ -1,5 +1,8 @@
+using System.Collections.Concurrent;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Cluster.Transfers;
 using DaprDynamo.Core.Membership;
 
 namespace DaprDynamo.Cluster.Rebalancing;
@@ -16,12 +19,12 @@ internal sealed class IncompleteCopyRepair(NodeContext node, FailureDetector det
 
     // The result and time of the latest pull of each partition from each member. It is cleared when the ring epoch changes, because a ring
     // change can move data to a member that was already pulled from.
-    private readonly Dictionary<(int Partition, string NodeId), (PullResult Result, long At)> _lastPulls = [];
+    private readonly ConcurrentDictionary<(int Partition, string NodeId), (PullResult Result, long At)> _lastPulls = [];
     private ulong _ringEpochOfLastPulls;
 
     /// <summary>
-    /// Pulls each partition whose local copy may lack writes from the members that respond. Call it periodically while no ring change is in
-    /// progress.
+    /// Pulls each partition whose local copy may lack writes from the members that respond, as many at a time as in a join. Call it
+    /// periodically while no ring change is in progress.
     /// </summary>
     internal async Task RepairIncompleteCopiesAsync(ClusterView view, CancellationToken stopping)
     {
@@ -31,17 +34,12 @@ internal sealed class IncompleteCopyRepair(NodeContext node, FailureDetector det
             _lastPulls.Clear();
         }
 
-        foreach (var (partition, sources) in node.Recovery.GetIncompleteCopies(view))
+        var copies = node.Recovery.GetIncompleteCopies(view).TakeWhile(_ => node.Members.Current.RingEpoch == view.RingEpoch);
+        await Workers.ForEachAsync(copies, node.Options.MaxTransfers, async copy =>
         {
-            if (node.Members.Current.RingEpoch != view.RingEpoch)
-            {
-                break;
-            }
-
-            var updated = await PullMissingSourcesAsync(view, partition, sources, stopping);
-            await node.Recovery.SaveTransferAsync(task => task.WithSources(partition, updated));
-        }
-
+            var updated = await PullMissingSourcesAsync(view, copy.Key, copy.Value, stopping);
+            await node.Recovery.SaveTransferAsync(task => task.WithSources(copy.Key, updated));
+        });
         if (node.Recovery.GetIncompleteCopies(view) is { Count: > 0 and var incompleteCount })
         {
             var awaited = node.Recovery.GetOwnersStillToCopyFrom(view) is { IsEmpty: false } owners

@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Transfers;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 

@@ -5,11 +5,9 @@ using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Replication;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
-using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Recovery;
-using DaprDynamo.Core.Ring;
-using DaprDynamo.Core.Versioning;
 using Microsoft.Extensions.Logging;
 
 namespace DaprDynamo.Cluster.Rebalancing;
@@ -70,15 +68,6 @@ internal sealed class OwnershipTransfer(
         ? Enumerable.Range(0, view.Settings.Space.Count)
             .Count(partition => view.IsReplica(node.SelfId, partition) && !state.MayRead(partition) && !copy.HasNoLiveSource(partition))
         : 0;
-
-    /// <summary>Estimates the size of a record on the wire, in bytes.</summary>
-    internal static long SizeBytesOf(Key key, DottedVersionVectorSet versions) =>
-        key.Utf8.Length + versions.ValuesSizeBytes + (32L * (versions.Siblings.Length + versions.Context.Ranges.Length));
-
-    /// <summary>Estimates the size of a register on the wire, in bytes.</summary>
-    internal static long SizeBytesOf(Key key, Register register) =>
-        SizeBytesOf(key, register.Accepted?.NewRecord ?? DottedVersionVectorSet.Empty) + (register.Accepted?.Role?.SizeBytes ?? 0)
-        + (16L * (4 + register.Receipts.Length + (register.Accepted?.Receipts.Length ?? 0)));
 
     internal async Task RunAsync(CancellationToken stopping)
     {
@@ -195,7 +184,7 @@ internal sealed class OwnershipTransfer(
     private async Task<bool> CopyAsync(
         ClusterView view, TransferTask task, ImmutableArray<int> partitions, CancellationToken stopping)
     {
-        var remaining = new Queue<int>(partitions.Where(partition => !task.CopiedPartitions.Contains(partition)));
+        var remaining = partitions.Where(partition => !task.CopiedPartitions.Contains(partition)).ToList();
         if (remaining.Count == partitions.Length || Volatile.Read(ref _partitionsTotal) == 0)
         {
             Volatile.Write(ref _startedAt, node.Time.GetTimestamp());
@@ -209,15 +198,15 @@ internal sealed class OwnershipTransfer(
         Volatile.Write(ref _partitionsDone, partitions.Length - remaining.Count);
         Volatile.Write(ref _partitionsTotal, partitions.Length);
         var failed = false;
-        var hadWork = remaining.Count > 0;
-        await Task.WhenAll(Enumerable.Range(0, Math.Min(node.Options.MaxTransfers, remaining.Count)).Select(_ => RunWorkerAsync()));
+        await Workers.ForEachAsync(
+            remaining.TakeWhile(_ => node.Members.Current.RingEpoch == view.RingEpoch), node.Options.MaxTransfers, CopyOneAsync);
         if (failed || node.Members.Current.RingEpoch != view.RingEpoch)
         {
             return false;
         }
 
         // Log only if this call copied something, because the caller repeats the call while it retries its later steps.
-        if (hadWork)
+        if (remaining.Count > 0)
         {
             node.Logger.LogInformation(
                 "{NodeId} copied {Partitions} partitions ({SizeBytes} bytes) in {TookSeconds:0.0} s",
@@ -227,35 +216,22 @@ internal sealed class OwnershipTransfer(
 
         return true;
 
-        async Task RunWorkerAsync()
+        async Task CopyOneAsync(int partition)
         {
-            while (NextPartition() is { } partition)
+            if (await copy.CopyAsync(view, partition, stopping) is not { } copied)
             {
-                var copied = await copy.CopyAsync(view, partition, stopping);
-                if (copied is not null)
-                {
-                    await node.Recovery.SaveTransferAsync(current => current.WithSources(partition, copied.Sources));
-                    // Mark the partition as copied, and add its size to the byte count in the same step instead of page by page. The
-                    // transfer's total size is extrapolated from the bytes per copied partition, so both counts must advance together.
-                    var sizeBytesDone = Interlocked.Add(ref _bytesCopied, copied.SizeBytes);
-                    await node.Recovery.SaveTransferAsync(
-                        current => current.WithCopied(task.Number, partition, sizeBytesDone), persist: copied.SizeBytes > 0);
-                    Interlocked.Increment(ref _partitionsDone);
-                }
-                else
-                {
-                    failed = true;
-                    await Task.Delay(RetryDelay, node.Time, stopping);
-                }
+                failed = true;
+                await Task.Delay(RetryDelay, node.Time, stopping);
+                return;
             }
-        }
 
-        int? NextPartition()
-        {
-            lock (remaining)
-            {
-                return node.Members.Current.RingEpoch == view.RingEpoch && remaining.TryDequeue(out var partition) ? partition : null;
-            }
+            await node.Recovery.SaveTransferAsync(current => current.WithSources(partition, copied.Sources));
+
+            // The transfer's total size is extrapolated from the bytes per copied partition, so both counts must advance together.
+            var sizeBytesDone = Interlocked.Add(ref _bytesCopied, copied.SizeBytes);
+            await node.Recovery.SaveTransferAsync(
+                current => current.WithCopied(task.Number, partition, sizeBytesDone), persist: copied.SizeBytes > 0);
+            Interlocked.Increment(ref _partitionsDone);
         }
     }
 }

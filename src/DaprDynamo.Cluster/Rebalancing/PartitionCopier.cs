@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Transfers;
 using DaprDynamo.Core.Membership;
 using Microsoft.Extensions.Logging;
 

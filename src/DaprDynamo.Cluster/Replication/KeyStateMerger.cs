@@ -35,8 +35,7 @@ internal sealed class KeyStateMerger(NodeContext node, RegisterStore registers, 
         ClusterView view, KeyStates states, long readAt, CancellationToken stopping, bool replacesCorruptRegisters = false)
     {
         // Records come first, because a register must never mark a proposal as committed before the record contains its write.
-        var hasRecords = await MergeInBatchesAsync(
-            states.Records, (key, versions) => MergeRecordAsync(view, key, versions, readAt), stopping);
+        var hasRecords = await MergeRecordsAsync(view, states.Records, MergeCause.Transfer, readAt, stopping);
         if (!hasRecords)
         {
             return false;
@@ -61,10 +60,17 @@ internal sealed class KeyStateMerger(NodeContext node, RegisterStore registers, 
         }
     }
 
-    private async Task<MergeResult> MergeRecordAsync(ClusterView view, Key key, DottedVersionVectorSet versions, long pulledAt)
+    /// <summary>Merges only records; see <see cref="MergeAsync"/>.</summary>
+    internal Task<bool> MergeRecordsAsync(
+        ClusterView view, IEnumerable<KeyValuePair<Key, DottedVersionVectorSet>> records, MergeCause cause, long readAt,
+        CancellationToken stopping) =>
+        MergeInBatchesAsync(records, (key, versions) => MergeRecordAsync(view, key, versions, cause, readAt), stopping);
+
+    private async Task<MergeResult> MergeRecordAsync(
+        ClusterView view, Key key, DottedVersionVectorSet versions, MergeCause cause, long pulledAt)
     {
         var deadline = Deadline.After(MergeTimeout, node.Time);
-        var response = await replicas.MergeAsync(view, node.SelfId, key, versions, MergeCause.Transfer, pulledAt, deadline);
+        var response = await replicas.MergeAsync(view, node.SelfId, key, versions, cause, pulledAt, deadline);
         return response switch
         {
             // If this node's own record of the key is corrupt, report the merge as successful, so that it does not block the partition

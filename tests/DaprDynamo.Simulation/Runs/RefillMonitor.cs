@@ -31,7 +31,8 @@ internal sealed class RefillMonitor(Simulator simulator, SimulatedCluster cluste
 
     private void OnResponse(string nodeId, PeerRequest request, PeerResponse response)
     {
-        if (request is PullRecords pull)
+        // Anti-entropy pulls pages too, but promises nothing about the other peers' records.
+        if (request is PullRecords pull && IsRefilling(request.SenderId))
         {
             _expectedVersions.TryAdd((request.SenderId, pull.Partition), HeldByOthers(request.SenderId, pull.Partition));
         }
@@ -45,6 +46,8 @@ internal sealed class RefillMonitor(Simulator simulator, SimulatedCluster cluste
                     + $"returns {held}, but when its transfer began its peers held {versions}."));
         }
     }
+
+    private bool IsRefilling(string nodeId) => cluster.Find(nodeId)?.Engine?.Admin.GetHealth(nodeId) is { IsRefilling: true };
 
     private Dictionary<Key, DottedVersionVectorSet> HeldByOthers(string nodeId, int partition) => cluster.Nodes
         .Where(node => node.NodeId != nodeId)

@@ -38,7 +38,8 @@ internal sealed class TransferMonitor(Simulator simulator, SimulatedCluster clus
             return;
         }
 
-        if (request is PullRecords pull && request.RingEpoch == view.RingEpoch && !_toCopy.ContainsKey((view.RingEpoch, pull.Partition)))
+        if (request is PullRecords pull && request.RingEpoch == view.RingEpoch && !_toCopy.ContainsKey((view.RingEpoch, pull.Partition))
+            && view.Ring.IsBeingAcquiredBy(request.SenderId, pull.Partition))
         {
             var losing =
                 view.Ring.OldRing.PreferenceListOf(pull.Partition).ReplicaIds.Except(

@@ -1,9 +1,9 @@
 using DaprDynamo.Cluster;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
-using DaprDynamo.Cluster.Rebalancing;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Cluster.Transfers;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Storage;
 using Xunit;

@@ -23,8 +23,8 @@ public partial class LayerTests
         ["DaprDynamo.Cluster"] =
         [
             "Scheduling", "Configuration", "Messages", "Diagnostics", "Records", "Membership", "Peers",
-            "Replication", "Paxos", "AntiEntropy", "Reaping", "Recovery", "Gossip", "Rebalancing", "Health", "Listing", "Watches",
-            "Operations", "Transactions",
+            "Replication", "Paxos", "Transfers", "AntiEntropy", "Reaping", "Recovery", "Gossip", "Rebalancing", "Health", "Listing",
+            "Watches", "Operations", "Transactions",
         ],
         ["DaprDynamo.Storage"] = ["Configuration", "Disk", "Counts", "Commits", "Database", "Memory", "Log", "Maintenance", "Listing"],
         ["DaprDynamo.Transport"] = ["Configuration", "Protocol", "Frames", "Links", "Carriers", "Discovery"],

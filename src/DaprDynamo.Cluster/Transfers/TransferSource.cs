@@ -7,7 +7,7 @@ using DaprDynamo.Core.Recovery;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 
-namespace DaprDynamo.Cluster.Rebalancing;
+namespace DaprDynamo.Cluster.Transfers;
 
 /// <summary>
 /// Reads the pages of a partition's state for a <see cref="KeyStateTransfer"/>. To protect client requests, it limits the number
@@ -123,7 +123,7 @@ internal sealed class TransferSource(NodeContext node, RingEpochTracker epochs, 
                 }
 
                 page.Add(new(key, record.Versions));
-                sizeBytes += OwnershipTransfer.SizeBytesOf(key, record.Versions);
+                sizeBytes += TransferPage.SizeBytesOf(key, record.Versions);
                 after = key;
                 if (sizeBytes >= node.Options.TransferPageSizeBytes)
                 {
@@ -193,7 +193,7 @@ internal sealed class TransferSource(NodeContext node, RingEpochTracker epochs, 
                 }
 
                 found.Add(new(key, register));
-                sizeBytes += OwnershipTransfer.SizeBytesOf(key, register);
+                sizeBytes += TransferPage.SizeBytesOf(key, register);
                 if (sizeBytes >= node.Options.TransferPageSizeBytes || found.Count >= limit)
                 {
                     return (found, key, hasCorrupt);

@@ -4,13 +4,15 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Replication;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Ring;
 
-namespace DaprDynamo.Cluster.Rebalancing;
+namespace DaprDynamo.Cluster.Transfers;
 
 /// <summary>
 /// Copies the whole state of a partition's keys (<see cref="KeyStates"/>) between this node and a peer, for joins, leaves, refills and the
 /// repair of incomplete copies. In either direction, <see cref="TransferSource"/> reads the pages and <see cref="KeyStateMerger"/> stores
-/// them. A transfer pauses between pages, for longer under client load, and resumes where it was interrupted.
+/// them. A transfer pauses between pages, for longer under client load, and resumes where it was interrupted. Anti-entropy takes
+/// single pages, and only their records: two replicas that both vote must not adopt each other's votes.
 /// </summary>
 internal sealed class KeyStateTransfer(
     NodeContext node, ReplicaClient replicas, TransferSource localSource, KeyStateMerger merger, RecordHandoff handoff)
@@ -38,17 +40,34 @@ internal sealed class KeyStateTransfer(
         return outcome.Result is PullResult.Complete or PullResult.Incomplete;
     }
 
-    private async Task<PullOutcome> RunAsync(ClusterView view, Route route, bool stopIfIncomplete, CancellationToken stopping)
+    /// <summary>Reads the page of a member's records that follows a key.</summary>
+    /// <returns>Null if the request has failed.</returns>
+    internal async Task<RecordPage?> ReadRecordsAsync(
+        ClusterView view, string sourceId, int partition, Key? after, CancellationToken stopping)
     {
-        foreach (var obsolete in _resumePoints.Keys.Where(interrupted => interrupted.Epoch != view.RingEpoch))
-        {
-            _resumePoints.TryRemove(obsolete, out _);
-        }
+        var request = TransferPage.FirstRequest(partition, after);
+        var (response, readAt) = await ReadAsync(view, Route.Of(view, partition, sourceId, isPush: false), request, stopping);
+        return TransferPage.Of(request, response) is { } page
+            ? new(page.States.Records, (page.Next as PullRecords)?.After, page.IsIncomplete, readAt)
+            : null;
+    }
 
+    /// <summary>Merges records from <see cref="ReadRecordsAsync"/>, and then pauses as after any other page.</summary>
+    /// <returns>False if the merge has failed.</returns>
+    internal async Task<bool> MergeRecordsAsync(ClusterView view, RecordPage page, CancellationToken stopping)
+    {
+        // Unlike a new owner, this node has been serving watches of these keys, so its change log must show the records.
+        var isMerged = await merger.MergeRecordsAsync(view, page.Records, MergeCause.Exchange, page.ReadAt, stopping);
+        await PauseAsync(page.ReadAt, stopping);
+        return isMerged;
+    }
+
+    private async Task PauseAsync(long pageStartedAt, CancellationToken stopping)
+    {
         var throttle = _throttles.TryTake(out var idle) ? idle : new BackgroundThrottle(node.Time);
         try
         {
-            return await CopyPagesAsync(view, route, stopIfIncomplete, throttle, stopping);
+            await throttle.PauseAfterStepAsync(pageStartedAt, stopping, node.ClientLatency.BackgroundSlowdownFactor);
         }
         finally
         {
@@ -56,9 +75,13 @@ internal sealed class KeyStateTransfer(
         }
     }
 
-    private async Task<PullOutcome> CopyPagesAsync(
-        ClusterView view, Route route, bool stopIfIncomplete, BackgroundThrottle throttle, CancellationToken stopping)
+    private async Task<PullOutcome> RunAsync(ClusterView view, Route route, bool stopIfIncomplete, CancellationToken stopping)
     {
+        foreach (var obsolete in _resumePoints.Keys.Where(interrupted => interrupted.Epoch != view.RingEpoch))
+        {
+            _resumePoints.TryRemove(obsolete, out _);
+        }
+
         var (request, isIncomplete) = _resumePoints.GetValueOrDefault(route, (TransferPage.FirstRequest(route.Partition), false));
         var sizeBytes = 0L;
         while (node.Members.Current.RingEpoch == view.RingEpoch)
@@ -78,11 +101,11 @@ internal sealed class KeyStateTransfer(
                 break;
             }
 
-            sizeBytes += page.States.Records.Sum(record => OwnershipTransfer.SizeBytesOf(record.Key, record.Value));
+            sizeBytes += page.States.Records.Sum(record => TransferPage.SizeBytesOf(record.Key, record.Value));
             isIncomplete |= page.IsIncomplete;
             if (!page.IsEmpty)
             {
-                await throttle.PauseAfterStepAsync(readAt, stopping, node.ClientLatency.BackgroundSlowdownFactor);
+                await PauseAsync(readAt, stopping);
             }
 
             if (page.Next is null || (isIncomplete && stopIfIncomplete))

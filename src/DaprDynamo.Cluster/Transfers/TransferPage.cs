@@ -1,7 +1,10 @@
+using System.Collections.Immutable;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
 
-namespace DaprDynamo.Cluster.Rebalancing;
+namespace DaprDynamo.Cluster.Transfers;
 
 /// <summary>
 /// One page of a partition's state. Records and registers come first, by key. Receipts follow in pages of their own, because they outlive
@@ -14,7 +17,16 @@ internal sealed record TransferPage(KeyStates States, PeerRequest? Next, bool Is
 {
     internal bool IsEmpty => States is { Records.IsEmpty: true, Registers.IsEmpty: true, Receipts.IsEmpty: true };
 
-    internal static PeerRequest FirstRequest(int partition) => new PullRecords(partition, After: null) { SkipsCorrupt = true };
+    internal static PeerRequest FirstRequest(int partition, Key? after = null) => new PullRecords(partition, after) { SkipsCorrupt = true };
+
+    /// <summary>Estimates the size of a record on the wire, in bytes.</summary>
+    internal static long SizeBytesOf(Key key, DottedVersionVectorSet versions) =>
+        key.Utf8.Length + versions.ValuesSizeBytes + (32L * (versions.Siblings.Length + versions.Context.Ranges.Length));
+
+    /// <summary>Estimates the size of a register on the wire, in bytes.</summary>
+    internal static long SizeBytesOf(Key key, Register register) =>
+        SizeBytesOf(key, register.Accepted?.NewRecord ?? DottedVersionVectorSet.Empty) + (register.Accepted?.Role?.SizeBytes ?? 0)
+        + (16L * (4 + register.Receipts.Length + (register.Accepted?.Receipts.Length ?? 0)));
 
     /// <summary>Interprets a source's response.</summary>
     /// <returns>Null if the request has failed.</returns>
@@ -45,3 +57,11 @@ internal sealed record TransferPage(KeyStates States, PeerRequest? Next, bool Is
         return record is null || (register is not null && register > record) ? register : record;
     }
 }
+
+/// <summary>The records of a <see cref="TransferPage"/>, without its Paxos state.</summary>
+/// <param name="Records">The records, in the order of their keys.</param>
+/// <param name="UpTo">The last key that the page covers; null if it reaches the end of the partition.</param>
+/// <param name="MayLackRecords">Whether the source's copy may lack writes.</param>
+/// <param name="ReadAt">A timestamp from before the page was requested.</param>
+internal sealed record RecordPage(
+    ImmutableArray<KeyValuePair<Key, DottedVersionVectorSet>> Records, Key? UpTo, bool MayLackRecords, long ReadAt);

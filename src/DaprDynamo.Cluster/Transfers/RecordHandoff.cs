@@ -8,7 +8,7 @@ using DaprDynamo.Core.Merkle;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 
-namespace DaprDynamo.Cluster.Rebalancing;
+namespace DaprDynamo.Cluster.Transfers;
 
 /// <summary>
 /// Ensures that a partition's owners hold all of this node's records of that partition. For each page of records, it sends each owner the

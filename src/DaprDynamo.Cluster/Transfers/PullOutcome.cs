@@ -1,4 +1,4 @@
-namespace DaprDynamo.Cluster.Rebalancing;
+namespace DaprDynamo.Cluster.Transfers;
 
 /// <summary>How a pull from one member ended, and how much data it transferred.</summary>
 /// <param name="Result">How the pull ended.</param>
