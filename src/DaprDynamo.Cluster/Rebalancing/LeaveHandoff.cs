@@ -16,6 +16,8 @@ namespace DaprDynamo.Cluster.Rebalancing;
 /// departing one may be dead.</item>
 /// <item>If this node is leaving, leftovers of partitions that it no longer owns. These can exist if the ring changed while the node was
 /// disconnected.</item>
+/// <item>If this node is leaving and has had to refill, all its partitions. The new owners did not wait for it, but a restored directory
+/// may hold the last copy of a write.</item>
 /// </list>
 /// </summary>
 internal sealed class LeaveHandoff(
@@ -68,12 +70,22 @@ internal sealed class LeaveHandoff(
         return true;
     }
 
+    /// <summary>Does the last step of a refill, once all partitions are copied. Only a node that is leaving has anything to do.</summary>
+    /// <returns>True if the refill may end; false if the handoff must be retried.</returns>
+    internal async Task<bool> PushAfterRefillAsync(ClusterView view, CancellationToken stopping) =>
+        !IsLeaving(view) || (barrier.HaveAllFinishedOlderRequests(view, view.RingEpoch) && await PushAsync(view, stopping));
+
     /// <summary>
-    /// Checks that no evidence of a lost record would leave with this node. Transfers skip a corrupt record, so it must first be restored
-    /// or counted as lost, and an operator must have acknowledged the count.
+    /// Checks that neither restored data nor the evidence of a lost record would leave with this node. Transfers skip a corrupt record, so
+    /// it must first be restored or counted as lost, and an operator must have acknowledged the count.
     /// </summary>
-    internal async Task<Approval> CheckLossesAreAcknowledgedAsync(ClusterView view)
+    internal async Task<Approval> CheckNothingIsLeftBehindAsync(ClusterView view)
     {
+        if (node.Recovery.State.HasLostData)
+        {
+            return Approval.Denied("The node is still merging its data with that of the other replicas.");
+        }
+
         // A repair needs all replicas and a working disk. Waiting would deadlock, because no member can be removed during a leave.
         var canRepair = node.Disk.State == DiskState.Healthy && !view.MemberIds.Any(barrier.IsDown);
         foreach (var key in canRepair ? records.CorruptKeys.Keys : [])
@@ -90,11 +102,15 @@ internal sealed class LeaveHandoff(
     private static bool IsShrinking(ClusterView view, int partition) =>
         view.Ring.ReplicaMoves.PartitionsWithFewerReplicas.Contains(partition);
 
+    private bool IsLeaving(ClusterView view) => view.Members.GetValueOrDefault(node.SelfId) is { State: MemberState.Leaving };
+
     private IEnumerable<int> GetPartitionsToPush(ClusterView view)
     {
-        var isLeaving = view.Members[node.SelfId].State == MemberState.Leaving;
-        return Enumerable.Range(0, view.Settings.Space.Count).Where(partition =>
-            IsOwnerIn(view.Ring.OldRing, partition) ? IsShrinking(view, partition) : isLeaving && !IsOwnerIn(view.Ring.NewRing, partition));
+        var isLeaving = IsLeaving(view);
+        var pushesAll = isLeaving && node.Recovery.State.HasLostData;
+        return Enumerable.Range(0, view.Settings.Space.Count).Where(partition => IsOwnerIn(view.Ring.OldRing, partition)
+            ? pushesAll || IsShrinking(view, partition)
+            : isLeaving && !IsOwnerIn(view.Ring.NewRing, partition) && node.Recovery.State.MayRead(partition));
 
         bool IsOwnerIn(Placement ring, int partition) => ring.PreferenceListOf(partition).ReplicaIds.Contains(node.SelfId);
     }

@@ -120,7 +120,8 @@ internal sealed class OwnershipTransfer(
 
         var owned = Enumerable.Range(0, view.Settings.Space.Count).Where(partition => view.IsReplica(node.SelfId, partition));
         var isCopied = await CopyAsync(view, refill, [.. owned], stopping);
-        if (isCopied)
+        var isDone = isCopied && await leaveHandoff.PushAfterRefillAsync(view, stopping);
+        if (isDone)
         {
             await node.Recovery.SaveTransferAsync(task => task.WithFinished(refill.Number));
             node.Logger.LogInformation("{NodeId} has recovered all its partitions", node.SelfId);

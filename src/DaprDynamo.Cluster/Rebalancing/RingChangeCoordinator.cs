@@ -274,7 +274,7 @@ internal sealed class RingChangeCoordinator(
         }
 
         // The last step checks this again, but waiting there blocks all other ring changes.
-        if (await leaveHandoff.CheckLossesAreAcknowledgedAsync(view) is { IsDenied: true } unacknowledged)
+        if (await leaveHandoff.CheckNothingIsLeftBehindAsync(view) is { IsDenied: true } unacknowledged)
         {
             return new RingChangeRejected(unacknowledged.Reason);
         }

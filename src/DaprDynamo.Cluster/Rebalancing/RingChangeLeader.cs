@@ -217,6 +217,6 @@ internal sealed class RingChangeLeader(
         var pendingHints = await hints.CountAsync();
         return pendingHints.Count > 0
             ? Approval.Denied("The node is still delivering pending writes (hints) to other members.")
-            : await leaveHandoff.CheckLossesAreAcknowledgedAsync(node.Members.Current);
+            : await leaveHandoff.CheckNothingIsLeftBehindAsync(node.Members.Current);
     }
 }

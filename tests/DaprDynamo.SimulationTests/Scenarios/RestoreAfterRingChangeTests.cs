@@ -1,0 +1,63 @@
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Membership;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+
+namespace DaprDynamo.SimulationTests.Scenarios;
+
+/// <summary>The ring in a restored directory is older than the cluster's.</summary>
+public sealed class RestoreAfterRingChangeTests : RestoreScenarioTests
+{
+    [Fact]
+    public void Reaped_value_does_not_reach_a_member_that_joined_after_the_copy()
+    {
+        Put(Nodes[0], Deleted, quorum: 3);
+        var copies = Snapshot(count: 3);
+        var joined = Sim.Join();
+        Sim.RunUntil(() => Sim.Cluster.IsRingStable, "the fourth node has joined");
+        Assert.Contains(joined, Sim.PreferenceList.Take(3));
+        var restored = Sim.PreferenceList.First(node => node != joined);
+        DeleteAndReap();
+        Nodes[..3].ForEach(node => node.Crash());
+        restored.RestoreDisk(copies[Nodes.IndexOf(restored)]);
+        var unblock = Sim.Cluster.Network.Conditions.Block((from, _, request) => from == restored.NodeId && request is Ping);
+        restored.Start();
+        Sim.Run(LongerThanAnyTimeout);
+        Assert.Equal(MemberState.Ready, restored.Engine!.Membership.Current.Members[joined.NodeId].State);
+
+        Assert.NotEqual(OperationStatus.Found, Sim.Get(joined).Status);
+
+        unblock();
+        StartSlowly("012");
+        AssertStaysDeleted();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Restored_node_does_not_leave_with_the_last_copy_of_a_write(bool wasLeaving)
+    {
+        Sim.Join();
+        Sim.RunUntil(() => Sim.Cluster.IsRingStable, "the fourth node has joined");
+        var leaver = Sim.PreferenceList[0];
+        var network = Sim.Cluster.Network.Conditions;
+        network.Block((_, _, request) => request is CompareRoots);
+        var unblock = network.Block((_, _, request) => request is MergeReplica or StoreHint or PullRecords);
+        Put(leaver, Scenario.SomeKey, quorum: 1);
+        if (wasLeaving)
+        {
+            Sim.Leave(leaver);
+        }
+
+        var copy = Snapshot(count: 4)[Nodes.IndexOf(leaver)];
+        leaver.RestoreDisk(copy, isDeclared: true);
+        leaver.Start();
+        Sim.RunUntil(() => leaver.IsUp, "the restored node runs");
+        unblock();
+
+        Sim.Leave(leaver);
+        Sim.RunUntil(() => leaver.Engine!.Membership.Current.Members[leaver.NodeId].State == MemberState.Left, "the node has left");
+
+        Assert.Contains(Nodes, node => node != leaver && Scenario.StoredAt(node).IsLive);
+    }
+}
