@@ -77,6 +77,7 @@ internal sealed class RestoreInjector(Simulator simulator, SimulatedCluster clus
 
         _hasRestored = true;
         cluster.IsDiskDestroyed = true;
+        _targets.RemoveAll(cluster.RetiredNodes.Contains);
         foreach (var (index, node) in _targets.Index())
         {
             node.RestoreDisk(_snapshots[node], isDeclared: index < options.NodesWithFlag);
@@ -93,7 +94,35 @@ internal sealed class RestoreInjector(Simulator simulator, SimulatedCluster clus
 
         cluster.OnRestored?.Invoke(_targets);
         simulator.Schedule(delay + RefillTime, null, () => IsOver = true);
+        if (cluster.RetiredNodes.Count > 0)
+        {
+            List<string> retiredIds = [.. cluster.RetiredNodes.Select(node => node.NodeId)];
+            simulator.Schedule(delay + RefillTime, null, () => RemoveRevivedMembers(retiredIds));
+        }
+
         return true;
+    }
+
+    /// <summary>
+    /// Follows the manual if the restore has erased all knowledge that a member is gone: once all nodes run and agree, it is removed again.
+    /// </summary>
+    private void RemoveRevivedMembers(List<string> retiredIds)
+    {
+        var view = cluster.View;
+        var haveAgreed = cluster.Nodes.All(node => node.Engine?.Membership.Current.MembershipDigest == view.MembershipDigest);
+        var revivedId = retiredIds.Find(view.MemberIds.Contains);
+        if (haveAgreed && revivedId is null)
+        {
+            return;
+        }
+
+        if (haveAgreed)
+        {
+            var node = random.Pick(cluster.Nodes);
+            simulator.Schedule(TimeSpan.Zero, node.Process, () => _ = node.Engine?.Admin.RemoveAsync(revivedId!, isForced: true));
+        }
+
+        simulator.Schedule(RefillTime, null, () => RemoveRevivedMembers(retiredIds));
     }
 
     private void WatchReaping(SimulatedNode node) => node.Disk.RecordRemoved += (key, _) =>

@@ -63,6 +63,9 @@ internal sealed class SimulatedNode(
     /// <summary>How often the node was given an empty disk.</summary>
     internal int DisksReplaced { get; private set; }
 
+    /// <summary>The node's view now, or when its last process ended; null if it has never run.</summary>
+    internal ClusterView? LastView { get => Engine?.Membership.Current ?? field; private set; }
+
     internal int StartCount => _startCount;
 
     internal bool IsUp => Engine is not null;
@@ -113,6 +116,7 @@ internal sealed class SimulatedNode(
         if (Process is not null)
         {
             Trace("crashes");
+            LastView = Engine?.Membership.Current ?? LastView;
             CollectStatistics();
             Process.Kill();
             _store!.Crash();

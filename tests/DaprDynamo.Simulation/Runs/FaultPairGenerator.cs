@@ -20,7 +20,7 @@ internal enum PairFocus
     /// <summary>Locks and expiry while one clock is some seconds wrong.</summary>
     Clocks,
 
-    /// <summary>Restores of one, several or all data directories.</summary>
+    /// <summary>Restores of one, several or all data directories, in most runs amid ring changes.</summary>
     Restores,
 
     /// <summary>Transactions, under the faults of any other focus.</summary>
@@ -233,14 +233,27 @@ internal static class FaultPairGenerator
             },
         };
         FaultKind[] kinds = [.. PickKinds(random), random.Pick([FaultKind.Snapshot, FaultKind.Restore])];
+        var changesRing = random.Chance(0.6);
+        run = changesRing ? run with { Changes = PickChangesAround(restore, run.Clients.Linearizable is null, random) } : run;
         return WithTriggers(run, random,
         [
+            .. changesRing ? PickTriggers(random, RingSteps, kinds, [0.1, 0.5], maxDurationMs: 2_000) : [],
             .. PickTriggers(random, RequestSteps, kinds, [0.002, 0.01], maxDurationMs: 4_000),
             .. PickTriggers(random, [.. BackgroundSteps.Except([ProtocolStep.Purge])], kinds, [0.02, 0.1], maxDurationMs: 2_000),
 
             // A run erases only a few values, if any.
             .. PickTriggers(random, [ProtocolStep.Purge], kinds, [1], maxDurationMs: 2_000),
         ]);
+    }
+
+    /// <summary>Changes begin before the snapshots, between them and the restore, and during the recovery.</summary>
+    /// <param name="mayLoseMember">False if the run needs a majority of intact disks, which a dead member could cost.</param>
+    private static RingChangeOptions PickChangesAround(RestoreOptions restore, bool mayLoseMember, Random random)
+    {
+        OperatorAction[] others =
+            mayLoseMember ? [OperatorAction.Rebalance, OperatorAction.Remove, OperatorAction.Replace] : [OperatorAction.Rebalance];
+        OperatorAction[] actions = [OperatorAction.Join, OperatorAction.Leave, OperatorAction.Leave, random.Pick(others)];
+        return new(actions, restore.Within / random.Pick([2, 5]), MaxCount: random.Next(1, 5)) { MaxMembers = 5 };
     }
 
     private static RunOptions ForTransactions(long seed, Random random)

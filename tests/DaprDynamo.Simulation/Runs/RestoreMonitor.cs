@@ -1,4 +1,5 @@
 using System.Globalization;
+using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Checkers;
@@ -20,8 +21,12 @@ internal sealed class RestoreMonitor(Simulator simulator, SimulatedCluster clust
 
     internal IReadOnlyList<string> Violations => _violations;
 
-    /// <summary>The state after the restore; null unless it hit enough nodes to erase an acknowledged write.</summary>
+    /// <summary>The state after the restore; null unless it and dead members may have erased an acknowledged write.</summary>
     internal RestoredState? State { get; private set; }
+
+    /// <summary>The latest ring that any node has known, because all nodes may be down.</summary>
+    private ClusterView LatestView =>
+        cluster.Nodes.Select(node => node.LastView).Prepend(cluster.InitialView).MaxBy(view => view?.RingEpoch)!;
 
     internal void Start()
     {
@@ -48,14 +53,15 @@ internal sealed class RestoreMonitor(Simulator simulator, SimulatedCluster clust
         var reaped = _reaped.Where(pair => ReplicasOf(pair.Key).Except(restored).Any()).ToDictionary();
         var records = history.Entries.Select(entry => entry.Key).Distinct().ToDictionary(key => key, MergeRecords);
         var state = new RestoredState(simulator.Now, records, reaped);
-        State = restored.Count >= options.Quorum.WriteQuorum ? state : null;
+        var deadCount = cluster.RetiredNodes.Count(node => node.LastView?.Members.GetValueOrDefault(node.NodeId) is { IsInCluster: true });
+        State = restored.Count + deadCount >= options.Quorum.WriteQuorum ? state : null;
         foreach (var node in cluster.Nodes.Except(restored))
         {
             node.Disk.RecordStored += (key, record) => CheckStored(state, node, key, record);
         }
     }
 
-    private IEnumerable<SimulatedNode> ReplicasOf(Key key) => cluster.Nodes.Where(node => cluster.View.IsReplica(node.NodeId, key));
+    private IEnumerable<SimulatedNode> ReplicasOf(Key key) => cluster.Nodes.Where(node => LatestView.IsReplica(node.NodeId, key));
 
     private DottedVersionVectorSet MergeRecords(Key key) => ReplicasOf(key)
         .Select(node => StoredPages.RecordOf(node.Disk.DurableStore, key)?.Versions ?? DottedVersionVectorSet.Empty)
