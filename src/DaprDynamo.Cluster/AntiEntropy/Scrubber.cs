@@ -8,6 +8,7 @@ namespace DaprDynamo.Cluster.AntiEntropy;
 /// Reads all stored data once per scrub interval, which reveals corruption in rarely read keys while other replicas can still repair it. A
 /// pass has one step for the records of each partition and their indexes, one for its registers, and a last one for the list of all keys.
 /// The position is persisted, and each start advances it by a fixed amount, so that a node that restarts often completes its passes too.
+/// A pass counts as complete only if none of its steps has failed.
 /// </summary>
 internal sealed class Scrubber(NodeContext node, IRecordStore store, LocalRecords records, RegisterStore registers)
 {
@@ -59,7 +60,24 @@ internal sealed class Scrubber(NodeContext node, IRecordStore store, LocalRecord
         for (var sizeBytes = 0L; steps > 0 && sizeBytes < maxSizeBytes;)
         {
             var started = node.Time.GetTimestamp();
-            var page = await VerifyPageAsync(_position, stopping);
+            VerifiedPage page;
+            try
+            {
+                page = await VerifyPageAsync(_position, stopping);
+            }
+            catch (StoreBusyException)
+            {
+                // Repeat the page in the next turn, because a moment of overload must not spoil a pass that takes a week.
+                break;
+            }
+            catch (StoreException failure)
+            {
+                // Go on to the next step, or one unreadable page would keep the rest of the store unchecked.
+                node.Alerts.Warn("scrub", $"Failed to check part of the stored data for corruption. {failure.Message}");
+                _position = _position with { HasFailedStep = true };
+                page = default;
+            }
+
             sizeBytes += page.SizeBytes;
             steps -= page.Next is null ? 1 : 0;
             _position = page.Next is null ? StartOfNextStep(_position) : _position with { After = page.Next };
@@ -76,33 +94,31 @@ internal sealed class Scrubber(NodeContext node, IRecordStore store, LocalRecord
         }
     }
 
-    private ScrubPosition StartOfNextStep(ScrubPosition position) => position.Step + 1 < _stepCount
-        ? position with { Step = position.Step + 1, After = null }
-        : ScrubPosition.Start with { LastPassEndedAtMs = node.Time.GetUtcNow().ToUnixTimeMilliseconds() };
+    private ScrubPosition StartOfNextStep(ScrubPosition position)
+    {
+        if (position.Step + 1 < _stepCount)
+        {
+            return position with { Step = position.Step + 1, After = null };
+        }
+
+        var endedAtMs = position.HasFailedStep ? position.LastPassEndedAtMs : node.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        return ScrubPosition.Start with { LastPassEndedAtMs = endedAtMs };
+    }
 
     private async Task<VerifiedPage> VerifyPageAsync(ScrubPosition position, CancellationToken stopping)
     {
         var (partition, part) = Math.DivRem(position.Step, 2);
-        try
+        if (partition >= node.Space.Count)
         {
-            if (partition >= node.Space.Count)
-            {
-                return await records.Index.VerifyKeyListAsync(position.After, stopping);
-            }
-
-            if (part == 0)
-            {
-                return await records.Index.VerifyRecordsAsync(partition, position.After, records.CorruptKeys.Add, stopping);
-            }
-
-            var page = await registers.ReadPageAsync(partition, position.After, node.Options.Capacity.MaxRecordsPerPage, stopping);
-            return new(page.Count == 0 ? null : page[^1].Key, page.Count * EstimatedRegisterSizeBytes);
+            return await records.Index.VerifyKeyListAsync(position.After, stopping);
         }
-        catch (StoreException failure)
+
+        if (part == 0)
         {
-            // Go on to the next step, or one unreadable page would keep the rest of the store unchecked.
-            node.Alerts.Warn("scrub", $"Failed to check part of the stored data for corruption. {failure.Message}");
-            return default;
+            return await records.Index.VerifyRecordsAsync(partition, position.After, records.CorruptKeys.Add, stopping);
         }
+
+        var page = await registers.ReadPageAsync(partition, position.After, node.Options.Capacity.MaxRecordsPerPage, stopping);
+        return new(page.Count == 0 ? null : page[^1].Key, page.Count * EstimatedRegisterSizeBytes);
     }
 }

@@ -59,7 +59,7 @@ internal sealed class ReplicationMetrics : IDisposable
             "The completed part of the current background check for corrupt data, from 0 to 1.");
         _meter.CreateObservableGauge(
             "dynamo.scrub.completed", () => MeasureScrub(progress => progress.LastPassEndedAt?.ToUnixTimeSeconds() ?? 0), "s",
-            "When the background check for corrupt data last completed a pass, as a Unix time; 0 before the first.");
+            "When the background check for corrupt data last completed a pass without a failed step, as a Unix time; 0 before the first.");
         _meter.CreateObservableCounter(
             "dynamo.transactions.aborts", MeasureAbortsByReason, "{attempt}", "Attempts of transactions that had no effect, by reason.");
         _meter.CreateObservableGauge("dynamo.transactions.intents", () => MeasureTransactions(statistics => statistics.IntentCount),

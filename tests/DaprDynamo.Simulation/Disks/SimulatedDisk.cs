@@ -47,6 +47,9 @@ internal sealed class SimulatedDisk(PartitionSpace space, Random random, DiskOpt
     /// <summary>Whether scans, which read a page of records, fail with an I/O error.</summary>
     internal bool AreScansFailing { get; set; }
 
+    /// <summary>Whether the store rejects the scrub's reads of records as overloaded.</summary>
+    internal bool IsScrubBusy { get; set; }
+
     /// <summary>Whether the store's index is unavailable, as after an upgrade or its corruption.</summary>
     internal bool IsBuildingIndex { get; set; }
 

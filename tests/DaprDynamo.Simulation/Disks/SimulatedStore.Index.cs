@@ -33,6 +33,11 @@ internal sealed partial class SimulatedStore : IRecordIndex
     async ValueTask<VerifiedPage> IRecordIndex.VerifyRecordsAsync(
         int partition, Key? after, Action<Key> onCorrupt, CancellationToken cancellationToken)
     {
+        if (disk.IsScrubBusy)
+        {
+            throw new StoreBusyException("Too many reads wait for the simulated disk.");
+        }
+
         var page = await ReadPageAsync(partition, after, RecordsPerVerifiedPage, cancellationToken, onCorrupt);
         return new(page.Count < RecordsPerVerifiedPage ? null : page[^1].Key, page.Count * VerifiedRecordSizeBytes);
     }

@@ -34,6 +34,50 @@ public class ScrubTests
         Assert.DoesNotContain(corrupt, key => node.Disk.IsCorrupt(null, key));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Pass_with_a_failed_step_is_not_reported_as_complete(bool isRestarted)
+    {
+        using var scenario = Scenario.Start(
+            new StorageNodeOptions { ScrubIntervalMs = 330_000, Capacity = new() { StartupScrubSizeBytes = 0 } }, nodes: 1);
+        var node = scenario.Cluster.Nodes[0];
+        scenario.Run(TimeSpan.FromSeconds(400));
+        var firstPassEndedAt = node.Engine!.Admin.ScrubProgress.LastPassEndedAt;
+        Assert.NotNull(firstPassEndedAt);
+
+        node.Disk.AreScansFailing = true;
+        scenario.Run(TimeSpan.FromSeconds(30));
+        node.Disk.AreScansFailing = false;
+        if (isRestarted)
+        {
+            node.Crash();
+            node.Start();
+        }
+
+        scenario.Run(TimeSpan.FromSeconds(330));
+        Assert.Equal(firstPassEndedAt, node.Engine!.Admin.ScrubProgress.LastPassEndedAt);
+
+        scenario.Run(TimeSpan.FromSeconds(330));
+        Assert.True(node.Engine.Admin.ScrubProgress.LastPassEndedAt > firstPassEndedAt);
+    }
+
+    [Fact]
+    public void Step_that_finds_the_store_busy_is_repeated()
+    {
+        using var scenario = Scenario.Start(
+            new StorageNodeOptions { ScrubIntervalMs = 330_000, Capacity = new() { StartupScrubSizeBytes = 0 } }, nodes: 1);
+        var node = scenario.Cluster.Nodes[0];
+
+        node.Disk.IsScrubBusy = true;
+        scenario.Run(TimeSpan.FromSeconds(100));
+        Assert.InRange(node.Engine!.Admin.ScrubProgress.Fraction, 0, 0.1);
+
+        node.Disk.IsScrubBusy = false;
+        scenario.Run(TimeSpan.FromSeconds(350));
+        Assert.NotNull(node.Engine.Admin.ScrubProgress.LastPassEndedAt);
+    }
+
     [Fact]
     public void Pass_takes_one_scrub_interval()
     {
