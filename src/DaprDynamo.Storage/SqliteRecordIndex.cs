@@ -80,7 +80,7 @@ internal sealed class SqliteRecordIndex(PartitionSpace space, StoreComponents pa
     {
         var fault = _health.Fault;
         var isComparable = _totals.IsAvailable && check == KeyCheck.Full;
-        using var snapshot = session.HoldSnapshot();
+        using var snapshot = session.Snapshot.Hold();
         var page = SummaryPage.Read(session.Records.ScanSummaries(partition, after, check));
         foreach (var row in page.Rows.Where(row => row.Summary is null && !parts.Log.Find(row.Key).IsRecordCached))
         {

@@ -23,7 +23,9 @@ internal sealed class PartitionedRows : IDisposable
     private readonly bool _hasRecords;
     private readonly string _table;
     private readonly string _selectSql;
-    private readonly SqliteStatement _holdSnapshot;
+
+    // Without a snapshot, a repair could run between a misled search and its check.
+    private readonly SnapshotHolder _snapshot;
     private readonly SqliteStatement _selectNext;
     private readonly SqliteStatement _selectPrevious;
     private readonly SqliteStatement _scanKeys;
@@ -41,7 +43,7 @@ internal sealed class PartitionedRows : IDisposable
         var selectWithValueSql = SelectSql(LargeValueTable.ValueSql(_table, "partition", value));
         _selectSql = SelectSql(value);
         LargeValues = new(connection, _table, "partition");
-        _holdSnapshot = new(connection, "SELECT 1 FROM facts");
+        _snapshot = new(connection);
         _selectNext = new(connection, $"{_selectSql} WHERE (partition, key) >= (?1, ?2) ORDER BY partition, key LIMIT 1");
         _selectPrevious = new(connection, $"{_selectSql} WHERE (partition, key) < (?1, ?2) ORDER BY partition DESC, key DESC LIMIT 1");
         _scanKeys = new(connection, $"{_selectSql} {ScanSql}");
@@ -85,7 +87,7 @@ internal sealed class PartitionedRows : IDisposable
     /// <exception cref="CorruptKeyException">The search may have been misled.</exception>
     public bool IsAbsent(Key key)
     {
-        using var snapshot = HoldSnapshot();
+        using var snapshot = _snapshot.Hold();
         VerifyRowsAround(_space.PartitionOf(key), key.Utf8);
         using var row = Find(key);
         var hasRow = row.Read();
@@ -96,7 +98,7 @@ internal sealed class PartitionedRows : IDisposable
     /// <exception cref="CorruptKeyException">The scan may miss rows.</exception>
     public IEnumerable<(Key Key, SqliteRows Row)> Scan(int partition, Key? after, KeyCheck check, bool readsLargeValues = true)
     {
-        using var snapshot = HoldSnapshot();
+        using var snapshot = _snapshot.Hold();
         VerifyRowsAfter(after);
 
         // For the first page, start after an empty blob, which sorts before every key.
@@ -191,21 +193,13 @@ internal sealed class PartitionedRows : IDisposable
     public void Dispose()
     {
         LargeValues.Dispose();
-        _holdSnapshot.Dispose();
+        _snapshot.Dispose();
         _selectNext.Dispose();
         _selectPrevious.Dispose();
         _scanKeys.Dispose();
         _scanValues.Dispose();
         _find.Dispose();
         _remove.Dispose();
-    }
-
-    // SQLite keeps its read transaction while a statement is open. Without it, a repair could run between a misled search and its check.
-    private SqliteRows HoldSnapshot()
-    {
-        var rows = _holdSnapshot.Read();
-        rows.Read();
-        return rows;
     }
 
     private void VerifyRowsAround(int partition, ReadOnlyMemory<byte> key)

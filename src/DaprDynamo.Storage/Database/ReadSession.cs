@@ -6,8 +6,7 @@ namespace DaprDynamo.Storage.Database;
 /// <summary>A read-only connection and its prepared statements. Not thread-safe.</summary>
 internal sealed class ReadSession(SqliteConnection connection, PartitionSpace space, StoreExceptionFactory exceptions) : IDisposable
 {
-    // Not the statement of PartitionedRows, whose scans would reset it and so end the snapshot early.
-    private readonly SqliteStatement _holdSnapshot = new(connection, "SELECT 1 FROM facts");
+    public SnapshotHolder Snapshot { get; } = new(connection);
 
     public RecordTable Records { get; } = new(connection, space, exceptions);
 
@@ -29,21 +28,13 @@ internal sealed class ReadSession(SqliteConnection connection, PartitionSpace sp
 
     public PartitionTotalsTable Totals { get; } = new(connection);
 
-    /// <summary>Makes all reads see the same state of the database, until the result is disposed of.</summary>
-    public SqliteRows HoldSnapshot()
-    {
-        var rows = _holdSnapshot.Read();
-        rows.Read();
-        return rows;
-    }
-
     /// <summary>Runs SQLite's integrity check on the tables of the key index, which reads all of them.</summary>
     public List<string> ListIndexTablesWithCorruptPages() =>
         [.. SqliteSchema.IndexTables.Where(table => IntegrityCheck.FindFault(connection, table) is not null)];
 
     public void Dispose()
     {
-        _holdSnapshot.Dispose();
+        Snapshot.Dispose();
         Summaries.Dispose();
         DueKeys.Dispose();
         Totals.Dispose();

@@ -19,7 +19,7 @@ internal sealed class IndexOverlay(ReadSession database, WriteAheadLog log)
     public PartitionTotals ReadTotals(int partition)
     {
         // A concurrent flush must not come between the totals and the summaries that they include.
-        using var snapshot = database.HoldSnapshot();
+        using var snapshot = database.Snapshot.Hold();
         var totals = database.Totals.Find(partition);
         if (totals is null && database.Summaries.HasRowsIn(partition))
         {

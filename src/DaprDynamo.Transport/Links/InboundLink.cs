@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.IO.Pipelines;
-using System.Runtime.CompilerServices;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
@@ -18,10 +17,11 @@ namespace DaprDynamo.Transport.Links;
 /// the thread pool until handlers are fast again. Heartbeats always start inline, so they are not delayed.
 /// </summary>
 internal sealed class InboundLink(
-    IPeerRequestHandler handler, string senderId, IDuplexPipe pipe, TransportOptions options, StrongBox<long> sizeBytesOnAllLinks,
+    IPeerRequestHandler handler, string senderId, IDuplexPipe pipe, TransportOptions options, MemoryBudget requestsOfAllLinks,
     TimeProvider time, ILogger logger)
 {
-    private const int MaxSmallRequestSizeBytes = 4096;
+    /// <summary>Requests up to this size do not count toward the limit of all links.</summary>
+    internal const int MaxSmallRequestSizeBytes = 4096;
 
     private static readonly ActivitySource PeerActivitySource = new("DaprDynamo.Peer");
 
@@ -114,7 +114,7 @@ internal sealed class InboundLink(
     // While the disk is slow, the writes of all peers wait. Their total limit exempts small requests, so that reads and heartbeats pass.
     private bool IsAtCapacity(long sizeBytes) =>
         _inFlightCount >= options.MaxRequestsInFlight || Interlocked.Read(ref _inFlightSizeBytes) > options.MaxSizeBytesInFlight
-        || (sizeBytes > MaxSmallRequestSizeBytes && Interlocked.Read(ref sizeBytesOnAllLinks.Value) > options.MaxReceivedSizeBytes);
+        || (sizeBytes > MaxSmallRequestSizeBytes && requestsOfAllLinks.AvailableSizeBytes < 0);
 
     private void StartRequest(Frame frame)
     {
@@ -143,6 +143,8 @@ internal sealed class InboundLink(
 
         // A request that has not completed synchronously counts toward the limits, and the peer can cancel it.
         var isInFlight = !handling.IsCompleted;
+        using var lease = isInFlight && sizeBytes > MaxSmallRequestSizeBytes ? requestsOfAllLinks.CreateLease() : null;
+        lease?.Resize(sizeBytes);
         if (isInFlight)
         {
             _cancellationByRequestId[id] = cancellation;
@@ -174,7 +176,6 @@ internal sealed class InboundLink(
     {
         Interlocked.Add(ref _inFlightCount, count);
         Interlocked.Add(ref _inFlightSizeBytes, sizeBytes);
-        Interlocked.Add(ref sizeBytesOnAllLinks.Value, sizeBytes);
     }
 
     private Task<PeerResponse> StartOnThreadPool(PeerRequest request, Deadline deadline, CancellationToken cancelled) =>

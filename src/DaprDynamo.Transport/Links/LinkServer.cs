@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.IO.Pipelines;
-using System.Runtime.CompilerServices;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Transport.Configuration;
 using DaprDynamo.Transport.Protocol;
 using Microsoft.Extensions.Logging;
@@ -22,7 +22,7 @@ public sealed class LinkServer(
     IPeerRequestHandler handler, LinkIdentity self, TransportOptions options, TimeProvider time, ILogger<LinkServer> logger) : IDisposable
 {
     private readonly ConcurrentDictionary<InboundLink, bool> _links = new();
-    private readonly StrongBox<long> _inFlightSizeBytes = new();
+    private readonly MemoryBudget _requestsInFlight = new(options.MaxReceivedSizeBytes, InboundLink.MaxSmallRequestSizeBytes, time);
     private readonly AlertLog _alerts = new(time, logger);
     private readonly CancellationTokenSource _stopped = new(Timeout.InfiniteTimeSpan, time);
     private volatile bool _isStopping;
@@ -51,7 +51,7 @@ public sealed class LinkServer(
 
             using var use = token?.BeginUse(hello.Sender);
             using var endedOrRevoked = CancellationTokenSource.CreateLinkedTokenSource(ended.Token, token?.Revoked ?? default);
-            var link = new InboundLink(handler, hello.Sender, pipe, options, _inFlightSizeBytes, time, logger);
+            var link = new InboundLink(handler, hello.Sender, pipe, options, _requestsInFlight, time, logger);
             _links[link] = true;
             try
             {
