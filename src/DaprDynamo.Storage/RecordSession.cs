@@ -199,8 +199,8 @@ internal sealed class RecordSession(
         totals.InvalidateAll();
     }
 
-    /// <inheritdoc cref="WriteAheadLog.StartFlushOfDeletes"/>
-    public void StartFlushOfDeletes() => log.StartFlushOfDeletes();
+    /// <inheritdoc cref="WriteAheadLog.StartFlushIfDue"/>
+    public void StartFlushIfDue() => log.StartFlushIfDue();
 
     public void Dispose()
     {

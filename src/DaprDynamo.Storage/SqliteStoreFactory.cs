@@ -58,8 +58,9 @@ internal static class SqliteStoreFactory
 
             var database = new GroupCommitWriter<WriteSession>(file.ExceptionFactory.DatabasePath, session, options, time, logger);
             var cache = new RecordCache(options.MaxCacheSizeBytes);
-            var log =
-                new WriteAheadLog(logs, recovered, database, new FreeSpaceCheck(file, options.MaxLogSizeBytes, time), space, time, logger);
+            var vacuum = new ThrottledVacuum(file, database, () => logs.AppendCount, time, logger);
+            var log = new WriteAheadLog(
+                logs, recovered, database, vacuum, new FreeSpaceCheck(file, options.MaxLogSizeBytes, time), space, time, logger);
             var totals = new CurrentTotals(space, readers[0], log, file.KeyIndexHealth);
             if (migrationPosition is null)
             {
@@ -80,8 +81,7 @@ internal static class SqliteStoreFactory
             var maintenance = new BackgroundMaintenance(
                 migration,
                 new SpaceReclaimer(
-                    () => changes.WriteAsync(static writer => writer.StartFlushOfDeletes(), CancellationToken.None),
-                    database, time, logger),
+                    () => changes.WriteAsync(static writer => writer.StartFlushIfDue(), CancellationToken.None), vacuum, time),
                 new RowFilterBuilder(file.Filters, migration, space, database, repairing.ReadAsync, time));
             var store = new SqliteRecordStore(
                 space, generation, new StoreComponents(folderLock, file, changes, log, cache, database, readPool, maintenance));

@@ -45,6 +45,12 @@ public sealed record SqliteStoreOptions
     public long MaxSizeBytes { get; init; } = long.MaxValue;
 
     /// <summary>
+    /// The unused space in bytes, 0 or more, above which even a large file shrinks, and deletes reach it only as fast as it does. SQLite
+    /// searches its list of free pages for each one that it releases, so the time to shrink grows with the square of the unused space.
+    /// </summary>
+    public long MaxUnusedSizeBytes { get; init; } = 128L * 1024 * 1024;
+
+    /// <summary>
     /// The maximum size in bytes, 0 or more, of a database file that gets a full integrity check on startup. Checking a larger file would
     /// take too long; its corruption is detected by the checksum of each row that is read.
     /// </summary>
@@ -63,6 +69,7 @@ public sealed record SqliteStoreOptions
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxWalSizeBytes, 1, nameof(MaxWalSizeBytes));
         ArgumentOutOfRangeException.ThrowIfLessThan(MaxSizeBytes, 1, nameof(MaxSizeBytes));
         ArgumentOutOfRangeException.ThrowIfNegative(MaxSizeBytesForIntegrityCheck, nameof(MaxSizeBytesForIntegrityCheck));
+        ArgumentOutOfRangeException.ThrowIfNegative(MaxUnusedSizeBytes, nameof(MaxUnusedSizeBytes));
         ArgumentOutOfRangeException.ThrowIfNegative(MaxCacheSizeBytes, nameof(MaxCacheSizeBytes));
         ArgumentOutOfRangeException.ThrowIfNegative(MaxFiltersSizeBytes, nameof(MaxFiltersSizeBytes));
         ArgumentOutOfRangeException.ThrowIfNegative(MaxLogSizeBytes, nameof(MaxLogSizeBytes));

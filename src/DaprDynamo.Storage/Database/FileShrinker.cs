@@ -13,9 +13,9 @@ internal sealed class FileShrinker(SqliteConnection connection, SqliteFile file,
     public long MeasureFreePages() => _vacuum.MeasureFreePages();
 
     /// <inheritdoc cref="IncrementalVacuum.TryReleaseFreePages"/>
-    public bool TryRunVacuumStep()
+    public bool TryRunVacuumStep(Func<bool> isTimeUp)
     {
-        var hasShrunk = _vacuum.TryReleaseFreePages();
+        var hasShrunk = _vacuum.TryReleaseFreePages(isTimeUp);
         _isVacuumInProgress |= hasShrunk;
         return hasShrunk;
     }

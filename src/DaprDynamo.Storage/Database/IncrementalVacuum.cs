@@ -11,7 +11,8 @@ internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile 
 {
     /// <summary>
     /// The fraction of the database file's pages that may be free without triggering a vacuum. The file is shrunk only while its free pages
-    /// exceed both this fraction and <see cref="MaxFreePages"/> (4 MiB). On a nearly full disk, only the latter applies.
+    /// exceed both this fraction and <see cref="MaxFreePages"/> (4 MiB). On a nearly full disk, or with
+    /// <see cref="SqliteFile.HasExcessUnusedSpace"/>, only the latter applies.
     /// </summary>
     private const double MaxFreeFraction = 0.25;
     private const long MaxFreePages = 1024;
@@ -25,10 +26,9 @@ internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile 
     private const long MaxPagesPerStep = 256;
     private const long RequiredFreeBytesPerPage = 16 * 1024;
 
-    // For each page that it releases, SQLite searches its free list, which has one page for every thousand free pages. So a step is also
-    // limited by the pages that it may search, and the connection caches the list while the file shrinks, up to 16 GiB of free space.
+    // For each page that it releases, SQLite searches its free list, which has one page for every thousand free pages. So the connection
+    // caches the list while the file shrinks, up to 16 GiB of free space.
     private const long FreePagesPerListPage = 1000;
-    private const long MaxListPagesPerStep = 16 * 1024;
     private const long MaxCachedListPages = 4096;
 
     private readonly SqliteStatement _freePageCount = new(connection, "PRAGMA freelist_count");
@@ -47,11 +47,13 @@ internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile 
     }
 
     /// <summary>Releases one batch of free pages if there are too many. Returns false if it released none.</summary>
+    /// <param name="isTimeUp">Ends the batch early, because a long list of free pages makes each page slow.</param>
     /// <exception cref="SqliteException">The disk is full or failed.</exception>
-    public bool TryReleaseFreePages()
+    public bool TryReleaseFreePages(Func<bool> isTimeUp)
     {
         var before = MeasureFreePages();
-        var isDue = before > MaxFreePages && (IsDiskNearlyFull || HasTooManyFreePages(before, QueryCount(_pageCount)));
+        var isDue = before > MaxFreePages
+            && (file.HasExcessUnusedSpace || IsDiskNearlyFull || HasTooManyFreePages(before, QueryCount(_pageCount)));
         var canShrink = isDue && !IntegrityCheck.HasCorruptKeyIndex(connection, file);
         var listPages = 1 + (before / FreePagesPerListPage);
         SqliteFile.SetWriterCache(connection, extraSizeBytes: canShrink ? Math.Min(listPages, MaxCachedListPages) * _pageSizeBytes : 0);
@@ -61,10 +63,7 @@ internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile 
         }
 
         var freeBytes = file.ReadVolumeSpace()?.FreeBytes ?? long.MaxValue;
-        var pages = Math.Clamp(Math.Min(freeBytes / RequiredFreeBytesPerPage, MaxListPagesPerStep / listPages), 1, MaxPagesPerStep);
-        using var release =
-            new SqliteStatement(connection, string.Create(CultureInfo.InvariantCulture, $"PRAGMA incremental_vacuum({pages})"));
-        release.Run();
+        Release(Math.Clamp(freeBytes / RequiredFreeBytesPerPage, 1, MaxPagesPerStep), isTimeUp);
 
         // Report success only if the number of free pages fell. In a file from an earlier release, auto-vacuum is disabled and the
         // statement does nothing.
@@ -93,6 +92,21 @@ internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile 
     {
         _freePageCount.Dispose();
         _pageCount.Dispose();
+    }
+
+    private void Release(long maxPages, Func<bool> isTimeUp)
+    {
+        using var release =
+            new SqliteStatement(connection, string.Create(CultureInfo.InvariantCulture, $"PRAGMA incremental_vacuum({maxPages})"));
+
+        // The statement releases one page for each row.
+        using var rows = release.Read();
+        bool hasReleased;
+        do
+        {
+            hasReleased = rows.Read();
+        }
+        while (hasReleased && !isTimeUp());
     }
 
     private static bool HasTooManyFreePages(long unused, long all) => unused > MaxFreePages && unused > MaxFreeFraction * all;

@@ -56,6 +56,9 @@ internal sealed class SqliteFile
         set => Volatile.Write(ref _unusedSizeBytes, value);
     }
 
+    /// <summary>Whether <see cref="UnusedSizeBytes"/> exceeds <see cref="SqliteStoreOptions.MaxUnusedSizeBytes"/>. Thread-safe.</summary>
+    public bool HasExcessUnusedSpace => UnusedSizeBytes > _options.MaxUnusedSizeBytes;
+
     /// <summary>
     /// The size, in bytes, above which SQLite's write-ahead log is truncated, even if the truncation has to wait for running reads.
     /// </summary>

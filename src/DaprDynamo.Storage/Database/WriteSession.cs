@@ -173,6 +173,7 @@ internal sealed class WriteSession : IWriteSession
 
         _summaries.Write(keys);
         _recordCounts = counts;
+        _shrinker.MeasureFreePages();
     }
 
     /// <summary>Updates the key index for those of the given entries that have or remove a record.</summary>
@@ -289,10 +290,11 @@ internal sealed class WriteSession : IWriteSession
     }
 
     /// <summary>Runs one step of the incremental vacuum, if the file has too many free pages.</summary>
+    /// <param name="isTimeUp">Ends the step early.</param>
     /// <returns>True if pages were released, so that the caller should call again.</returns>
-    public bool TryRunVacuumStep()
+    public bool TryRunVacuumStep(Func<bool> isTimeUp)
     {
-        var hasShrunk = _shrinker.TryRunVacuumStep();
+        var hasShrunk = _shrinker.TryRunVacuumStep(isTimeUp);
         HasWritten |= hasShrunk;
         return hasShrunk;
     }

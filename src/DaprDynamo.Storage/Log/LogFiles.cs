@@ -28,6 +28,7 @@ internal sealed class LogFiles(
     private readonly ILogFile?[] _files = new ILogFile?[2];
     private byte[] _buffer = [];
     private int _appendOffset;
+    private long _appendCount;
     private uint _lastChecksum;
     private StoreCorruptException? _fsyncFailure;
 
@@ -45,6 +46,9 @@ internal sealed class LogFiles(
 
     /// <summary>The sequence number of the write-ahead log that commits are appended to; 0 if no log has been started.</summary>
     public ulong CurrentLogNumber { get; private set; }
+
+    /// <summary>The number of batches that have become durable since the store was opened. Thread-safe.</summary>
+    public long AppendCount => Interlocked.Read(ref _appendCount);
 
     /// <summary>How long recent appends took to become durable. Thread-safe.</summary>
     public RecentDurations FsyncDurations { get; } = new(time, MinFsyncSampleSpacing);
@@ -121,6 +125,7 @@ internal sealed class LogFiles(
 
         FsyncDurations.Record(time.GetElapsedTime(startedAt));
         _appendOffset += sizeBytes;
+        Interlocked.Increment(ref _appendCount);
         _lastChecksum = checksum;
         HasLastAppendFailed = false;
         return true;

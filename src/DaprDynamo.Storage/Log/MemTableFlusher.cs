@@ -4,7 +4,8 @@ using DaprDynamo.Storage.Database;
 namespace DaprDynamo.Storage.Log;
 
 /// <summary>Writes the memtables of <see cref="WriteAheadLog"/> to the database in throttled chunks.</summary>
-internal sealed class MemTableFlusher(LogFiles files, GroupCommitWriter<WriteSession> databaseWriter, TimeProvider time)
+internal sealed class MemTableFlusher(
+    LogFiles files, GroupCommitWriter<WriteSession> databaseWriter, ThrottledVacuum vacuum, TimeProvider time)
 {
     // The maximum number of keys in one chunk of a memtable flush. Flushes pause between chunks, because all replicas of a key fill their
     // logs at the same time. Without pauses, the flushes would saturate the CPUs of all those replicas together, and delay every request.
@@ -34,7 +35,10 @@ internal sealed class MemTableFlusher(LogFiles files, GroupCommitWriter<WriteSes
         {
             await WriteChunkAsync(session => session.WriteRecordsAndRegisters(keys, full.StoreRecordCounts!)).ConfigureAwait(false);
             flushed += keys.Count;
-            await PauseIfEarlyAsync(RecordsDueAtFraction * flushed / keyCount, stopThrottling).ConfigureAwait(false);
+            var dueAtFraction = RecordsDueAtFraction * flushed / keyCount;
+            await vacuum.ReleaseExcessAsync(() => IsEarly(dueAtFraction, stopThrottling), pause => PauseAsync(pause, stopThrottling))
+                .ConfigureAwait(false);
+            await PauseIfEarlyAsync(dueAtFraction, stopThrottling).ConfigureAwait(false);
         }
 
         // Write the key index after all records, because a migration that is in progress copies records to the index. In the opposite
@@ -63,13 +67,13 @@ internal sealed class MemTableFlusher(LogFiles files, GroupCommitWriter<WriteSes
         Interlocked.Increment(ref _flushedChunkCount);
     }
 
-    // Pauses only while the flush is ahead of new writes, which means that the current log has not yet reached the given used fraction.
+    // A flush waits only while it is ahead of new writes, which means that the current log has not yet reached the given used fraction.
     // This pacing lets the flush finish before the current log is full.
-    private async Task PauseIfEarlyAsync(double dueAtFraction, Task stopThrottling)
-    {
-        if (files.UsedFraction < dueAtFraction)
-        {
-            await stopThrottling.WaitAsync(ThrottleDelay, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
+    private bool IsEarly(double dueAtFraction, Task stopThrottling) => files.UsedFraction < dueAtFraction && !stopThrottling.IsCompleted;
+
+    private Task PauseIfEarlyAsync(double dueAtFraction, Task stopThrottling) =>
+        IsEarly(dueAtFraction, stopThrottling) ? PauseAsync(ThrottleDelay, stopThrottling) : Task.CompletedTask;
+
+    private async Task PauseAsync(TimeSpan pause, Task stopThrottling) =>
+        await stopThrottling.WaitAsync(pause, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 }

@@ -31,6 +31,10 @@ internal sealed class WriteAheadLog
     // The space that the current memtable's deletes must free in the database for it to be flushed before its log is full.
     private const long MinFreedSizeBytesForEarlyFlush = 1024 * 1024;
 
+    // The calls of StartFlushIfDue without a commit after which the memtable is flushed anyway. Until then, the database keeps the rows
+    // that the memtable has deleted, and the memtable's receipts cannot expire.
+    private const int IdleChecksBeforeFlush = 4;
+
     private readonly LogFiles _files;
     private readonly GroupCommitWriter<WriteSession> _databaseWriter;
     private readonly FreeSpaceCheck _freeSpace;
@@ -42,11 +46,13 @@ internal sealed class WriteAheadLog
     private TaskCompletionSource _stopFlushThrottlingSignal = new();
     private bool _mustFlushRecoveredLogs;
     private long _currentLogGrowthSizeBytes;
+    private long _checksSinceLastAppend;
 
     /// <summary>Creates the log, starting from any batches that were recovered after a crash.</summary>
     /// <param name="files">The log files.</param>
     /// <param name="recovered">The recovered batches; empty after a clean shutdown.</param>
     /// <param name="database">Writes to the database.</param>
+    /// <param name="vacuum">Returns the space that a flush frees.</param>
     /// <param name="freeSpace">Checks that the database has space for a flush.</param>
     /// <param name="time">Measures the pauses of a flush.</param>
     /// <param name="logger">Receives failures to flush the logs at shutdown.</param>
@@ -54,6 +60,7 @@ internal sealed class WriteAheadLog
         LogFiles files,
         IReadOnlyList<LogBatch> recovered,
         GroupCommitWriter<WriteSession> database,
+        ThrottledVacuum vacuum,
         FreeSpaceCheck freeSpace,
         PartitionSpace space,
         TimeProvider time,
@@ -63,7 +70,7 @@ internal sealed class WriteAheadLog
         _databaseWriter = database;
         _freeSpace = freeSpace;
         _space = space;
-        _flusher = new MemTableFlusher(files, database, time);
+        _flusher = new MemTableFlusher(files, database, vacuum, time);
         _logger = logger;
         _mustFlushRecoveredLogs = files.CurrentLogNumber != 0;
         _memTables = new(new MemTable(space), BeingFlushed: _mustFlushRecoveredLogs ? Replay(recovered) : null);
@@ -141,22 +148,24 @@ internal sealed class WriteAheadLog
     }
 
     /// <summary>
-    /// Starts a flush in the background if the logs hold deletes that would free space in the database. Does nothing while a flush is
-    /// running, or after one has failed.
+    /// Starts a flush in the background if the logs hold deletes that would free space in the database, or if writes have stopped. Call it
+    /// periodically. Does nothing while a flush is running, or after one has failed.
     /// </summary>
-    public void StartFlushOfDeletes()
+    public void StartFlushIfDue()
     {
+        _checksSinceLastAppend++;
         if (!_flushTask.IsCompletedSuccessfully || FsyncFailure is not null)
         {
             return;
         }
 
+        var isIdle = _checksSinceLastAppend >= IdleChecksBeforeFlush && _memTables.Current.StoreRecordCounts is not null;
         if (_memTables.BeingFlushed is not null)
         {
             // The memtable was recovered after a crash, so it is unknown how much space it frees.
             StartThrottledFlush();
         }
-        else if (_currentLogGrowthSizeBytes <= -MinFreedSizeBytesForEarlyFlush)
+        else if (isIdle || _currentLogGrowthSizeBytes <= -MinFreedSizeBytesForEarlyFlush)
         {
             Rotate();
         }
@@ -242,6 +251,7 @@ internal sealed class WriteAheadLog
 
         _memTables.Current.Put(changes);
         _currentLogGrowthSizeBytes += changes.GrowthSizeBytes;
+        _checksSinceLastAppend = 0;
         return true;
     }
 

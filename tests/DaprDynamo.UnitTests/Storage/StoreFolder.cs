@@ -25,16 +25,10 @@ internal sealed class StoreFolder : IDisposable
 
     /// <summary>Runs SQL on the database file, bypassing the store.</summary>
     /// <returns>The number of changed rows.</returns>
-    public int Execute(string sql)
-    {
-        using var connection = new SqliteConnection($"Data Source={DatabasePath};Pooling=False");
-        connection.Open();
-        using var command = connection.CreateCommand();
-#pragma warning disable CA2100 // The statements are constants of the tests.
-        command.CommandText = sql;
-#pragma warning restore CA2100
-        return command.ExecuteNonQuery();
-    }
+    public int Execute(string sql) => Run(sql, static command => command.ExecuteNonQuery());
+
+    /// <summary>Runs a query that yields one number on the database file, bypassing the store.</summary>
+    public long ReadNumber(string sql) => Run(sql, static command => (long)command.ExecuteScalar()!);
 
     /// <summary>Fills each page of the closed database that a predicate selects with garbage.</summary>
     public void OverwritePages(Func<byte[], bool> isSelected)
@@ -47,4 +41,15 @@ internal sealed class StoreFolder : IDisposable
     }
 
     public void Dispose() => Directory.Delete(FullPath, recursive: true);
+
+    private T Run<T>(string sql, Func<SqliteCommand, T> execute)
+    {
+        using var connection = new SqliteConnection($"Data Source={DatabasePath};Pooling=False");
+        connection.Open();
+        using var command = connection.CreateCommand();
+#pragma warning disable CA2100 // The statements are constants of the tests.
+        command.CommandText = sql;
+#pragma warning restore CA2100
+        return execute(command);
+    }
 }

@@ -15,6 +15,7 @@ namespace DaprDynamo.UnitTests.Storage;
 public sealed class StoreSizeTests : IDisposable
 {
     private const int Records = 300;
+    private const long Mebibyte = 1024 * 1024;
     private const long LargeSizeBytes = 16L * 1024 * 1024;
     private const long SmallSizeBytes = 8L * 1024 * 1024;
 
@@ -53,17 +54,72 @@ public sealed class StoreSizeTests : IDisposable
     }
 
     [Fact]
+    public async Task Deletes_reach_the_database_only_as_fast_as_it_shrinks()
+    {
+        // One chunk of the flush frees 8 MiB, and all of them 56 MiB.
+        var keys = StoreKeys.Numbered("large-", 1000).ToList();
+        await using (var filled = Open(_folder))
+        {
+            await filled.ChangeAllAsync(keys, Write(LargeValue));
+        }
+
+        await using var store = Open(_folder, maxUnusedSizeBytes: 4 * Mebibyte);
+        await store.ChangeAllAsync(keys.Skip(100), _ => Tombstone());
+        var maxUnusedSizeBytes = 0L;
+        _time.Advance(SpaceReclaimer.CheckInterval);
+        await Poll.UntilAsync(
+            () =>
+            {
+                // Small steps, so that the periodic check does not shrink the file instead of the flush.
+                _time.Advance(TimeSpan.FromMilliseconds(15));
+                maxUnusedSizeBytes = Math.Max(maxUnusedSizeBytes, 4096 * _folder.ReadNumber("PRAGMA freelist_count"));
+                return _folder.ReadNumber("SELECT count(*) FROM large_records") == 100;
+            },
+            () => "The deletes are not flushed.");
+
+        Assert.InRange(maxUnusedSizeBytes, 3 * Mebibyte, 13 * Mebibyte);
+    }
+
+    [Fact]
+    public async Task Large_file_shrinks_before_a_quarter_of_it_is_unused()
+    {
+        await using (var filled = Open(_folder))
+        {
+            await filled.ChangeAllAsync(StoreKeys.Numbered("large-", 600), Write(LargeValue));
+        }
+
+        var fullSizeBytes = FileSizeBytes;
+        await using var store = Open(_folder, maxUnusedSizeBytes: 4 * Mebibyte);
+        await store.ChangeAllAsync(StoreKeys.Numbered("large-", 120), _ => Tombstone());
+
+        await WaitUntilAsync(() => FileSizeBytes < fullSizeBytes - (3 * Mebibyte));
+    }
+
+    [Fact]
+    public async Task Idle_store_removes_rows_that_free_little_space()
+    {
+        await using (var filled = Open(_folder))
+        {
+            await filled.ChangeRegisterAsync(Key("k"), _ => new(Record("v"), Register("v")), CancellationToken.None);
+        }
+
+        await using var store = Open(_folder);
+        await store.ChangeRegisterAsync(Key("k"), _ => new(null, null), CancellationToken.None);
+
+        await WaitUntilAsync(() => _folder.ReadNumber("SELECT (SELECT count(*) FROM records) + (SELECT count(*) FROM registers)") == 0);
+    }
+
+    [Fact]
     public async Task Full_disk_keeps_a_reserve_with_which_deletes_free_space()
     {
-        const long mebibyte = 1024 * 1024;
         await using var store = SqliteStoreFactory.Open(
             new SqliteStoreOptions { Folder = _folder.FullPath }, new PartitionSpace(8), _time, NullLogger.Instance,
-            readVolumeSpace: _ => ((30 * mebibyte) - FileSizeBytes - new FileInfo(_folder.DatabasePath + "-wal").Length, 500 * mebibyte));
+            readVolumeSpace: _ => ((30 * Mebibyte) - FileSizeBytes - new FileInfo(_folder.DatabasePath + "-wal").Length, 500 * Mebibyte));
 
         await Assert.ThrowsAsync<StoreFullException>(() => FillAsync(store));
         await Assert.ThrowsAsync<StoreFullException>(
             () => store.ChangeHintAsync("node-2", Key("k"), Write(LargeValue), CancellationToken.None).AsTask());
-        Assert.InRange(FileSizeBytes, 13 * mebibyte, 14 * mebibyte);
+        Assert.InRange(FileSizeBytes, 13 * Mebibyte, 14 * Mebibyte);
 
         KeyChange[] together = [new(Key("new"), _ => new(Record(LargeValue), null)), new(Key("deleted"), _ => new(Tombstone(), null))];
         await store.ChangeRegistersAsync(together);
@@ -159,19 +215,22 @@ public sealed class StoreSizeTests : IDisposable
         }
     }
 
-    private SqliteRecordStore Open(StoreFolder folder) =>
-        SqliteStoreFactory.Open(new SqliteStoreOptions { Folder = folder.FullPath }, new PartitionSpace(8), _time, NullLogger.Instance);
+    private SqliteRecordStore Open(StoreFolder folder, long maxUnusedSizeBytes = long.MaxValue) => SqliteStoreFactory.Open(
+        new SqliteStoreOptions { Folder = folder.FullPath, MaxUnusedSizeBytes = maxUnusedSizeBytes },
+        new PartitionSpace(8), _time, NullLogger.Instance);
 
-    /// <summary>Advances the time, without writing, until the file is small.</summary>
+    /// <summary>Advances the time, without writing, until a condition holds.</summary>
+    private Task WaitUntilAsync(Func<bool> condition) => Poll.UntilAsync(
+        () =>
+        {
+            _time.Advance(SpaceReclaimer.CheckInterval);
+            return condition();
+        },
+        () => "The space has not come back.");
+
     private async Task WaitUntilSmallAsync(SqliteRecordStore store, StoreFolder folder)
     {
-        await Poll.UntilAsync(
-            () =>
-            {
-                _time.Advance(SpaceReclaimer.CheckInterval);
-                return new FileInfo(folder.DatabasePath).Length < SmallSizeBytes;
-            },
-            () => $"The file has {new FileInfo(folder.DatabasePath).Length} bytes.");
+        await WaitUntilAsync(() => new FileInfo(folder.DatabasePath).Length < SmallSizeBytes);
         Assert.Equal("stays", Value(await store.ReadAsync(Key("small"), CancellationToken.None)));
     }
 }
