@@ -26,7 +26,7 @@ internal sealed class RingMaintenance
         var handoff = new RecordHandoff(node, local.Records, peers.Client);
         TransferSource = new TransferSource(node, epochs, local.Records, local.Registers);
         Merger = new KeyStateMerger(node, local.Registers, peers.Client);
-        Transfer = new KeyStateTransfer(node, peers.Client, TransferSource, Merger, handoff);
+        Transfer = new KeyStateTransfer(node, peers.Client, TransferSource, Merger, handoff, local.Records.Index);
         var leaveHandoff = new LeaveHandoff(node, local.Records, local.Losses, barrier, Transfer);
         var copy = new PartitionCopier(node, peers.Statuses, Transfer, barrier);
         var copyRepair = new IncompleteCopyRepair(node, peers.Detector, Transfer);

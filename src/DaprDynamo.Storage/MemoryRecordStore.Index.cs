@@ -50,6 +50,11 @@ public sealed partial class MemoryRecordStore
 
         public ValueTask<VerifiedPage> VerifyKeyListAsync(Key? after, CancellationToken cancellationToken) => default;
 
+        // Memory has no pages whose writes a later build could save.
+        public void OnTransferPageStored()
+        {
+        }
+
         private IEnumerable<KeyValuePair<Key, StoredRecord>> EnumerateRecords(int partition, Key? after)
         {
             while (ReadPage(store._partitions[partition], after, KeysPerBatch) is [.., var last] batch)

@@ -55,6 +55,8 @@ internal sealed class SqliteRecordIndex(PartitionSpace space, StoreComponents pa
     public ValueTask<VerifiedPage> VerifyKeyListAsync(Key? after, CancellationToken cancellationToken) =>
         _keyListVerifier.VerifyBatchAsync(after, cancellationToken);
 
+    public void OnTransferPageStored() => parts.Maintenance.Migration.BulkLoad.OnPageStored();
+
     private static StoreBusyException CreateUnavailableException() => new("The store is building its index of the records.");
 
     private ValueTask<T> QueryAsync<T>(Func<IndexOverlay, T> query, CancellationToken cancellationToken)

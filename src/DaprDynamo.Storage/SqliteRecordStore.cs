@@ -62,8 +62,9 @@ public sealed class SqliteRecordStore : IRecordStore
     public long CompletedMaintenanceStepCount => _components.Log.FlushedChunkCount;
 
     /// <summary>
-    /// Describes the progress of the background migration of a data directory from an earlier release, or of the repair of a corrupt key
-    /// index; null if there is neither. The store serves all requests during both, but <see cref="Index"/> is unavailable.
+    /// Describes the progress of the background migration of a data directory from an earlier release, of the repair of a corrupt key
+    /// index, or of indexing a bulk load; null if there is none. The store serves all requests, but during the first two,
+    /// <see cref="Index"/> is unavailable.
     /// </summary>
     public string? MigrationStatus => _components.Maintenance.Migration.Status;
 

@@ -62,7 +62,7 @@ internal static class SqliteStoreFactory
             var log = new WriteAheadLog(
                 logs, recovered, database, vacuum, new FreeSpaceCheck(file, options.MaxLogSizeBytes, time), space, time, logger);
             var totals = new CurrentTotals(space, readers[0], log, file.KeyIndexHealth);
-            if (migrationPosition is null)
+            if (MigrationPosition.HasSummaries(migrationPosition))
             {
                 totals.Enable();
             }

@@ -41,6 +41,12 @@ public interface IRecordIndex
 
     /// <summary>Like <see cref="VerifyRecordsAsync"/>, but for the index that lists the keys of all partitions in order.</summary>
     ValueTask<VerifiedPage> VerifyKeyListAsync(Key? after, CancellationToken cancellationToken);
+
+    /// <summary>
+    /// Reports that a partition transfer has stored a page. If transfers keep filling the store, it may build the index that lists the keys
+    /// after them, which writes far less. Listings stay complete, but are slower until then.
+    /// </summary>
+    void OnTransferPageStored();
 }
 
 /// <summary>The totals of one partition's records.</summary>

@@ -28,4 +28,6 @@ internal sealed partial class MonitoredStore : IRecordIndex
 
     public ValueTask<VerifiedPage> VerifyKeyListAsync(Key? after, CancellationToken cancellationToken) =>
         TrackDiskHealth(store.Index.VerifyKeyListAsync(after, cancellationToken), disk.ReadActivity);
+
+    public void OnTransferPageStored() => store.Index.OnTransferPageStored();
 }

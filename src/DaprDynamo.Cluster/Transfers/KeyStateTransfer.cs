@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Replication;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Ring;
@@ -15,7 +16,7 @@ namespace DaprDynamo.Cluster.Transfers;
 /// single pages, and only their records: two replicas that both vote must not adopt each other's votes.
 /// </summary>
 internal sealed class KeyStateTransfer(
-    NodeContext node, ReplicaClient replicas, TransferSource localSource, KeyStateMerger merger, RecordHandoff handoff)
+    NodeContext node, ReplicaClient replicas, TransferSource localSource, KeyStateMerger merger, RecordHandoff handoff, IRecordIndex index)
 {
     private static readonly TimeSpan PageTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan OverloadRetryDelay = TimeSpan.FromMilliseconds(10);
@@ -99,6 +100,12 @@ internal sealed class KeyStateTransfer(
             if (!isStored)
             {
                 break;
+            }
+
+            // Leave out the pulls that only poll an incomplete source, because they repeat for as long as it stays incomplete.
+            if (!route.IsPush && !stopIfIncomplete)
+            {
+                index.OnTransferPageStored();
             }
 
             sizeBytes += page.States.Records.Sum(record => TransferPage.SizeBytesOf(record.Key, record.Value));

@@ -24,19 +24,41 @@ internal enum MigrationStage
     IndexRegisters = 4,
 }
 
+/// <summary>Why a migration runs. The numbers are stored in the database, and release 0.4.0 treats all except 0 as a repair.</summary>
+internal enum MigrationCause
+{
+    /// <summary>The database has an earlier release's layout.</summary>
+    Upgrade = 0,
+
+    /// <summary>The key index was corrupt.</summary>
+    Repair = 1,
+
+    /// <summary>Keys copied from other nodes have been left out of <see cref="LiveKeyTable"/>. Only that table is built.</summary>
+    BulkLoad = 2,
+}
+
 /// <summary>How far the migration from an earlier release's layout has come.</summary>
 /// <param name="Stage">The current stage.</param>
 /// <param name="NextKey">The key at which the stage continues; null at its beginning.</param>
 /// <param name="IndexedKeyCount">The number of keys that the migration has added to the key index.</param>
-/// <param name="IsRepair">Whether the migration was started again in order to rebuild a corrupt key index.</param>
-internal sealed record MigrationPosition(MigrationStage Stage, Key? NextKey = null, long IndexedKeyCount = 0, bool IsRepair = false)
+/// <param name="Cause">Why the migration was started.</param>
+internal sealed record MigrationPosition(MigrationStage Stage, MigrationCause Cause, Key? NextKey = null, long IndexedKeyCount = 0)
 {
     /// <summary>
     /// The position at which the repair of a corrupt key index starts. A repair runs all stages, because the index may have become corrupt
     /// before the values were moved.
     /// </summary>
-    public static readonly MigrationPosition RepairStart = new(MigrationStage.ReplaceKeyIndex, IsRepair: true);
+    public static readonly MigrationPosition RepairStart = new(MigrationStage.ReplaceKeyIndex, MigrationCause.Repair);
+
+    /// <summary>The position at which the key index waits for the end of a bulk load.</summary>
+    public static readonly MigrationPosition BulkLoadStart = new(MigrationStage.BuildKeyIndex, MigrationCause.BulkLoad);
 
     /// <summary>Returns whether <see cref="LiveKeyTable"/> is complete at a position, which is null if the migration is.</summary>
     public static bool HasLiveKeys(MigrationPosition? position) => position is null or { Stage: > MigrationStage.BuildKeyIndex };
+
+    /// <summary>Returns whether the tables of <see cref="SummaryWriter"/> are complete at a position.</summary>
+    public static bool HasSummaries(MigrationPosition? position) => position is null or { Cause: MigrationCause.BulkLoad };
+
+    /// <summary>Returns whether a write can leave a key's value out of <see cref="LiveKeyTable"/>, because a later step adds it.</summary>
+    public bool DefersIndexingOf(Key key) => Cause == MigrationCause.BulkLoad && key > NextKey;
 }

@@ -185,10 +185,15 @@ internal sealed class WriteSession : IWriteSession
             return;
         }
 
+        // Never defer a removal, because the migration only adds and replaces rows.
+        var migration = _migration.ReadPosition();
         foreach (var (key, state) in keys.Where(static pair => pair.Value.IsRecordCached))
         {
-            KeyIndex.Set(state.ToListedKey(key));
-            TrackWrittenBytes(key.Utf8.Length);
+            if (!state.HasValue || migration?.DefersIndexingOf(key) != true)
+            {
+                KeyIndex.Set(state.ToListedKey(key));
+                TrackWrittenBytes(key.Utf8.Length);
+            }
         }
     }
 
@@ -196,10 +201,10 @@ internal sealed class WriteSession : IWriteSession
     public void ProtectDiskReserve(bool storesValues) => _growthLimit.ProtectReserve(storesValues);
 
     /// <inheritdoc cref="MigrationTable.RunStep"/>
-    public MigrationPosition? RunMigrationStep(MigrationPosition current, IReadOnlyCollection<string> corruptTables)
+    public MigrationPosition? RunMigrationStep(MigrationPosition current, IReadOnlyCollection<string> corruptTables, bool isLoading)
     {
         TrackWrittenBytes(0);
-        var next = _migration.RunStep(current, corruptTables);
+        var next = _migration.RunStep(current, corruptTables, isLoading);
         _shrinker.MeasureFreePages();
         return next;
     }
@@ -305,6 +310,7 @@ internal sealed class WriteSession : IWriteSession
         _shrinker.Dispose();
         _records.Dispose();
         KeyIndex.Dispose();
+        _migration.Dispose();
         _registers.Dispose();
         _summaries.Dispose();
         _receipts.Dispose();

@@ -42,11 +42,17 @@ internal sealed class StoredKeyScanner(
         return await ScanRecordsAsync(query, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <returns>Null if the index is corrupt.</returns>
+    /// <returns>Null if the index is corrupt or incomplete.</returns>
     private KeyScan? ScanIndex(ReadSession session, KeyScanQuery query)
     {
         // Get the memtables before the database is read, or a concurrent flush could hide a key.
         var newestFirst = log.MemTables;
+        if (!migration.HasLiveKeys)
+        {
+            // A bulk load began while this read was queued, so a flush may have left keys out of the index.
+            return null;
+        }
+
         var first = KeyScanner.FirstKeyOf(query);
         var deleted = new List<Key>();
         KeyScan? scan = null;

@@ -10,6 +10,7 @@ namespace DaprDynamo.Storage.Maintenance;
 /// Migrates a database from an earlier release's layout in the background, while the store serves reads and writes. Startup therefore
 /// takes no longer, and a store opens even if its disk has no space for the migration. Each step is one small transaction (see
 /// <see cref="MigrationTable"/>), so the migration resumes after a crash. A corrupt key index is rebuilt by running the migration again.
+/// A bulk load (see <see cref="BulkLoadDetector"/>) leaves its keys to the one stage that fills <see cref="LiveKeyTable"/>.
 /// </summary>
 /// <param name="start">The stored position; null if there is nothing to migrate.</param>
 /// <param name="readLiveKeyCount">Returns the number of keys, from which the progress is estimated.</param>
@@ -34,6 +35,7 @@ internal sealed class LayoutMigration(
     public static readonly TimeSpan CorruptionRetryInterval = TimeSpan.FromMinutes(5);
 
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LoadCheckInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ProgressLogInterval = TimeSpan.FromSeconds(10);
 
     private readonly bool _startsWithSummaries = start?.Stage >= MigrationStage.SummarizeRecords;
@@ -41,8 +43,13 @@ internal sealed class LayoutMigration(
     private volatile string? _pauseReason;
     private Task<string>? _loggedIndexFault;
 
-    /// <summary>Whether large values have left their rows, and listings can use the key index. Thread-safe.</summary>
+    public BulkLoadDetector BulkLoad { get; } = new(readLiveKeyCount, time);
+
+    /// <summary>Whether listings can use the key index. It turns false before any write skips the index. Thread-safe.</summary>
     public bool HasLiveKeys => MigrationPosition.HasLiveKeys(Position);
+
+    /// <summary>Whether large values have left their rows. Thread-safe.</summary>
+    public bool HasMovedLargeValues => Position is null or { Stage: >= MigrationStage.BuildKeyIndex };
 
     /// <summary>Describes the progress for an operator; null if the migration is complete. Thread-safe.</summary>
     public string? Status
@@ -54,9 +61,13 @@ internal sealed class LayoutMigration(
                 return null;
             }
 
-            var progress = position.IsRepair
-                ? string.Create(CultureInfo.InvariantCulture, $"The key index was corrupt, and is {PercentOf(position)} % rebuilt.")
-                : string.Create(CultureInfo.InvariantCulture, $"The data directory is {PercentOf(position)} % migrated.");
+            var percent = PercentOf(position).ToString(CultureInfo.InvariantCulture);
+            var progress = position.Cause switch
+            {
+                MigrationCause.Repair => $"The key index was corrupt, and is {percent} % rebuilt.",
+                MigrationCause.BulkLoad => $"The key index of the copied data is {percent} % built.",
+                _ => $"The data directory is {percent} % migrated.",
+            };
             return _pauseReason is { } reason ? $"{progress} {reason}" : progress;
         }
     }
@@ -64,7 +75,7 @@ internal sealed class LayoutMigration(
     // Checks the index first, because its fault is cleared only after the position has been set.
     private MigrationPosition? Position => file.KeyIndexHealth.IsCorrupt ? MigrationPosition.RepairStart : _position;
 
-    /// <summary>Runs the migration, and starts it again whenever the key index is found to be corrupt, until the store closes.</summary>
+    /// <summary>Runs the migration, and starts it again for each corrupt key index and each bulk load, until the store closes.</summary>
     /// <exception cref="OperationCanceledException">The store is closing.</exception>
     public async Task RunAsync(CancellationToken closing)
     {
@@ -80,8 +91,8 @@ internal sealed class LayoutMigration(
                 await MigrateAsync(closing).ConfigureAwait(false);
             }
 
-            await file.KeyIndexHealth.Fault.WaitAsync(closing).ConfigureAwait(false);
-            _position = MigrationPosition.RepairStart;
+            await Task.WhenAny(file.KeyIndexHealth.Fault, BulkLoad.WaitForLargeLoadAsync()).WaitAsync(closing).ConfigureAwait(false);
+            _position = file.KeyIndexHealth.IsCorrupt ? MigrationPosition.RepairStart : MigrationPosition.BulkLoadStart;
         }
     }
 
@@ -91,7 +102,8 @@ internal sealed class LayoutMigration(
         long? loggedAt = null;
         while (_position is { } position)
         {
-            if (_pauseReason is null && (loggedAt is null || time.GetElapsedTime(loggedAt.Value) >= ProgressLogInterval))
+            var isWaiting = _pauseReason is not null || position == MigrationPosition.BulkLoadStart;
+            if (!isWaiting && (loggedAt is null || time.GetElapsedTime(loggedAt.Value) >= ProgressLogInterval))
             {
                 loggedAt = time.GetTimestamp();
                 logger.LogInformation(
@@ -130,14 +142,19 @@ internal sealed class LayoutMigration(
                 ? await readers.ReadAsync(static session => session.ListIndexTablesWithCorruptPages(), CancellationToken.None)
                     .ConfigureAwait(false)
                 : [];
-            var next = await runStepAsync(session => session.RunMigrationStep(position, corruptTables)).ConfigureAwait(false);
-            if (next is null)
+            var next = await runStepAsync(session => session.RunMigrationStep(position, corruptTables, BulkLoad.IsLoading))
+                .ConfigureAwait(false);
+            if (next is null && !MigrationPosition.HasSummaries(position))
             {
                 await enableIndexAsync().ConfigureAwait(false);
             }
 
             _position = next;
             _pauseReason = null;
+            if (next == MigrationPosition.BulkLoadStart)
+            {
+                return LoadCheckInterval;
+            }
 
             // Wait longer before starting over, so that a disk that corrupts every new index does not keep the node busy.
             return _position == MigrationPosition.RepairStart ? RetryInterval : StepInterval;
@@ -174,8 +191,10 @@ internal sealed class LayoutMigration(
         {
             _pauseReason = reason;
             logger.LogWarning(
-                "Paused migrating {File}. Anti-entropy and expiry events wait for the migration. {Reason}",
-                file.ExceptionFactory.DatabasePath, reason);
+                "Paused migrating {File}. {Effect} {Reason}",
+                file.ExceptionFactory.DatabasePath,
+                MigrationPosition.HasSummaries(Position) ? "Listings are slower." : "Anti-entropy and expiry events wait for it.",
+                reason);
         }
     }
 
@@ -183,17 +202,19 @@ internal sealed class LayoutMigration(
     private int PercentOf(MigrationPosition position)
     {
         var partitionFraction = position.NextKey is { } key ? (double)space.PartitionOf(key) / space.Count : 0;
+        var keyFraction = Math.Min((double)position.IndexedKeyCount / Math.Max(readLiveKeyCount(), 1), 1);
         var percent = position.Stage switch
         {
             MigrationStage.ReplaceKeyIndex => 0,
             MigrationStage.MoveRecordValues => 25 * partitionFraction,
             MigrationStage.MoveRegisterValues => 25 + (5 * partitionFraction),
-            MigrationStage.BuildKeyIndex => 30 + (20 * Math.Min((double)position.IndexedKeyCount / Math.Max(readLiveKeyCount(), 1), 1)),
+            MigrationStage.BuildKeyIndex when position.Cause == MigrationCause.BulkLoad => 99 * keyFraction,
+            MigrationStage.BuildKeyIndex => 30 + (20 * keyFraction),
             MigrationStage.SummarizeRecords => 50 + (40 * partitionFraction),
             _ => 90 + (9 * partitionFraction),
         };
 
         // The second half is all that a directory of release 0.3.0 needs.
-        return (int)(_startsWithSummaries && !position.IsRepair ? 2 * (percent - 50) : percent);
+        return (int)(_startsWithSummaries && position.Cause == MigrationCause.Upgrade ? 2 * (percent - 50) : percent);
     }
 }

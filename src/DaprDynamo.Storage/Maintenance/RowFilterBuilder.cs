@@ -38,7 +38,7 @@ internal sealed class RowFilterBuilder(
                 await Task.Delay(CheckInterval, time, closing).ConfigureAwait(false);
 
                 // Wait for the migration, because until then large values lie within the rows, and make a scan slow.
-                foreach (var (filter, scan) in _tables.Where(table => migration.HasLiveKeys && table.Filter.IsBuildDue))
+                foreach (var (filter, scan) in _tables.Where(table => migration.HasMovedLargeValues && table.Filter.IsBuildDue))
                 {
                     await BuildAsync(filter, scan, closing).ConfigureAwait(false);
                 }

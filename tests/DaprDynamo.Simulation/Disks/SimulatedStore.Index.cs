@@ -44,6 +44,8 @@ internal sealed partial class SimulatedStore : IRecordIndex
 
     ValueTask<VerifiedPage> IRecordIndex.VerifyKeyListAsync(Key? after, CancellationToken cancellationToken) => default;
 
+    void IRecordIndex.OnTransferPageStored() => disk.DurableStore.Index.OnTransferPageStored();
+
     private ValueTask<DuePage> ReadDueKeysAsync(IRecordIndex index, DueQuery query) =>
         bug == InjectedBug.ForgetsPendingWritesOnRestart && query.Kind == DueKind.Register
             ? new(new DuePage([], NextAtMs: long.MaxValue))
