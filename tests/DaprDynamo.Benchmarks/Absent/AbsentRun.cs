@@ -3,7 +3,6 @@ using System.Globalization;
 using DaprDynamo.Benchmarks.Load;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.TestKit.Wire;
-using Microsoft.Data.Sqlite;
 
 namespace DaprDynamo.Benchmarks.Absent;
 
@@ -83,16 +82,6 @@ internal sealed class AbsentRun(AbsentOptions options)
         };
     }
 
-    private static long CountRows(NodeCluster cluster) => cluster.Nodes.Sum(node =>
-    {
-        using var database = new SqliteConnection(
-            $"Data Source={Path.Combine(node.DataDirectory, "store.db")};Mode=ReadOnly;Pooling=False");
-        database.Open();
-        return Tables.Sum(table =>
-        {
-            using var count = database.CreateCommand();
-            count.CommandText = $"SELECT count(*) FROM {table}";
-            return (long)count.ExecuteScalar()!;
-        });
-    });
+    private static long CountRows(NodeCluster cluster) =>
+        cluster.Nodes.Sum(node => Tables.Sum(table => NodeDatabase.CountRows(node, table)));
 }

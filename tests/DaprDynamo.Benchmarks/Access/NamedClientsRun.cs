@@ -87,7 +87,7 @@ internal static class NamedClientsRun
         private readonly Uri[] _nodes = [.. cluster.Nodes.Select(static node => node.Address)];
         private readonly byte[][] _gets = [.. Enumerable.Range(0, Clients).Select(client => Request("GET", client, tokenOf(client)))];
 
-        internal TimeSpan ProcessorTime => TimeSpan.FromTicks(cluster.Nodes.Sum(static node => node.ProcessorTime.Ticks));
+        internal TimeSpan ProcessorTime => cluster.ProcessorTime;
 
         internal Task CreateKeysAsync() => KeyClient.ForEachAsync(
             _nodes, Connections, Clients, (http, client) => http.RequireSuccessAsync(Request("POST", client, tokenOf(client))));

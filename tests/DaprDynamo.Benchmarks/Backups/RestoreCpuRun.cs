@@ -30,8 +30,6 @@ internal sealed class RestoreCpuRun(int keyCount, int valueSizeBytes)
         return command;
     }
 
-    private static double CpuSecondsOf(NodeCluster cluster) => cluster.Nodes.Sum(static node => node.ProcessorTime.TotalSeconds);
-
     private static Task CreateAsync(DaprDynamoClient client, IEnumerable<Entry> all)
     {
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = EntryWriter.MaxConcurrentBatches };
@@ -83,9 +81,9 @@ internal sealed class RestoreCpuRun(int keyCount, int valueSizeBytes)
             foreach (var turn in Enumerable.Range(0, ways.Length))
             {
                 var way = (round + turn) % ways.Length;
-                var before = CpuSecondsOf(cluster);
+                var before = cluster.ProcessorTime.TotalSeconds;
                 await ways[way].WriteAsync(EntriesOf(Invariant($"{round}-{turn}/")));
-                var seconds = CpuSecondsOf(cluster) - before;
+                var seconds = cluster.ProcessorTime.TotalSeconds - before;
                 BackupRun.Announce(Invariant($"{ways[way].Name} took {seconds:0.0} s of node CPU"));
 
                 // The first round warms up the nodes.

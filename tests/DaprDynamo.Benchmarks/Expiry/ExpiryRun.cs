@@ -76,7 +76,7 @@ internal sealed class ExpiryRun(ExpiryOptions options)
                 CultureInfo.InvariantCulture,
                 $"{passed.TotalSeconds,4:0} s after the last expiry: {stats.Sum(node => node.Tombstones.Reaped):N0} removed, "
                 + $"{left:N0} wait, {sizeBytes >> 20} MiB on disk, {cluster.Nodes.Sum(node => node.MemorySizeBytes) >> 20} MiB of memory, "
-                + $"{cluster.Nodes.Sum(node => node.ProcessorTime.TotalSeconds):N0} s of processors"));
+                + $"{cluster.ProcessorTime.TotalSeconds:N0} s of processors"));
             var isPurged = left == 0 && sizeBytes <= 2 * baselineSizeBytes;
             if (isPurged || passed.TotalSeconds > options.MaxWaitSeconds)
             {

@@ -91,7 +91,7 @@ internal sealed class FairnessRun(NodeCluster cluster, string folder, string hea
         await File.WriteAllLinesAsync(
             Path.Combine(folder, "keys.jsonl"),
             Enumerable.Range(0, ImportedKeys).Select(static id => Invariant($$"""{"id":{{id}},"text":"{{new string('x', 100)}}"}""")));
-        await JitWarmUp.RunAsync(WarmUpAsync, () => TimeSpan.FromTicks(cluster.Nodes.Sum(static node => node.ProcessorTime.Ticks)));
+        await JitWarmUp.RunAsync(WarmUpAsync, () => cluster.ProcessorTime);
 
         await BesideAsync("nothing", async () =>
         {

@@ -46,13 +46,13 @@ internal sealed class GrowthRun(LoadedClusterOptions options, int seconds, int r
         var loads = Array.ConvertAll(sides, Func<TimeSpan, Task<RequestStatistics>> (side) => time => sendAsync(side.Load, time));
         await JitWarmUp.RunAsync(
             () => InterleavedLoad.MeasureAsync(loads, JitWarmUp.BurstDuration),
-            () => ProcessorTimeOf(few.Cluster) + ProcessorTimeOf(many.Cluster));
-        var usedBefore = Array.ConvertAll(sides, side => ProcessorTimeOf(side.Cluster));
+            () => few.Cluster.ProcessorTime + many.Cluster.ProcessorTime);
+        var usedBefore = Array.ConvertAll(sides, side => side.Cluster.ProcessorTime);
         var results = await InterleavedLoad.MeasureAsync(loads, TimeSpan.FromSeconds(rounds * seconds));
         var failures = results.Sum(static result => result.Failures);
         foreach (var (i, keys) in new[] { FewKeys, options.Keys }.Index())
         {
-            var costUs = (ProcessorTimeOf(sides[i].Cluster) - usedBefore[i]).TotalMicroseconds / results[i].Requests;
+            var costUs = (sides[i].Cluster.ProcessorTime - usedBefore[i]).TotalMicroseconds / results[i].Requests;
             Console.WriteLine(Invariant($"{workload}, {keys:N0} keys: {results[i].RequestsPerSecond:N0}/s, {costUs:0} µs of CPU each"));
         }
 

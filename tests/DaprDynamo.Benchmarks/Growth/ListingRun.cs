@@ -91,7 +91,7 @@ internal sealed class ListingRun(LoadedClusterOptions options, string baselineFo
 
         await WaitUntilIdleAsync(cluster);
         var expected = keys / options.Connections * options.Connections;
-        var usedBefore = ProcessorTimeOf(cluster);
+        var usedBefore = cluster.ProcessorTime;
         var started = Stopwatch.GetTimestamp();
         for (var i = 0; i < repeats; i++)
         {
@@ -102,7 +102,7 @@ internal sealed class ListingRun(LoadedClusterOptions options, string baselineFo
             }
         }
 
-        var cost = new Cost(Stopwatch.GetElapsedTime(started) / repeats, (ProcessorTimeOf(cluster) - usedBefore) / repeats);
+        var cost = new Cost(Stopwatch.GetElapsedTime(started) / repeats, (cluster.ProcessorTime - usedBefore) / repeats);
         var microsecondsPerKey = cost.Processor.TotalMicroseconds / expected;
         Console.WriteLine(Invariant(
             $"{build}: {expected:N0} keys in {cost.Elapsed.TotalSeconds:0.00} s, {microsecondsPerKey:0.0} µs of CPU each"));

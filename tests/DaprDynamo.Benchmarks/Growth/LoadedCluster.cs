@@ -60,20 +60,16 @@ internal static class LoadedCluster
             number, options.Keys / options.Connections, options.ValueSizeBytes)),
     ];
 
-    /// <summary>Returns the CPU time that the running nodes have used.</summary>
-    public static TimeSpan ProcessorTimeOf(NodeCluster cluster) =>
-        cluster.Nodes.Aggregate(TimeSpan.Zero, static (sum, node) => sum + node.ProcessorTime);
-
     /// <summary>Waits until the nodes are nearly idle, so that background work after a start does not distort a measurement.</summary>
     public static async Task WaitUntilIdleAsync(NodeCluster cluster)
     {
         TimeSpan before;
         do
         {
-            before = ProcessorTimeOf(cluster);
+            before = cluster.ProcessorTime;
             await Task.Delay(PollInterval);
         }
-        while (ProcessorTimeOf(cluster) - before > PollInterval * 0.03 * cluster.Nodes.Count);
+        while (cluster.ProcessorTime - before > PollInterval * 0.03 * cluster.Nodes.Count);
     }
 
     private static Task CreateKeysAsync(List<ManyKeysClient> clients) => Parallel.ForEachAsync(

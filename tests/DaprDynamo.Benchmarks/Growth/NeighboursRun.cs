@@ -2,7 +2,6 @@ using DaprDynamo.Benchmarks.Load;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.TestKit.Wire;
 using static System.FormattableString;
-using static DaprDynamo.Benchmarks.Growth.LoadedCluster;
 
 namespace DaprDynamo.Benchmarks.Growth;
 
@@ -60,9 +59,9 @@ internal static class NeighboursRun
         {
             foreach (var (i, cluster) in clusters.Index())
             {
-                var before = ProcessorTimeOf(cluster);
+                var before = cluster.ProcessorTime;
                 await KeyClient.ForEachAsync([cluster.Nodes[0].Address], connections: 4, RequestsPerRound, SendAsync);
-                costs[i].Add((ProcessorTimeOf(cluster) - before).TotalMicroseconds / RequestsPerRound);
+                costs[i].Add((cluster.ProcessorTime - before).TotalMicroseconds / RequestsPerRound);
             }
 
             async Task SendAsync(KeyClient client, int number)

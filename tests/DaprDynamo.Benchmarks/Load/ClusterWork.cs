@@ -26,7 +26,7 @@ internal readonly record struct ClusterWork(TimeSpan Nodes, TimeSpan Sidecars, l
             .Select(stats => stats.Replication)
             .ToList();
         return new(
-            Sum(cluster.Nodes.Select(node => node.ProcessorTime)),
+            cluster.ProcessorTime,
             Sum(cluster.Nodes.Select(node => node.Sidecar?.ProcessorTime ?? default)),
             replication.Sum(node => node.ReplicaBatches),
             replication.Sum(node => node.ReplicaRequests));

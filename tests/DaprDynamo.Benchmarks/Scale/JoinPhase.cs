@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using DaprDynamo.Benchmarks.Growth;
 using DaprDynamo.Benchmarks.Load;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.TestKit.Processes;
@@ -23,12 +22,12 @@ internal static class JoinPhase
         await load.MeasureReadWriteMixAsync(WarmUp);
         var before = await load.MeasureReadWriteMixAsync(WarmUp, RequestsPerSecond);
 
-        var cpuBefore = LoadedCluster.ProcessorTimeOf(cluster);
+        var cpuBefore = cluster.ProcessorTime;
         var started = Stopwatch.GetTimestamp();
         var joining = cluster.Add($"node-{cluster.Nodes.Count + 1}");
         cgroups?.Confine(joining);
         joining.Start();
-        var ready = LongStart.WaitUntilReadyAsync(cluster, joining);
+        var ready = LongStart.WaitUntilReadyAsync(joining);
         var parts = new List<RequestStatistics>();
         while (!ready.IsCompleted)
         {
@@ -37,11 +36,18 @@ internal static class JoinPhase
 
         await ready;
         var seconds = Stopwatch.GetElapsedTime(started).TotalSeconds;
-        var cpuSeconds = (LoadedCluster.ProcessorTimeOf(cluster) - cpuBefore).TotalSeconds;
+        var cpuSeconds = (cluster.ProcessorTime - cpuBefore).TotalSeconds;
+
+        // The node builds its key index after the copy.
+        await Poll.UntilAsync(
+            () => NodeDatabase.CountRows(joining, "migration") == 0,
+            () => joining.Output(lines: 20),
+            progress: () => joining.ReadSizeBytes);
         var (keys, _, _, sizeBytes) = (await joining.GetAsync<StatsResponse>("/admin/stats")).Store;
         var mib = sizeBytes >> 20;
         var during = RequestStatistics.Combine(parts);
         return Invariant($"{keys:N0} keys and {mib} MiB in {seconds:0} s ({mib / seconds:0.0} MiB/s), {cpuSeconds:0} s of CPU; ")
+            + Invariant($"{(double)joining.WrittenSizeBytes / sizeBytes:0.0} bytes written per byte stored; ")
             + Invariant($"p99 {during.LatencyMs(0.99):0} ms, {before.LatencyMs(0.99):0} ms before; {during.Failures} requests failed");
     }
 }

@@ -6,21 +6,13 @@ namespace DaprDynamo.Benchmarks.Scale;
 internal static class LongStart
 {
     /// <summary>Waits for as long as the node keeps reading.</summary>
-    public static Task WaitUntilReadyAsync(NodeCluster cluster, NodeProcess node) =>
-        Poll.UntilAsync(() => IsReadyAsync(cluster, node), () => node.Output(lines: 20), progress: () => node.ReadSizeBytes);
+    public static Task WaitUntilReadyAsync(NodeProcess node) =>
+        Poll.UntilAsync(() => IsReadyAsync(node), () => node.Output(lines: 20), progress: () => node.ReadSizeBytes);
 
-    private static async ValueTask<bool> IsReadyAsync(NodeCluster cluster, NodeProcess node)
+    private static async ValueTask<bool> IsReadyAsync(NodeProcess node)
     {
         // Probe rarely, because the probes count towards the measured CPU time.
         await Task.Delay(TimeSpan.FromMilliseconds(200));
-        try
-        {
-            using var response = await cluster.Http.GetAsync(new Uri(node.Address, "/healthz/ready"));
-            return response.IsSuccessStatusCode;
-        }
-        catch (HttpRequestException)
-        {
-            return false;
-        }
+        return await node.IsReadyAsync();
     }
 }

@@ -10,6 +10,9 @@ internal sealed class MemoryCgroups(string parent) : IDisposable
 
     private readonly List<string> _folders = [];
 
+    /// <summary>Gives a node's runtime the same limit from its next start. That needs no privileges, but bounds only the heap.</summary>
+    public static void Imitate(NodeProcess node) => node.Launcher = ["env", $"DOTNET_GCTotalPhysicalMemory=0x{LimitBytes:x}"];
+
     /// <summary>Limits a node's memory from its next start.</summary>
     public void Confine(NodeProcess node)
     {

@@ -26,9 +26,9 @@ internal static class RestartPhase
         var readBefore = others.Sum(node => node.ReadSizeBytes);
         var started = Stopwatch.GetTimestamp();
         killed.Start();
-        await LongStart.WaitUntilReadyAsync(cluster, killed);
+        await LongStart.WaitUntilReadyAsync(killed);
         var seconds = Stopwatch.GetElapsedTime(started).TotalSeconds;
-        var cpuSeconds = LoadedCluster.ProcessorTimeOf(cluster).TotalSeconds - cpuBefore;
+        var cpuSeconds = cluster.ProcessorTime.TotalSeconds - cpuBefore;
         var readMiB = (cluster.Nodes.Sum(node => node.ReadSizeBytes) - readBefore) >> 20;
         var diskMiB = new FileInfo(Path.Combine(killed.DataDirectory, "store.db")).Length >> 20;
         return Invariant($"ready after {seconds:0.0} s, {cpuSeconds:0.0} s of CPU, {readMiB} MiB read; ")

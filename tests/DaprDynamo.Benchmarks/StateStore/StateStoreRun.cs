@@ -60,7 +60,7 @@ internal sealed class StateStoreRun(int connections, TimeSpan duration, bool use
         {
             ["sidecar"] = () => sidecar.Process.Usage.ProcessorTime,
             ["component"] = () => component.Usage.ProcessorTime,
-            ["nodes"] = () => cluster.Nodes.Aggregate(TimeSpan.Zero, (sum, node) => sum + node.ProcessorTime),
+            ["nodes"] = () => cluster.ProcessorTime,
             ["Redis"] = () => redis?.Usage.ProcessorTime ?? TimeSpan.Zero,
             ["clients"] = () => Environment.CpuUsage.TotalTime,
         };

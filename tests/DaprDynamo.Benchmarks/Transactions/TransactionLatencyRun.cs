@@ -42,7 +42,7 @@ internal static class TransactionLatencyRun
                     await load.MeasureUncontendedCasAsync(JitWarmUp.BurstDuration);
                     await load.MeasureTransactionsAsync(JitWarmUp.BurstDuration);
                 },
-                () => cluster.Nodes.Aggregate(TimeSpan.Zero, static (sum, node) => sum + node.ProcessorTime));
+                () => cluster.ProcessorTime);
             await MeasureAsync("DaprDynamo", clients[0]);
         }
 

@@ -97,6 +97,6 @@ internal static class TransactionSizesRun
 
         return rows;
 
-        double CpuMicroseconds() => cluster.Nodes.Sum(static node => node.ProcessorTime.TotalMicroseconds);
+        double CpuMicroseconds() => cluster.ProcessorTime.TotalMicroseconds;
     }
 }

@@ -31,9 +31,6 @@ internal sealed class WarmUpRun(IReadOnlyList<string> baselines, int seconds, in
         return failures == 0 ? 0 : 1;
     }
 
-    private static TimeSpan ProcessorTimeOf(NodeCluster cluster) =>
-        cluster.Nodes.Aggregate(TimeSpan.Zero, static (sum, node) => sum + node.ProcessorTime);
-
     private static Task<RequestStatistics> OverwriteAsync(StoreLoad load) =>
         load.MeasureSessionsAsync(Interval, static client => client.OverwriteAsync(usesSharedKey: false));
 
@@ -49,14 +46,14 @@ internal sealed class WarmUpRun(IReadOnlyList<string> baselines, int seconds, in
         await OverwriteAsync(load);
         await Task.WhenAll(cluster.Nodes.Select(static node => node.StopAsync()));
         await cluster.StartAllAsync();
-        var startupTime = ProcessorTimeOf(cluster) / cluster.Nodes.Count;
+        var startupTime = cluster.ProcessorTime / cluster.Nodes.Count;
 
         List<(RequestStatistics Requests, TimeSpan ProcessorTime)> intervals = [];
         while (intervals.Count * Interval.TotalSeconds < seconds)
         {
-            var before = ProcessorTimeOf(cluster);
+            var before = cluster.ProcessorTime;
             var requests = await OverwriteAsync(load);
-            intervals.Add((requests, ProcessorTimeOf(cluster) - before));
+            intervals.Add((requests, cluster.ProcessorTime - before));
         }
 
         var rates = intervals.ConvertAll(static interval => interval.Requests.RequestsPerSecond);

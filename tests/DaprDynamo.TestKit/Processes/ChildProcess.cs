@@ -45,8 +45,15 @@ public sealed class ChildProcess : IAsyncDisposable
     public bool HasExited => _process.HasExited;
 
     /// <summary>The bytes that the process has read from files, including from the page cache. Only Linux reports them.</summary>
-    public long ReadSizeBytes => OperatingSystem.IsLinux()
-        ? long.Parse(File.ReadLines($"/proc/{_process.Id}/io").First().Split(' ')[1], CultureInfo.InvariantCulture)
+    public long ReadSizeBytes => ReadIoCounter(line: 0);
+
+    /// <summary>The bytes that the process has written to files, including to the page cache. Only Linux reports them.</summary>
+    public long WrittenSizeBytes => ReadIoCounter(line: 1);
+
+    /// <summary>The open files and sockets, except the assemblies that the runtime loads on first use. Only Linux reports them.</summary>
+    public int OpenFileCount => OperatingSystem.IsLinux()
+        ? new DirectoryInfo($"/proc/{_process.Id}/fd").EnumerateFileSystemInfos()
+            .Count(file => Path.GetExtension(file.LinkTarget) != ".dll")
         : 0;
 
     /// <summary>The CPU time and memory that the process has used.</summary>
@@ -178,4 +185,8 @@ public sealed class ChildProcess : IAsyncDisposable
         ExcludedVariablePrefixes.Any(prefix => setting.StartsWith(prefix, StringComparison.OrdinalIgnoreCase));
 
     private void Send(int signal) => Signals.Send(Name, _process.Id, signal);
+
+    private long ReadIoCounter(int line) => OperatingSystem.IsLinux()
+        ? long.Parse(File.ReadLines($"/proc/{_process.Id}/io").ElementAt(line).Split(' ')[1], CultureInfo.InvariantCulture)
+        : 0;
 }

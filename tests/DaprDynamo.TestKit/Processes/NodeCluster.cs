@@ -31,6 +31,9 @@ public sealed class NodeCluster : IAsyncDisposable
     /// <summary>The nodes, including stopped ones.</summary>
     public IReadOnlyList<NodeProcess> Nodes => _nodes;
 
+    /// <summary>The CPU time that the running nodes have used since they were last started.</summary>
+    public TimeSpan ProcessorTime => Nodes.Aggregate(TimeSpan.Zero, static (sum, node) => sum + node.ProcessorTime);
+
     /// <summary>An HTTP client for requests to the nodes.</summary>
     public HttpClient Http { get; } = new() { Timeout = TestTimeout.Max };
 

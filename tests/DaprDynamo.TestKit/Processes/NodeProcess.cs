@@ -85,6 +85,12 @@ public sealed class NodeProcess : IAsyncDisposable
     /// <inheritdoc cref="ChildProcess.ReadSizeBytes"/>
     public long ReadSizeBytes => _process?.ReadSizeBytes ?? 0;
 
+    /// <inheritdoc cref="ChildProcess.WrittenSizeBytes"/>
+    public long WrittenSizeBytes => _process?.WrittenSizeBytes ?? 0;
+
+    /// <inheritdoc cref="ChildProcess.OpenFileCount"/>
+    public int OpenFileCount => _process?.OpenFileCount ?? 0;
+
     /// <summary>Returns the last output lines of the previous and the current process.</summary>
     public string Output(int lines) => $"--- {Id} at {Address}\n{_earlierOutput}{_process?.Output.Tail(lines)}";
 
@@ -107,6 +113,20 @@ public sealed class NodeProcess : IAsyncDisposable
         if (Sidecar is { IsRunning: false } sidecar)
         {
             sidecar.Start();
+        }
+    }
+
+    /// <summary>Returns whether the node's readiness probe succeeds; false if the node is not listening.</summary>
+    public async ValueTask<bool> IsReadyAsync()
+    {
+        try
+        {
+            using var response = await _http.GetAsync(new Uri(Address, "/healthz/ready"));
+            return response.IsSuccessStatusCode;
+        }
+        catch (HttpRequestException)
+        {
+            return false;
         }
     }
 
