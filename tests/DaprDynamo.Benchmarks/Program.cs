@@ -17,6 +17,7 @@ using DaprDynamo.Benchmarks.Peers;
 using DaprDynamo.Benchmarks.Replication;
 using DaprDynamo.Benchmarks.Routing;
 using DaprDynamo.Benchmarks.Scale;
+using DaprDynamo.Benchmarks.Soak;
 using DaprDynamo.Benchmarks.StateStore;
 using DaprDynamo.Benchmarks.Tail;
 using DaprDynamo.Benchmarks.Transactions;
@@ -331,6 +332,6 @@ RootCommand root = new("Benchmarks and load tests of DaprDynamo, against real no
     RestoreCpuRun.CreateCommand(valueSize),
     ActorsRun.CreateCommand(), NamedClientsRun.CreateCommand(), FairnessRun.CreateCommand(),
     StateStoreRun.CreateCommand(), ScaleRun.CreateCommand(), FailoverRun.CreateCommand(threeNodes, etcdPrograms),
-    TransactionSizesRun.CreateCommand(), TransactionLatencyRun.CreateCommand(etcdPrograms),
+    TransactionSizesRun.CreateCommand(), TransactionLatencyRun.CreateCommand(etcdPrograms), SoakRun.CreateCommand(),
 };
 return await root.Parse(args).InvokeAsync();

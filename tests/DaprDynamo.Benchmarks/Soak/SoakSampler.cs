@@ -1,0 +1,50 @@
+using System.Diagnostics;
+using DaprDynamo.Benchmarks.Load;
+using DaprDynamo.Contracts.Admin;
+using DaprDynamo.TestKit.Processes;
+
+namespace DaprDynamo.Benchmarks.Soak;
+
+/// <summary>Takes the samples of a soak, which begins when this object is created.</summary>
+internal sealed class SoakSampler(NodeCluster cluster, IReadOnlyList<SoakClient> clients, RequestStatistics statistics)
+{
+    private readonly long _startedAt = Stopwatch.GetTimestamp();
+    private Totals _previous = new(TimeSpan.Zero, [.. cluster.Nodes.Select(static node => node.ProcessorTime)], Requests: 0, Failures: 0);
+
+    public TimeSpan Elapsed => Stopwatch.GetElapsedTime(_startedAt);
+
+    public async Task<SoakSample> TakeAsync(SoakPhase phase)
+    {
+        var (before, now) = (_previous, ReadTotals());
+        _previous = now;
+
+        // The time of a stopped node is zero.
+        var cpuMs = now.ProcessorTimes.Zip(before.ProcessorTimes)
+            .Sum(static pair => Math.Max((pair.First - pair.Second).TotalMilliseconds, 0));
+        var ready = await cluster.Nodes.ToAsyncEnumerable().Where((node, _) => node.IsReadyAsync()).ToListAsync();
+        var stores = await Task.WhenAll(ready.Select(static node => node.GetAsync<StatsResponse>("/admin/stats")));
+        return new(now.Elapsed, phase)
+        {
+            ReadyNodes = ready.Count,
+            DiskSizeBytes = stores.Select(static stats => stats.Store.SizeBytes).DefaultIfEmpty().Max(),
+            DataSizeBytes = Max(NodeDatabase.ReadUsedSizeBytes),
+            MemorySizeBytes = Max(static node => node.MemorySizeBytes),
+            OpenFiles = (int)Max(static node => node.OpenFileCount),
+            Records = Max(static node => NodeDatabase.CountRows(node, "records")),
+            Registers = Max(static node => NodeDatabase.CountRows(node, "registers")),
+            Receipts = Max(static node => NodeDatabase.CountRows(node, "receipts")),
+            Cores = cpuMs / (now.Elapsed - before.Elapsed).TotalMilliseconds,
+            CpuMsPerRequest = now.Requests > before.Requests ? cpuMs / (now.Requests - before.Requests) : 0,
+            FailedRequests = now.Failures - before.Failures,
+            Writes = clients.Sum(static client => client.WriteCount),
+        };
+
+        long Max(Func<NodeProcess, long> read) => ready.Select(read).DefaultIfEmpty().Max();
+    }
+
+    private Totals ReadTotals() => new(
+        Elapsed, [.. cluster.Nodes.Select(static node => node.ProcessorTime)], clients.Sum(static client => client.RequestCount),
+        statistics.Failures);
+
+    private sealed record Totals(TimeSpan Elapsed, TimeSpan[] ProcessorTimes, long Requests, long Failures);
+}
