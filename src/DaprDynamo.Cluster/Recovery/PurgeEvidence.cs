@@ -42,16 +42,14 @@ internal sealed record PurgeEvidence(
 
     /// <summary>
     /// Returns the evidence of a partition's other replicas. One that has acquired the partition since the copy may have acquired it empty.
-    /// It counts only if no earlier replica is left, and it has exchanged data with the restored node in the current ring.
+    /// It counts only if it has exchanged data with the restored node in the current ring.
     /// </summary>
-    private Dictionary<string, ReplicaEvidence> Of(int partition)
-    {
-        var others = View.ReadPlacement.PreferenceListOf(partition).ReplicaIds.Remove(SelfId);
-        var earlier = others.RemoveAll(nodeId => !ViewInCopy.IsReplica(nodeId, partition));
-        return earlier.IsEmpty
-            ? others.ToDictionary(nodeId => nodeId, nodeId => Of(nodeId, witness => witness.HasReceivedCopyIn(View.RingEpoch)))
-            : earlier.ToDictionary(nodeId => nodeId, nodeId => Of(nodeId, static witness => witness.HasReceivedCopy));
-    }
+    private Dictionary<string, ReplicaEvidence> Of(int partition) =>
+        View.ReadPlacement.PreferenceListOf(partition).ReplicaIds.Remove(SelfId).ToDictionary(
+            nodeId => nodeId,
+            nodeId => ViewInCopy.IsReplica(nodeId, partition)
+                ? Of(nodeId, static witness => witness.HasReceivedCopy)
+                : Of(nodeId, witness => witness.HasReceivedCopyIn(View.RingEpoch)));
 
     /// <summary>Returns the members that block a partition. A replica that has responded is waiting for those that have not.</summary>
     internal List<string> ListAwaitedMembers(int partition)

@@ -1,3 +1,4 @@
+using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Runs;
@@ -18,6 +19,7 @@ internal sealed class RestoreInjector(Simulator simulator, SimulatedCluster clus
     private static readonly TimeSpan MaxWaitForReaping = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<SimulatedNode, MemoryRecordStore> _snapshots = [];
+    private readonly Dictionary<SimulatedNode, ClusterView> _viewsInSnapshots = [];
     private List<SimulatedNode> _targets = [];
     private ScheduledEvent? _outage;
     private bool _hasRestored;
@@ -62,6 +64,7 @@ internal sealed class RestoreInjector(Simulator simulator, SimulatedCluster clus
         }
 
         _snapshots[node] = node.Disk.TakeSnapshot();
+        _viewsInSnapshots[node] = node.LastView ?? cluster.InitialView;
         simulator.Trace.Write(simulator.NowTicks, "restore", $"snapshot of {node.NodeId}");
         return true;
     }
@@ -92,7 +95,7 @@ internal sealed class RestoreInjector(Simulator simulator, SimulatedCluster clus
             delay += random.Between(options.MaxStartGap / 2, options.MaxStartGap);
         }
 
-        cluster.OnRestored?.Invoke(_targets);
+        cluster.OnRestored?.Invoke(_targets, _targets.ConvertAll(node => _viewsInSnapshots[node]));
         simulator.Schedule(delay + RefillTime, null, () => IsOver = true);
         if (cluster.RetiredNodes.Count > 0)
         {

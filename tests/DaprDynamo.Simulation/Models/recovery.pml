@@ -58,7 +58,7 @@ bool isReaped, isDeclared, hasJoined;
 #define MayVote(n) (!IsPurging(n) && !Has(refilling, n) && copiedFrom[n] == Others(n))
 #endif
 
-/* PurgeEvidence. A node that has joined since the copy may have acquired the partition empty, so it proves nothing. */
+/* PurgeEvidence. The node that has joined has had no anti-entropy round in the new ring, so it proves nothing. */
 #ifdef PURGE_WITHOUT_RECEIPT
 #define Proves(n, p) (Has(witnesses[n], p) && !(hasJoined && p == 2))
 #else

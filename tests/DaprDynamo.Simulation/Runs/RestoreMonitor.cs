@@ -21,7 +21,7 @@ internal sealed class RestoreMonitor(Simulator simulator, SimulatedCluster clust
 
     internal IReadOnlyList<string> Violations => _violations;
 
-    /// <summary>The state after the restore; null unless it and dead members may have erased an acknowledged write.</summary>
+    /// <summary>The state after the restore; null unless it may have erased an acknowledged write, or the proof of a delete.</summary>
     internal RestoredState? State { get; private set; }
 
     /// <summary>The latest ring that any node has known, because all nodes may be down.</summary>
@@ -48,13 +48,17 @@ internal sealed class RestoreMonitor(Simulator simulator, SimulatedCluster clust
         }
     }
 
-    private void OnRestored(IReadOnlyList<SimulatedNode> restored)
+    private void OnRestored(IReadOnlyList<SimulatedNode> restored, IReadOnlyList<ClusterView> viewsInCopies)
     {
-        var reaped = _reaped.Where(pair => ReplicasOf(pair.Key).Except(restored).Any()).ToDictionary();
+        // A replica that acquired a key after a copy proves deletes only after a round in the current ring, which nothing waits for.
+        var reaped = _reaped
+            .Where(pair => ReplicasOf(pair.Key).Except(restored)
+                .Any(node => viewsInCopies.All(view => view.IsReplica(node.NodeId, pair.Key))))
+            .ToDictionary();
         var records = history.Entries.Select(entry => entry.Key).Distinct().ToDictionary(key => key, MergeRecords);
         var state = new RestoredState(simulator.Now, records, reaped);
         var deadCount = cluster.RetiredNodes.Count(node => node.LastView?.Members.GetValueOrDefault(node.NodeId) is { IsInCluster: true });
-        State = restored.Count + deadCount >= options.Quorum.WriteQuorum ? state : null;
+        State = restored.Count + deadCount >= options.Quorum.WriteQuorum || reaped.Count < _reaped.Count ? state : null;
         foreach (var node in cluster.Nodes.Except(restored))
         {
             node.Disk.RecordStored += (key, record) => CheckStored(state, node, key, record);

@@ -32,6 +32,23 @@ public sealed class RestoreAfterRingChangeTests : RestoreScenarioTests
         AssertStaysDeleted();
     }
 
+    [Fact]
+    public void Member_that_joined_after_the_copies_proves_a_delete_to_both_restored_replicas()
+    {
+        Put(Nodes[0], Deleted, quorum: 3);
+        var copies = Snapshot(count: 3);
+        var joined = Sim.Join();
+        Sim.RunUntil(() => Sim.Cluster.IsRingStable, "the fourth node has joined");
+        var restored = Sim.PreferenceList.Take(3).Where(node => node != joined).ToList();
+        Assert.Equal(2, restored.Count);
+        DeleteAndReap();
+        restored.ForEach(node => node.RestoreDisk(copies[Nodes.IndexOf(node)], isDeclared: true));
+
+        StartSlowly("012");
+
+        AssertStaysDeleted();
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
