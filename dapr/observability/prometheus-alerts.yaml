@@ -59,6 +59,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Hints for unreachable members are accumulating. Start or replace those members.
+      # A few keys that were written during a sweep are always overdue on a busy cluster.
+      - alert: DynamoReapingOverdue
+        expr: sum by (job, namespace, member) (dynamo_tombstones_overdue) > 10000
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.member }} keeps deleted and expired keys from being reaped. Start, upgrade or replace that member."
       - alert: DynamoSlow
         expr: histogram_quantile(0.99, sum by (job, namespace, le) (rate(dynamo_request_duration_seconds_bucket[5m]))) > 0.5
         for: 10m

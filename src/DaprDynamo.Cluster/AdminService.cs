@@ -64,6 +64,9 @@ public sealed class AdminService
     /// <summary>Counts of the tombstones that this node has yet to reap (delete from all replicas), grouped by what delays them.</summary>
     public PendingTombstones PendingTombstones => _maintenance.Reaper.CountPending();
 
+    /// <summary>Counts this node's pending tombstones whose grace period has passed, but which a member holds up.</summary>
+    public int CountTombstonesHeldUpBy(string memberId) => _maintenance.Reaper.CountHeldUpBy(memberId);
+
     /// <summary>The root of each partition's hash tree; null while the store is building its index.</summary>
     public IReadOnlyList<ulong?> HashTreeRoots =>
         [.. Enumerable.Range(0, _node.Space.Count).Select(partition => _index.SummaryOf(partition)?.Tree.Root)];

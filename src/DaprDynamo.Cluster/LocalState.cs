@@ -1,4 +1,3 @@
-using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 
 namespace DaprDynamo.Cluster;
@@ -11,10 +10,7 @@ namespace DaprDynamo.Cluster;
 /// <param name="Records">The node's replica of each key.</param>
 /// <param name="Registers">The Paxos state of each key.</param>
 /// <param name="Hints">The records that the node holds for unreachable replicas.</param>
-/// <param name="Fences">In-memory copies of the tombstones being reaped, which keep delayed messages from resurrecting deleted
-/// values.</param>
 /// <param name="Losses">The records that no replica could restore.</param>
 /// <param name="Pending">The uncommitted proposals, as readers see them.</param>
 internal sealed record LocalState(
-    IRecordStore Store, LocalRecords Records, RegisterStore Registers, HintStore Hints, TombstoneFences Fences,
-    LostRecordLedger Losses, PendingProposals Pending);
+    IRecordStore Store, LocalRecords Records, RegisterStore Registers, HintStore Hints, LostRecordLedger Losses, PendingProposals Pending);

@@ -18,16 +18,22 @@ internal sealed class ReplicaMaintenance
         KeyStateTransfer transfer, ReapingGate reapingGate, Random random)
     {
         ExchangeResponder = new ExchangeResponder(node, local.Records.Index);
-        TombstoneResponder = new TombstoneResponder(node, local.Records, local.Registers, local.Hints, local.Fences, reapingGate);
+        TombstoneResponder = new TombstoneResponder(node, local.Records, local.Registers, local.Hints, reapingGate);
         var merger = new KeyStateMerger(node, local.Registers, peers.Client);
         var registerRepair = new RegisterRepair(node, local.Registers, merger, peers.Client, peers.Detector);
         CorruptRecordRepair = new RecordRepair(node, local.Records, local.Losses, registerRepair, peers.Client, peers.Detector);
         var pages = new PageRepair(node, local.Records.Index, transfer);
         ExchangeScheduler = new ExchangeScheduler(node, local.Records.Index, pages, peers.Client, peers.Detector, peers.Statuses, random);
-        Reaper = new TombstoneReaper(node, local.Records, local.Registers, local.Fences, peers.Client, peers.Detector, TombstoneResponder);
+        Reaper = new TombstoneReaper(
+            node, local.Records, local.Registers, peers.Client, peers.Detector, peers.Statuses, TombstoneResponder);
         var handoff = new HintedHandoff(node, epochs, local.Hints, peers.Client, peers.Detector, barrier);
         Scrubber = new Scrubber(node, local.Store, local.Records, local.Registers);
-        Loops = [handoff.RunAsync, Scrubber.RunAsync, CorruptRecordRepair.RunAsync, ExchangeScheduler.RunAsync, Reaper.RunAsync];
+        var dropper = new ExpiredValueDropper(node, local.Records, local.Hints);
+        Loops =
+        [
+            handoff.RunAsync, Scrubber.RunAsync, CorruptRecordRepair.RunAsync, ExchangeScheduler.RunAsync, Reaper.RunAsync,
+            dropper.RunAsync,
+        ];
     }
 
     /// <summary>Responds to the anti-entropy requests of peers.</summary>

@@ -46,8 +46,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         // Create the services that communicate with peers.
         _node = node;
         var memory = new RecordMemory(node.Options.Capacity, node.Time);
-        var localReplica = new LocalReplica(
-            node, ports.Store, local.Records, local.Hints, local.Fences, local.Losses, local.Pending, memory);
+        var localReplica = new LocalReplica(node, ports.Store, local.Records, local.Hints, local.Losses, local.Pending, memory);
         var peers = PeerServices.Create(node, localReplica, transport);
         var replicas = peers.Client;
         var ringEpochs = new RingEpochTracker(node.Members);
@@ -70,7 +69,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var reads = new ReadCoordinator(node, replicas, peers.Detector, memory, _background);
         var writes = new WriteCoordinator(
             node, replicas, peers.Detector, local.Records, local.Hints, epochs, maintenance.CorruptRecordRepair, _background);
-        var acceptor = new Acceptor(node, local.Records, local.Registers, local.Pending, local.Fences);
+        var acceptor = new Acceptor(node, local.Records, local.Registers, local.Pending);
         var acceptors = new AcceptorClient(node, acceptor, replicas);
         var forProposals = new Random(random.Next());
         var loader = new LocalCopyLoader(node, local.Records, local.Registers, epochs, acceptor);
@@ -174,7 +173,8 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         }
 
         var clusterTime = new ClusterTime(time);
-        var records = new LocalRecords(store, membership.Settings.Space, time, clusterTime, options.Capacity, options.Watches);
+        var records = new LocalRecords(
+            store, membership.Settings.Space, time, clusterTime, options, () => members.Current.AllMembersSupport(Feature.Release5));
         if (members.OwnRecord is { State: MemberState.Left, IsRemoved: false })
         {
             try
@@ -193,14 +193,12 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         // session IDs even if they were given the same random seed.
         var node = new NodeContext(
             members, options, time, clusterTime, session: (ulong)ports.Random.NextInt64() ^ store.StorageGeneration, disk, ports.Logger);
-        var fences =
-            new TombstoneFences(node.Clock, TimeSpan.FromMilliseconds(options.MessageLifetimeMs), options.Capacity.MaxTombstoneFences);
         var retention = new ReceiptRetention(store.Receipts, options.Paxos, time, ports.Logger);
         var registers = await RegisterStore.OpenAsync(store, records, retention, cancellationToken);
-        var hints = new HintStore(store, options.MaxHints, options.Capacity.MaxCorruptHintsDeletedPerRead, records.ChangeLogRecorder);
+        var hints = new HintStore(store, options.MaxHints, options.Capacity.MaxCorruptHintsDeletedPerRead, records);
         var losses = await LostRecordLedger.OpenAsync(store, cancellationToken);
         var pending = new PendingProposals(registers, store.Index, node.Space, node.Members.Current.Settings.Quorum.Replicas);
-        var local = new LocalState(store, records, registers, hints, fences, losses, pending);
+        var local = new LocalState(store, records, registers, hints, losses, pending);
         var changeLog = await ChangeLogStore.OpenAsync(node, store, records.ChangeLogRecorder, cancellationToken);
         var engine = new StorageNode(node, local, epochs, changeLog, ports);
         await engine._gossip.RunLocalStartupStepsAsync();

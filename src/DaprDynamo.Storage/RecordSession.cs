@@ -274,7 +274,7 @@ internal sealed class RecordSession(
         ref var state = ref CollectionsMarshal.GetValueRefOrAddDefault(_uncommittedKeys, key, out _);
         state = changed.OverlayOn(state);
         _uncommittedCounts = counts;
-        _storesNewValues |= changed.HasValue || changed.SizeBytes > LargeValueTable.MaxInlineSizeBytes;
+        _storesNewValues |= changed.Record is { HasValueBytes: true } || changed.SizeBytes > LargeValueTable.MaxInlineSizeBytes;
         WrittenSizeBytes += key.Utf8.Length + changed.SizeBytes;
     }
 

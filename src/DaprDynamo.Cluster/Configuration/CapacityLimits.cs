@@ -42,11 +42,8 @@ public sealed record CapacityLimits
     /// <summary>How many tombstones one message of the reaping protocol lists. The rest follow in further messages.</summary>
     public int MaxTombstonesPerMessage { get; init; } = 128;
 
-    /// <summary>
-    /// The maximum number of tombstones that a node holds in memory while they are being reaped, in order to block delayed older records of
-    /// their keys. At the limit, the reaping of further tombstones is postponed.
-    /// </summary>
-    public int MaxTombstoneFences { get; init; } = 512 * 1024;
+    /// <summary>Replaces <see cref="MaxTombstonesPerMessage"/> while reaping is behind the rate at which records become due.</summary>
+    public int MaxTombstonesPerMessageWhenBehind { get; init; } = 1024;
 
     /// <summary>
     /// How long reaping waits for anti-entropy to complete on all members, in milliseconds. After that, tombstones are reaped although a

@@ -75,12 +75,19 @@ public sealed record StorageNodeOptions
     public long TombstoneGraceMs { get; init; } = 60 * 60 * 1000;
 
     /// <summary>
-    /// The maximum age of a record in a message between nodes. Older messages are rejected, so that they cannot resurrect a value whose
-    /// tombstone was reaped. It exceeds the usual request timeouts, because a slower request fails.
-    /// <para>All nodes must use the same value, so hosts do not change it. Otherwise one node could reap a tombstone while another still
-    /// accepts older records of the key.</para>
+    /// The maximum age of a record in a message between nodes. Older messages are rejected. It exceeds the usual request timeouts, because
+    /// a slower request fails. Hosts do not change it.
     /// </summary>
     public int MessageLifetimeMs { get; init; } = 120_000;
+
+    /// <summary>
+    /// How long a key must have been unchanged on all members before it is reaped. Reaping makes them reject all older messages, so this
+    /// must exceed the 10 s after which background requests time out. Safety does not depend on it.
+    /// </summary>
+    internal TimeSpan QuietPeriod => TimeSpan.FromMilliseconds(MessageLifetimeMs / 4.0);
+
+    /// <summary>The precision with which the <see cref="QuietPeriod"/> is measured.</summary>
+    internal TimeSpan QuietPeriodStep => TimeSpan.FromMilliseconds(Math.Max(MessageLifetimeMs / 64.0, HeartbeatIntervalMs / 4.0));
 
     /// <summary>
     /// How long a member must be unresponsive before ring changes proceed without its acknowledgement. Until then it blocks them, because

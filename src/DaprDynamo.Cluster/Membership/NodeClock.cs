@@ -9,6 +9,8 @@ namespace DaprDynamo.Cluster.Membership;
 internal sealed class NodeClock(TimeProvider time, ulong session, TimeSpan lifetime)
 {
     private readonly long _startedAt = time.GetTimestamp();
+    private readonly Lock _lock = new();
+    private long _rejectedUpToMs = -1;
 
     internal ClockEcho Now => ReadingAt(time.GetTimestamp());
 
@@ -18,7 +20,22 @@ internal sealed class NodeClock(TimeProvider time, ulong session, TimeSpan lifet
     /// <summary>A random number that identifies this run of the process.</summary>
     internal ulong ProcessRunId => session;
 
-    internal bool IsFresh(ClockEcho echo) => IsFresh(echo, lifetime);
+    /// <summary>Converts a clock reading to a local timestamp that is no later; null if the reading is not from this process.</summary>
+    internal long? TimestampOf(ClockEcho reading) => reading.Session == session && reading.ClockMs >= 0
+        ? _startedAt + (long)((Int128)reading.ClockMs * time.TimestampFrequency / 1000)
+        : null;
+
+    /// <summary>Returns whether a record that was read after this reading may be stored. An older one could hold a reaped value.</summary>
+    internal bool IsFresh(ClockEcho echo) => IsFresh(echo, lifetime) && echo.ClockMs > Volatile.Read(ref _rejectedUpToMs);
+
+    /// <summary>Rejects every record that was read at or before a reading. A restart keeps that promise by its new session.</summary>
+    internal void RejectRecordsReadUpTo(long clockMs)
+    {
+        lock (_lock)
+        {
+            Volatile.Write(ref _rejectedUpToMs, Math.Max(_rejectedUpToMs, clockMs));
+        }
+    }
 
     internal bool IsFresh(ClockEcho echo, TimeSpan maxAge) =>
         echo.Session == session && echo.ClockMs >= 0 && Now.ClockMs - echo.ClockMs <= maxAge.TotalMilliseconds;

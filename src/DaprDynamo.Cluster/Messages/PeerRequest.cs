@@ -125,9 +125,15 @@ public abstract record PeerRequest
                     f.OptionalKey(3, m?.After),
                     f.OptionalKey(4, m?.UpTo),
                     f.List(5, m?.Digests, KeyDigestFields)))
-            ?? VariantField(ref f, 10, m as ConfirmTombstones, (ref f, m) => new(f.List(1, m?.Tombstones, TombstoneFields)))
-            ?? VariantField(ref f, 11, m as ReapTombstones, (ref f, m) =>
-                new(f.List(1, m?.Tombstones, TombstoneFields)) { PromisedBallotUpperBound = f.Number(2, m?.PromisedBallotUpperBound) });
+            ?? VariantField(ref f, 10, m as ConfirmTombstones, (ref f, m) => new(f.List(1, m?.Tombstones, TombstoneFields))
+            {
+                Cutoff = f.LengthDelimitedField(2, m?.Cutoff, ClockIntervalFields),
+            })
+            ?? VariantField(ref f, 11, m as ReapTombstones, (ref f, m) => new(f.List(1, m?.Tombstones, TombstoneFields))
+            {
+                PromisedBallotUpperBound = f.Number(2, m?.PromisedBallotUpperBound),
+                Cutoff = f.LengthDelimitedField(3, m?.Cutoff, ClockIntervalFields),
+            });
         var epoch = f.Number(12, m?.RingEpoch);
         request ??= VariantField(ref f, 13, m as SyncMembers, (ref f, m) =>
                 new(
@@ -308,6 +314,9 @@ public abstract record PeerRequest
         new(f.Number(1, m.Partition), f.Fixed64(2, m.Root));
 
     private static KeyDigest KeyDigestFields(ref FieldCodec f, KeyDigest m) => new(f.Key(1, m.Key), f.Fixed64(2, m.Digest));
+
+    private static ClockInterval ClockIntervalFields(ref FieldCodec f, ClockInterval? m) =>
+        new(f.PeerClockReading(1, m?.Earliest), f.Number(2, m?.LatestMs));
 
     private static Tombstone TombstoneFields(ref FieldCodec f, Tombstone m) => new(f.Key(1, m.Key), f.Record(2, m.Versions));
 

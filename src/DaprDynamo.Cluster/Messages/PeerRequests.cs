@@ -80,10 +80,18 @@ internal sealed record CompareKeys(int Partition, ulong Leaves, Key? After, Key?
 
 /// <summary>
 /// Reaping, phase 1: asks the receiver whether each tombstone may be purged (<see cref="TombstoneVerdict"/>). The receiver also starts to
-/// block older versions of those keys, so that they cannot return while the tombstones are reaped.
+/// reject all records that were read before the cutoff, so that the deleted values cannot return.
 /// </summary>
-internal sealed record ConfirmTombstones(ImmutableArray<Tombstone> Tombstones)
-    : PeerRequest(maxEpochLag: 0, readsStoredData: true);
+internal sealed record ConfirmTombstones(ImmutableArray<Tombstone> Tombstones) : PeerRequest(maxEpochLag: 0, readsStoredData: true)
+{
+    /// <summary>The moment since which the keys must have been unchanged; null from release 0.4.0, which then reaps nothing.</summary>
+    public ClockInterval? Cutoff { get; init; }
+}
+
+/// <summary>Locates a moment on the receiver's clock, without any assumption about the rates of clocks.</summary>
+/// <param name="Earliest">A reading from before the moment.</param>
+/// <param name="LatestMs">A reading of the same session from after the moment.</param>
+internal sealed record ClockInterval(ClockEcho Earliest, long LatestMs);
 
 /// <summary>
 /// Reaping, phase 2: all members have agreed that the tombstones may be purged. The receiver removes each one unless its record has
@@ -96,6 +104,9 @@ internal sealed record ReapTombstones(ImmutableArray<Tombstone> Tombstones) : Pe
     /// deleting the keys' Paxos state, the receiver treats this number as promised.
     /// </summary>
     public ulong PromisedBallotUpperBound { get; init; }
+
+    /// <inheritdoc cref="ConfirmTombstones.Cutoff"/>
+    public ClockInterval? Cutoff { get; init; }
 }
 
 /// <summary>

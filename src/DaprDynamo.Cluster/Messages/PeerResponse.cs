@@ -63,6 +63,7 @@ public abstract record PeerResponse
         ?? VariantField(ref f, 8, m as TombstonesConfirmed, (ref f, m) => new(f.PackedIntegers(1, m?.Verdicts))
         {
             PromisedBallotUpperBound = f.Number(2, m?.PromisedBallotUpperBound),
+            HasCheckedCutoff = f.Flag(3, m?.HasCheckedCutoff),
         })
         ?? VariantField(ref f, 9, m as TombstonesReaped, (ref f, m) => TombstonesReaped.Instance)
         ?? VariantField(ref f, 10, m as MembersSynced, (ref f, m) =>
@@ -124,7 +125,6 @@ public abstract record PeerResponse
         var tracksProposals = f.Flag(8, m?.TracksPendingProposals);
         var votedId = new ProposalId(CoreTypeCodecs.Ballot(ref f, 9, m?.LastPeerVote.Id.Ballot), f.Number(10, m?.LastPeerVote.Id.Step));
         var peerCount = f.Number(11, m?.LastPeerVote.PeerCount);
-        var reapedContext = f.OptionalContext(12, m?.ReapedContext);
         return m ?? new(isGranted, promised)
         {
             Versions = versions,
@@ -134,7 +134,6 @@ public abstract record PeerResponse
             HasReceipts = hasReceipts,
             TracksPendingProposals = tracksProposals,
             LastPeerVote = new(votedId, peerCount),
-            ReapedContext = reapedContext,
         };
     }
 

@@ -37,12 +37,6 @@ internal sealed record AcceptorResponse(bool IsGranted, Ballot Promised) : PeerR
     /// </summary>
     public DottedVersionVectorSet Versions { get; init; } = DottedVersionVectorSet.Empty;
 
-    /// <summary>
-    /// The causal context of a tombstone that the acceptor has just reaped; null for none. It rejects a proposal whose
-    /// <see cref="ProposalBasis"/> lacks this context. Set only in the response to a prepare.
-    /// </summary>
-    public VersionVector? ReapedContext { get; init; }
-
     /// <summary>The acceptor's Paxos state. Set only in the response to a prepare.</summary>
     public Register Register { get; init; } = Register.Empty;
 
@@ -296,6 +290,9 @@ internal sealed record TombstonesConfirmed(ImmutableArray<TombstoneVerdict> Verd
     /// promised none.
     /// </summary>
     public ulong PromisedBallotUpperBound { get; init; }
+
+    /// <summary>False from release 0.4.0, which ignores <see cref="ConfirmTombstones.Cutoff"/>, so that its votes prove nothing.</summary>
+    public bool HasCheckedCutoff { get; init; }
 }
 
 /// <summary>Acknowledges <see cref="ReapTombstones"/>: the removal is durable.</summary>
@@ -319,8 +316,6 @@ internal enum TombstoneVerdict
     /// </summary>
     HintPending = 3,
 
-    /// <summary>
-    /// The member is already reaping as many tombstones as it can, is waiting for anti-entropy, or has a busy or full store.
-    /// </summary>
+    /// <summary>The member has changed the key recently, is waiting for anti-entropy, or has a busy or full store.</summary>
     Busy = 4,
 }

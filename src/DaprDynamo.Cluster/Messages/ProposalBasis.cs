@@ -24,9 +24,6 @@ internal sealed record ProposalBasis(VersionVector Context, VersionVector? Value
     /// <returns>Null if <paramref name="context"/> is null, which means that the message does not include one.</returns>
     internal static ProposalBasis? Of(VersionVector? context, VersionVector? values) => context is null ? null : new(context, values);
 
-    /// <summary>Returns the basis of a proposer that has also seen the deleted writes of this context.</summary>
-    internal ProposalBasis Including(VersionVector deleted) => deleted.IsEmpty ? this : this with { Context = Context.Merge(deleted) };
-
     /// <summary>Whether a replica's record contains a write or a delete that the proposer did not see.</summary>
     internal bool HasMissedWritesIn(DottedVersionVectorSet stored) =>
         !Context.Descends(stored.Context) || (ValueDots is not null && stored.HasOverwrittenOrDeletedAnyOf(ValueDots));

@@ -14,9 +14,7 @@ namespace DaprDynamo.Cluster.Paxos;
 /// the store, and one response, which leaves only when every vote in it is durable. Readers learn only that a key has an accepted proposal
 /// (<see cref="PendingProposals"/>), and see its write once that is committed to the key's record.
 /// </summary>
-internal sealed class Acceptor(
-    NodeContext node, LocalRecords records, RegisterStore registers, PendingProposals pending,
-    TombstoneFences fences)
+internal sealed class Acceptor(NodeContext node, LocalRecords records, RegisterStore registers, PendingProposals pending)
 {
     /// <summary>
     /// The response to a new value on a full disk. Its commit would have to use the space that is reserved for deletes, and reads of the
@@ -129,7 +127,7 @@ internal sealed class Acceptor(
             }
 
             var isNeeded = stored.Record is { } record && request.ProposerRecordSummary?.HasMissedWritesIn(record.Versions) != false;
-            var response = CreateResponse(request.Key, replica, isGranted: true, register, isNeeded ? stored.Record : null);
+            var response = CreateResponse(replica, isGranted: true, register, isNeeded ? stored.Record : null);
             if (register.Accepted is not null)
             {
                 response = response with { LastPeerVote = registers.InProgress.LastPeerVoteOf(request.Key) };
@@ -202,19 +200,19 @@ internal sealed class Acceptor(
     {
         PrepareRequest prepare => Promise(prepare, replica, register, record),
         AcceptRequest accept => AcceptAfterPredecessor(accept, replica, register, record),
-        CommitRequest commit => Commit(commit.Key, commit.Proposal, commit.ReceiverClockReading, replica, register, record),
+        CommitRequest commit => Commit(commit.Proposal, commit.ReceiverClockReading, replica, register, record),
         CommitByIdRequest commit when register.Accepted?.Id == commit.Id =>
-            Commit(commit.Key, register.Accepted, commit.ReceiverClockReading, replica, register, record),
+            Commit(register.Accepted, commit.ReceiverClockReading, replica, register, record),
         CommitByIdRequest commit =>
             new(register, record, CreateVote(replica, isGranted: register.LastCommittedProposalId == commit.Id, register.PromisedBallot)),
         _ => throw new ArgumentException($"{request.GetType().Name} is not a Paxos request.", nameof(request)),
     };
 
     /// <summary>Phase 1: promises a ballot, unless a higher one is promised.</summary>
-    private Outcome Promise(PrepareRequest request, Replica replica, Register register, StoredRecord? record)
+    private static Outcome Promise(PrepareRequest request, Replica replica, Register register, StoredRecord? record)
     {
         var promised = register.Promise(request.Ballot);
-        var response = CreateResponse(request.Key, replica, isGranted: promised is not null, promised ?? register, record);
+        var response = CreateResponse(replica, isGranted: promised is not null, promised ?? register, record);
         return new(promised ?? register, record, response);
     }
 
@@ -222,7 +220,7 @@ internal sealed class Acceptor(
     {
         if (register.Accepted is { } previous && previous.Id == request.Predecessor)
         {
-            (register, record, _) = Commit(request.Key, previous, request.ReceiverClockReading, replica, register, record);
+            (register, record, _) = Commit(previous, request.ReceiverClockReading, replica, register, record);
         }
 
         return register.LastCommittedProposalId < request.Predecessor
@@ -236,13 +234,12 @@ internal sealed class Acceptor(
     /// </summary>
     private Outcome Accept(AcceptRequest request, Replica replica, Register register, StoredRecord? record)
     {
-        if (FilterReapedValues(request.Key, request.Proposal.NewRecord, request.ReceiverClockReading) is null)
+        if (!node.Clock.IsFresh(request.ReceiverClockReading))
         {
             return new(register, record, StaleProposalFailure);
         }
 
-        // A tombstone that is being reaped may already be gone from the store.
-        var stored = (record?.Versions ?? DottedVersionVectorSet.Empty).Merge(fences.TombstoneOf(request.Key));
+        var stored = record?.Versions ?? DottedVersionVectorSet.Empty;
         if (request.Basis is { } basis && basis.HasMissedWritesIn(stored))
         {
             // A rejection lets the proposer abandon the proposal, and a vote lets readers trust it. So duplicates of a request must never
@@ -252,7 +249,8 @@ internal sealed class Acceptor(
                 return new(register, record, StaleProposalFailure);
             }
 
-            fences.Prolong(request.Key);
+            // The record is the only reason to reject a duplicate too. Keep it from being reaped until the duplicate is too old.
+            using var rejection = record is { NeedsReaping: true } ? records.RecentChanges.Begin(request.Key) : default;
             return new(register, record, CreateVote(replica, isGranted: false, register.PromisedBallot) with { Versions = stored });
         }
 
@@ -267,30 +265,21 @@ internal sealed class Acceptor(
     /// Merges a chosen proposal into the key's record, stores its receipts, and clears it from the register. That is one transaction, so an
     /// acceptor that has accepted the proposal always holds it, either in the register or in the record.
     /// </summary>
-    private Outcome Commit(Key key, Proposal proposal, ClockEcho echo, Replica replica, Register register, StoredRecord? record) =>
-        FilterReapedValues(key, proposal.NewRecord, echo) is { } change
+    private Outcome Commit(Proposal proposal, ClockEcho echo, Replica replica, Register register, StoredRecord? record) =>
+        node.Clock.IsFresh(echo)
             ? new(
                 register.Commit(proposal.Id, proposal.ReceiptsToCommit),
-                LocalReplica.MergeIntoRecord(record, change, node.Time.GetUtcNow().ToUnixTimeMilliseconds()),
+                LocalReplica.MergeIntoRecord(record, proposal.NewRecord, node.Time.GetUtcNow().ToUnixTimeMilliseconds()),
                 CreateVote(replica, isGranted: true, register.PromisedBallot))
             : new(register, record, StaleProposalFailure);
 
-    private AcceptorResponse CreateResponse(Key key, Replica replica, bool isGranted, Register register, StoredRecord? record) =>
+    private static AcceptorResponse CreateResponse(Replica replica, bool isGranted, Register register, StoredRecord? record) =>
         new(isGranted, register.PromisedBallot)
         {
             Register = register,
             Versions = record?.Versions ?? DottedVersionVectorSet.Empty,
-            ReapedContext = fences.TombstoneOf(key) is { IsEmpty: false } reaped ? reaped.Context : null,
             HasCompletePartitionCopy = replica.HasCompleteCopy,
         };
-
-    /// <summary>
-    /// Removes from a proposed record the values that were deleted and whose tombstone is being reaped, so that a delayed proposal cannot
-    /// resurrect them (see <see cref="TombstoneFences"/>).
-    /// </summary>
-    /// <returns>The versions that may be stored; null if the request is so old that it could resurrect a deleted value.</returns>
-    private DottedVersionVectorSet? FilterReapedValues(Key key, DottedVersionVectorSet change, ClockEcho echo) =>
-        node.Clock.IsFresh(echo) ? fences.RemoveDeletedValues(key, change, echo) : null;
 
     /// <summary>
     /// Describes this node's copy of a key's partition. Call it before handling a request. If a transfer completed the copy in the

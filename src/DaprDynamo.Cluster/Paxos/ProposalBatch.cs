@@ -21,12 +21,9 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
     // The operations that have timed out or were rejected. A proposal or a trace may still refer to them.
     private List<QueuedOperation>? _removed;
 
-    // The key's tombstone, as returned by the acceptors. While a tombstone is being reaped, the local store no longer keeps it, but
-    // acceptors still reject proposals that do not include it. Each attempt therefore merges this copy into the record that it proposes.
+    // The key's tombstone, as returned by the acceptors. The local store may have reaped it before the others, which
+    // still reject proposals that do not include it. Each attempt therefore merges this copy into the record that it proposes.
     private DottedVersionVectorSet _reapedTombstone = DottedVersionVectorSet.Empty;
-
-    // The same, as reads report it. It stays out of the record, because a write-back would store the tombstone again.
-    private VersionVector _reapedContext = VersionVector.Empty;
 
     internal ClusterView View => view;
 
@@ -86,7 +83,7 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
     internal bool IsRecordOnMajority => Record.Equals(RecordStoredOnMajority);
 
     /// <summary>The writes and deletes that a proposal has seen.</summary>
-    internal ProposalBasis Basis => ProposalBasis.Of(Record).Including(_reapedContext);
+    internal ProposalBasis Basis => ProposalBasis.Of(Record);
 
     /// <summary>How many dots a proposal may need.</summary>
     internal int DotCount
@@ -190,7 +187,6 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
         foreach (var grant in round.Grants)
         {
             Record = Record.Merge(grant.Versions);
-            _reapedContext = grant.ReapedContext?.Merge(_reapedContext) ?? _reapedContext;
             joined = joined.Merge(grant.Register);
         }
 

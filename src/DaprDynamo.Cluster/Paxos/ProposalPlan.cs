@@ -314,7 +314,8 @@ internal sealed class ProposalPlan
         // other value with that expiry as expired too.
         var now = step.ExpiredUpToMs == 0 ? _context.Now : new(step.ExpiredUpToMs, IsKnown: true);
         var unexpired = now.WithoutExpired(BaseRecord);
-        if (unexpired.Siblings.Length < unexpiredHere.Siblings.Length)
+        var lacksValue = BaseRecord.Siblings.Any(sibling => sibling.IsValueDropped && sibling.ExpiresAtMs > step.ExpiredUpToMs);
+        if (unexpired.Siblings.Length < unexpiredHere.Siblings.Length || (lacksValue && step.ExpiredUpToMs != 0))
         {
             return PlannedResult.OfStep(queued, new(StepOutcome.Aborted));
         }

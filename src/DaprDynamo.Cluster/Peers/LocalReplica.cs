@@ -12,7 +12,6 @@ internal sealed class LocalReplica(
     IRecordStore store,
     LocalRecords records,
     HintStore hints,
-    TombstoneFences fences,
     LostRecordLedger losses,
     PendingProposals pending,
     RecordMemory memory)
@@ -200,7 +199,7 @@ internal sealed class LocalReplica(
     {
         var started = node.Time.GetTimestamp();
         var changedAtMs = node.Time.GetUtcNow().ToUnixTimeMilliseconds();
-        var merge = new MergeUnlessMessageIsStale(node.Clock, fences, key, versions, echo, changedAtMs);
+        var merge = new MergeUnlessMessageIsStale(node.Clock, versions, echo, changedAtMs);
         try
         {
             _ = ownerId is null
@@ -237,8 +236,7 @@ internal sealed class LocalReplica(
     /// A store callback that merges an incoming record, unless its message is so old that it could resurrect a deleted value. If the store
     /// runs the callback more than once, <see cref="WasMergeAccepted"/> reflects the last run.
     /// </summary>
-    private sealed class MergeUnlessMessageIsStale(
-        NodeClock clock, TombstoneFences fences, Key key, DottedVersionVectorSet versions, ClockEcho echo, long changedAtMs)
+    private sealed class MergeUnlessMessageIsStale(NodeClock clock, DottedVersionVectorSet versions, ClockEcho echo, long changedAtMs)
     {
         internal bool WasMergeAccepted { get; private set; }
 
@@ -246,9 +244,8 @@ internal sealed class LocalReplica(
         {
             // Check the message's age inside this store callback, which is serialized with all other changes of the key. The key's
             // tombstone then cannot be reaped between the check and the merge.
-            var accepted = clock.IsFresh(echo) ? fences.RemoveDeletedValues(key, versions, echo) : null;
-            WasMergeAccepted = accepted is not null;
-            return accepted is null ? current : MergeIntoRecord(current, accepted, changedAtMs);
+            WasMergeAccepted = clock.IsFresh(echo);
+            return WasMergeAccepted ? MergeIntoRecord(current, versions, changedAtMs) : current;
         }
     }
 }

@@ -1,5 +1,3 @@
-using DaprDynamo.Core.Ring;
-
 namespace DaprDynamo.Cluster.Reaping;
 
 /// <summary>The reason why a tombstone has not been reaped although its grace period has passed.</summary>
@@ -14,9 +12,11 @@ internal enum ReapDelayReason
     /// <summary>A member still has an undelivered hint, or an accepted but uncommitted Paxos proposal, for the key.</summary>
     HintPending,
 
-    /// <summary>A member is reaping as many tombstones as it can, is waiting for anti-entropy, or has a busy or full store.</summary>
+    /// <summary>
+    /// A member has just started or changed the key, runs the previous release, is waiting for anti-entropy, or has a busy or full store.
+    /// </summary>
     MemberBusy,
 }
 
-/// <summary>A tombstone that a <see cref="ReapingRound"/> could not reap, and the reason.</summary>
-internal readonly record struct DelayedTombstone(Key Key, ReapDelayReason Reason);
+/// <summary>Why one tombstone must wait for a later sweep, and the member that holds it up.</summary>
+internal readonly record struct DelayedTombstone(ReapDelayReason Reason, string MemberId);

@@ -19,6 +19,7 @@ internal readonly record struct GracePeriod(long LengthMs, long WallClockMs, lon
         if (ClusterTimeMs is { } nowMs)
         {
             yield return new(partition, DueKind.Expiry, long.MinValue, nowMs - LengthMs);
+            yield return new(partition, DueKind.DroppedValue, long.MinValue, nowMs - LengthMs);
         }
     }
 

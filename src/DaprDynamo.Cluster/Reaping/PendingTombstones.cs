@@ -1,15 +1,15 @@
 namespace DaprDynamo.Cluster.Reaping;
 
 /// <summary>
-/// Counts of the tombstones that this node has yet to reap, grouped by what delays them. A key's first replica is responsible for reaping
-/// its tombstone.
+/// Counts of the tombstones that this node has yet to reap, grouped by what delays them. A key's first replica that responds is
+/// responsible for its tombstone.
 /// </summary>
 /// <param name="InGrace">Tombstones that wait for their grace period, or for a ring change, to end.</param>
 /// <param name="MemberUnreachable">Tombstones that wait for an unreachable member, which may hold an older value.</param>
 /// <param name="ReplicaDiffers">Tombstones that wait for anti-entropy, because a replica holds a different record.</param>
 /// <param name="HintPending">Tombstones that wait for a hint for the key to be delivered.</param>
 /// <param name="MemberBusy">
-/// Tombstones that wait because a member is overloaded, or is already reaping as many tombstones as it can.
+/// Tombstones that wait because a member is overloaded, has just started, or runs the previous release.
 /// </param>
 /// <param name="InFlight">Tombstones that are being reaped right now.</param>
 public sealed record PendingTombstones(

@@ -7,124 +7,109 @@ using DaprDynamo.Cluster.Scheduling;
 namespace DaprDynamo.Cluster.Reaping;
 
 /// <summary>
-/// Purges a batch of tombstones, after proving that no older version of their keys exists anywhere and could be resurrected:
+/// Purges a batch of tombstones, after proving that no older version of their keys can return. The proof rests on one moment in the past,
+/// the <see cref="ReapingCutoff"/>, and needs no memory for a key afterwards:
 /// <list type="number">
-/// <item>Read every member's clock. The reading includes an ID that changes whenever the member restarts.</item>
-/// <item>Ask every member to approve the purge of each tombstone. A replica approves if its record is exactly the tombstone, and any other
-/// member if it holds no record for the key. Neither may hold a hint for the key. Each member also keeps the tombstone in memory as a
-/// fence, which rejects older versions from then on (see <see cref="TombstoneFences"/>).</item>
-/// <item>Read the clocks again, and check that the ring is unchanged. A member that restarted has lost its fences, and a member with a
-/// different ring may have sent an old value to a member that was not asked.</item>
-/// <item>Tell the replicas to delete the tombstones that all members approved. A replica does so only if its record is unchanged. If this
-/// request is lost, the tombstone is harmless, and a later round reaps it.</item>
+/// <item>Every member starts to reject all records that were read before the cutoff.</item>
+/// <item>It then approves each tombstone, if it holds no older version and has held none since the cutoff. A replica's record must be
+/// exactly the tombstone, any other member must have no record, and none may have a hint or an uncommitted proposal.</item>
+/// <item>Check that the ring is unchanged. A member with a different ring may have sent an old value to one that was not asked.</item>
+/// <item>The replicas delete the tombstones that all members approved, unless the key has changed. If this request is lost, the tombstone
+/// is harmless, and a later round reaps it.</item>
 /// </list>
+/// So at the cutoff, a deleted value existed only in messages. A member that stored one before step 1 objects, and a later one is rejected.
 /// </summary>
-internal sealed class ReapingRound(NodeContext node, ReplicaClient replicas, FailureDetector detector, TombstoneResponder localResponder)
+/// <param name="cutoffs">The cutoff on the clock of each member of the view.</param>
+internal sealed class ReapingRound(
+    NodeContext node, ReplicaClient replicas, FailureDetector detector, TombstoneResponder localResponder, ClusterView view,
+    IReadOnlyDictionary<string, ClockInterval> cutoffs)
 {
+    private static readonly TimeSpan MaxTimeForRetries = TimeSpan.FromSeconds(5);
+
     private readonly TimeSpan _attemptTimeout = TimeSpan.FromMilliseconds(2 * node.Options.HeartbeatTimeoutMs);
 
-    /// <summary>
-    /// Runs one reaping round: asks all members whether a batch of tombstones may be purged, and purges those that no member objects to.
-    /// </summary>
-    /// <returns>The tombstones that were not reaped and must be retried later.</returns>
-    internal async Task<IReadOnlyList<DelayedTombstone>> RunAsync(ClusterView view, ImmutableArray<Tombstone> tombstones)
+    /// <returns>One entry for each tombstone that was not reaped.</returns>
+    internal async Task<IEnumerable<DelayedTombstone>> RunAsync(ImmutableArray<Tombstone> tombstones)
     {
-        var before = await QueryAllMembersAsync(view, nodeId => ReadClockAsync(view, nodeId));
-        if (before.Contains(null))
-        {
-            return [.. tombstones.Select(static tombstone => new DelayedTombstone(tombstone.Key, ReapDelayReason.MemberUnreachable))];
-        }
-
-        var memberResponses = await QueryAllMembersAsync(view, nodeId => ConfirmAsync(view, nodeId, new ConfirmTombstones(tombstones)));
-        var objections = tombstones.Select((_, i) => FindReapDelayReason(memberResponses, i)).ToList();
+        var votes = await ConfirmWithAllMembersAsync(tombstones);
+        var objections = tombstones.Select((_, i) => FindObjection(votes, i)).ToList();
         var confirmed = tombstones.Where((_, i) => objections[i] is null).ToList();
-        var rejected = tombstones.Zip(objections)
-            .Where(static pair => pair.Second is not null)
-            .Select(static pair => new DelayedTombstone(pair.First.Key, pair.Second!.Value))
-            .ToList();
         if (confirmed.Count == 0)
         {
-            return rejected;
+            return objections.OfType<DelayedTombstone>();
         }
 
-        var after = await QueryAllMembersAsync(view, nodeId => ReadClockIfSameRingAsync(view, nodeId));
-        if (!before.Zip(after).All(clocks => AreTombstoneFencesStillHeld(clocks.First!.Value, clocks.Second)) || !IsRingUnchanged(view))
+        if (await FindMemberWithOtherRingAsync() is { } memberId)
         {
-            // The members' approvals to purge the tombstones are no longer valid, because a member restarted, stopped responding or took
-            // too long, or the ring changed. Retry all tombstones later, including the approved ones.
-            return [.. tombstones.Zip(objections, static (tombstone, objection) =>
-                new DelayedTombstone(tombstone.Key, objection ?? ReapDelayReason.MemberUnreachable))];
+            return objections.Select(objection => objection ?? new(ReapDelayReason.MemberUnreachable, memberId));
         }
 
-        await RemoveAsync(
-            view, confirmed, closedUpTo: memberResponses.Max(static memberResponse => memberResponse?.PromisedBallotUpperBound ?? 0));
-        return rejected;
+        await RemoveAsync(confirmed, closedUpTo: votes.Max(static vote => vote?.PromisedBallotUpperBound ?? 0));
+        return objections.OfType<DelayedTombstone>();
     }
 
-    private static Task<T[]> QueryAllMembersAsync<T>(ClusterView view, Func<string, Task<T>> query) =>
-        Task.WhenAll(view.MemberIds.Select(query));
-
-    /// <summary>
-    /// Returns whether a member still blocks older versions of the keys being reaped (see <see cref="TombstoneFences"/>). Its two clock
-    /// readings must show that it has not restarted, and that the round has stayed within its time limit.
-    /// </summary>
-    private static bool AreTombstoneFencesStillHeld(ClockEcho before, ClockEcho? after) =>
-        after is { } now && now.Session == before.Session
-            && now.ClockMs - before.ClockMs <= TombstoneFences.MaxReapingRoundDuration.TotalMilliseconds;
-
-    private bool IsRingUnchanged(ClusterView view) =>
-        node.Members.Current is { Ring.IsChanging: false } now && now.RingEpoch == view.RingEpoch;
-
-    private async Task<ClockEcho?> ReadClockAsync(ClusterView view, string nodeId) =>
-        nodeId == node.SelfId ? node.Clock.Now
-        : (await SendWithRetryAsync(view, nodeId, Ping.Instance) as Pong)?.Clock;
-
-    /// <summary>Reads a member's clock; null if the member does not respond, or its view of the ring differs from this node's.</summary>
-    private async Task<ClockEcho?> ReadClockIfSameRingAsync(ClusterView view, string nodeId)
+    /// <param name="vote">Null if the member did not respond.</param>
+    /// <returns>Null if the member approves.</returns>
+    private static ReapDelayReason? ReasonOf(TombstonesConfirmed? vote, int tombstoneIndex) => vote?.Verdicts[tombstoneIndex] switch
     {
-        // Check that the member has the same ring as this node, by sending an empty ConfirmTombstones request. The member rejects the
-        // request unless it has the same ring epoch and no ring change in progress.
-        var response = await ConfirmAsync(view, nodeId, new ConfirmTombstones([]));
-        return response is null ? null : await ReadClockAsync(view, nodeId);
+        TombstoneVerdict.Confirmed when vote.HasCheckedCutoff => null,
+        TombstoneVerdict.Confirmed or TombstoneVerdict.Busy => ReapDelayReason.MemberBusy,
+        TombstoneVerdict.HintPending => ReapDelayReason.HintPending,
+        null => ReapDelayReason.MemberUnreachable,
+        _ => ReapDelayReason.ReplicaDiffers,
+    };
+
+    /// <summary>A busy member is reported last, because it may be waiting for the same hint or repair as another member.</summary>
+    /// <returns>Null if all members approve.</returns>
+    private DelayedTombstone? FindObjection(TombstonesConfirmed?[] votes, int tombstoneIndex)
+    {
+        DelayedTombstone? objection = null;
+        for (var i = 0; i < votes.Length; i++)
+        {
+            if (ReasonOf(votes[i], tombstoneIndex) is { } reason && objection is null or { Reason: ReapDelayReason.MemberBusy })
+            {
+                objection = new(reason, view.MemberIds[i]);
+            }
+        }
+
+        return objection;
     }
 
-    /// <summary>
-    /// Asks a member whether each tombstone may be reaped. Returns null if the member does not respond or has a different ring.
-    /// </summary>
-    private async Task<TombstonesConfirmed?> ConfirmAsync(ClusterView view, string nodeId, ConfirmTombstones request)
+    /// <summary>A member rejects even an empty request unless it has the same ring epoch, and no ring change in progress.</summary>
+    /// <returns>A member that has another ring or does not respond; null if there is none.</returns>
+    private async Task<string?> FindMemberWithOtherRingAsync()
+    {
+        var index = Array.IndexOf(await ConfirmWithAllMembersAsync([]), null);
+        if (index >= 0)
+        {
+            return view.MemberIds[index];
+        }
+
+        return node.Members.Current is { Ring.IsChanging: false } now && now.RingEpoch == view.RingEpoch ? null : node.SelfId;
+    }
+
+    private Task<TombstonesConfirmed?[]> ConfirmWithAllMembersAsync(ImmutableArray<Tombstone> tombstones) =>
+        Task.WhenAll(view.MemberIds.Select(nodeId => ConfirmAsync(nodeId, new(tombstones) { Cutoff = cutoffs[nodeId] })));
+
+    /// <returns>Null if the member does not respond, or has a different ring.</returns>
+    private async Task<TombstonesConfirmed?> ConfirmAsync(string nodeId, ConfirmTombstones request)
     {
         var response = nodeId == node.SelfId
             ? await localResponder.ConfirmAsync(request)
-            : await SendWithRetryAsync(view, nodeId, request) as TombstonesConfirmed;
+            : await SendWithRetryAsync(nodeId, request) as TombstonesConfirmed;
         return response?.Verdicts.Length == request.Tombstones.Length ? response : null;
     }
 
-    /// <summary>
-    /// Returns a member's objection to reaping the tombstone at an index; null if all members agree to reap it. A busy member is reported
-    /// last, because it may be waiting for the same hint or repair as another member.
-    /// </summary>
-    private static ReapDelayReason? FindReapDelayReason(TombstonesConfirmed?[] memberResponses, int tombstoneIndex) => memberResponses
-        .Select(response => response?.Verdicts[tombstoneIndex] switch
-        {
-            TombstoneVerdict.Confirmed => (ReapDelayReason?)null,
-            TombstoneVerdict.HintPending => ReapDelayReason.HintPending,
-            TombstoneVerdict.Busy => ReapDelayReason.MemberBusy,
-            null => ReapDelayReason.MemberUnreachable,
-            _ => ReapDelayReason.ReplicaDiffers,
-        })
-        .Where(static reason => reason is not null)
-        .MinBy(static reason => reason == ReapDelayReason.MemberBusy);
-
-    private async Task RemoveAsync(ClusterView view, IReadOnlyList<Tombstone> tombstones, ulong closedUpTo)
+    private async Task RemoveAsync(IReadOnlyList<Tombstone> tombstones, ulong closedUpTo)
     {
         var byReplica = tombstones
             .SelectMany(tombstone => view.PreferenceListOf(tombstone.Key).ReplicaIds.Select(nodeId => (nodeId, tombstone)))
             .GroupBy(pair => pair.nodeId, pair => pair.tombstone, StringComparer.Ordinal);
         await Task.WhenAll(byReplica.Select(batch =>
-            RemoveOnMemberAsync(view, batch.Key, new ReapTombstones([.. batch]) { PromisedBallotUpperBound = closedUpTo })));
+            RemoveOnMemberAsync(batch.Key, new([.. batch]) { PromisedBallotUpperBound = closedUpTo, Cutoff = cutoffs[batch.Key] })));
     }
 
-    private async Task RemoveOnMemberAsync(ClusterView view, string nodeId, ReapTombstones request)
+    private async Task RemoveOnMemberAsync(string nodeId, ReapTombstones request)
     {
         if (nodeId == node.SelfId)
         {
@@ -132,16 +117,16 @@ internal sealed class ReapingRound(NodeContext node, ReplicaClient replicas, Fai
         }
         else
         {
-            await SendWithRetryAsync(view, nodeId, request);
+            await SendWithRetryAsync(nodeId, request);
         }
     }
 
     /// <summary>
     /// Sends a request, and retries after a timeout or overload. That is safe because all reaping requests are idempotent.
     /// </summary>
-    private async Task<PeerResponse> SendWithRetryAsync(ClusterView view, string nodeId, PeerRequest request)
+    private async Task<PeerResponse> SendWithRetryAsync(string nodeId, PeerRequest request)
     {
-        var deadline = Deadline.After(TombstoneFences.MaxReapingRoundDuration, node.Time);
+        var deadline = Deadline.After(MaxTimeForRetries, node.Time);
         while (true)
         {
             var attemptDeadline = deadline.Min(Deadline.After(_attemptTimeout, node.Time));

@@ -3,78 +3,85 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
-using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 using Microsoft.Extensions.Logging;
 
 namespace DaprDynamo.Cluster.Reaping;
 
 /// <summary>
-/// Reaps the tombstones whose grace period has passed, in throttled batches (see <see cref="ReapingRound"/>). A record whose values have
-/// all expired is treated as a tombstone. A key's first replica reaps it on behalf of all replicas. About ten times per grace period, a
-/// sweep reads the due records from the store's index, including those that earlier sweeps could not reap.
+/// Reaps the tombstones whose grace period has passed, in batches (see <see cref="ReapingRound"/>). A record whose values have all expired
+/// is treated as a tombstone. A key's first replica reaps it on behalf of all replicas. About ten times per grace period, a sweep reads the
+/// due records from the store's index, including those that earlier sweeps could not reap.
 /// <para>
-/// Reaping pauses while the ring changes, or while any member is unreachable, because that member may hold an old value. The local wall
-/// clock decides only when reaping is attempted, so a wrong clock cannot make reaping unsafe.
+/// Reaping pauses while the ring changes, or while any member is unreachable, because that member may hold an old value.
+/// <see cref="ExpiredValueDropper"/> frees most of the space meanwhile. The local wall clock decides only when reaping is attempted, so a
+/// wrong clock cannot make reaping unsafe.
 /// </para>
 /// </summary>
 internal sealed class TombstoneReaper(
     NodeContext node,
     LocalRecords records,
     RegisterStore registers,
-    TombstoneFences fences,
     ReplicaClient replicas,
     FailureDetector detector,
+    PeerStatusTable statuses,
     TombstoneResponder localResponder)
 {
-    private readonly TimeSpan _sweepInterval =
-        TimeSpan.FromMilliseconds(Math.Clamp(node.Options.TombstoneGraceMs / 10, 1_000, 10 * 60_000));
+    /// <summary>How much longer than the quiet period the cutoff can lie back. Members would object to any younger record.</summary>
+    private const int CutoffLagSteps = 4;
 
-    private readonly ReapingRound _round = new(node, replicas, detector, localResponder);
+    private readonly ReapingCutoff _cutoff = new(node, statuses);
+    private readonly SweepPace _pace = new(node.Time, node.Options);
     private readonly DueRecordFinder _dueRecords = new(node, records);
+    private readonly RecordGroups _groups = new(records, node.Options.Capacity);
     private readonly UnusedRegisterScanner _registerScanner = new(node, records, registers);
-    private readonly BackgroundThrottle _throttle = new(node.Time);
-    private volatile ImmutableDictionary<ReapDelayReason, int> _delayedInLastSweep = [];
+    private volatile ImmutableDictionary<DelayedTombstone, int> _delayedInLastSweep = [];
     private volatile int _inFlightTombstoneCount;
 
     /// <summary>Counts the tombstones that this node has yet to reap, grouped by what delayed them in the last sweep.</summary>
     internal PendingTombstones CountPending()
     {
-        var total = _dueRecords.CountReapable();
+        var total = OwnedPartitionsOf(node.Members.Current).Sum(partition => records.Index.SummaryOf(partition)?.ReapableCount ?? 0);
         var delayed = _delayedInLastSweep;
         var inFlight = _inFlightTombstoneCount;
         return new(
             InGrace: (int)Math.Clamp(total - delayed.Values.Sum() - inFlight, 0, int.MaxValue),
-            MemberUnreachable: delayed.GetValueOrDefault(ReapDelayReason.MemberUnreachable),
-            ReplicaDiffers: delayed.GetValueOrDefault(ReapDelayReason.ReplicaDiffers),
-            HintPending: delayed.GetValueOrDefault(ReapDelayReason.HintPending),
-            MemberBusy: delayed.GetValueOrDefault(ReapDelayReason.MemberBusy),
+            MemberUnreachable: CountOf(ReapDelayReason.MemberUnreachable),
+            ReplicaDiffers: CountOf(ReapDelayReason.ReplicaDiffers),
+            HintPending: CountOf(ReapDelayReason.HintPending),
+            MemberBusy: CountOf(ReapDelayReason.MemberBusy),
             InFlight: inFlight);
+
+        int CountOf(ReapDelayReason reason) => delayed.Where(pair => pair.Key.Reason == reason).Sum(static pair => pair.Value);
     }
+
+    /// <summary>Counts the due tombstones that a member held up in the last sweep.</summary>
+    internal int CountHeldUpBy(string memberId) =>
+        _delayedInLastSweep.Where(pair => pair.Key.MemberId == memberId).Sum(static pair => pair.Value);
 
     internal async Task RunAsync(CancellationToken stopping)
     {
-        var nextSweep = Deadline.After(TimeSpan.Zero, node.Time);
         var wasPaused = false;
         while (true)
         {
             var view = node.Members.Current;
-            fences.DropExpired();
+            _cutoff.Advance(view);
 
             // Sweep when a pause ends, to catch up, and when it begins, to count what it delays.
-            var isPaused = !CanReap(view);
+            var isPaused = PrepareRound(view) is null;
             try
             {
-                if (IsRingStable(view) && (isPaused != wasPaused || nextSweep.HasPassed(node.Time)))
+                if (IsRingStable(view) && (isPaused != wasPaused || _pace.IsSweepDue))
                 {
                     wasPaused = isPaused;
-                    nextSweep = Deadline.After(_sweepInterval, node.Time);
+                    _pace.StartSweep();
                     await SweepAsync(view, stopping);
                 }
 
-                if (CanReap(view))
+                if (PrepareRound(view) is { } round)
                 {
-                    await _registerScanner.ScanDuePartitionsAsync(view, keys => _round.RunAsync(view, [.. keys]), stopping);
+                    await _registerScanner.ScanDuePartitionsAsync(view, keys => round.RunAsync([.. keys]), stopping);
                 }
             }
             catch (StoreBusyException)
@@ -90,98 +97,91 @@ internal sealed class TombstoneReaper(
         }
     }
 
+    private GracePeriod ReadGracePeriod()
+    {
+        var untilQuiet = node.Options.QuietPeriod + (CutoffLagSteps * node.Options.QuietPeriodStep);
+        return new(
+            Math.Max(node.Options.TombstoneGraceMs, (long)untilQuiet.TotalMilliseconds),
+            node.Time.GetUtcNow().ToUnixTimeMilliseconds(),
+            node.ClusterTime.Read() is { IsKnown: true } now ? now.UnixTimeMs : null);
+    }
+
+    /// <summary>While a first replica is unreachable, nothing is reaped, but the next one counts its tombstones.</summary>
+    private IEnumerable<int> OwnedPartitionsOf(ClusterView view) => Enumerable.Range(0, node.Space.Count).Where(partition =>
+        view.ReadPlacement.PreferenceListOf(partition).ReplicaIds.FirstOrDefault(nodeId => !detector.IsSuspect(nodeId)) == node.SelfId);
+
     // During a ring change, old versions may be in transit to new owners that a reaping round would not ask.
     private bool IsRingStable(ClusterView view) =>
         node.Members.Current is { Ring.IsChanging: false } current && current.RingEpoch == view.RingEpoch;
 
-    private bool CanReap(ClusterView view) => IsRingStable(view) && !view.MemberIds.Any(detector.IsSuspect);
+    /// <returns>Null if no member is known to prevent all reaping.</returns>
+    private DelayedTombstone? FindBlockingMember(ClusterView view)
+    {
+        if (view.MemberIds.FirstOrDefault(detector.IsSuspect) is { } suspectId)
+        {
+            return new(ReapDelayReason.MemberUnreachable, suspectId);
+        }
+
+        var outdatedId = view.MemberIds.FirstOrDefault(nodeId => !UpgradeState.IsUpgraded(view.Members[nodeId]));
+        return outdatedId is null ? null : new(ReapDelayReason.MemberBusy, outdatedId);
+    }
+
+    /// <returns>Null while reaping is paused.</returns>
+    private ReapingRound? PrepareRound(ClusterView view) =>
+        IsRingStable(view) && FindBlockingMember(view) is null && _cutoff.Find(view) is { } cutoffs
+            ? new(node, replicas, detector, localResponder, view, cutoffs)
+            : null;
 
     private async Task SweepAsync(ClusterView view, CancellationToken stopping)
     {
-        var delayed = ImmutableDictionary<ReapDelayReason, int>.Empty;
-        await foreach (var keys in _dueRecords.FindKeysAsync(view, stopping).Chunk(node.Options.Capacity.MaxTombstonesPerMessage))
+        var delayed = ImmutableDictionary<DelayedTombstone, int>.Empty;
+        var dueKeys = _dueRecords.FindReapableKeysAsync(OwnedPartitionsOf(view), ReadGracePeriod, stopping);
+        await foreach (var keys in _pace.SplitIntoStepsAsync(dueKeys).TakeWhile(_ => IsRingStable(view)))
         {
-            if (!IsRingStable(view))
+            var started = node.Time.GetTimestamp();
+            _cutoff.Advance(view);
+            var delays = PrepareRound(view) is { } round
+                ? await ReapAsync(round, keys)
+                : Enumerable.Repeat(FindBlockingMember(view) ?? new(ReapDelayReason.MemberBusy, node.SelfId), keys.Count);
+            foreach (var (delay, count) in delays.CountBy(static delay => delay))
             {
-                break;
+                delayed = delayed.SetItem(delay, delayed.GetValueOrDefault(delay) + count);
             }
 
-            var reasons = CanReap(view)
-                ? await ReapAsync(view, keys, stopping)
-                : Enumerable.Repeat(ReapDelayReason.MemberUnreachable, keys.Length);
-            foreach (var (reason, count) in reasons.CountBy(static reason => reason))
-            {
-                delayed = delayed.SetItem(reason, delayed.GetValueOrDefault(reason) + count);
-            }
+            await _pace.PauseAfterStepAsync(started, stopping);
         }
 
         _delayedInLastSweep = delayed;
+        if (PrepareRound(view) is not null && delayed.Keys.Any(static delay => delay.Reason == ReapDelayReason.MemberBusy))
+        {
+            _pace.RetryWithin(node.Options.QuietPeriod);
+        }
     }
 
     /// <summary>Reaps those of the keys that are still due; they may have been written since the index was read.</summary>
-    /// <returns>One reason for each key that must wait for the next sweep.</returns>
-    private async Task<List<ReapDelayReason>> ReapAsync(ClusterView view, Key[] keys, CancellationToken stopping)
+    /// <returns>One entry for each key that must wait for the next sweep.</returns>
+    private async Task<List<DelayedTombstone>> ReapAsync(ReapingRound round, List<Key> keys)
     {
-        var started = node.Time.GetTimestamp();
-        var reasons = new List<ReapDelayReason>();
-        var tombstones = new List<Tombstone>();
-        var sizeBytes = 0L;
-        foreach (var key in keys.Distinct())
+        var delays = new List<DelayedTombstone>();
+        await foreach (var group in _groups.ReadAsync(keys.Distinct(), static key => key))
         {
+            var grace = ReadGracePeriod();
+            ImmutableArray<Tombstone> tombstones =
+            [
+                .. group.Where(stored => stored.Record is not null && grace.HasPassedFor(stored.Record))
+                    .Select(static stored => new Tombstone(stored.Item, stored.Record!.Versions.WithoutValues())),
+            ];
+            _inFlightTombstoneCount = tombstones.Length;
             try
             {
-                if (await records.ReadAsync(key, stopping) is { } record && _dueRecords.Grace.HasPassedFor(record))
-                {
-                    tombstones.Add(new(key, record.Versions.WithoutValues()));
-                    sizeBytes += record.Versions.ValuesSizeBytes;
-                }
+                delays.AddRange(tombstones.IsEmpty ? [] : await round.RunAsync(tombstones));
             }
-            catch (StoreException)
+            finally
             {
-                reasons.Add(ReapDelayReason.ReplicaDiffers);
-            }
-
-            // The replicas load all records of a round concurrently, including their expired values.
-            if (sizeBytes >= IRecordStore.MaxPageSizeBytes)
-            {
-                reasons.AddRange(await RunRoundAsync(view, [.. tombstones]));
-                tombstones.Clear();
-                sizeBytes = 0;
+                _inFlightTombstoneCount = 0;
             }
         }
 
-        reasons.AddRange(await RunRoundAsync(view, [.. tombstones]));
-        await _throttle.PauseAfterStepAsync(started, stopping);
-        await WaitForFreeFencesAsync(stopping);
-        return reasons;
-    }
-
-    private async Task<IEnumerable<ReapDelayReason>> RunRoundAsync(ClusterView view, ImmutableArray<Tombstone> tombstones)
-    {
-        _inFlightTombstoneCount = tombstones.Length;
-        try
-        {
-            var delayed = tombstones.IsEmpty ? [] : await _round.RunAsync(view, tombstones);
-            return delayed.Select(static tombstone => tombstone.Reason);
-        }
-        finally
-        {
-            _inFlightTombstoneCount = 0;
-        }
-    }
-
-    /// <summary>
-    /// Slows a long sweep to the rate at which fences expire. All members hold the same fences, and would otherwise reject the rest of the
-    /// sweep. After the wait, the sweep continues even if other members have taken the freed capacity.
-    /// </summary>
-    private async Task WaitForFreeFencesAsync(CancellationToken stopping)
-    {
-        var deadline = Deadline.After(fences.Lifetime, node.Time);
-        fences.DropExpired();
-        while (fences.IsFull && !deadline.HasPassed(node.Time))
-        {
-            await Task.Delay(TimeSpan.FromMilliseconds(node.Options.HeartbeatIntervalMs), node.Time, stopping);
-            fences.DropExpired();
-        }
+        return delays;
     }
 }

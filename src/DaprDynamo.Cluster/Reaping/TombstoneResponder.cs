@@ -1,6 +1,5 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
-using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
@@ -20,21 +19,39 @@ namespace DaprDynamo.Cluster.Reaping;
 /// old proposal that is retried has a lower ballot, and is rejected (see <see cref="RegisterStore"/>).</item>
 /// </list>
 /// </summary>
-internal sealed class TombstoneResponder(
-    NodeContext node, LocalRecords records, RegisterStore registers, HintStore hints, TombstoneFences fences, ReapingGate gate)
+internal sealed class TombstoneResponder(NodeContext node, LocalRecords records, RegisterStore registers, HintStore hints, ReapingGate gate)
 {
-    /// <summary>
-    /// Returns, for each tombstone, whether this node agrees that it may be reaped (purged). The node also starts to filter the deleted
-    /// values out of incoming records of those keys, so that a delayed message cannot resurrect them; see <see cref="TombstoneFences"/>.
-    /// </summary>
+    private readonly RecordGroups _groups = new(records, node.Options.Capacity);
+
+    /// <summary>Returns, for each tombstone, whether this node agrees that it may be reaped (purged).</summary>
     internal async Task<TombstonesConfirmed> ConfirmAsync(ConfirmTombstones request)
     {
-        var view = node.Members.Current;
-        var results = await Task.WhenAll(request.Tombstones.Select(tombstone => ConfirmAsync(view, tombstone)));
-        return new TombstonesConfirmed([.. results.Select(static result => result.Verdict)])
+        if (request.Cutoff is not { } cutoff || node.Clock.TimestampOf(cutoff.Earliest) is not { } cutoffAt)
         {
-            PromisedBallotUpperBound = results.Select(static result => result.ClosedUpTo).DefaultIfEmpty().Max(),
-        };
+            return new([.. request.Tombstones.Select(static _ => TombstoneVerdict.Busy)]);
+        }
+
+        // The order matters. From now on, no older version arrives. One that arrived earlier is either found, or was a recent change.
+        node.Clock.RejectRecordsReadUpTo(cutoff.LatestMs);
+
+        var view = node.Members.Current;
+        var verdicts = new List<TombstoneVerdict>();
+        var closedUpTo = 0UL;
+        await foreach (var group in ReadInGroupsAsync(request.Tombstones))
+        {
+            // Check the records through a store update rather than a read, even if nothing changes. Updates of a key are ordered, so the
+            // check also sees a write that is not yet durable.
+            var checks = group.ConvertAll(
+                tombstone => new RecordTransaction.UpdateWithResult<KeyCheck>(tombstone.Key, held => Check(view, tombstone, held)));
+            await records.RunTransactionsAsync(checks);
+            foreach (var (tombstone, check) in group.Zip(checks))
+            {
+                verdicts.Add(check.Failure is { } failure ? VerdictOn(failure) : await JudgeAsync(tombstone, check.Result, cutoffAt));
+                closedUpTo = Math.Max(closedUpTo, check.Result.Register?.PromisedBallot.Number ?? 0);
+            }
+        }
+
+        return new([.. verdicts]) { PromisedBallotUpperBound = closedUpTo, HasCheckedCutoff = true };
     }
 
     /// <summary>
@@ -53,21 +70,41 @@ internal sealed class TombstoneResponder(
     /// counted.</returns>
     internal async Task<int> RemoveAsync(ReapTombstones request)
     {
+        if (request.Cutoff is not { } cutoff || node.Clock.TimestampOf(cutoff.Earliest) is not { } cutoffAt)
+        {
+            return 0;
+        }
+
         await registers.RaiseHighestDroppedBallotAsync(request.PromisedBallotUpperBound);
-        var isRemoved = await Task.WhenAll(request.Tombstones.Select(async tombstone => await RemoveAsync(tombstone)));
-        return request.Tombstones.Where((tombstone, i) => isRemoved[i] && !tombstone.Versions.IsEmpty).Count();
+        var count = 0;
+        await foreach (var group in ReadInGroupsAsync(request.Tombstones))
+        {
+            var removals = group.ConvertAll(tombstone => new RecordTransaction.Removal(
+                tombstone.Key, held => MayRemove(tombstone, held, cutoffAt), includesRegister: true, isReaping: true));
+            await records.RunTransactionsAsync(removals);
+            count += removals.Count(static removal => removal is { Failure: null, IsRemoved: true, RecordBeforeUpdate: not null });
+        }
+
+        return count;
     }
 
-    private ValueTask<bool> RemoveAsync(Tombstone tombstone)
-    {
-        // Mark the tombstone as reaped in memory before deleting it. Otherwise a copy of it that another replica is sending right now would
-        // be stored again.
-        fences.MarkReaped(tombstone);
-        return records.RemoveWithRegisterAsync(
-            tombstone.Key,
-            held =>
-                VersionsOf(held).Equals(tombstone.Versions) && (held.Register is null || MayDeleteRegister(tombstone.Key, held.Register)));
-    }
+    /// <summary>Only this tombstone is rejected, so that one corrupt record does not block the rest of the batch.</summary>
+    private static TombstoneVerdict VerdictOn(StoreException failure) =>
+        failure is StoreCorruptException { Key: not null } ? TombstoneVerdict.Differs : TombstoneVerdict.Busy;
+
+    private static DottedVersionVectorSet VersionsOf(StoredKey held) => held.Record?.Versions ?? DottedVersionVectorSet.Empty;
+
+    /// <summary>The sender's records may be far smaller than this node's, which has perhaps not dropped its expired values yet.</summary>
+    private IAsyncEnumerable<List<Tombstone>> ReadInGroupsAsync(IEnumerable<Tombstone> tombstones) =>
+        _groups.ReadAsync(tombstones, static tombstone => tombstone.Key).Select(static group => group.ConvertAll(static pair => pair.Item));
+
+    private bool MayRemove(Tombstone tombstone, StoredKey held, long cutoffAt) =>
+        VersionsOf(held).Equals(tombstone.Versions) && IsUnchanged(tombstone, held.Record, cutoffAt)
+        && (held.Register is null || MayDeleteRegister(tombstone.Key, held.Register));
+
+    /// <summary>An empty tombstone deletes no value, so no message could bring one back.</summary>
+    private bool IsUnchanged(Tombstone tombstone, StoredRecord? record, long cutoffAt) =>
+        tombstone.Versions.IsEmpty || records.RecentChanges.IsUnchangedSince(cutoffAt, tombstone.Key, record);
 
     /// <summary>
     /// Returns whether a key's Paxos state can be deleted without breaking a promise. It must hold no accepted proposal, and no promise
@@ -78,84 +115,53 @@ internal sealed class TombstoneResponder(
         registers.DecodeOrDefault(key, stored) is { Accepted: null } register && register.InvalidateBallots() == register
             && register.PromisedBallot.Number <= registers.HighestDroppedBallotNumber;
 
-    private async Task<(TombstoneVerdict Verdict, ulong ClosedUpTo)> ConfirmAsync(ClusterView view, Tombstone tombstone)
+    private async ValueTask<TombstoneVerdict> JudgeAsync(Tombstone tombstone, KeyCheck check, long cutoffAt)
     {
-        if (!IsReapable(tombstone.Versions))
+        if (!check.IsAsExpected)
         {
-            return (TombstoneVerdict.Differs, 0);
-        }
-
-        // Before reading the key's record, start to filter the deleted values out of incoming records (add a fence). The fence stops a
-        // deleted value that arrives from now on, and the read finds one that arrived earlier. An empty tombstone needs no fence, because
-        // it deletes no value.
-        if (!tombstone.Versions.IsEmpty)
-        {
-            var isFenced = fences.TryAddFence(tombstone);
-            if (!isFenced)
-            {
-                return (TombstoneVerdict.Busy, 0);
-            }
+            return TombstoneVerdict.Differs;
         }
 
         try
         {
-            var isReplica = view.IsReplica(node.SelfId, tombstone.Key);
-            var expected = isReplica ? tombstone.Versions : DottedVersionVectorSet.Empty;
-
-            // Check the record through a store update rather than a read, even if nothing changes. Updates of a key are ordered, so the
-            // check also sees a write that is not yet durable.
-            var (isAsExpected, closed, changedAtMs) =
-                await records.ChangeWithRegisterAndResultAsync(
-                    tombstone.Key, held => DecideBallotInvalidation(tombstone.Key, held, expected));
-            var closedUpTo = closed?.PromisedBallot.Number ?? 0;
-
-            // Refuse to let the tombstone be reaped if the local record is not the expected one. Also refuse if this node holds Paxos state
-            // for the key without being one of its replicas, because only replicas are later told to delete that state.
-            if (!isAsExpected || (closed is not null && !isReplica))
+            // An accepted proposal and a hint are both writes that may still reach the replicas.
+            if (check.Register is { Accepted: not null } || await hints.ContainsAsync(tombstone.Key))
             {
-                return (TombstoneVerdict.Differs, closedUpTo);
+                return TombstoneVerdict.HintPending;
             }
-
-            // Object if this node holds an accepted Paxos proposal or a hint for the key. Either is a write that may still reach the
-            // replicas.
-            var hasPendingWrite = closed is { Accepted: not null }
-                || await hints.ContainsAsync(tombstone.Key, view.PreferenceListOf(tombstone.Key).ReplicaIds);
-            if (hasPendingWrite)
-            {
-                return (TombstoneVerdict.HintPending, closedUpTo);
-            }
-
-            var hasPassed = changedAtMs is null || gate.TryPass(changedAtMs.Value);
-            return (hasPassed ? TombstoneVerdict.Confirmed : TombstoneVerdict.Busy, closedUpTo);
         }
-        catch (StoreCorruptException corruption) when (corruption.Key is not null)
+        catch (StoreException failure)
         {
-            // Reject only this tombstone, so that one corrupt record does not block the rest of the batch.
-            return (TombstoneVerdict.Differs, 0);
+            return VerdictOn(failure);
         }
-        catch (StoreException failure) when (failure is StoreBusyException or StoreFullException)
+
+        if (!IsUnchanged(tombstone, check.Record, cutoffAt))
         {
-            return (TombstoneVerdict.Busy, 0);
+            return TombstoneVerdict.Busy;
         }
+
+        var hasPassedGate = check.Record is null || gate.TryPass(check.Record.ChangedAtMs);
+        return hasPassedGate ? TombstoneVerdict.Confirmed : TombstoneVerdict.Busy;
     }
 
     /// <summary>
-    /// Computes the update that invalidates the ballots promised in a key's Paxos state, so that the state can later be deleted with the
-    /// key's tombstone. Nothing is changed if the key's stored record differs from the expected one, or if the state holds an accepted
-    /// proposal.
+    /// Compares a key's state with the tombstone. If it is as expected and holds no accepted proposal, invalidates the ballots that its
+    /// register has promised, so that the register can later be deleted.
     /// </summary>
-    private KeyUpdate<BallotInvalidationResult> DecideBallotInvalidation(Key key, StoredKey held, DottedVersionVectorSet expected)
+    private KeyUpdate<KeyCheck> Check(ClusterView view, Tombstone tombstone, StoredKey held)
     {
-        var isAsExpected = VersionsOf(held).Equals(expected);
-        var register = held.Register is null ? null : registers.DecodeOrDefault(key, held.Register);
+        // Only replicas are later told to delete a register, so any other member must have none.
+        var register = held.Register is null ? null : registers.DecodeOrDefault(tombstone.Key, held.Register);
+        var isAsExpected = IsReapable(tombstone.Versions)
+            && (view.IsReplica(node.SelfId, tombstone.Key) ? VersionsOf(held).Equals(tombstone.Versions) : held is (null, null));
         if (!isAsExpected || register is null or { Accepted: not null })
         {
-            return new(held, new BallotInvalidationResult(isAsExpected, register, held.Record?.ChangedAtMs));
+            return new(held, new(isAsExpected, register, held.Record));
         }
 
         var closed = register.InvalidateBallots();
         var next = closed == register ? held : held with { Register = RegisterStore.Encode(closed) };
-        return new(next, new BallotInvalidationResult(IsRecordAsExpected: true, closed, held.Record?.ChangedAtMs));
+        return new(next, new(IsAsExpected: true, closed, held.Record));
     }
 
     /// <summary>
@@ -165,11 +171,9 @@ internal sealed class TombstoneResponder(
     private bool IsReapable(DottedVersionVectorSet versions) => !versions.IsLive
         || (versions.ExpiresAtMs != 0 && node.ClusterTime.HasPassed(versions.ExpiresAtMs + (node.Options.TombstoneGraceMs / 2)));
 
-    private static DottedVersionVectorSet VersionsOf(StoredKey held) => held.Record?.Versions ?? DottedVersionVectorSet.Empty;
-
-    /// <summary>The result of invalidating the ballots in a key's Paxos register before its tombstone is reaped.</summary>
-    /// <param name="IsRecordAsExpected">Whether the key's stored record was the one that the caller expected.</param>
+    /// <summary>The state of a key after <see cref="Check"/>.</summary>
+    /// <param name="IsAsExpected">Whether this node stores what reaping the tombstone requires.</param>
     /// <param name="Register">The resulting register; null if the key has none.</param>
-    /// <param name="ChangedAtMs">When the record last changed; null if the key has none.</param>
-    private readonly record struct BallotInvalidationResult(bool IsRecordAsExpected, Register? Register, long? ChangedAtMs);
+    /// <param name="Record">Null if the key has none.</param>
+    private readonly record struct KeyCheck(bool IsAsExpected, Register? Register, StoredRecord? Record);
 }

@@ -10,7 +10,7 @@ namespace DaprDynamo.Cluster.Records;
 /// <summary>
 /// Adds an entry to the <see cref="ChangeLog"/>, which watches read, for each update of this node's records and hints, whether a client, a
 /// hint or a repair caused it. Only updates that no client can observe are left out: copying a record to a new owner, dropping a copy, and
-/// removing a value whose expiry was already logged.
+/// removing or dropping a value whose expiry was already logged.
 /// </summary>
 internal sealed class ChangeRecorder
 {
@@ -44,7 +44,7 @@ internal sealed class ChangeRecorder
     {
         Expiries.OnRecordStored(key, after);
         var isCopy = cause == MergeCause.Transfer && before is null;
-        if (!isCopy)
+        if (!isCopy && !DropsOnlyLoggedValues(VersionsOf(before), VersionsOf(after), loggedUpToMs))
         {
             Append(key, VersionsOf(before), VersionsOf(after), RecordDigest.Of(key, VersionsOf(after)), loggedUpToMs);
         }
@@ -108,6 +108,9 @@ internal sealed class ChangeRecorder
             Log.Add(key, (ulong)before.ExpiresAtMs, ChangeTraits.WasLive | ChangeTraits.IsExpiry);
         }
     }
+
+    private static bool DropsOnlyLoggedValues(DottedVersionVectorSet before, DottedVersionVectorSet after, long loggedUpToMs) =>
+        after.Equals(before) && after.WithoutExpired(loggedUpToMs).Equals(before.WithoutExpired(loggedUpToMs));
 
     private static DottedVersionVectorSet VersionsOf(StoredRecord? record) => record?.Versions ?? DottedVersionVectorSet.Empty;
 

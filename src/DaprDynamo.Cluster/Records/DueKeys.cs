@@ -15,6 +15,9 @@ public enum DueKind
     /// The key may have a Paxos register with an uncommitted proposal, or without a record. The time is 0. Other keys may be listed too.
     /// </summary>
     Register = 2,
+
+    /// <summary>Takes the place of an <see cref="Expiry"/> once the bytes of its values are dropped.</summary>
+    DroppedValue = 3,
 }
 
 /// <summary>An entry of the index of keys that need background work.</summary>

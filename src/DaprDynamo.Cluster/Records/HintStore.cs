@@ -6,10 +6,9 @@ namespace DaprDynamo.Cluster.Records;
 /// <summary>The hints that this node stores as a fallback for unreachable replicas.</summary>
 /// <param name="maxHints">The maximum number of hints, for all owners together.</param>
 /// <param name="maxDropped">How many corrupt hints one read of a page drops before it fails.</param>
-/// <param name="recorder">Logs each hint for watches.</param>
-internal sealed class HintStore(IRecordStore store, long maxHints, int maxDropped, ChangeRecorder recorder)
+/// <param name="records">Hints share its logs of changes, and its rule for expired values.</param>
+internal sealed class HintStore(IRecordStore store, long maxHints, int maxDropped, LocalRecords records)
 {
-    private int _changesInFlight;
     private long _changeCount;
     private volatile SortedDictionary<string, long>? _lastCounts;
 
@@ -50,7 +49,7 @@ internal sealed class HintStore(IRecordStore store, long maxHints, int maxDroppe
         foreach (var ownerId in (await CountAsync()).Keys)
         {
             var hint = await store.ReadHintAsync(ownerId, key, cancellationToken);
-            versions = hint is null ? versions : versions.Merge(hint.Versions);
+            versions = hint is null ? versions : versions.Merge(records.Retention.Apply(hint).Versions);
         }
 
         return versions;
@@ -58,14 +57,14 @@ internal sealed class HintStore(IRecordStore store, long maxHints, int maxDroppe
 
     internal async ValueTask<StoredRecord?> UpdateHintAsync(string ownerId, Key key, RecordChange change)
     {
-        Interlocked.Increment(ref _changesInFlight);
+        using var recentChange = records.RecentChanges.Begin(key);
         try
         {
-            var update = new RecordTransaction.HintUpdate(change);
+            var update = new RecordTransaction.HintUpdate(key, change);
             var after = await store.ChangeHintAsync(ownerId, key, update.ApplyToRecord, CancellationToken.None);
-            if (after is not null && !ReferenceEquals(update.RecordBeforeUpdate, after))
+            if (after is not null && !after.Versions.Equals(update.RecordBeforeUpdate?.Versions))
             {
-                recorder.OnHintStored(key, after.Versions);
+                records.ChangeLogRecorder.OnHintStored(key, after.Versions);
             }
 
             return after;
@@ -73,14 +72,28 @@ internal sealed class HintStore(IRecordStore store, long maxHints, int maxDroppe
         finally
         {
             Interlocked.Increment(ref _changeCount);
-            Interlocked.Decrement(ref _changesInFlight);
         }
     }
 
     /// <summary>Reads one page of an owner's hints, oldest first.</summary>
-    internal ValueTask<IReadOnlyList<Hint>> ReadPageAsync(
-        string ownerId, long afterSequence, int limit, CancellationToken cancellationToken) =>
-        store.ReadHintsAsync(ownerId, afterSequence, limit, cancellationToken);
+    internal async ValueTask<IReadOnlyList<Hint>> ReadPageAsync(
+        string ownerId, long afterSequence, int limit, CancellationToken cancellationToken)
+    {
+        var page = await store.ReadHintsAsync(ownerId, afterSequence, limit, cancellationToken);
+        return [.. page.Select(hint => hint with { Record = records.Retention.Apply(hint.Record) })];
+    }
+
+    /// <summary>Drops the values that have expired up to a time from one page of an owner's hints.</summary>
+    /// <returns>The sequence after which the next page begins; null after the last page.</returns>
+    internal async Task<long?> DropExpiredValuesAsync(
+        string ownerId, long afterSequence, int limit, long upToMs, CancellationToken cancellationToken)
+    {
+        var page = await store.ReadHintsAsync(ownerId, afterSequence, limit, cancellationToken);
+        await Task.WhenAll(page
+            .Where(hint => !ReferenceEquals(hint.Record.DropExpiredValues(upToMs), hint.Record))
+            .Select(hint => UpdateHintAsync(ownerId, hint.Key, current => current?.DropExpiredValues(upToMs)).AsTask()));
+        return page is [.., var last] ? last.Sequence : null;
+    }
 
     /// <summary>
     /// Reads a page like <see cref="ReadPageAsync"/>, but deletes corrupt hints instead of failing. Their owner gets those writes from
@@ -137,29 +150,7 @@ internal sealed class HintStore(IRecordStore store, long maxHints, int maxDroppe
     internal ValueTask<StoredRecord?> RemoveAsync(string ownerId, Hint delivered) =>
         UpdateHintAsync(ownerId, delivered.Key, current => delivered.Record.Versions.Equals(current?.Versions) ? null : current);
 
-    /// <summary>
-    /// Returns whether this node stores a hint for a key, or is currently writing one for any of the given target replicas. It looks up
-    /// each hint with a no-op update instead of a read, because an update is queued behind pending writes and so sees them.
-    /// </summary>
-    internal async ValueTask<bool> ContainsAsync(Key key, IEnumerable<string> ownerIds)
-    {
-        // Check for updates in flight before counting the hints, so that an update that completes in between appears in the counts.
-        var isChanging = Volatile.Read(ref _changesInFlight) > 0;
-        var counted = (await CountAsync()).Keys;
-        if (!isChanging && !counted.Any())
-        {
-            return false;
-        }
-
-        foreach (var ownerId in ownerIds.Union(counted, StringComparer.Ordinal))
-        {
-            var hint = await store.ChangeHintAsync(ownerId, key, current => current, CancellationToken.None);
-            if (hint is not null)
-            {
-                return true;
-            }
-        }
-
-        return false;
-    }
+    /// <summary>Returns whether this node stores a hint for a key. One that is still being written shows in the recent changes.</summary>
+    /// <exception cref="StoreCorruptException">The hint is corrupt.</exception>
+    internal async ValueTask<bool> ContainsAsync(Key key) => !(await ReadAsync(key, CancellationToken.None)).IsEmpty;
 }

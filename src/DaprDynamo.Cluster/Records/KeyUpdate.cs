@@ -1,7 +1,7 @@
 namespace DaprDynamo.Cluster.Records;
 
 /// <summary>
-/// What a callback of <see cref="LocalRecords.ChangeWithRegisterAndResultAsync"/> returns: the key's new stored state, and a result for the
+/// What a callback of <see cref="RecordTransaction.UpdateWithResult{TResult}"/> returns: the key's new stored state, and a result for the
 /// caller.
 /// </summary>
 /// <param name="Stored">The record and register to store; the same objects as before to write nothing.</param>

@@ -8,10 +8,13 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Cluster.Records;
 
 /// <summary>
-/// The gateway to this node's stored records. It logs each update for watches, and queues corrupt records for repair.
+/// The gateway to this node's stored records. It logs each update for watches and for reaping, leaves long expired values out of reads, and
+/// queues corrupt records for repair.
 /// </summary>
+/// <param name="mayDropValues">Whether all members can read a record with a dropped value.</param>
 internal sealed class LocalRecords(
-    IRecordStore store, PartitionSpace space, TimeProvider time, ClusterTime clusterTime, CapacityLimits limits, WatchLimits watchLimits)
+    IRecordStore store, PartitionSpace space, TimeProvider time, ClusterTime clusterTime, StorageNodeOptions options,
+    Func<bool> mayDropValues)
 {
     private long _changeCount;
 
@@ -27,10 +30,14 @@ internal sealed class LocalRecords(
 
     /// <summary>Writes record changes to the change log, from which watches learn of them.</summary>
     internal ChangeRecorder ChangeLogRecorder { get; } =
-        new(space, time, clusterTime, watchLimits, (query, stopping) => ReadDueKeysAsync(store, query, limits, stopping));
+        new(space, time, clusterTime, options.Watches, (query, stopping) => ReadDueKeysAsync(store, query, options.Capacity, stopping));
+
+    internal RecentChanges RecentChanges { get; } = new(time, options.QuietPeriodStep);
+
+    internal ValueRetention Retention { get; } = new(clusterTime, options.TombstoneGraceMs, mayDropValues);
 
     /// <summary>The keys that were found corrupt and await repair.</summary>
-    internal CorruptKeySet CorruptKeys { get; } = new(time, limits.MaxCorruptKeysAwaitingRepair);
+    internal CorruptKeySet CorruptKeys { get; } = new(time, options.Capacity.MaxCorruptKeysAwaitingRepair);
 
     /// <summary>
     /// Switches to a new random storage generation. It is part of every dot that this node issues, so future dots cannot collide with
@@ -43,7 +50,7 @@ internal sealed class LocalRecords(
     {
         try
         {
-            return await store.ReadAsync(key, cancellationToken);
+            return Retention.Apply(await store.ReadAsync(key, cancellationToken));
         }
         catch (StoreCorruptException corruption) when (corruption.Key is not null)
         {
@@ -52,12 +59,13 @@ internal sealed class LocalRecords(
         }
     }
 
-    /// <inheritdoc cref="IRecordStore.ReadUpToAsync"/>
+    /// <summary>Like <see cref="IRecordStore.ReadUpToAsync"/>. The size includes expired values that the disk has yet to drop.</summary>
     internal async ValueTask<SizedRecord> ReadUpToAsync(Key key, int maxSizeBytes, CancellationToken cancellationToken)
     {
         try
         {
-            return await store.ReadUpToAsync(key, maxSizeBytes, cancellationToken);
+            var stored = await store.ReadUpToAsync(key, maxSizeBytes, cancellationToken);
+            return stored with { Record = Retention.Apply(stored.Record) };
         }
         catch (StoreCorruptException corruption) when (corruption.Key is not null)
         {
@@ -87,13 +95,13 @@ internal sealed class LocalRecords(
     internal ValueTask<bool> HasRecordAsync(Key key, CancellationToken cancellationToken) => store.HasRecordAsync(key, cancellationToken);
 
     /// <summary>Reads one page of a partition. Corrupt records are left out and queued for repair.</summary>
-    internal ValueTask<IReadOnlyList<KeyValuePair<Key, StoredRecord>>> ReadPageAsync(
+    internal async ValueTask<IReadOnlyList<KeyValuePair<Key, StoredRecord>>> ReadPageAsync(
         int partition, Key? after, int limit, CancellationToken cancellationToken) =>
-        store.ReadPageAsync(partition, after, limit, cancellationToken, CorruptKeys.Add);
+        ApplyRetention(await store.ReadPageAsync(partition, after, limit, cancellationToken, CorruptKeys.Add));
 
     /// <summary>Reads all pages of a query. There is at least one.</summary>
     internal IAsyncEnumerable<DuePage> ReadDueKeysAsync(DueQuery query, CancellationToken cancellationToken) =>
-        ReadDueKeysAsync(store, query, limits, cancellationToken);
+        ReadDueKeysAsync(store, query, options.Capacity, cancellationToken);
 
     /// <summary>Reads one page of a partition for a caller that must not miss any record, such as a partition transfer.</summary>
     /// <exception cref="StoreCorruptException">A record of the page is corrupt, and has not been repaired yet.</exception>
@@ -102,7 +110,7 @@ internal sealed class LocalRecords(
     {
         try
         {
-            return await store.ReadPageAsync(partition, after, limit, cancellationToken);
+            return ApplyRetention(await store.ReadPageAsync(partition, after, limit, cancellationToken));
         }
         catch (StoreCorruptException corruption) when (corruption.Key is { } key)
         {
@@ -128,35 +136,36 @@ internal sealed class LocalRecords(
     /// <param name="change">Computes the new record from the stored one.</param>
     /// <param name="cause">The source of the update, which determines whether it is logged for watches.</param>
     internal ValueTask<StoredRecord?> UpdateRecordAsync(Key key, RecordChange change, MergeCause cause = MergeCause.Write) =>
-        RunTransactionAsync(key, new RecordTransaction.Update(change), cause);
+        RunTransactionAsync(new RecordTransaction.Update(key, change), cause);
 
-    /// <summary>
-    /// Updates a key's stored values (record) and its Paxos state (register) in one transaction. The update must not remove the record.
-    /// </summary>
-    internal ValueTask<StoredRecord?> UpdateRecordAndRegisterAsync(Key key, RegisterChange change) =>
-        RunTransactionAsync(key, new RecordTransaction.UpdateWithRegister(change));
+    /// <inheritdoc cref="RecordTransaction.RegisterRepair"/>
+    internal ValueTask<StoredRecord?> RepairRegisterAsync(Key key, RegisterChange change) =>
+        RunTransactionAsync(new RecordTransaction.RegisterRepair(key, change));
 
-    /// <summary>Like <see cref="UpdateRecordAndRegisterAsync"/>, but returns the result that the callback computed.</summary>
-    internal async ValueTask<TResult> ChangeWithRegisterAndResultAsync<TResult>(Key key, Func<StoredKey, KeyUpdate<TResult>> decide)
-    {
-        var update = new RecordTransaction.UpdateWithResult<TResult>(decide);
-        await RunTransactionAsync(key, update);
-        return update.Result;
-    }
-
-    /// <summary>Runs transactions as one change of the store, and then logs their effects.</summary>
+    /// <summary>Runs transactions as one change of the store, and then logs their effects. Each reports its own failure.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-    internal async ValueTask RunTransactionsAsync(IReadOnlyList<RegisterTransaction> transactions)
+    internal async ValueTask RunTransactionsAsync(IReadOnlyList<RecordTransaction> transactions)
     {
         for (var i = 0; i < transactions.Count; i++)
         {
-            Begin(transactions[i].Key, transactions[i]);
+            Begin(transactions[i]);
         }
 
-        await store.ChangeRegistersAsync(transactions);
+        try
+        {
+            await store.ChangeRegistersAsync(transactions);
+        }
+        finally
+        {
+            for (var i = 0; i < transactions.Count; i++)
+            {
+                transactions[i].End();
+            }
+        }
+
         for (var i = 0; i < transactions.Count; i++)
         {
-            LogEffect(transactions[i].Key, transactions[i], transactions[i].Failure, MergeCause.Write);
+            LogEffect(transactions[i], transactions[i].Failure, MergeCause.Write);
         }
     }
 
@@ -167,8 +176,8 @@ internal sealed class LocalRecords(
     /// <returns>Whether they were removed.</returns>
     internal async ValueTask<bool> RemoveWithRegisterAsync(Key key, Func<StoredKey, bool> canRemove)
     {
-        var removal = new RecordTransaction.Removal(canRemove, includesRegister: true);
-        await RunTransactionAsync(key, removal);
+        var removal = new RecordTransaction.Removal(key, canRemove, includesRegister: true);
+        await RunTransactionAsync(removal);
         return removal.IsRemoved;
     }
 
@@ -180,8 +189,8 @@ internal sealed class LocalRecords(
     /// <returns>Whether the record was removed.</returns>
     internal async ValueTask<bool> RemoveAsync(Key key, Func<StoredRecord, bool> canRemove)
     {
-        var removal = new RecordTransaction.Removal(stored => stored.Record is { } record && canRemove(record), includesRegister: false);
-        await RunTransactionAsync(key, removal);
+        var removal = new RecordTransaction.Removal(key, held => held.Record is { } record && canRemove(record), includesRegister: false);
+        await RunTransactionAsync(removal);
         return removal.IsRemoved;
     }
 
@@ -201,6 +210,7 @@ internal sealed class LocalRecords(
     /// <summary>Replaces a corrupt record; see <see cref="IRecordStore.ReplaceCorruptAsync"/>.</summary>
     internal async ValueTask<bool> ReplaceCorruptAsync(Key key, StoredRecord? record)
     {
+        using var change = RecentChanges.Begin(key);
         try
         {
             // The other replicas have already logged the restored record, so it needs no entry in the change log.
@@ -223,9 +233,12 @@ internal sealed class LocalRecords(
         }
     }
 
+    private List<KeyValuePair<Key, StoredRecord>> ApplyRetention(IReadOnlyList<KeyValuePair<Key, StoredRecord>> page) =>
+        [.. page.Select(pair => KeyValuePair.Create(pair.Key, Retention.Apply(pair.Value)))];
+
     private async Task RemoveAllRecordsAsync(int partition, CancellationToken cancellationToken)
     {
-        var page = await ReadPageAsync(partition, after: null, limits.MaxRecordsPerPage, cancellationToken);
+        var page = await ReadPageAsync(partition, after: null, options.Capacity.MaxRecordsPerPage, cancellationToken);
         while (page.Count > 0 || CorruptKeys.Count > 0)
         {
             await Task.WhenAll(page.Select(pair => RemoveAsync(pair.Key, _ => true).AsTask()));
@@ -235,14 +248,14 @@ internal sealed class LocalRecords(
                 CorruptKeys.Remove(key);
             }
 
-            page = await ReadPageAsync(partition, after: null, limits.MaxRecordsPerPage, cancellationToken);
+            page = await ReadPageAsync(partition, after: null, options.Capacity.MaxRecordsPerPage, cancellationToken);
         }
     }
 
     private async Task RemoveAllRegistersAsync(int partition, CancellationToken cancellationToken)
     {
         while (await store.ReadRegistersAsync(
-            partition, after: null, limits.MaxRecordsPerPage, cancellationToken) is { Count: > 0 } registers)
+            partition, after: null, options.Capacity.MaxRecordsPerPage, cancellationToken) is { Count: > 0 } registers)
         {
             await Task.WhenAll(registers.Select(pair =>
                 store.ChangeRegisterAsync(pair.Key, stored => stored with { Register = null }, cancellationToken).AsTask()));
@@ -251,37 +264,46 @@ internal sealed class LocalRecords(
 
     /// <summary>Runs a transaction in the store, and then logs its effect, even if the store fails.</summary>
     /// <returns>The new record; null if there is none.</returns>
-    private async ValueTask<StoredRecord?> RunTransactionAsync(Key key, RecordTransaction transaction, MergeCause cause = MergeCause.Write)
+    private async ValueTask<StoredRecord?> RunTransactionAsync(RecordTransaction transaction, MergeCause cause = MergeCause.Write)
     {
-        Begin(key, transaction);
+        Begin(transaction);
         try
         {
             if (transaction.IncludesRegister)
             {
-                await store.ChangeRegisterAsync(key, transaction.Apply, CancellationToken.None);
+                await store.ChangeRegisterAsync(transaction.Key, transaction.Apply, CancellationToken.None);
             }
             else
             {
-                await store.ChangeAsync(key, transaction.ApplyToRecord, CancellationToken.None);
+                await store.ChangeAsync(transaction.Key, transaction.ApplyToRecord, CancellationToken.None);
             }
         }
         catch (Exception failure)
         {
-            LogEffect(key, transaction, failure, cause);
+            LogEffect(transaction, failure, cause);
             throw;
         }
+        finally
+        {
+            transaction.End();
+        }
 
-        LogEffect(key, transaction, failure: null, cause);
+        LogEffect(transaction, failure: null, cause);
         return transaction.RecordAfterUpdate;
     }
 
-    /// <summary>After the transaction, the expiry of a value that it has removed could count as logged although it never was.</summary>
-    private void Begin(Key key, RecordTransaction transaction) =>
-        transaction.ExpiriesLoggedUpToMs = ChangeLogRecorder.Expiries.GetLoggedUpToMs(space.PartitionOf(key));
+    private void Begin(RecordTransaction transaction)
+    {
+        transaction.RecentChanges = RecentChanges;
+
+        // After the transaction, the expiry of a value that it has removed could count as logged although it never was.
+        transaction.ExpiriesLoggedUpToMs = ChangeLogRecorder.Expiries.GetLoggedUpToMs(space.PartitionOf(transaction.Key));
+    }
 
     /// <param name="failure">The store's error; null for none. Unless the store has rejected the update, it may have applied it.</param>
-    private void LogEffect(Key key, RecordTransaction transaction, Exception? failure, MergeCause cause)
+    private void LogEffect(RecordTransaction transaction, Exception? failure, MergeCause cause)
     {
+        var key = transaction.Key;
         if (failure is StoreCorruptException { Key: not null })
         {
             CorruptKeys.Add(key);

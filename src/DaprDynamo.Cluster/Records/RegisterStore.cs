@@ -161,7 +161,7 @@ internal sealed class RegisterStore
     /// <summary>Replaces a key's stored Paxos state with a restored one, provided that the stored state is still corrupt.</summary>
     internal async ValueTask ReplaceCorruptAsync(Key key, Register restored)
     {
-        await _records.UpdateRecordAndRegisterAsync(key, current =>
+        await _records.RepairRegisterAsync(key, current =>
             current.Register is { } stored && TryDecode(stored) is null ? WithRegister(key, current, Register.Empty, restored) : current);
 
         // Merge the restored Paxos state (register) into itself. This writes nothing to disk, but if the state holds an accepted proposal,

@@ -4,11 +4,9 @@ using DaprDynamo.Core.Ring;
 namespace DaprDynamo.Cluster.Records;
 
 /// <summary>An update of a key's decoded register, and possibly of its record, for <see cref="RegisterStore.ChangeAllAsync"/>.</summary>
-internal abstract class RegisterTransaction(RegisterStore registers, Key key) : RecordTransaction, IKeyChange
+internal abstract class RegisterTransaction(RegisterStore registers, Key key) : RecordTransaction(key)
 {
-    public Key Key => key;
-
-    public StoreException? Failure { get; set; }
+    private Proposal? _acceptedBeforeUpdate;
 
     internal override bool IncludesRegister => true;
 
@@ -16,15 +14,32 @@ internal abstract class RegisterTransaction(RegisterStore registers, Key key) : 
 
     internal bool HasChangedRegister { get; private set; }
 
+    protected sealed override bool DiscardsValueSilently => _acceptedBeforeUpdate is { } ended
+        && ended.Id != RegisterAfterUpdate.Accepted?.Id && !IsEachValueStored(ended);
+
     /// <summary>Computes the key's next state inside the store's transaction, possibly more than once.</summary>
     /// <returns>The same objects as before, to write nothing.</returns>
     protected abstract (Register Register, StoredRecord? Record) Decide(Register register, StoredRecord? record);
 
     protected sealed override StoredKey ComputeNextState(StoredKey current)
     {
-        var before = registers.DecodeOrDefault(key, current.Register);
+        var before = registers.DecodeOrDefault(Key, current.Register);
+        _acceptedBeforeUpdate = before.Accepted;
         (RegisterAfterUpdate, var record) = Decide(before, current.Record);
         HasChangedRegister = !ReferenceEquals(before, RegisterAfterUpdate);
-        return registers.WithRegister(key, current, before, RegisterAfterUpdate) with { Record = record };
+        return registers.WithRegister(Key, current, before, RegisterAfterUpdate) with { Record = record };
+    }
+
+    private bool IsEachValueStored(Proposal proposal)
+    {
+        foreach (var sibling in proposal.NewRecord.Siblings)
+        {
+            if (RecordAfterUpdate?.Versions.Siblings.Contains(sibling) != true)
+            {
+                return false;
+            }
+        }
+
+        return true;
     }
 }

@@ -19,6 +19,13 @@ public sealed record StoredRecord(DottedVersionVectorSet Versions, ulong ActorEp
     /// Whether the record will be reaped unless the key is written again: it is a tombstone, or all its values have a TTL.
     /// </summary>
     public bool NeedsReaping => Versions.IsTombstone || Versions.ExpiresAtMs != 0;
+
+    /// <summary>Whether the record has a value that is not dropped. Any other record may use the disk space that deletes have.</summary>
+    public bool HasValueBytes => Versions.Siblings.Any(static sibling => !sibling.IsValueDropped);
+
+    /// <summary>See <see cref="DottedVersionVectorSet.DropExpiredValues"/>. Returns this instance if nothing changes.</summary>
+    internal StoredRecord DropExpiredValues(long upToMs) =>
+        Versions.DropExpiredValues(upToMs) is var dropped && ReferenceEquals(dropped, Versions) ? this : this with { Versions = dropped };
 }
 
 /// <summary>

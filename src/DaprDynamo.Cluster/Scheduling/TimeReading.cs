@@ -19,7 +19,7 @@ internal readonly record struct TimeReading(long UnixTimeMs, bool IsKnown)
     internal bool CanDetermineExpiry(DottedVersionVectorSet record) => IsKnown || record.EarliestExpiresAtMs == 0;
 
     /// <summary>Returns the record without the values that have certainly expired; the same object if there are none.</summary>
-    internal DottedVersionVectorSet WithoutExpired(DottedVersionVectorSet record) => IsKnown ? record.WithoutExpired(UnixTimeMs) : record;
+    internal DottedVersionVectorSet WithoutExpired(DottedVersionVectorSet record) => record.WithoutExpired(IsKnown ? UnixTimeMs : 0);
 
     /// <summary>Whether an expiry has certainly passed.</summary>
     /// <param name="expiresAtMs">The expiry, in milliseconds since 1970; 0 for none.</param>

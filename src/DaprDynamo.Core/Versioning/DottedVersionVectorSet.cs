@@ -153,7 +153,30 @@ public sealed class DottedVersionVectorSet : IEquatable<DottedVersionVectorSet>
             new(record.Context, record.Siblings.RemoveAll(sibling => sibling.IsExpired(nowMs)));
     }
 
-    /// <summary>Extends the expiry of each value to at least the given time. Values that never expire are unchanged.</summary>
+    /// <summary>
+    /// Returns an equal record without the bytes of the values that have expired; see <see cref="Sibling.IsValueDropped"/>. Returns this
+    /// instance if there are no such bytes.
+    /// </summary>
+    /// <param name="upToMs">The latest expiry to drop, in Unix milliseconds.</param>
+    public DottedVersionVectorSet DropExpiredValues(long upToMs)
+    {
+        foreach (var sibling in Siblings)
+        {
+            if (!sibling.IsValueDropped && sibling.IsExpired(upToMs))
+            {
+                return new(Context, ImmutableArray.CreateRange(Siblings, DropIfExpired, upToMs));
+            }
+        }
+
+        return this;
+
+        // The context hash goes too. Otherwise two dropped values would look like a write and its retry, and be replaced together.
+        static Sibling DropIfExpired(Sibling sibling, long upToMs) => sibling.IsExpired(upToMs)
+            ? new(sibling.Dot, Value: default) { ExpiresAtMs = sibling.ExpiresAtMs, IsValueDropped = true }
+            : sibling;
+    }
+
+    /// <summary>Extends the expiry of each value to at least the given time. Dropped and permanent values are unchanged.</summary>
     /// <param name="untilMs">The new expiry, in Unix milliseconds.</param>
     public DottedVersionVectorSet ExtendExpiry(long untilMs)
     {
@@ -164,7 +187,7 @@ public sealed class DottedVersionVectorSet : IEquatable<DottedVersionVectorSet>
 
         return new(Context, [.. Siblings.Select(sibling => sibling with { ExpiresAtMs = Extended(sibling) })]);
 
-        long Extended(Sibling sibling) => Sibling.LaterExpiry(sibling.ExpiresAtMs, untilMs);
+        long Extended(Sibling sibling) => sibling.IsValueDropped ? sibling.ExpiresAtMs : Sibling.LaterExpiry(sibling.ExpiresAtMs, untilMs);
     }
 
     /// <summary>
@@ -288,9 +311,9 @@ public sealed class DottedVersionVectorSet : IEquatable<DottedVersionVectorSet>
     /// <summary>Formats the dots and the context for logs and the portal. Values are never included.</summary>
     public override string ToString() => $"[{string.Join(", ", Siblings.Select(sibling => sibling.Dot))}] {Context}";
 
-    /// <summary>Merges two replicas' copies of the same sibling. The later expiry wins.</summary>
+    /// <summary>Merges two copies of one sibling. The later expiry wins with its own bytes, which the other may have dropped.</summary>
     private static Sibling MergeSibling(Sibling one, Sibling other) =>
-        one with { ExpiresAtMs = Sibling.LaterExpiry(one.ExpiresAtMs, other.ExpiresAtMs) };
+        Sibling.LaterExpiry(one.ExpiresAtMs, other.ExpiresAtMs) == one.ExpiresAtMs ? one : other;
 
     private static VersionVector WithoutUnread(VersionVector known, ImmutableArray<Sibling> unread) =>
         unread.IsEmpty ? known : known.Without(unread.Select(static sibling => sibling.Dot));

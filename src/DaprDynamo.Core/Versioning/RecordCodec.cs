@@ -11,8 +11,8 @@ namespace DaprDynamo.Core.Versioning;
 /// siblings, and a CRC-32C of all preceding bytes (4 bytes, little endian). Each sibling has its dot, the hash of its writer's causal
 /// context, and its length-prefixed value. Numbers are varints.
 /// <para>
-/// If any value has an expiry or a content type, a newer format stores both before each value. Earlier releases cannot read that format, so
-/// it must not be written until all members support it.
+/// If any value has an expiry or a content type, a newer format stores both before each value. If any value has been dropped, a still newer
+/// one adds a flag. Earlier releases cannot read these formats, so they must not be written until all members support them.
 /// </para>
 /// <para>
 /// The checksum is computed once and travels with the record. It is verified on every read from disk. Between nodes, the checksum of the
@@ -25,6 +25,8 @@ public static class RecordCodec
 
     // The number of the record format that stores an expiry and a content type before each value.
     private const byte FormatWithExpiryAndContentType = 3;
+
+    private const byte FormatWithDroppedValues = 4;
 
     // The oldest record format, which is read but no longer written. It encodes the causal context differently, and its siblings lack the
     // hash of their writer's context.
@@ -69,7 +71,7 @@ public static class RecordCodec
         }
 
         var format = body.Span[0];
-        if (format is not (FormatWithoutExpiry or FormatWithExpiryAndContentType or OldestFormat))
+        if (format is < OldestFormat or > FormatWithDroppedValues)
         {
             throw new InvalidDataException($"Unknown record format {format}.");
         }
@@ -86,12 +88,14 @@ public static class RecordCodec
             {
                 var dot = VersionVectorCodec.ReadDot(body.Span, ref offset);
                 var readHash = format == OldestFormat ? 0 : checked((uint)Varint.Read(body.Span, ref offset));
-                var expiresAtMs = format == FormatWithExpiryAndContentType ? checked((long)Varint.Read(body.Span, ref offset)) : 0;
-                var contentType = format == FormatWithExpiryAndContentType ? ReadBytes(body, ref offset) : default;
+                var expiresAtMs = format >= FormatWithExpiryAndContentType ? checked((long)Varint.Read(body.Span, ref offset)) : 0;
+                var contentType = format >= FormatWithExpiryAndContentType ? ReadBytes(body, ref offset) : default;
+                var droppedFlag = format >= FormatWithDroppedValues ? Varint.Read(body.Span, ref offset) : 0;
                 siblings.Add(new Sibling(dot, ReadBytes(body, ref offset), readHash)
                 {
                     ExpiresAtMs = expiresAtMs,
                     ContentType = contentType.IsEmpty ? null : Encoding.UTF8.GetString(contentType.Span),
+                    IsValueDropped = droppedFlag != 0,
                 });
             }
 
@@ -118,6 +122,16 @@ public static class RecordCodec
         return from.Slice(offset - length, length);
     }
 
+    private static byte OldestFormatFor(ImmutableArray<Sibling> siblings)
+    {
+        if (!siblings.Any(static sibling => sibling.ExpiresAtMs != 0 || sibling.ContentType is not null))
+        {
+            return FormatWithoutExpiry;
+        }
+
+        return siblings.Any(static sibling => sibling.IsValueDropped) ? FormatWithDroppedValues : FormatWithExpiryAndContentType;
+    }
+
     // Encodes the record into a new array. It also replaces the record's values with slices of that array, so that the buffers of the
     // client's request can be garbage collected.
     private static byte[] EncodeAndReleaseSourceBuffers(DottedVersionVectorSet record)
@@ -125,8 +139,8 @@ public static class RecordCodec
         var siblings = record.Siblings;
         var metadata = _metadataBuffer ??= new(256);
         metadata.ResetWrittenCount();
-        var hasFields = siblings.Any(static sibling => sibling.ExpiresAtMs != 0 || sibling.ContentType is not null);
-        metadata.Write([hasFields ? FormatWithExpiryAndContentType : FormatWithoutExpiry]);
+        var format = OldestFormatFor(siblings);
+        metadata.Write([format]);
         VersionVectorCodec.Write(metadata, record.Context);
         Varint.Write(metadata, (ulong)siblings.Length);
         var valueOffsets = siblings.Length <= 16 ? stackalloc int[siblings.Length] : new int[siblings.Length];
@@ -134,12 +148,17 @@ public static class RecordCodec
         {
             VersionVectorCodec.Write(metadata, siblings[i].Dot);
             Varint.Write(metadata, siblings[i].ContextHash);
-            if (hasFields)
+            if (format >= FormatWithExpiryAndContentType)
             {
                 Varint.Write(metadata, (ulong)siblings[i].ExpiresAtMs);
                 var contentType = Encoding.UTF8.GetBytes(siblings[i].ContentType ?? "");
                 Varint.Write(metadata, (ulong)contentType.Length);
                 metadata.Write(contentType);
+            }
+
+            if (format >= FormatWithDroppedValues)
+            {
+                Varint.Write(metadata, siblings[i].IsValueDropped ? 1UL : 0);
             }
 
             Varint.Write(metadata, (ulong)siblings[i].Value.Length);

@@ -14,9 +14,15 @@ public readonly record struct Sibling(Dot Dot, ReadOnlyMemory<byte> Value, uint 
     /// <summary>The media type of the value; null for JSON text.</summary>
     public string? ContentType { get; init; }
 
-    /// <summary>Whether the value has expired.</summary>
+    /// <summary>
+    /// Whether a replica has discarded the bytes of this expired value. The dot and the expiry remain, so that digests still agree and a
+    /// renewed copy still wins a merge.
+    /// </summary>
+    public bool IsValueDropped { get; init; }
+
+    /// <summary>Whether the value has expired. A dropped value stays expired even if the clock is set back.</summary>
     /// <param name="nowMs">The current time, in Unix milliseconds.</param>
-    public bool IsExpired(long nowMs) => ExpiresAtMs != 0 && ExpiresAtMs <= nowMs;
+    public bool IsExpired(long nowMs) => IsValueDropped || (ExpiresAtMs != 0 && ExpiresAtMs <= nowMs);
 
     /// <summary>Returns the later of two expiries. 0 means "never expires" and is later than any other.</summary>
     public static long LaterExpiry(long one, long other) => one == 0 || other == 0 ? 0 : Math.Max(one, other);

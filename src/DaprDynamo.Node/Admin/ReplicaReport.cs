@@ -32,13 +32,17 @@ internal sealed class ReplicaReport(RunningNode running)
         };
     }
 
-    private static ReplicaRecordResponse ToRecordResponse(Key key, StoredRecord record) => new(
-        [.. record.Versions.Siblings.Select(sibling => JsonElement.Parse(sibling.Value.Span, ApiJson.DocumentOptions))],
-        [.. record.Versions.Siblings.Select(sibling => sibling.Dot.ToString())],
-        record.Versions.Context.ToString(),
-        RecordDigest.Of(key, record.Versions).ToString("x16", CultureInfo.InvariantCulture),
-        DateTimeOffset.FromUnixTimeMilliseconds(record.ChangedAtMs))
+    private static ReplicaRecordResponse ToRecordResponse(Key key, StoredRecord record)
     {
-        Expiries = [.. record.Versions.Siblings.Select(sibling => StoredExpiry.ToTime(sibling.ExpiresAtMs))],
-    };
+        var siblings = record.Versions.Siblings.RemoveAll(static sibling => sibling.IsValueDropped);
+        return new(
+            [.. siblings.Select(sibling => JsonElement.Parse(sibling.Value.Span, ApiJson.DocumentOptions))],
+            [.. siblings.Select(sibling => sibling.Dot.ToString())],
+            record.Versions.Context.ToString(),
+            RecordDigest.Of(key, record.Versions).ToString("x16", CultureInfo.InvariantCulture),
+            DateTimeOffset.FromUnixTimeMilliseconds(record.ChangedAtMs))
+        {
+            Expiries = [.. siblings.Select(sibling => StoredExpiry.ToTime(sibling.ExpiresAtMs))],
+        };
+    }
 }

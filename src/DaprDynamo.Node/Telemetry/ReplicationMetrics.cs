@@ -28,6 +28,8 @@ internal sealed class ReplicationMetrics : IDisposable
             "dynamo.disk.faulty", MeasureIsDiskFaulty, "{disk}", "Whether this node's disk is stalled or failing (1) or not (0).");
         _meter.CreateObservableGauge(
             "dynamo.tombstones.pending", MeasurePendingTombstones, "{tombstone}", "Tombstones waiting to be reaped, by reason.");
+        _meter.CreateObservableGauge("dynamo.tombstones.overdue", MeasureOverdueTombstones, "{tombstone}",
+            "Deleted and expired keys whose grace period has passed, by the member that keeps them from being reaped.");
         _meter.CreateObservableCounter("dynamo.repairs", MeasureRepairsByCause, "{record}", "Records sent to stale replicas.");
         AddCounter("dynamo.tombstones.reaped", "{tombstone}", "Tombstones reaped.", statistics => statistics.TombstonesReaped);
         AddCounter(
@@ -133,6 +135,11 @@ internal sealed class ReplicationMetrics : IDisposable
     private List<Measurement<int>> MeasurePendingTombstones() => _running.IsRunning
         ? [.. CountTombstonesByReason(_running.Node.Admin.PendingTombstones).Select(
             pair => new Measurement<int>(pair.Value, Tag("reason", pair.Key)))]
+        : [];
+
+    private IEnumerable<Measurement<int>> MeasureOverdueTombstones() => _running.IsRunning
+        ? _running.Membership.Current.MemberIds.Select(
+            nodeId => new Measurement<int>(_running.Node.Admin.CountTombstonesHeldUpBy(nodeId), Tag("member", nodeId)))
         : [];
 
     private List<Measurement<long>> MeasureRepairsByCause()

@@ -49,7 +49,7 @@ internal sealed class PartitionTotals(MutableHashTree tree, long reapableCount)
     public void CountExpired(int partition, long upToMs, Func<DueQuery, DuePage> read)
     {
         var query = new DueQuery(partition, DueKind.Expiry, Math.Min(upToMs, _expiredUpToMs) + 1, Math.Max(upToMs, _expiredUpToMs));
-        var count = _reapableCount == 0 ? 0 : CountEnds(query with { Limit = KeysPerPage }, read);
+        var count = _reapableCount == 0 ? 0 : CountEnds(query, read) + CountEnds(query with { Kind = DueKind.DroppedValue }, read);
         lock (_lock)
         {
             _expiredCount += Math.Sign(upToMs - _expiredUpToMs) * count;
@@ -60,7 +60,7 @@ internal sealed class PartitionTotals(MutableHashTree tree, long reapableCount)
     private static long CountEnds(DueQuery query, Func<DueQuery, DuePage> read)
     {
         var count = 0L;
-        for (var next = query; next is not null;)
+        for (var next = query with { Limit = KeysPerPage }; next is not null;)
         {
             var page = read(next);
             count += page.Keys.Count(static due => due.EndsRecord);
@@ -70,5 +70,5 @@ internal sealed class PartitionTotals(MutableHashTree tree, long reapableCount)
         return count;
     }
 
-    private int OneIfExpired(RecordSummary record) => record.End is { Kind: DueKind.Expiry } end && end.AtMs <= _expiredUpToMs ? 1 : 0;
+    private int OneIfExpired(RecordSummary record) => record.End is { Kind: not DueKind.Deletion } end && end.AtMs <= _expiredUpToMs ? 1 : 0;
 }

@@ -16,15 +16,20 @@ internal readonly record struct DueTime(DueKind Kind, long AtMs, bool EndsRecord
     {
         { IsTombstone: true } => [new(DueKind.Deletion, record.ChangedAtMs, EndsRecord: true)],
         null or { EarliestExpiresAtMs: 0 } => [],
-        { Siblings: [var only] } => [new(DueKind.Expiry, only.ExpiresAtMs, EndsRecord: true)],
+        { Siblings: [var only] } => [new(KindOf(only.IsValueDropped), only.ExpiresAtMs, EndsRecord: true)],
         var versions =>
         [
-            .. versions.Siblings.Select(static sibling => sibling.ExpiresAtMs).Where(static atMs => atMs != 0).Distinct().Order()
-                .Select(atMs => new DueTime(DueKind.Expiry, atMs, EndsRecord: atMs == versions.ExpiresAtMs)),
+            .. from sibling in versions.Siblings
+               where sibling.ExpiresAtMs != 0
+               group sibling.IsValueDropped by sibling.ExpiresAtMs into areDropped
+               orderby areDropped.Key
+               select new DueTime(KindOf(!areDropped.Contains(false)), areDropped.Key, areDropped.Key == versions.ExpiresAtMs),
         ],
     };
 
     public DueKey For(Key key) => new(AtMs, key, EndsRecord);
+
+    private static DueKind KindOf(bool isDropped) => isDropped ? DueKind.DroppedValue : DueKind.Expiry;
 }
 
 /// <summary>Everything that <see cref="IRecordIndex"/> derives from one record.</summary>

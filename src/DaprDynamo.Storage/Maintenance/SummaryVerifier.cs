@@ -43,7 +43,7 @@ internal static class SummaryVerifier
             dueKeysHash += summary.DueTimes.Sum(time => HashOf(time.Kind, time.For(key)));
         }
 
-        foreach (var kind in (DueKind[])[DueKind.Deletion, DueKind.Expiry])
+        foreach (var kind in (DueKind[])[DueKind.Deletion, DueKind.Expiry, DueKind.DroppedValue])
         {
             dueKeysHash -= session.DueKeys.EnumerateFrom(new(partition, kind, long.MinValue, long.MaxValue)).Sum(due => HashOf(kind, due));
         }

@@ -37,7 +37,7 @@ internal sealed record BugSearch(InjectedBug Bug, string Checker)
         new(InjectedBug.TakesReturnsForNewer, "The cluster did not converge"),
         new(InjectedBug.LeavesWithRecords, nameof(CopyCountMonitor)),
         new(InjectedBug.ForgetsDiskMarks, nameof(NothingIsInvented)),
-        new(InjectedBug.RaisesNoFences, nameof(DeletedDataStaysDeleted)),
+        new(InjectedBug.AcceptsRecordsFromBeforeCutoff, nameof(DeletedDataStaysDeleted)),
         new(InjectedBug.IgnoresHintsForOthers, nameof(DeletedDataStaysDeleted)),
         new(InjectedBug.LosesSomePulledPages, nameof(TransferMonitor)),
         new(InjectedBug.RevivesRemovedMembers, "The cluster did not converge"),

@@ -49,7 +49,7 @@ internal sealed class RegisterLog
     /// <summary>Records the values of a proposal that its proposer has begun to commit.</summary>
     internal void RecordChosen(Key key, DottedVersionVectorSet change, string where)
     {
-        foreach (var sibling in change.Siblings)
+        foreach (var sibling in change.Siblings.Where(static sibling => !sibling.IsValueDropped))
         {
             _chosen.TryAdd((key, sibling.Dot), new(key, sibling, where));
         }

@@ -53,7 +53,7 @@ internal sealed class SimulatedDisk(PartitionSpace space, Random random, DiskOpt
     /// <summary>Whether the store's index is unavailable, as after an upgrade or its corruption.</summary>
     internal bool IsBuildingIndex { get; set; }
 
-    /// <summary>A partition whose due keys cannot be read, as if they lay on a bad sector; null for none.</summary>
+    /// <summary>A partition whose due keys, or without an index its records, lie on a bad sector; null for none.</summary>
     internal int? UnreadablePartition { get; set; }
 
     /// <summary>The extra latency of every read and sync.</summary>

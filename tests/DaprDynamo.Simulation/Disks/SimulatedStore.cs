@@ -87,7 +87,7 @@ internal sealed partial class SimulatedStore(
         int partition, Key? after, int limit, CancellationToken cancellationToken, Action<Key>? onCorrupt = null) => Read(
         async () =>
         {
-            if (disk.AreScansFailing)
+            if (disk.AreScansFailing || (disk.IsBuildingIndex && partition == disk.UnreadablePartition))
             {
                 throw new StoreCorruptException("The simulated disk returned an I/O error.");
             }

@@ -10,7 +10,8 @@ using DaprDynamo.Simulation.Time;
 namespace DaprDynamo.Simulation.Runs;
 
 /// <summary>Collects the final state for the checkers, both by reading keys as a client and by inspecting the disks directly.</summary>
-internal sealed class Auditor(Simulator simulator, SimulatedCluster cluster, ClientTransport transport, IReadOnlyList<Key> keys)
+internal sealed class Auditor(
+    Simulator simulator, SimulatedCluster cluster, ClientTransport transport, DroppedValueMonitor dropped, IReadOnlyList<Key> keys)
 {
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(5);
 
@@ -39,16 +40,16 @@ internal sealed class Auditor(Simulator simulator, SimulatedCluster cluster, Cli
         [.. cluster.Nodes.Select(Snapshot)]);
 
     // Corrupt records are left out, so that the checkers treat them as missing.
-    private static Dictionary<Key, DottedVersionVectorSet> RecordsOf(SimulatedNode node, IEnumerable<Key> keys) =>
-        keys.Where(key => !node.Disk.IsCorrupt(null, key))
+    private Dictionary<Key, DottedVersionVectorSet> RecordsOf(SimulatedNode node, IEnumerable<Key> wanted) =>
+        wanted.Where(key => !node.Disk.IsCorrupt(null, key))
             .Select(key => KeyValuePair.Create(key, StoredPages.RecordOf(node.Disk.DurableStore, key)?.Versions))
             .Where(pair => pair.Value is not null)
-            .ToDictionary(pair => pair.Key, pair => pair.Value!);
+            .ToDictionary(pair => pair.Key, pair => dropped.WithValues(pair.Key, pair.Value!));
 
     private NodeSnapshot Snapshot(SimulatedNode node)
     {
         var hints = StoredPages.OwnersOf(node.Disk.DurableStore).SelectMany(ownerId => StoredPages.HintsFor(node.Disk.DurableStore, ownerId)
-            .Select(hint => new StoredHint(ownerId, hint.Key, hint.Record.Versions)));
+            .Select(hint => new StoredHint(ownerId, hint.Key, dropped.WithValues(hint.Key, hint.Record.Versions))));
         var roots = node.Engine is { } engine ? EngineUnderTest.HashTreeRootsOf(engine) : [];
         return new(node.NodeId, RecordsOf(node, keys), [.. hints], roots) { OtherRecords = RecordsOf(node, OtherKeys) };
     }

@@ -78,7 +78,8 @@ internal static class BugWorkloads
             Baseline(seed).WithWriteWorkload(everyMs: 20, keys: 8, operations: 1_000, blindShare: 0.9)
                 .With(FaultKind.RunningCopy, everyMs: 500, maxForMs: 300) with
             { Nodes = 3 },
-        InjectedBug.RaisesNoFences => Baseline(seed).WithManyDeletes(messageLifetimeMs: 8_000).WithDuplicates(lateMs: 6_000),
+        InjectedBug.AcceptsRecordsFromBeforeCutoff =>
+            Baseline(seed).WithManyDeletes(messageLifetimeMs: 8_000).WithDuplicates(lateMs: 6_000),
         InjectedBug.IgnoresHintsForOthers =>
             Baseline(seed).WithWriteWorkload(everyMs: 300).WithManyDeletes(messageLifetimeMs: 500).WithSloppyQuorum()
             .With(FaultKind.CutSomeLines, everyMs: 2_000, maxForMs: 20_000) with

@@ -95,11 +95,8 @@ internal enum InjectedBug
     /// </summary>
     ForgetsDiskMarks,
 
-    /// <summary>
-    /// A node correctly agrees that tombstones may be reaped, but afterwards does not reject delayed older values of those keys (it raises
-    /// no fence).
-    /// </summary>
-    RaisesNoFences,
+    /// <summary>A node correctly agrees that tombstones may be reaped, but afterwards does not reject delayed older values.</summary>
+    AcceptsRecordsFromBeforeCutoff,
 
     /// <summary>
     /// A node agrees that a tombstone may be reaped, although it still holds a hint for that key that is addressed to a former owner.

@@ -18,6 +18,8 @@ internal sealed class InvariantMonitors(Simulator simulator, SimulatedCluster cl
 
     internal PaxosRegisterMonitor Registers { get; } = new(simulator, cluster, options);
 
+    internal DroppedValueMonitor DroppedValues { get; } = new(simulator, cluster, options);
+
     internal RestoreMonitor Restores { get; } = new(simulator, cluster, options, history);
 
     internal CopyCountMonitor CopyCounts { get; } = new(simulator, cluster, options, history);
@@ -30,7 +32,7 @@ internal sealed class InvariantMonitors(Simulator simulator, SimulatedCluster cl
             .. _transfers.Violations,
             .. _refills.Violations,
             .. _majorities.Violations, .. Registers.Violations, .. Restores.Violations, .. _idleTraffic.Violations,
-            .. _lateWrites.Violations, .. _rivals.Violations,
+            .. _lateWrites.Violations, .. _rivals.Violations, .. DroppedValues.Violations,
         ];
 
     internal void Start()
@@ -45,6 +47,7 @@ internal sealed class InvariantMonitors(Simulator simulator, SimulatedCluster cl
         _lateWrites.Start();
         _rivals.Start();
         Registers.Start();
+        DroppedValues.Start();
         Restores.Start();
     }
 

@@ -27,8 +27,7 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
     private readonly Dictionary<(Key Key, ProposalId Id), Proposal> _proposals = [];
     private readonly Dictionary<(Key Key, ProposalId Id), HashSet<string>> _peerVotes = [];
     private readonly List<string> _violations = [];
-    private bool _isOver;
-    private bool _isAuditRunning;
+    private bool _hasClientRequests;
 
     internal RegisterLog Log { get; } = new();
 
@@ -62,14 +61,14 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
     /// <summary>Runs the audit. If it has to lock its keys, their proposals count as open only from its response on.</summary>
     internal bool RunAudit(Func<bool> audit)
     {
-        _isAuditRunning = true;
+        _hasClientRequests = true;
         var result = audit();
-        _isAuditRunning = false;
+        _hasClientRequests = false;
         return result;
     }
 
     /// <summary>Ends the check for open proposals before the last phases, whose requests and faults may leave one open.</summary>
-    internal void End() => _isOver = true;
+    internal void End() => _hasClientRequests = true;
 
     private void Watch(SimulatedNode node)
     {
@@ -160,7 +159,7 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
     /// </summary>
     private void CheckDotsAreUnique(string nodeId, Key key, DottedVersionVectorSet proposed)
     {
-        foreach (var sibling in proposed.Siblings)
+        foreach (var sibling in proposed.Siblings.Where(static sibling => !sibling.IsValueDropped))
         {
             _proposedValues.TryAdd((key, sibling.Dot), sibling.Value);
             var isReused = !_proposedValues[(key, sibling.Dot)].Span.SequenceEqual(sibling.Value.Span);
@@ -174,7 +173,7 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
 
     private void Poll()
     {
-        if (_isOver || _isAuditRunning || !cluster.IsRingStable || !cluster.Nodes.All(node => node.Engine!.NotServingReason is null))
+        if (_hasClientRequests || !cluster.IsRingStable || !cluster.Nodes.All(node => node.Engine!.NotServingReason is null))
         {
             _uncommittedProposals.Clear();
         }

@@ -71,7 +71,7 @@ internal sealed partial class SimulationRun
         _progress = new ProgressCheck(_simulator, _cluster, _faults, options, streams.Open("progress"));
         _keys = keys;
         var hasLock = options.Clients.Expiry is { LockContenders: > 0 };
-        _auditor = new Auditor(_simulator, _cluster, _transport, hasLock ? [.. keys, LockContender.LockKey] : keys)
+        _auditor = new Auditor(_simulator, _cluster, _transport, _monitors.DroppedValues, hasLock ? [.. keys, LockContender.LockKey] : keys)
         {
             OtherKeys = _progress.Keys.Concat(_transactions?.Keys ?? []),
         };

@@ -101,7 +101,7 @@ internal static class StressGenerator
             MaxDifferingPartitionsPerResponse = random.Next(1, 5),
             MaxTombstonesPerMessage = random.Next(1, 5),
             MaxDigestsPerComparison = random.Next(2, 20),
-            MaxTombstoneFences = random.Next(2, 50),
+            MaxTombstonesPerMessageWhenBehind = random.Next(5, 50),
         };
         if (!random.Chance(SmallLimitsShare))
         {

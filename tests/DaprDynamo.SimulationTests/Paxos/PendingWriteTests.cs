@@ -248,20 +248,19 @@ public sealed class PendingWriteTests
     }
 
     [Fact]
-    public void Duplicate_of_a_rejected_proposal_is_not_accepted_after_the_fence_expires()
+    public void Duplicate_of_a_rejected_proposal_is_not_accepted_after_the_tombstone_is_reaped()
     {
-        using var scenario = Scenario.Start(Engine with { TombstoneGraceMs = 2_000 }, nodes: 3);
+        using var scenario = Scenario.Start(Engine with { TombstoneGraceMs = 60_000 }, nodes: 3);
         var (proposer, peer) = (scenario.PreferenceList[0], scenario.PreferenceList[1]);
         scenario.Put(proposer, "deleted", VersionVector.Empty, quorum: 3);
         scenario.Delete(proposer);
-        scenario.RunUntil(() => scenario.Cluster.Nodes.All(node => Scenario.StoredAt(node).IsEmpty), "the tombstone is reaped");
-        scenario.Run(TimeSpan.FromSeconds(30));
+        scenario.Run(TimeSpan.FromSeconds(58));
         var proposal = ProposalOf(new Ballot(1_000, 1), "value");
         var clock = Assert.IsType<Pong>(scenario.Send(peer, Ping.Instance)).Clock;
         var accept = new AcceptRequest(Scenario.SomeKey, proposal, ProposalBasis.Of(DottedVersionVectorSet.Empty), clock);
         Assert.False(Assert.IsType<AcceptorResponse>(scenario.Send(peer, accept)).IsGranted);
 
-        scenario.Run(TimeSpan.FromSeconds(15));
+        scenario.RunUntil(() => scenario.Cluster.Nodes.All(node => Scenario.StoredAt(node).IsEmpty), "the tombstone is reaped");
 
         Assert.False(scenario.Send(peer, accept) is AcceptorResponse { IsGranted: true });
     }

@@ -15,7 +15,8 @@ namespace DaprDynamo.SimulationTests.Scenarios;
 public class ReapingTests
 {
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(20);
-    private static readonly StorageNodeOptions Engine = new() { TombstoneGraceMs = (long)Grace.TotalMilliseconds };
+    private static readonly StorageNodeOptions Engine =
+        new() { TombstoneGraceMs = (long)Grace.TotalMilliseconds, MessageLifetimeMs = 40_000 };
 
     [Fact]
     public void Tombstones_are_reaped_soon_after_the_grace_period()
@@ -81,7 +82,7 @@ public class ReapingTests
     [Fact]
     public void Large_expired_values_are_reaped_a_few_at_a_time()
     {
-        using var scenario = Scenario.Start(Engine, nodes: 2);
+        using var scenario = Scenario.Start(Engine with { ExchangeIntervalMs = 4_000 }, nodes: 2);
         var mostPerRound = 0;
         scenario.Cluster.Network.OnRequestArriving = request =>
             mostPerRound = Math.Max(mostPerRound, request is ConfirmTombstones confirm ? confirm.Tombstones.Length : 0);
@@ -93,16 +94,57 @@ public class ReapingTests
     }
 
     [Fact]
-    public void One_sweep_reaps_many_times_more_tombstones_than_there_are_fences()
+    public void Sweep_that_falls_behind_takes_larger_steps()
     {
-        var grace = TimeSpan.FromMinutes(100);
-        var few = new CapacityLimits { MaxTombstonesPerMessage = 10, MaxTombstoneFences = 50 };
-        using var scenario = Scenario.Start(new() { TombstoneGraceMs = (long)grace.TotalMilliseconds, Capacity = few }, nodes: 1);
+        var few = new CapacityLimits { MaxTombstonesPerMessage = 1, MaxTombstonesPerMessageWhenBehind = 50 };
+        using var scenario = Scenario.Start(Engine with { Capacity = few, ExchangeIntervalMs = 4_000 }, nodes: 2);
+        var sizes = new List<int>();
+        scenario.Cluster.Network.OnRequestArriving = request => sizes.AddRange(request is ReapTombstones reap ? [reap.Tombstones.Length] : []);
         DeleteAll(scenario, ManyKeys.Of(400));
+        scenario.Cluster.Nodes[0].Disk.ExtraLatency = TimeSpan.FromMilliseconds(50);
 
-        scenario.Run(grace * 1.18);
+        scenario.RunUntil(() => RecordsLeft(scenario) == 0, "all tombstones are reaped");
 
-        Assert.Equal(0, RecordsLeft(scenario));
+        Assert.Equal((1, 50), (sizes[0], sizes.Max()));
+        Assert.InRange(sizes.Count, 400 / 50, 400 / 10);
+    }
+
+    /// <summary>The tombstone is long due, so only the wait after the hint's removal makes the duplicate old enough to reject.</summary>
+    [Fact]
+    public void Duplicate_of_a_late_hint_does_not_resurrect_a_reaped_value()
+    {
+        using var scenario = Scenario.Start(Engine with { ExchangeIntervalMs = 2_000 }, nodes: 4);
+        var (coordinator, owner, fallback) = (scenario.PreferenceList[0], scenario.PreferenceList[2], scenario.PreferenceList[3]);
+        var deliver = scenario.Cluster.Network.Conditions.Block((_, _, request) => request is MergeReplica { Cause: MergeCause.Handoff });
+        var put = scenario.Put(coordinator, "deleted", VersionVector.Empty, quorum: 3);
+        var clock = Assert.IsType<Pong>(scenario.Send(fallback, Ping.Instance)).Clock;
+        Assert.IsType<ReplicaMerged>(scenario.Send(fallback, new StoreHint(owner.NodeId, Scenario.SomeKey, put.Versions, clock)));
+        scenario.Delete(coordinator);
+        scenario.Run(3 * Grace);
+        MergeReplica? handoff = null;
+        scenario.Cluster.Network.OnRequestSending += (from, _, request) =>
+            handoff = from == fallback.NodeId && request is MergeReplica merge ? merge : handoff;
+        deliver();
+        scenario.RunUntil(() => RecordsLeft(scenario) == 0, "the tombstone is reaped");
+
+        var response = scenario.Send(owner, handoff!);
+
+        Assert.Equal((PeerFailureKind.Stale, 0), ((response as PeerFailure)?.Kind, RecordsLeft(scenario)));
+    }
+
+    [Fact]
+    public void Round_of_the_previous_release_reaps_nothing()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var node = scenario.PreferenceList[1];
+        scenario.Put(node, "deleted", VersionVector.Empty, quorum: 3);
+        scenario.Delete(node);
+        var tombstone = new Tombstone(Scenario.SomeKey, Scenario.StoredAt(node));
+
+        var vote = Assert.IsType<TombstonesConfirmed>(scenario.Send(node, new ConfirmTombstones([tombstone])));
+        scenario.Send(node, new ReapTombstones([tombstone]));
+
+        Assert.Equal((TombstoneVerdict.Busy, true), (Assert.Single(vote.Verdicts), Scenario.StoredAt(node).IsTombstone));
     }
 
     [Fact]

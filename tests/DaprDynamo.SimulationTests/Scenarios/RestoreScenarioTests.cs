@@ -18,7 +18,8 @@ public abstract class RestoreScenarioTests : IDisposable
     private protected static readonly Key Kept = Key.FromText("kept");
 
     private protected Scenario Sim { get; } = Scenario.Start(
-        new StorageNodeOptions { ExchangeIntervalMs = 3_600_000, MembershipSyncTimeoutMs = 1_000, TombstoneGraceMs = 2_000 }, nodes: 3);
+        new() { ExchangeIntervalMs = 3_600_000, MembershipSyncTimeoutMs = 1_000, TombstoneGraceMs = 2_000, MessageLifetimeMs = 8_000 },
+        nodes: 3);
 
     private protected List<SimulatedNode> Nodes => [.. Sim.Cluster.Nodes];
 

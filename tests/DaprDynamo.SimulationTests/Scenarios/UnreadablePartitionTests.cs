@@ -15,7 +15,7 @@ public sealed class UnreadablePartitionTests : IDisposable
 {
     // The scrub at a start would find the proposal too.
     private readonly Scenario _scenario =
-        Scenario.Start(new StorageNodeOptions { TombstoneGraceMs = 20_000, Capacity = new() { StartupScrubSizeBytes = 0 } }, nodes: 1);
+        Scenario.Start(new() { TombstoneGraceMs = 20_000, MessageLifetimeMs = 40_000, Capacity = new() { StartupScrubSizeBytes = 0 } }, 1);
 
     public UnreadablePartitionTests() => Node.Disk.UnreadablePartition = 0;
 
@@ -48,6 +48,17 @@ public sealed class UnreadablePartitionTests : IDisposable
         Assert.All(ReadableKeys, key => Assert.Equal(ChangeKind.Expired, reader.EventsFor(key)[^1].Kind));
 
         _scenario.Run(TimeSpan.FromSeconds(30));
+        Assert.Equal(ReadableKeys.Count, Node.Engine!.Admin.Statistics.TombstonesReaped);
+    }
+
+    [Fact]
+    public void Expired_values_are_reaped_without_an_index()
+    {
+        _scenario.WriteAll(Node, ManyKeys.Of(100), ttlSeconds: 10);
+        Node.Disk.IsBuildingIndex = true;
+
+        _scenario.Run(TimeSpan.FromSeconds(45));
+
         Assert.Equal(ReadableKeys.Count, Node.Engine!.Admin.Statistics.TombstonesReaped);
     }
 }

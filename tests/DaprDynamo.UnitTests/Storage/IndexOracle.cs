@@ -32,12 +32,15 @@ internal static class IndexOracle
                 digests.Where(entry => (leaves >> HashTree.LeafIndexOf(entry.Key) & 1) == 1),
                 await ReadDigestsAsync(store, partition, leaves));
             await AssertDueKeysAsync(store, new(partition, DueKind.Deletion, FromMs: 0, long.MaxValue), records.SelectMany(DeletionsOf));
-            await AssertDueKeysAsync(store, new(partition, DueKind.Expiry, FromMs: nowMs / 2, nowMs), records.SelectMany(ExpiriesOf));
-            await AssertDueKeysAsync(store, new(partition, DueKind.Expiry, FromMs: 0, long.MaxValue), records.SelectMany(ExpiriesOf));
+            await AssertDueKeysAsync(store, new(partition, DueKind.Expiry, FromMs: nowMs / 2, nowMs), Expiries(areDropped: false));
+            await AssertDueKeysAsync(store, new(partition, DueKind.Expiry, FromMs: 0, long.MaxValue), Expiries(areDropped: false));
+            await AssertDueKeysAsync(store, new(partition, DueKind.DroppedValue, FromMs: 0, long.MaxValue), Expiries(areDropped: true));
 
             var registers = await store.ReadRegistersAsync(partition, after: null, int.MaxValue, None);
             var unsettled = registers.Where(pair => pair.Value.MayHaveProposal || records.All(record => record.Key != pair.Key));
             Assert.Subset(await store.ReadListedRegistersAsync(partition), unsettled.Select(pair => pair.Key).ToHashSet());
+
+            IEnumerable<DueKey> Expiries(bool areDropped) => records.SelectMany(pair => ExpiriesOf(pair, areDropped));
         }
     }
 
@@ -67,8 +70,8 @@ internal static class IndexOracle
     private static IEnumerable<DueKey> DeletionsOf(KeyValuePair<Key, StoredRecord> pair) =>
         pair.Value.Versions.IsTombstone ? [new(pair.Value.ChangedAtMs, pair.Key, EndsRecord: true)] : [];
 
-    private static IEnumerable<DueKey> ExpiriesOf(KeyValuePair<Key, StoredRecord> pair) => pair.Value.Versions.Siblings
-        .Where(static sibling => sibling.ExpiresAtMs != 0)
+    private static IEnumerable<DueKey> ExpiriesOf(KeyValuePair<Key, StoredRecord> pair, bool areDropped) => pair.Value.Versions.Siblings
+        .Where(sibling => sibling.ExpiresAtMs != 0 && sibling.IsValueDropped == areDropped)
         .Select(sibling => new DueKey(sibling.ExpiresAtMs, pair.Key, sibling.ExpiresAtMs == pair.Value.Versions.ExpiresAtMs))
         .Distinct();
 

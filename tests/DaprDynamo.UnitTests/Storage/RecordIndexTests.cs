@@ -193,7 +193,8 @@ public sealed class RecordIndexTests : IDisposable
             0 => null,
             1 => Tombstone() with { ChangedAtMs = random.Next(5) },
             2 => Record("v"),
-            _ => RecordWithExpiries([.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => (long)random.Next(20))]),
+            _ => RecordWithExpiries([.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => (long)random.Next(20))])
+                .DropExpiredValues(upToMs: random.Next(10)),
         };
         StoredRegister?[] registers = [null, RegisterStore.Encode(PaxosRegister.Empty), Register("unreadable")];
         var register = registers[random.Next(registers.Length)];

@@ -132,7 +132,6 @@ internal sealed class MessageGenerator(ulong seed)
         {
             Receipts = ListOf(Receipt),
             HasReceipts = Flag(),
-            ReapedContext = Maybe(Record().Context),
         },
         new PullReceipts(Small(), Number(), Number()),
         new PushPaxosState(new KeyStates
@@ -166,6 +165,9 @@ internal sealed class MessageGenerator(ulong seed)
         new OperationCoordinated(OperationResult.TooLate(NodeId())),
         new OperationCoordinated(OperationResult.NotExecuted(OperationStatus.Overloaded, NodeId()) with { IsQueued = true }),
         new CountHints(),
+        new ConfirmTombstones(ListOf(Tombstone)) { Cutoff = new(Echo(), Small()) },
+        new ReapTombstones(ListOf(Tombstone)) { Cutoff = new(Echo(), Small()) },
+        new TombstonesConfirmed([TombstoneVerdict.Confirmed]) { HasCheckedCutoff = true },
         new HintsCounted(Small()) { LostRecords = Small() },
         new CommitByIdRequest(Key(), new(Ballot(), Number()), Echo()),
         new AcceptorResponse(Flag(), Ballot()) { TracksPendingProposals = Flag(), LastPeerVote = new(Proposal().Id, Small()) },

@@ -40,6 +40,42 @@ public class ValueExpiryTests
     }
 
     [Fact]
+    public void Dropped_value_keeps_its_digest_and_stays_expired()
+    {
+        var record = Write(DottedVersionVectorSet.Empty, VersionVector.Empty, A, 1, expiresAtMs: 100);
+
+        var dropped = RecordCodec.Decode(RecordCodec.Encode(record.DropExpiredValues(100)));
+
+        Assert.Same(record, record.DropExpiredValues(99));
+        Assert.Equal((0, RecordDigest.Of(Key.FromText("k"), record)), (dropped.ValuesSizeBytes, RecordDigest.Of(Key.FromText("k"), dropped)));
+        Assert.Same(dropped, dropped.Merge(record));
+        Assert.Same(dropped, dropped.ExtendExpiry(200));
+        Assert.False(dropped.WithoutExpired(0).IsLive);
+    }
+
+    [Fact]
+    public void Renewed_copy_brings_its_bytes_into_any_merge_with_a_dropped_one()
+    {
+        var record = Write(DottedVersionVectorSet.Empty, VersionVector.Empty, A, 1, expiresAtMs: 100);
+        var renewed = record.ExtendExpiry(200);
+        var dropped = record.DropExpiredValues(100);
+        var droppedWithSibling = Write(dropped, VersionVector.Empty, B, 2, expiresAtMs: 0);
+
+        Assert.All(
+            [dropped.Merge(renewed), renewed.Merge(dropped), droppedWithSibling.Merge(renewed), renewed.Merge(droppedWithSibling)],
+            merged => Assert.Equal([1], merged.WithoutExpired(150).Siblings[0].Value.ToArray()));
+    }
+
+    [Fact]
+    public void Delete_of_one_dropped_value_keeps_a_concurrent_one_that_may_be_renewed_elsewhere()
+    {
+        var first = Write(DottedVersionVectorSet.Empty, VersionVector.Empty, A, 1, expiresAtMs: 100);
+        var both = Write(first, VersionVector.Empty, B, 2, expiresAtMs: 100);
+
+        Assert.Equal(B, Assert.Single(both.DropExpiredValues(100).Delete(first.Context).Siblings).Dot.Actor);
+    }
+
+    [Fact]
     public void Extending_the_expiry_leaves_a_value_without_one_unchanged()
     {
         var record = Write(DottedVersionVectorSet.Empty, VersionVector.Empty, A, 1, expiresAtMs: 0);

@@ -1,0 +1,57 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Scheduling;
+
+namespace DaprDynamo.Cluster.Reaping;
+
+/// <summary>
+/// Paces the sweeps over due records. A sweep takes small steps and yields to clients, until it is still running when the next one is due.
+/// Records then become due faster than that pace removes them, so it takes large steps without pauses. Not thread-safe.
+/// </summary>
+internal sealed class SweepPace(TimeProvider time, StorageNodeOptions options)
+{
+    private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxInterval = TimeSpan.FromMinutes(10);
+
+    private readonly BackgroundThrottle _throttle = new(time);
+    private Deadline _nextSweep = Deadline.After(TimeSpan.Zero, time);
+
+    /// <summary>A tenth of the grace period, within limits.</summary>
+    internal TimeSpan Interval { get; } = Clamp(TimeSpan.FromMilliseconds(options.TombstoneGraceMs / 10));
+
+    internal bool IsSweepDue => _nextSweep.HasPassed(time);
+
+    private int KeysPerStep => IsSweepDue ? options.Capacity.MaxTombstonesPerMessageWhenBehind : options.Capacity.MaxTombstonesPerMessage;
+
+    internal Task WaitUntilSweepIsDueAsync(CancellationToken stopping) => Task.Delay(_nextSweep.Remaining(time), time, stopping);
+
+    internal void StartSweep() => _nextSweep = Deadline.After(Interval, time);
+
+    /// <summary>Brings the next sweep forward.</summary>
+    internal void RetryWithin(TimeSpan delay) => _nextSweep = _nextSweep.Min(Deadline.After(Clamp(delay), time));
+
+    /// <param name="stepStartedAt">The timestamp at which the step began.</param>
+    internal Task PauseAfterStepAsync(long stepStartedAt, CancellationToken stopping) =>
+        IsSweepDue ? Task.CompletedTask : _throttle.PauseAfterStepAsync(stepStartedAt, stopping);
+
+    /// <summary>Groups keys into steps of the size that is current when each is complete.</summary>
+    internal async IAsyncEnumerable<List<T>> SplitIntoStepsAsync<T>(IAsyncEnumerable<T> keys)
+    {
+        var step = new List<T>();
+        await foreach (var key in keys)
+        {
+            step.Add(key);
+            if (step.Count >= KeysPerStep)
+            {
+                yield return step;
+                step = [];
+            }
+        }
+
+        if (step.Count > 0)
+        {
+            yield return step;
+        }
+    }
+
+    private static TimeSpan Clamp(TimeSpan interval) => new(Math.Clamp(interval.Ticks, MinInterval.Ticks, MaxInterval.Ticks));
+}
