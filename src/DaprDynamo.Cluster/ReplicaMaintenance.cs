@@ -28,11 +28,11 @@ internal sealed class ReplicaMaintenance
             node, local.Records, local.Registers, peers.Client, peers.Detector, peers.Statuses, TombstoneResponder);
         var handoff = new HintedHandoff(node, epochs, local.Hints, peers.Client, peers.Detector, barrier);
         Scrubber = new Scrubber(node, local.Store, local.Records, local.Registers);
-        var dropper = new ExpiredValueDropper(node, local.Records, local.Hints);
+        var dropper = new ExpiredValueDropper(node, local.Records, local.Hints, TombstoneResponder);
         Loops =
         [
             handoff.RunAsync, Scrubber.RunAsync, CorruptRecordRepair.RunAsync, ExchangeScheduler.RunAsync, Reaper.RunAsync,
-            dropper.RunAsync,
+            dropper.RunRecordLoopAsync, dropper.RunHintLoopAsync,
         ];
     }
 

@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Rebalancing;
+using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Replication;
 using DaprDynamo.Cluster.Transfers;
 
@@ -15,6 +16,7 @@ namespace DaprDynamo.Cluster;
 internal sealed class RingMaintenance
 {
     private readonly NodeContext _node;
+    private readonly RegisterStore _registers;
     private readonly RingEpochTracker _ringEpochTracker;
 
     internal RingMaintenance(
@@ -22,6 +24,7 @@ internal sealed class RingMaintenance
         Random random)
     {
         _node = node;
+        _registers = local.Registers;
         _ringEpochTracker = epochs;
         var handoff = new RecordHandoff(node, local.Records, peers.Client);
         TransferSource = new TransferSource(node, epochs, local.Records, local.Registers);
@@ -72,6 +75,7 @@ internal sealed class RingMaintenance
         WallClockUnixMs = _node.Time.GetUtcNow().ToUnixTimeMilliseconds(),
         IsUpgraded = true,
         HoldsUpgrade = _node.Members.Options.HoldsUpgrade,
+        HighestDroppedBallotNumber = _registers.HighestDroppedBallotNumber,
     };
 
     /// <summary>The node's progress in ring changes, which it reports in every heartbeat response.</summary>

@@ -55,6 +55,7 @@ public abstract record PeerResponse
             BlocksRequesterRecords = f.Flag(26, m?.BlocksRequesterRecords),
             IsUpgraded = f.Flag(27, m?.IsUpgraded),
             HoldsUpgrade = f.Flag(28, m?.HoldsUpgrade),
+            HighestDroppedBallotNumber = f.Number(40, m?.HighestDroppedBallotNumber),
         })
         ?? VariantField(ref f, 6, m as RootsCompared, (ref f, m) =>
             new(f.List(1, m?.Different, PartitionLeavesFields), f.PackedIntegers(2, m?.NotReady)))

@@ -169,6 +169,9 @@ internal sealed record Pong(ClockEcho Clock, MemberStatus Status) : PeerResponse
     /// <summary>Whether the responder is configured to hold the upgrade. Its record cannot show that while its disk is full.</summary>
     public bool HoldsUpgrade { get; init; }
 
+    /// <summary>The ballot number that the responder treats as promised for every key without a register.</summary>
+    public ulong HighestDroppedBallotNumber { get; init; }
+
     /// <summary>What the responder remembers of the requester's disk.</summary>
     public RememberedWatermarks Remembered { get; init; } = RememberedWatermarks.None;
 

@@ -16,7 +16,8 @@ internal sealed class DueRecordFinder(NodeContext node, LocalRecords records)
     /// Finds the records whose grace period has passed. Reads the records themselves if the store has had no index for two sweeps. Building
     /// it needs disk space, which only reaping may be able to free.
     /// </summary>
-    internal IAsyncEnumerable<Key> FindReapableKeysAsync(IEnumerable<int> partitions, Func<GracePeriod> grace, CancellationToken stopping)
+    internal IAsyncEnumerable<DueKey> FindReapableKeysAsync(
+        IEnumerable<int> partitions, Func<GracePeriod> grace, CancellationToken stopping)
     {
         var hadNoIndex = _hasNoIndex;
         _hasNoIndex = !records.Index.HasSummary(partition: 0);
@@ -29,7 +30,7 @@ internal sealed class DueRecordFinder(NodeContext node, LocalRecords records)
         var queries = partitions
             .Where(partition => records.Index.SummaryOf(partition) is { ReapableCount: > 0 })
             .SelectMany(partition => grace().SelectDueRanges(partition));
-        return QueryIndexAsync(queries, stopping).Where(static due => due.EndsRecord).Select(static due => due.Key);
+        return QueryIndexAsync(queries, stopping).Where(static due => due.EndsRecord);
     }
 
     internal IAsyncEnumerable<DueKey> QueryIndexAsync(IEnumerable<DueQuery> queries, CancellationToken stopping) => queries
@@ -37,7 +38,7 @@ internal sealed class DueRecordFinder(NodeContext node, LocalRecords records)
         .SelectMany(query => UntilUnreadableAsync(records.ReadDueKeysAsync(query, stopping)))
         .SelectMany(static page => page.Keys);
 
-    private async IAsyncEnumerable<Key> ScanRecordsAsync(
+    private async IAsyncEnumerable<DueKey> ScanRecordsAsync(
         int partition, Func<GracePeriod> grace, [EnumeratorCancellation] CancellationToken stopping)
     {
         Key? after = null;
@@ -45,9 +46,9 @@ internal sealed class DueRecordFinder(NodeContext node, LocalRecords records)
         while (await records.ReadPageAsync(partition, after, node.Options.Capacity.MaxRecordsPerPage, stopping) is [.., var last] page)
         {
             await _throttle.PauseAfterStepAsync(started, stopping);
-            foreach (var (key, _) in page.Where(pair => grace().HasPassedFor(pair.Value)))
+            foreach (var (key, record) in page.Where(pair => grace().HasPassedFor(pair.Value)))
             {
-                yield return key;
+                yield return new(record.Versions.IsLive ? record.Versions.ExpiresAtMs : record.ChangedAtMs, key, EndsRecord: true);
             }
 
             after = last.Key;

@@ -8,31 +8,34 @@ namespace DaprDynamo.Cluster.Reaping;
 /// Drops the bytes of long expired values from this node's records and hints, so that they do not fill the disk while reaping waits for a
 /// member. That needs no agreement: a record keeps its dots, expiries and digest, and a renewed copy on another node has its own bytes.
 /// </summary>
-internal sealed class ExpiredValueDropper(NodeContext node, LocalRecords records, HintStore hints)
+internal sealed class ExpiredValueDropper(NodeContext node, LocalRecords records, HintStore hints, TombstoneResponder reaping)
 {
-    /// <summary>Gives reaping the first chance at a record, because it would remove the rewritten record right away.</summary>
     private const int SweepsLeftToReaping = 2;
 
-    /// <summary>Hints have no index of their expiries, so each scan reads them all. This keeps the scans to a tenth of the time.</summary>
-    private const int PausePerHintScanTime = 9;
+    private static readonly TimeSpan MaxHeadStart = TimeSpan.FromHours(1);
 
-    private readonly SweepPace _pace = new(node.Time, node.Options);
     private readonly DueRecordFinder _dueRecords = new(node, records);
-    private readonly RecordGroups _groups = new(records, node.Options.Capacity);
-    private (long EndedAt, TimeSpan Duration) _lastHintScan = (node.Time.GetTimestamp(), TimeSpan.Zero);
+    private readonly RecordGroups _groups = new(records);
 
-    /// <summary>The latest expiry to drop; 0 or less if none.</summary>
-    private long UpToMs => records.Retention.DroppableUpToMs - (SweepsLeftToReaping * (long)_pace.Interval.TotalMilliseconds);
+    internal Task RunRecordLoopAsync(CancellationToken stopping) => RepeatAsync(DropFromRecordsAsync, stopping);
 
-    internal async Task RunAsync(CancellationToken stopping)
+    internal Task RunHintLoopAsync(CancellationToken stopping) => RepeatAsync(DropFromHintsAsync, stopping);
+
+    /// <param name="sweepAsync">Returns whether the next sweep may follow without a rest.</param>
+    private async Task RepeatAsync(Func<SweepPace, CancellationToken, Task<bool>> sweepAsync, CancellationToken stopping)
     {
+        var pace = new SweepPace(node.Time, node.Options);
         while (true)
         {
-            await _pace.WaitUntilSweepIsDueAsync(stopping);
-            _pace.StartSweep();
+            await pace.WaitUntilSweepIsDueAsync(stopping);
+            pace.StartSweep();
             try
             {
-                await SweepAsync(stopping);
+                var mayContinue = LatestExpiryToDrop(pace) <= 0 || await sweepAsync(pace, stopping);
+                if (!mayContinue)
+                {
+                    pace.Rest();
+                }
             }
             catch (StoreException)
             {
@@ -41,51 +44,59 @@ internal sealed class ExpiredValueDropper(NodeContext node, LocalRecords records
         }
     }
 
-    private async Task SweepAsync(CancellationToken stopping)
+    /// <summary>
+    /// Reaping gets the first chance at a record, because rewriting it would be wasted. While reaping makes progress, that chance lasts
+    /// much longer, so that the two do not compete for a saturated node.
+    /// </summary>
+    private long LatestExpiryToDrop(SweepPace pace)
     {
-        if (UpToMs <= 0)
-        {
-            return;
-        }
+        var headStart = SweepsLeftToReaping * pace.Interval;
+        return records.Retention.DroppableUpToMs - (long)(reaping.HasReapedWithin(headStart) ? MaxHeadStart : headStart).TotalMilliseconds;
+    }
 
+    private async Task<bool> DropFromRecordsAsync(SweepPace pace, CancellationToken stopping)
+    {
         // Any partition may hold records here, while a ring change or its cleanup waits for a member.
         var queries = Enumerable.Range(0, node.Space.Count)
             .Where(partition => records.Index.SummaryOf(partition) is { ReapableCount: > 0 })
-            .Select(partition => new DueQuery(partition, DueKind.Expiry, long.MinValue, UpToMs));
-        await foreach (var step in _pace.SplitIntoStepsAsync(_dueRecords.QueryIndexAsync(queries, stopping)))
+            .Select(partition => new DueQuery(partition, DueKind.Expiry, long.MinValue, LatestExpiryToDrop(pace)));
+        var hasDroppedAny = false;
+        await foreach (var step in pace.SplitIntoStepsAsync(_dueRecords.QueryIndexAsync(queries, stopping)))
         {
             var started = node.Time.GetTimestamp();
-            await DropFromRecordsAsync(step.Select(static due => due.Key));
-            await _pace.PauseAfterStepAsync(started, stopping);
+            var hasDropped = await DropAsync(step.Select(static due => due.Key).Distinct(), LatestExpiryToDrop(pace));
+            hasDroppedAny |= hasDropped;
+            await pace.PauseAfterStepAsync(started, hasDropped, stopping);
         }
 
-        if (node.Time.GetElapsedTime(_lastHintScan.EndedAt) >= PausePerHintScanTime * _lastHintScan.Duration)
-        {
-            await DropFromHintsAsync(stopping);
-        }
+        return hasDroppedAny;
     }
 
-    private async Task DropFromRecordsAsync(IEnumerable<Key> keys)
+    private async Task<bool> DropAsync(IEnumerable<Key> keys, long upToMs)
     {
-        await foreach (var group in _groups.ReadAsync(keys.Distinct(), static key => key))
+        var hasDropped = false;
+        await foreach (var group in _groups.ReadAsync(keys, static key => key))
         {
-            var upToMs = UpToMs;
-            await records.RunTransactionsAsync(
-                [.. group.Select(stored => new RecordTransaction.Update(stored.Item, current => current?.DropExpiredValues(upToMs)))]);
+            var updates = group.ConvertAll(stored => new RecordTransaction.Update(stored.Item, held => held?.DropExpiredValues(upToMs)));
+            await records.RunTransactionsAsync(updates);
+            hasDropped |= updates.Exists(static update => update is { Failure: null, HasChangedRecord: true });
         }
+
+        return hasDropped;
     }
 
-    private async Task DropFromHintsAsync(CancellationToken stopping)
+    /// <summary>Hints have no index of their expiries. Each sweep therefore reads them all, and rests afterwards.</summary>
+    private async Task<bool> DropFromHintsAsync(SweepPace pace, CancellationToken stopping)
     {
-        var started = node.Time.GetTimestamp();
+        var upToMs = LatestExpiryToDrop(pace);
         foreach (var ownerId in (await hints.CountAsync()).Keys)
         {
             for (long? next = 0; next is { } after;)
             {
-                next = await hints.DropExpiredValuesAsync(ownerId, after, node.Options.Capacity.MaxHintsPerPage, UpToMs, stopping);
+                next = await hints.DropExpiredValuesAsync(ownerId, after, node.Options.Capacity.MaxHintsPerPage, upToMs, stopping);
             }
         }
 
-        _lastHintScan = (node.Time.GetTimestamp(), node.Time.GetElapsedTime(started));
+        return false;
     }
 }

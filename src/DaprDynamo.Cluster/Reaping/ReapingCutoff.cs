@@ -43,9 +43,10 @@ internal sealed class ReapingCutoff(NodeContext node, PeerStatusTable statuses)
     private bool IsSampleDue(ClusterView view)
     {
         var previous = _samples.LastOrDefault();
+        var previousAt = previous?.TakenAt ?? long.MinValue;
         return !view.Ring.IsChanging
-            && (previous is null || node.Time.GetElapsedTime(previous.TakenAt) >= node.Options.QuietPeriodStep)
-            && view.MemberIds.All(nodeId => nodeId == node.SelfId || statuses.HasRespondedSince(nodeId, previous?.TakenAt ?? long.MinValue));
+            && (previous is null || node.Time.GetElapsedTime(previousAt) >= node.Options.QuietPeriodStep)
+            && view.MemberIds.All(nodeId => nodeId == node.SelfId || statuses.HasRespondedSince(nodeId, previousAt));
     }
 
     private bool IsOldEnough(Sample sample) => node.Time.GetElapsedTime(sample.TakenAt) >= node.Options.QuietPeriod;

@@ -5,15 +5,20 @@ namespace DaprDynamo.Cluster.Reaping;
 
 /// <summary>
 /// Paces the sweeps over due records. A sweep takes small steps and yields to clients, until it is still running when the next one is due.
-/// Records then become due faster than that pace removes them, so it takes large steps without pauses. Not thread-safe.
+/// Records then become due faster than that pace removes them, so it takes large steps without pauses, as long as they achieve
+/// something. Not thread-safe.
 /// </summary>
 internal sealed class SweepPace(TimeProvider time, StorageNodeOptions options)
 {
+    /// <summary>Keeps sweeps that may achieve nothing to a tenth of the time, however large their backlog grows.</summary>
+    private const int RestPerSweepTime = 9;
+
     private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxInterval = TimeSpan.FromMinutes(10);
 
     private readonly BackgroundThrottle _throttle = new(time);
     private Deadline _nextSweep = Deadline.After(TimeSpan.Zero, time);
+    private long _startedAt;
 
     /// <summary>A tenth of the grace period, within limits.</summary>
     internal TimeSpan Interval { get; } = Clamp(TimeSpan.FromMilliseconds(options.TombstoneGraceMs / 10));
@@ -24,14 +29,26 @@ internal sealed class SweepPace(TimeProvider time, StorageNodeOptions options)
 
     internal Task WaitUntilSweepIsDueAsync(CancellationToken stopping) => Task.Delay(_nextSweep.Remaining(time), time, stopping);
 
-    internal void StartSweep() => _nextSweep = Deadline.After(Interval, time);
+    internal void StartSweep()
+    {
+        _startedAt = time.GetTimestamp();
+        _nextSweep = Deadline.After(Interval, time);
+    }
 
     /// <summary>Brings the next sweep forward.</summary>
     internal void RetryWithin(TimeSpan delay) => _nextSweep = _nextSweep.Min(Deadline.After(Clamp(delay), time));
 
+    /// <summary>Postpones the next sweep in proportion to the duration of the last one.</summary>
+    internal void Rest()
+    {
+        var rest = time.GetElapsedTime(_startedAt) * RestPerSweepTime;
+        _nextSweep = rest > _nextSweep.Remaining(time) ? Deadline.After(Clamp(rest), time) : _nextSweep;
+    }
+
     /// <param name="stepStartedAt">The timestamp at which the step began.</param>
-    internal Task PauseAfterStepAsync(long stepStartedAt, CancellationToken stopping) =>
-        IsSweepDue ? Task.CompletedTask : _throttle.PauseAfterStepAsync(stepStartedAt, stopping);
+    /// <param name="hasProgressed">Whether the step has reduced the backlog.</param>
+    internal Task PauseAfterStepAsync(long stepStartedAt, bool hasProgressed, CancellationToken stopping) =>
+        IsSweepDue && hasProgressed ? Task.CompletedTask : _throttle.PauseAfterStepAsync(stepStartedAt, stopping);
 
     /// <summary>Groups keys into steps of the size that is current when each is complete.</summary>
     internal async IAsyncEnumerable<List<T>> SplitIntoStepsAsync<T>(IAsyncEnumerable<T> keys)

@@ -34,7 +34,7 @@ internal sealed class TombstoneReaper(
     private readonly ReapingCutoff _cutoff = new(node, statuses);
     private readonly SweepPace _pace = new(node.Time, node.Options);
     private readonly DueRecordFinder _dueRecords = new(node, records);
-    private readonly RecordGroups _groups = new(records, node.Options.Capacity);
+    private readonly RecordGroups _groups = new(records);
     private readonly UnusedRegisterScanner _registerScanner = new(node, records, registers);
     private volatile ImmutableDictionary<DelayedTombstone, int> _delayedInLastSweep = [];
     private volatile int _inFlightTombstoneCount;
@@ -72,6 +72,7 @@ internal sealed class TombstoneReaper(
             var isPaused = PrepareRound(view) is null;
             try
             {
+                await AdoptDroppedBallotsAsync(view);
                 if (IsRingStable(view) && (isPaused != wasPaused || _pace.IsSweepDue))
                 {
                     wasPaused = isPaused;
@@ -95,6 +96,16 @@ internal sealed class TombstoneReaper(
 
             await Task.Delay(TimeSpan.FromMilliseconds(node.Options.HeartbeatIntervalMs), node.Time, stopping);
         }
+    }
+
+    /// <summary>
+    /// Makes all members report the same promise for a key without a register. Otherwise two majorities would differ, and an atomic read
+    /// could not tell that an absent key has stayed absent.
+    /// </summary>
+    private Task AdoptDroppedBallotsAsync(ClusterView view)
+    {
+        var highest = view.MemberIds.Max(nodeId => statuses.LatestOf(nodeId)?.HighestDroppedBallotNumber) ?? 0;
+        return highest > registers.HighestDroppedBallotNumber ? registers.RaiseHighestDroppedBallotAsync(highest) : Task.CompletedTask;
     }
 
     private GracePeriod ReadGracePeriod()
@@ -134,33 +145,35 @@ internal sealed class TombstoneReaper(
 
     private async Task SweepAsync(ClusterView view, CancellationToken stopping)
     {
-        var delayed = ImmutableDictionary<DelayedTombstone, int>.Empty;
+        var tally = new SweepTally();
         var dueKeys = _dueRecords.FindReapableKeysAsync(OwnedPartitionsOf(view), ReadGracePeriod, stopping);
-        await foreach (var keys in _pace.SplitIntoStepsAsync(dueKeys).TakeWhile(_ => IsRingStable(view)))
+        await foreach (var step in _pace.SplitIntoStepsAsync(dueKeys).TakeWhile(_ => IsRingStable(view)))
         {
             var started = node.Time.GetTimestamp();
             _cutoff.Advance(view);
+            var keys = tally.SkipBusy(step);
             var delays = PrepareRound(view) is { } round
-                ? await ReapAsync(round, keys)
-                : Enumerable.Repeat(FindBlockingMember(view) ?? new(ReapDelayReason.MemberBusy, node.SelfId), keys.Count);
-            foreach (var (delay, count) in delays.CountBy(static delay => delay))
-            {
-                delayed = delayed.SetItem(delay, delayed.GetValueOrDefault(delay) + count);
-            }
-
-            await _pace.PauseAfterStepAsync(started, stopping);
+                ? await ReapAsync(round, keys.Select(static due => due.Key))
+                : [.. Enumerable.Repeat(FindBlockingMember(view) ?? new(ReapDelayReason.MemberBusy, node.SelfId), keys.Count)];
+            tally.AddStep(keys, delays);
+            await _pace.PauseAfterStepAsync(started, hasProgressed: delays.Count < keys.Count, stopping);
         }
 
-        _delayedInLastSweep = delayed;
-        if (PrepareRound(view) is not null && delayed.Keys.Any(static delay => delay.Reason == ReapDelayReason.MemberBusy))
+        _delayedInLastSweep = tally.Delayed;
+        if (tally.HasMetBusyMember)
         {
             _pace.RetryWithin(node.Options.QuietPeriod);
+        }
+
+        if (!tally.HasProgressed)
+        {
+            _pace.Rest();
         }
     }
 
     /// <summary>Reaps those of the keys that are still due; they may have been written since the index was read.</summary>
     /// <returns>One entry for each key that must wait for the next sweep.</returns>
-    private async Task<List<DelayedTombstone>> ReapAsync(ReapingRound round, List<Key> keys)
+    private async Task<List<DelayedTombstone>> ReapAsync(ReapingRound round, IEnumerable<Key> keys)
     {
         var delays = new List<DelayedTombstone>();
         await foreach (var group in _groups.ReadAsync(keys.Distinct(), static key => key))

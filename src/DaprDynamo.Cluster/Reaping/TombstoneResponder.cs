@@ -21,7 +21,12 @@ namespace DaprDynamo.Cluster.Reaping;
 /// </summary>
 internal sealed class TombstoneResponder(NodeContext node, LocalRecords records, RegisterStore registers, HintStore hints, ReapingGate gate)
 {
-    private readonly RecordGroups _groups = new(records, node.Options.Capacity);
+    private readonly RecordGroups _groups = new(records);
+    private long _lastReapedAt = long.MinValue;
+
+    /// <summary>Returns whether this node has deleted a tombstone recently, in any member's round.</summary>
+    internal bool HasReapedWithin(TimeSpan time) => Volatile.Read(ref _lastReapedAt) is not long.MinValue and var at
+        && node.Time.GetElapsedTime(at) < time;
 
     /// <summary>Returns, for each tombstone, whether this node agrees that it may be reaped (purged).</summary>
     internal async Task<TombstonesConfirmed> ConfirmAsync(ConfirmTombstones request)
@@ -83,6 +88,11 @@ internal sealed class TombstoneResponder(NodeContext node, LocalRecords records,
                 tombstone.Key, held => MayRemove(tombstone, held, cutoffAt), includesRegister: true, isReaping: true));
             await records.RunTransactionsAsync(removals);
             count += removals.Count(static removal => removal is { Failure: null, IsRemoved: true, RecordBeforeUpdate: not null });
+        }
+
+        if (count > 0)
+        {
+            Volatile.Write(ref _lastReapedAt, node.Time.GetTimestamp());
         }
 
         return count;

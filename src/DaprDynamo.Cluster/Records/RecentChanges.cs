@@ -22,7 +22,7 @@ internal sealed class RecentChanges(TimeProvider time, TimeSpan periodLength)
     private readonly List<Period> _periods = [];
     private long _forgottenUpTo = long.MinValue;
 
-    /// <summary>Call it before the change can be read. The change counts as recent until the result is disposed, and from then on.</summary>
+    /// <summary>Call it before the change can be read. The change lasts until the result is disposed.</summary>
     /// <param name="changedAtMs">The time in the key's new record; null if the change leaves none.</param>
     internal Change Begin(Key key, long? changedAtMs = null)
     {

@@ -70,5 +70,6 @@ internal sealed class PartitionTotals(MutableHashTree tree, long reapableCount)
         return count;
     }
 
-    private int OneIfExpired(RecordSummary record) => record.End is { Kind: not DueKind.Deletion } end && end.AtMs <= _expiredUpToMs ? 1 : 0;
+    private int OneIfExpired(RecordSummary record) =>
+        record.End is { Kind: not DueKind.Deletion } end && end.AtMs <= _expiredUpToMs ? 1 : 0;
 }

@@ -146,10 +146,8 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
     private async Task<PeerResponse> ReapImmediatelyAsync(ConfirmTombstones confirm, Deadline deadline, CancellationToken cancellationToken)
     {
         var verdicts = TombstoneVerdictsFromDisk(confirm);
-        await node.HandleAsync(
-            new ReapTombstones([.. confirm.Tombstones.Where((_, i) => verdicts[i] == TombstoneVerdict.Confirmed)]) { Cutoff = confirm.Cutoff },
-            deadline,
-            cancellationToken);
+        var confirmed = confirm.Tombstones.Where((_, i) => verdicts[i] == TombstoneVerdict.Confirmed);
+        await node.HandleAsync(new ReapTombstones([.. confirmed]) { Cutoff = confirm.Cutoff }, deadline, cancellationToken);
         return VoteOf(verdicts);
     }
 

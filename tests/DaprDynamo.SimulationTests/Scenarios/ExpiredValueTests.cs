@@ -50,9 +50,9 @@ public class ExpiredValueTests
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var holder = scenario.PreferenceList[0];
         var others = scenario.Cluster.Nodes.Where(node => node != holder).ToList();
-        var heal = scenario.Cluster.Network.Conditions.Block(static (_, _, request) => request.Unbundle().Any(part => part is MergeReplica));
-        var expiresAtMs = holder.Engine!.ClusterTimeMs!.Value + 1_000;
-        scenario.Execute(holder, WriteKey.Put(Scenario.SomeKey, 1, "1"u8.ToArray(), VersionVector.Empty) with { ExpiresAtMs = expiresAtMs });
+        var heal = BlockReplication(scenario);
+        var put = WriteKey.Put(Scenario.SomeKey, 1, "1"u8.ToArray(), VersionVector.Empty);
+        scenario.Execute(holder, put with { ExpiresAtMs = holder.Engine!.ClusterTimeMs!.Value + 1_000 });
         holder.Crash();
         scenario.RunSeconds(SecondsUntilDropped);
         var received = new List<DottedVersionVectorSet>();
@@ -75,7 +75,7 @@ public class ExpiredValueTests
         var (renewer, other) = (scenario.PreferenceList[0], scenario.PreferenceList[1]);
         scenario.Write(renewer, Scenario.SomeKey, "renewed", TtlSeconds);
         scenario.RunSeconds(1);
-        var heal = scenario.Cluster.Network.Conditions.Block(static (_, _, request) => request.Unbundle().Any(part => part is MergeReplica));
+        var heal = BlockReplication(scenario);
         var renewal = new ReadKey(Scenario.SomeKey, 1) { ExtendExpiryToMs = renewer.Engine!.ClusterTimeMs!.Value + 3_600_000 };
         Assert.Equal(OperationStatus.Found, scenario.Execute(renewer, renewal).Status);
         renewer.Crash();
@@ -124,6 +124,9 @@ public class ExpiredValueTests
         nodes[2].Start();
         scenario.RunUntil(() => !nodes.SelectMany(StoredOn).Any(), "all keys are reaped");
     }
+
+    private static Action BlockReplication(Scenario scenario) =>
+        scenario.Cluster.Network.Conditions.Block(static (_, _, request) => request.Unbundle().Any(part => part is MergeReplica));
 
     private static IEnumerable<DottedVersionVectorSet> StoredOn(SimulatedNode node)
     {

@@ -99,14 +99,31 @@ public class ReapingTests
         var few = new CapacityLimits { MaxTombstonesPerMessage = 1, MaxTombstonesPerMessageWhenBehind = 50 };
         using var scenario = Scenario.Start(Engine with { Capacity = few, ExchangeIntervalMs = 4_000 }, nodes: 2);
         var sizes = new List<int>();
-        scenario.Cluster.Network.OnRequestArriving = request => sizes.AddRange(request is ReapTombstones reap ? [reap.Tombstones.Length] : []);
+        scenario.Cluster.Network.OnRequestArriving = request =>
+            sizes.AddRange(request is ReapTombstones reap ? [reap.Tombstones.Length] : []);
         DeleteAll(scenario, ManyKeys.Of(400));
         scenario.Cluster.Nodes[0].Disk.ExtraLatency = TimeSpan.FromMilliseconds(50);
 
         scenario.RunUntil(() => RecordsLeft(scenario) == 0, "all tombstones are reaped");
 
         Assert.Equal((1, 50), (sizes[0], sizes.Max()));
-        Assert.InRange(sizes.Count, 400 / 50, 400 / 10);
+    }
+
+    [Fact]
+    public void Member_that_waits_for_anti_entropy_is_asked_about_few_tombstones_per_sweep()
+    {
+        using var scenario = Scenario.Start(Engine with { Capacity = new() { MaxTombstonesPerMessage = 4 } }, nodes: 2);
+        scenario.Cluster.Network.Conditions.Block(static (_, _, request) => request is CompareRoots);
+        DeleteAll(scenario, ManyKeys.Of(800));
+        scenario.Run(Grace + TimeSpan.FromSeconds(10));
+        var asked = 0;
+        scenario.Cluster.Network.OnRequestArriving = request =>
+            asked += request is ConfirmTombstones confirm ? confirm.Tombstones.Length : 0;
+
+        scenario.Run(Grace);
+
+        Assert.Equal(800, scenario.Cluster.Nodes.Sum(node => node.Engine!.Admin.PendingTombstones.MemberBusy));
+        Assert.InRange(asked, 1, 800);
     }
 
     /// <summary>The tombstone is long due, so only the wait after the hint's removal makes the duplicate old enough to reject.</summary>

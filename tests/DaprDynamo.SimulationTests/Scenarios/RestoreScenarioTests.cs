@@ -1,5 +1,4 @@
 using System.Text;
-using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;

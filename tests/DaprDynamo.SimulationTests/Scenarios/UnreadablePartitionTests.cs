@@ -1,4 +1,3 @@
-using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Watches;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;

@@ -16,10 +16,15 @@ public sealed class AtomicReadTests
 {
     private static readonly StorageNodeOptions Engine = new();
 
-    [Fact]
-    public void Read_of_settled_and_absent_keys_writes_nothing_whoever_responds()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Read_of_settled_and_absent_keys_writes_nothing_whoever_responds(bool hasOneNodeDroppedRegisters)
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
+        var dropped = new KeyStates { HighestDroppedBallotNumber = hasOneNodeDroppedRegisters ? 7UL : 0 };
+        Assert.IsType<ReplicaMerged>(scenario.Send(scenario.NodeOf("node-3"), new PushPaxosState(dropped)));
+        scenario.Run(TimeSpan.FromSeconds(2));
         Key[] keys = [.. ManyKeys.Of(40)];
         scenario.Transact([.. keys[..20].Select(key => Put(key, "1"))]);
         scenario.Run(TimeSpan.FromSeconds(1));

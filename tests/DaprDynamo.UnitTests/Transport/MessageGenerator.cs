@@ -107,6 +107,7 @@ internal sealed class MessageGenerator(ulong seed)
             StorageGeneration = Number(),
             IsUpgraded = Flag(),
             HoldsUpgrade = Flag(),
+            HighestDroppedBallotNumber = Number(),
             HasUnsettledWrites = Flag(),
             DiskHistoryId = Number(),
             MayBeRolledBack = Flag(),

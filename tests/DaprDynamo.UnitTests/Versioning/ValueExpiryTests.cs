@@ -47,7 +47,8 @@ public class ValueExpiryTests
         var dropped = RecordCodec.Decode(RecordCodec.Encode(record.DropExpiredValues(100)));
 
         Assert.Same(record, record.DropExpiredValues(99));
-        Assert.Equal((0, RecordDigest.Of(Key.FromText("k"), record)), (dropped.ValuesSizeBytes, RecordDigest.Of(Key.FromText("k"), dropped)));
+        Assert.Equal(0, dropped.ValuesSizeBytes);
+        Assert.Equal(RecordDigest.Of(Key.FromText("key"), record), RecordDigest.Of(Key.FromText("key"), dropped));
         Assert.Same(dropped, dropped.Merge(record));
         Assert.Same(dropped, dropped.ExtendExpiry(200));
         Assert.False(dropped.WithoutExpired(0).IsLive);
