@@ -66,7 +66,11 @@ internal sealed class ClusterBootstrapper(
 
         var reasons = seeds.Where(pair => pair.Response is not ClusterNotFound).Select(DescribeFailure).ToList();
         var unresponsive = seeds.Where(pair => SeedMayBelongToCluster(pair.Response)).Select(pair => pair.Seed).ToList();
-        if (HasSearchedLongEnough(round, discovered, unresponsive))
+
+        // A seed that rejects this node's settings or token may hold the data. A node that has lost its disk would serve an empty second
+        // cluster beside it.
+        var isRejected = seeds.Exists(pair => pair.Response is PeerFailure { Kind: PeerFailureKind.Refused });
+        if (!isRejected && HasSearchedLongEnough(round, discovered, unresponsive))
         {
             try
             {

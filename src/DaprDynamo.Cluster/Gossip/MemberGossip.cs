@@ -152,6 +152,7 @@ internal sealed class MemberGossip(
         try
         {
             await node.Members.FlushAsync();
+            await SettingsAdopter.AdoptIfConfirmedAsync(node.Members, statuses);
             await _upgrade.FinalizeIfDueAsync();
         }
         catch (StoreException)

@@ -76,7 +76,11 @@ internal sealed class MemberTable : IMembership
     /// <summary>This node's own entry in the membership table; null until it has joined or created a cluster.</summary>
     internal MemberRecord? OwnRecord => _current.Members.GetValueOrDefault(SelfId);
 
+    /// <summary>Whether the <see cref="PermanentSettings"/> are persisted with the membership; see <see cref="SettingsAdopter"/>.</summary>
+    internal bool HasPermanentSettings { get; private set; }
+
     /// <summary>Loads the membership that the previous run persisted.</summary>
+    /// <exception cref="StoreMismatchException">The store belongs to another node, or a permanent setting has changed.</exception>
     /// <exception cref="StoreException">The store cannot be read, or a write failed for a reason other than a full disk.</exception>
     internal static async Task<MemberTable> OpenAsync(
         MembershipOptions options, IRecordStore store, AsyncPulse changed, ILogger logger, CancellationToken cancellationToken)
@@ -85,11 +89,18 @@ internal sealed class MemberTable : IMembership
         var isPredefined = saved is null && options.InitialMembers is not null;
         var clusterId = isPredefined ? PredefinedClusterId : saved?.ClusterId;
         var view = new ClusterView(options.Settings, saved?.Members ?? options.InitialMembers ?? []);
+        var isOnlyMember = view.MemberIds.SequenceEqual([options.NodeId]);
+        if (saved?.Settings?.CheckChangeTo(PermanentSettings.Of(options.Settings), isOnlyMember) is { IsDenied: true } unsafeChange)
+        {
+            throw new StoreMismatchException(unsafeChange.Reason);
+        }
+
         var persisted = isPredefined ? new ClusterView(options.Settings, []) : view;
         var isRestart = saved is not null && view.MemberIds.Length > 1 && view.MemberIds.Contains(options.NodeId);
         var table = new MemberTable(options, store, logger, changed, clusterId, view, persisted)
         {
             Recovery = await RecoveryLedger.OpenAsync(store, saved is null ? null : view, options.NodeId, cancellationToken),
+            HasPermanentSettings = saved is not { Settings: null },
             WasMemberBeforeStartup = saved is not null,
             IsRestart = isRestart,
             MayRejoin = view.Members.GetValueOrDefault(options.NodeId) switch
@@ -168,6 +179,15 @@ internal sealed class MemberTable : IMembership
     internal Task<bool> UpdateMembersAsync(Func<ClusterView, IEnumerable<MemberRecord>> change) =>
         UpdateMembersAsync(change, mustPersist: true);
 
+    /// <summary>Persists the configured settings as the cluster's <see cref="PermanentSettings"/>.</summary>
+    /// <exception cref="StoreException">The settings could not be persisted.</exception>
+    internal Task AdoptSettingsAsync() => _updateLock.RunAsync(async () =>
+    {
+        await PersistAsync(_current, ClusterId!, withSettings: true);
+        HasPermanentSettings = true;
+        return true;
+    });
+
     /// <summary>
     /// Performs deferred writes: persists a membership view that could not be saved earlier and, once after each process start, updates
     /// this node's own membership entry from its settings.
@@ -179,7 +199,7 @@ internal sealed class MemberTable : IMembership
         {
             await _updateLock.RunAsync(async () =>
             {
-                await PersistAsync(_current, ClusterId!);
+                await PersistAsync(_current, ClusterId!, HasPermanentSettings);
                 return true;
             });
         }
@@ -225,7 +245,7 @@ internal sealed class MemberTable : IMembership
                 "The member list cannot be changed before the node has joined a cluster.");
             try
             {
-                await PersistAsync(view, effectiveClusterId);
+                await PersistAsync(view, effectiveClusterId, HasPermanentSettings);
             }
             catch (StoreException failure) when (!mustPersist)
             {
@@ -245,9 +265,10 @@ internal sealed class MemberTable : IMembership
         return isChanged;
     }
 
-    private async Task PersistAsync(ClusterView view, string clusterId)
+    private async Task PersistAsync(ClusterView view, string clusterId, bool withSettings)
     {
-        var saved = SavedMembership.Encode(SelfId, clusterId, view.Members.Values, MayRejoin);
+        var settings = withSettings ? PermanentSettings.Of(Options.Settings) : null;
+        var saved = SavedMembership.Encode(SelfId, clusterId, view.Members.Values, MayRejoin, settings);
         var becomesFinal = HasFinalUpgrade(view) && !HasFinalUpgrade(_persistedView);
         await (becomesFinal
             ? _store.FinalizeUpgradeAsync(SavedMembership.MetadataName, saved, CancellationToken.None)

@@ -13,6 +13,9 @@ internal sealed record SavedMembership(string ClusterId, IReadOnlyList<MemberRec
 {
     internal const string MetadataName = "membership";
 
+    /// <summary>The cluster's permanent settings; null if a release before 0.5.0 saved the state, and none were adopted since.</summary>
+    internal PermanentSettings? Settings { get; private init; }
+
     /// <summary>Reads the membership state that the node saved before it last stopped.</summary>
     /// <param name="selfId">This node's ID. The old format does not record which node saved the state, so this ID is assumed for
     /// it.</param>
@@ -43,8 +46,12 @@ internal sealed record SavedMembership(string ClusterId, IReadOnlyList<MemberRec
             members.Add(MemberRecordCodec.Decode(reader.ReadBytes(reader.Read7BitEncodedInt())));
         }
 
-        // Read the MayRejoin flag only if it is present, because earlier releases did not write it.
-        return new(clusterId, members, MayRejoin: reader.BaseStream.Position < saved.Length && reader.ReadBoolean());
+        // Each release appends its fields, which earlier releases neither read nor write.
+        var mayRejoin = HasMore() && reader.ReadBoolean();
+        var settings = HasMore() ? new PermanentSettings(reader.ReadString(), reader.Read7BitEncodedInt()) : null;
+        return new(clusterId, members, mayRejoin) { Settings = settings };
+
+        bool HasMore() => reader.BaseStream.Position < saved.Length;
     }
 
     // Returns whether the saved bytes use the current format, which starts with two strings (owner and cluster ID). The old format starts
@@ -59,7 +66,8 @@ internal sealed record SavedMembership(string ClusterId, IReadOnlyList<MemberRec
         return !char.IsControl((char)reader.ReadByte());
     }
 
-    internal static byte[] Encode(string selfId, string clusterId, IEnumerable<MemberRecord> members, bool mayRejoin)
+    internal static byte[] Encode(
+        string selfId, string clusterId, IEnumerable<MemberRecord> members, bool mayRejoin, PermanentSettings? settings = null)
     {
         using var bytes = new MemoryStream();
         using var writer = new BinaryWriter(bytes, Encoding.UTF8);
@@ -74,6 +82,12 @@ internal sealed record SavedMembership(string ClusterId, IReadOnlyList<MemberRec
         }
 
         writer.Write(mayRejoin);
+        if (settings is not null)
+        {
+            writer.Write(settings.ClusterName);
+            writer.Write7BitEncodedInt(settings.Replicas);
+        }
+
         writer.Flush();
         return bytes.ToArray();
     }

@@ -22,7 +22,8 @@ public sealed record NodeOptions : IValidatableObject
     public string NodeId { get; init; } = "node-1";
 
     /// <summary>
-    /// Name of the cluster: 1 to 64 characters, the same on every node. Nodes with a different cluster name are rejected.
+    /// Name of the cluster: 1 to 64 characters, the same on every node. Nodes with a different cluster name are rejected. Cannot be
+    /// changed after the cluster is created.
     /// </summary>
     [StringLength(64, MinimumLength = 1)]
     public string ClusterName { get; init; } = NodeDefaults.ClusterName;
@@ -126,7 +127,7 @@ public sealed record NodeOptions : IValidatableObject
     /// <summary>Q: the number of partitions, a power of two. Cannot be changed after the cluster is created.</summary>
     public int Partitions { get; init; } = NodeDefaults.Partitions;
 
-    /// <summary>N: how many nodes store each key.</summary>
+    /// <summary>N: how many nodes store each key. Can be changed only while the cluster has one member.</summary>
     [Range(1, QuorumSettings.MaxReplicas)]
     public int Replicas { get; init; } = NodeDefaults.Replicas;
 

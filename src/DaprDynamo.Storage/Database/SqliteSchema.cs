@@ -169,7 +169,8 @@ internal static class SqliteSchema
                 CultureInfo.InvariantCulture,
                 $"The database '{exceptions.DatabasePath}' has {partitions} partitions, but this node is configured for {space.Count}. " +
                 $"The number of partitions cannot change after the cluster is created. "
-                + $"Set Dynamo:Partitions to {partitions}, or use an empty data directory."));
+                + $"Set Dynamo:Partitions to {partitions}. To get the new value, run 'daprdynamo backup', and restore the backup into a "
+                + $"new cluster. If this node has not joined its cluster yet, empty its data directory instead."));
         }
     }
 

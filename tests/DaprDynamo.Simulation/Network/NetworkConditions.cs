@@ -24,6 +24,9 @@ internal sealed class NetworkConditions
     /// </summary>
     internal string? NodeWithoutOutboundLinks { get; set; }
 
+    /// <summary>The ID of a node whose handshakes all others reject, as if it had other settings; null for none.</summary>
+    internal string? RejectedNodeId { get; set; }
+
     internal bool IsCut(string from, string to) =>
         _cuts.Exists(cut => cut.From.Contains(from) && cut.To.Contains(to))
             || (_isolated is { } side && side.Contains(from) != side.Contains(to));

@@ -25,6 +25,11 @@ internal sealed class NodeTransport(
             return Task.FromResult<PeerResponse>(new PeerFailure(PeerFailureKind.Unreachable, $"{nodeId} has no link to {receiver}."));
         }
 
+        if (network.Conditions.RejectedNodeId == nodeId)
+        {
+            return Task.FromResult<PeerResponse>(new PeerFailure(PeerFailureKind.Refused, $"{receiver} rejected the connection."));
+        }
+
         if (network.Conditions.IsBlocked(nodeId, receiver, request) || network.ShouldRejectAsOverloaded())
         {
             return Task.FromResult<PeerResponse>(

@@ -22,6 +22,25 @@ public class ClusterBootstrapTests
         RunUntilOneCluster(scenario);
     }
 
+    [Fact]
+    public void Wiped_first_seed_creates_no_second_cluster_while_the_members_reject_it()
+    {
+        using var scenario =
+            Scenario.CreateWithoutBootstrap(Engine, ParseSeedList("node-1 node-2", "node-1"), ParseSeedList("node-1 node-2", "node-2"));
+        StartAll(scenario);
+        RunUntilOneCluster(scenario);
+        var wiped = scenario.NodeOf("node-1");
+
+        wiped.LoseDisk();
+        scenario.Cluster.Network.Conditions.RejectedNodeId = wiped.NodeId;
+        wiped.Start();
+        scenario.Run(TimeSpan.FromMinutes(1));
+
+        Assert.Null(wiped.Engine!.ClusterId);
+        scenario.Cluster.Network.Conditions.RejectedNodeId = null;
+        RunUntilOneCluster(scenario);
+    }
+
     [Theory]
     [InlineData("node-2", "node-1")]
     [InlineData("node-2 node-1", "node-1 node-2")]
