@@ -160,7 +160,8 @@ public static class NodeHost
         services.AddHostedService(provider => provider.GetRequiredService<RunningNode>());
         services.AddHealthChecks().AddCheck<RunningNodeHealthCheck>("node", tags: [HealthExtensions.ReadyTag])
             .AddCheck<StoreHealthCheck>("store", tags: [HealthExtensions.ReadyTag])
-            .AddCheck<SidecarHealthCheck>("sidecar", tags: [HealthExtensions.ReadyTag]);
+            .AddCheck<SidecarHealthCheck>("sidecar", tags: [HealthExtensions.ReadyTag])
+            .AddCheck<MajorityHealthCheck>(HealthExtensions.Majority);
         services.ConfigureHttpJsonOptions(static json =>
         {
             // Replace the default resolver, so that a missing type also fails in a process that allows reflection.

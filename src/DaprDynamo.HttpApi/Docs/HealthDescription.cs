@@ -19,7 +19,16 @@ internal static class HealthDescription
         new(HttpMethod.Get, HealthExtensions.ReadyPath, "getReadiness", Tag, "Check whether the server is ready for requests")
         {
             AllowsAnonymous = true,
-            Responses = [new(200, "All checks passed", ApiSchemas.Health), new(503, "At least one check failed", ApiSchemas.Health)],
+            Parameters =
+            [
+                new(HealthExtensions.Majority, "With 'true', a node is not ready on the minority side of a network partition. Nodes only"),
+            ],
+            Responses =
+            [
+                new(200, "All checks passed", ApiSchemas.Health),
+                new(400, "The parameter is invalid", ApiSchemas.Health),
+                new(503, "At least one check failed", ApiSchemas.Health),
+            ],
         },
     ];
 

@@ -23,6 +23,15 @@ internal static partial class HealthBody
         return context.Response.WriteAsJsonAsync(new Body(StatusOf(context.Request, report), checks), Relaxed.Body);
     }
 
+    /// <summary>Responds with 400 in the format of a failed check, because callers of this route parse no other.</summary>
+    public static Task RejectAsync(HttpContext context, string parameter, string reason)
+    {
+        context.Response.StatusCode = StatusCodes.Status400BadRequest;
+        context.Response.Headers.CacheControl = "no-store";
+        var body = new Body("not ready", new() { [parameter] = new Check(NameOf(HealthStatus.Unhealthy), reason) });
+        return context.Response.WriteAsJsonAsync(body, Relaxed.Body);
+    }
+
     private static string StatusOf(HttpRequest request, HealthReport report)
     {
         if (request.Path == HealthExtensions.LivePath)

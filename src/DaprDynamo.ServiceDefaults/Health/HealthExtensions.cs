@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Options;
 
 namespace DaprDynamo.ServiceDefaults.Health;
 
@@ -12,6 +13,9 @@ public static class HealthExtensions
 {
     /// <summary>Health checks with this tag decide readiness.</summary>
     public const string ReadyTag = "ready";
+
+    /// <summary>The name of the readiness probe's optional query parameter, and of the check that it adds.</summary>
+    public const string Majority = "majority";
 
     /// <summary>The path of the liveness probe, which returns 200 whenever the process can respond.</summary>
     public const string LivePath = Root + "/live";
@@ -45,21 +49,51 @@ public static class HealthExtensions
     /// </param>
     public static void MapHealthEndpoints(this IEndpointRouteBuilder endpoints, Func<HttpContext, Task<bool>>? mayReadDetails = null)
     {
-        Map(LivePath, static _ => false);
-        Map(ReadyPath, static check => check.Tags.Contains(ReadyTag));
+        ArgumentNullException.ThrowIfNull(endpoints);
+        var services = endpoints.ServiceProvider;
+        var hasMajorityCheck =
+            services.GetRequiredService<IOptions<HealthCheckServiceOptions>>().Value.Registrations.Any(check => check.Name == Majority);
+        var ready = CreateProbe(static check => check.Tags.Contains(ReadyTag));
+        var readyWithMajority = CreateProbe(static check => check.Tags.Contains(ReadyTag) || check.Name == Majority);
+        Map(LivePath, CreateProbe(static _ => false));
+        Map(ReadyPath, context => WantsMajority(context.Request) switch
+        {
+            null => HealthBody.RejectAsync(context, Majority, $"'{Majority}' must be true or false."),
+            false => ready(context),
+            true when hasMajorityCheck => readyWithMajority(context),
+            true => HealthBody.RejectAsync(context, Majority, $"Only storage nodes take '{Majority}'. Omit it here."),
+        });
 
-        void Map(string path, Func<HealthCheckRegistration, bool> predicate) => endpoints
-            .MapHealthChecks(
-                path, new HealthCheckOptions { Predicate = predicate, ResponseWriter = WriteAsync, AllowCachingResponses = false })
+        void Map(string path, RequestDelegate probe) => endpoints.Map(path, probe)
+            .WithDisplayName("Health checks")
             .AllowAnonymous()
             .DisableHttpMetrics()
             // Skip the remaining middleware, so that load shedding and authentication do not apply to probes.
             .ShortCircuit();
+
+        RequestDelegate CreateProbe(Func<HealthCheckRegistration, bool> predicate)
+        {
+            var options = new HealthCheckOptions { Predicate = predicate, ResponseWriter = WriteAsync, AllowCachingResponses = false };
+            var checks = services.GetRequiredService<HealthCheckService>();
+            return new HealthCheckMiddleware(static _ => Task.CompletedTask, new OptionsWrapper<HealthCheckOptions>(options), checks)
+                .InvokeAsync;
+        }
 
         async Task WriteAsync(HttpContext context, HealthReport report)
         {
             var withDetails = mayReadDetails is null || await mayReadDetails(context).ConfigureAwait(false);
             await HealthBody.WriteAsync(context, report, withDetails).ConfigureAwait(false);
         }
+    }
+
+    /// <returns>Null if the parameter is invalid.</returns>
+    private static bool? WantsMajority(HttpRequest request)
+    {
+        if (!request.Query.TryGetValue(Majority, out var text))
+        {
+            return false;
+        }
+
+        return bool.TryParse(text.ToString(), out var isWanted) ? isWanted : null;
     }
 }

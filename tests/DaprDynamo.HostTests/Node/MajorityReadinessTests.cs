@@ -1,0 +1,38 @@
+using System.Net;
+using DaprDynamo.TestKit.InProcess;
+using Xunit;
+
+namespace DaprDynamo.HostTests.Node;
+
+public sealed class MajorityReadinessTests
+{
+    private const string WithMajority = "/healthz/ready?majority=true";
+
+    [Fact]
+    public async Task Node_without_a_majority_stays_ready_but_fails_the_probe_for_load_balancers()
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            3, new Dictionary<string, string?> { ["Dynamo:ReadQuorum"] = "1", ["Dynamo:Storage"] = "Sqlite" });
+        var node = cluster[1];
+        Assert.Equal(HttpStatusCode.OK, await StatusOfAsync(node, WithMajority));
+
+        await cluster.StopAsync("node-2");
+        await cluster.StopAsync("node-3");
+
+        await WaitForStatusAsync(node, HttpStatusCode.ServiceUnavailable);
+        Assert.Equal(HttpStatusCode.OK, await StatusOfAsync(node, "/healthz/ready"));
+        Assert.Equal(HttpStatusCode.OK, await StatusOfAsync(node, "/healthz/ready?majority=false"));
+        Assert.Equal(HttpStatusCode.BadRequest, await StatusOfAsync(node, "/healthz/ready?majority=yes"));
+        await cluster.RestartAsync("node-2");
+        await WaitForStatusAsync(node, HttpStatusCode.OK);
+    }
+
+    private static Task WaitForStatusAsync(TestNode node, HttpStatusCode status) =>
+        Poll.UntilAsync(async () => await StatusOfAsync(node, WithMajority) == status, () => node.Output(30));
+
+    private static async Task<HttpStatusCode> StatusOfAsync(TestNode node, string path)
+    {
+        using var response = await node.Http.GetAsync(path);
+        return response.StatusCode;
+    }
+}
