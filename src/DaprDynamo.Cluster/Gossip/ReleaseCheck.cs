@@ -32,6 +32,12 @@ public sealed class ReleaseCheck(MembershipOptions options, IReplicaTransport tr
     {
         ArgumentNullException.ThrowIfNull(waitForTransportAsync);
         var saved = SavedMembership.Decode(metadata, options.NodeId);
+        if (saved.Members.SelectMany(member => member.Tokens).Any(token => token.Partition >= options.Settings.Space.Count))
+        {
+            // No ring can be computed. The store rejects the changed number of partitions with the remedy, before it migrates anything.
+            return Approval.Granted;
+        }
+
         var view = new ClusterView(options.Settings, saved.Members);
 
         // An old node that is started later must not keep an upgraded one from restarting.
