@@ -40,6 +40,15 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: A member that was removed by force is running, and may have served clients as a second cluster. Stop it.
+      # A cluster with only one zone is not reported. The delay allows for restarting the nodes with their zones.
+      - alert: DynamoZoneLossNotSurvived
+        expr: |
+          max by (job, namespace) (dynamo_partitions_at_risk) > 0
+            and count by (job, namespace) (count by (job, namespace, dynamo_zone) (dynamo_partitions_at_risk)) > 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: The loss of one zone would leave {{ $value }} partitions without a majority. 'daprdynamo members' names the zone.
       - alert: DynamoDiskFaulty
         expr: dynamo_disk_faulty > 0
         for: 1m

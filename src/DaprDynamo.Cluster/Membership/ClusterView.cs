@@ -61,6 +61,19 @@ public sealed class ClusterView
     /// <summary>How far the upgrade from the previous release has come.</summary>
     public UpgradeState Upgrade { get; }
 
+    /// <summary>What the loss of each zone would cost the ring that reads use.</summary>
+    public IReadOnlyList<ZoneExposure> ZoneExposures => field ??= ZoneExposure.Of(ReadPlacement, Members.Values);
+
+    /// <summary>The configured zones that the ring does not use yet.</summary>
+    public PendingZones PendingZones => field ??= PendingZones.Of([.. Members.Values]);
+
+    /// <summary>Returns a member's zone in the ring that reads use. Its record lags behind until it has adopted a zone change.</summary>
+    public string ZoneOf(string nodeId) =>
+        ReadPlacement.Members.FirstOrDefault(member => member.NodeId == nodeId)?.Zone ?? Members[nodeId].Zone;
+
+    /// <summary>Returns the zone in which a member runs, whether or not the ring has applied it.</summary>
+    public string ConfiguredZoneOf(string nodeId) => Members[nodeId].ConfiguredZone ?? ZoneOf(nodeId);
+
     /// <summary>Returns a key's replicas, primary first, and the fallback members that replace unreachable replicas.</summary>
     public PreferenceList PreferenceListOf(Key key) => ReadPlacement.PreferenceListOf(Settings.Space.PartitionOf(key));
 

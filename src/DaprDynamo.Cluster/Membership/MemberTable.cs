@@ -20,6 +20,7 @@ internal sealed class MemberTable : IMembership
     private volatile ClusterView _current;
     private volatile ClusterView _persistedView;
     private bool _hasPublishedSettings;
+    private bool _hasReportedPendingZone;
 
     private MemberTable(
         MembershipOptions options, IRecordStore store, ILogger logger, AsyncPulse changed, string? clusterId, ClusterView current,
@@ -76,7 +77,7 @@ internal sealed class MemberTable : IMembership
     /// <summary>This node's own entry in the membership table; null until it has joined or created a cluster.</summary>
     internal MemberRecord? OwnRecord => _current.Members.GetValueOrDefault(SelfId);
 
-    /// <summary>Whether the <see cref="PermanentSettings"/> are persisted with the membership; see <see cref="SettingsAdopter"/>.</summary>
+    /// <summary>Whether the <see cref="PermanentSettings"/> are persisted. False in a directory of an earlier release, at first.</summary>
     internal bool HasPermanentSettings { get; private set; }
 
     /// <summary>Loads the membership that the previous run persisted.</summary>
@@ -156,6 +157,7 @@ internal sealed class MemberTable : IMembership
             Incarnation = RingPlans.IncarnationForRejoin(view.Members.Values, earlier),
             Version = earlier.WithNextDiskGeneration().Version,
             RingChangeStepCount = earlier.RingChangeStepCount,
+            ZoneTable = earlier.ZoneTable,
         };
     }
 
@@ -190,7 +192,7 @@ internal sealed class MemberTable : IMembership
 
     /// <summary>
     /// Performs deferred writes: persists a membership view that could not be saved earlier and, once after each process start, updates
-    /// this node's own membership entry from its settings.
+    /// this node's own membership entry from its settings. It also keeps that entry's zone up to date.
     /// </summary>
     /// <exception cref="StoreException">A write failed.</exception>
     internal async Task FlushAsync()
@@ -209,6 +211,29 @@ internal sealed class MemberTable : IMembership
             await PublishSettingsAsync();
             _hasPublishedSettings = true;
         }
+
+        if (Recovery.State.HasCompletedCheck && UpdateOwnZone(_current) is not null)
+        {
+            await UpdateMembersAsync(view => UpdateOwnZone(view) is { } updated ? [updated] : []);
+        }
+
+        ReportPendingZone();
+    }
+
+    private MemberRecord? UpdateOwnZone(ClusterView view) =>
+        view.Members.GetValueOrDefault(SelfId) is { } own ? ZonePlans.UpdateOwnZone([.. view.Members.Values], own, Options.Zone) : null;
+
+    private void ReportPendingZone()
+    {
+        if (!_hasReportedPendingZone && Options.Zone != ZonePlans.DefaultZone
+            && OwnRecord is { State: MemberState.Ready } && _current.ZoneOf(SelfId) != Options.Zone)
+        {
+            _hasReportedPendingZone = true;
+            _logger.LogWarning(
+                "Dynamo:Zone is {ConfiguredZone}, but the ring has {NodeId} in the zone {Zone}. "
+                + "Once every member has a zone and the upgrade is final, run 'daprdynamo rebalance' to apply the zones",
+                Options.Zone, SelfId, _current.ZoneOf(SelfId));
+        }
     }
 
     /// <summary>
@@ -218,8 +243,6 @@ internal sealed class MemberTable : IMembership
     /// </summary>
     private async Task PublishSettingsAsync()
     {
-        // Publish this node's current address and supported features in its member record. Leave the zone unchanged, because replica
-        // placement depends on it. To change its zone, a member must leave and rejoin.
         await UpdateMembersAsync(view => view.Members.GetValueOrDefault(SelfId) is { IsRemoved: false } own
             && (IsRestart || own.Address != Address || own.NewestSupportedFeature != FeatureToAnnounce(view))
             ? [own.WithNextVersion() with { Address = Address, NewestSupportedFeature = FeatureToAnnounce(view) }]

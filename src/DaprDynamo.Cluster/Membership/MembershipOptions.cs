@@ -14,8 +14,8 @@ public sealed record MembershipOptions
     /// <summary>The address at which peers reach this node.</summary>
     public required Uri Address { get; init; }
 
-    /// <summary>The node's failure domain, such as a rack or an availability zone. Replicas are spread over zones.</summary>
-    public string Zone { get; init; } = "default";
+    /// <summary>The node's failure domain, such as a rack. <see cref="ZonePlans"/> says when it takes effect.</summary>
+    public string Zone { get; init; } = ZonePlans.DefaultZone;
 
     /// <summary>The source of the seeds that the node contacts to find its cluster.</summary>
     public IDiscovery Discovery { get; init; } = FixedSeeds.None;

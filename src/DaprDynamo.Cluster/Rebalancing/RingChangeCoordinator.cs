@@ -10,7 +10,8 @@ using Microsoft.Extensions.Logging;
 namespace DaprDynamo.Cluster.Rebalancing;
 
 /// <summary>
-/// Coordinates ring changes: this node's join, leave or rebalancing step, and the removal of a dead member.
+/// Coordinates ring changes: this node's join, leave or rebalancing step, and the removal of a dead member. A change of zones is a
+/// rebalancing step; see <see cref="ZonePlans"/>.
 /// <para>
 /// Invariant: an acknowledged write is stored on a write quorum of the replicas that reads use, in every view that is still in use. (With a
 /// sloppy quorum, a fallback's hint counts for an unreachable replica until <see cref="Replication.HintedHandoff"/> delivers it.)
@@ -173,7 +174,7 @@ internal sealed class RingChangeCoordinator(
         }
     }
 
-    /// <summary>Asks the member that should claim more tokens to start its rebalancing step.</summary>
+    /// <summary>Asks the member that should claim more tokens, or carry a change of zones, to start that rebalancing step.</summary>
     /// <returns>Whether a step has started, was rejected, or is unnecessary.</returns>
     internal async Task<RingChangeResult> RebalanceAsync()
     {
@@ -201,10 +202,7 @@ internal sealed class RingChangeCoordinator(
         };
     }
 
-    /// <summary>
-    /// Starts the ring change in which this node claims more tokens, provided that its own view also selects it as the next member to do
-    /// so.
-    /// </summary>
+    /// <summary>Starts the next rebalancing step, provided that this node's own view also selects it for that step.</summary>
     internal async Task<PeerResponse> BeginRebalanceAsync()
     {
         var view = node.Members.Current;

@@ -87,6 +87,13 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
             return Approval.Denied($"{dead} cannot be replaced, because {table.SelfId} reports that it is still running.");
         }
 
+        // The proposer may not have received the setting with which this node has just restarted.
+        if (proposed.ZoneTableAfterRingChange?.ZonesByNodeId.GetValueOrDefault(table.SelfId) is { } zone
+            && table.Options.Zone != ZonePlans.DefaultZone && table.Options.Zone != zone)
+        {
+            return Approval.Denied($"{table.SelfId} has not announced its zone {table.Options.Zone} to all members yet. Try again.");
+        }
+
         var predicted = view.With([proposed]).Ring.NewRing.Digest;
         return predicted == request.PredictedDigest
             ? Approval.Granted

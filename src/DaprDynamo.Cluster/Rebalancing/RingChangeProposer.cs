@@ -95,6 +95,12 @@ internal sealed class RingChangeProposer(
             return Approval.Denied($"{proposed.NodeId} cannot leave yet, because {dependentId} must first copy data from it.");
         }
 
+        // A member that is down may have been given another zone, which it cannot publish.
+        if (proposed.ZoneTableAfterRingChange?.ZonesByNodeId.Keys.FirstOrDefault(barrier.IsDown) is { } absentId)
+        {
+            return Approval.Denied($"Zones cannot change while {absentId} is down. Start or remove that node first.");
+        }
+
         if (!proposed.IsRemoved && planned.Ring.ReplicaMoves.NewOwners.FirstOrDefault(barrier.IsDown) is { } downId)
         {
             // Reject a ring change that would move data to a member that is down. Its leader would otherwise abort it immediately and
@@ -150,6 +156,7 @@ internal sealed class RingChangeProposer(
         { State: MemberState.Pending, Replaces: { } dead } => $"replacement of {dead}",
         { State: MemberState.Pending } => "join",
         { State: MemberState.Leaving } => "leave",
+        { ZoneTableAfterRingChange: not null } => "zone change",
         _ => "rebalancing",
     };
 }

@@ -9,7 +9,7 @@ public abstract record RingChangeResult
 }
 
 /// <summary>The ring change has started, and continues in the background.</summary>
-/// <param name="NodeId">The member that joins, leaves, is removed, or claims more tokens.</param>
+/// <param name="NodeId">The member that joins, leaves, is removed, claims more tokens, or carries a change of zones.</param>
 public sealed record RingChangeStarted(string NodeId) : RingChangeResult;
 
 /// <summary>The ring change has not started.</summary>

@@ -40,6 +40,9 @@ public sealed record MembersResponse
     /// <summary>The state of the cluster's upgrade; null if the node belongs to no cluster, or runs a release before 0.5.0.</summary>
     public UpgradeResponse? Upgrade { get; init; }
 
+    /// <summary>Whether the cluster survives a zone; null if the node belongs to no cluster, or runs a release before 0.5.0.</summary>
+    public ZonesResponse? Zones { get; init; }
+
     /// <summary>Whether the node accepts the token of a named client (<c>Dynamo:Clients</c>). JSON omits it if false.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasClients { get; init; }
@@ -56,6 +59,9 @@ public sealed record MemberResponse
 
     /// <summary>The member's failure domain, such as a rack or an availability zone.</summary>
     public required string Zone { get; init; }
+
+    /// <summary>The zone in the member's settings, if the ring does not use it yet; otherwise null. A rebalance applies it.</summary>
+    public string? ConfiguredZone { get; init; }
 
     /// <summary>The member's stage in its life cycle.</summary>
     public required MemberState State { get; init; }

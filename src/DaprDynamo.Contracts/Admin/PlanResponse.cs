@@ -40,6 +40,12 @@ public sealed record PlanResponse
 
     /// <summary>For each partition, the IDs of the members that would store it, starting with the primary.</summary>
     public required IReadOnlyList<IReadOnlyList<string>> PreferenceListsAfter { get; init; }
+
+    /// <summary>The number of members that would change their zone. That can happen without copying any replica.</summary>
+    public int ZoneChanges { get; init; }
+
+    /// <summary>Whether the cluster would survive a zone after the change; null if the node runs a release before 0.5.0.</summary>
+    public ZonesResponse? ZonesAfter { get; init; }
 }
 
 /// <summary>A member's share of the partitions before and after a change.</summary>

@@ -62,7 +62,7 @@ public readonly record struct TokenTransfer(string SuccessorId, Token Token);
 /// </summary>
 /// <param name="NodeId">The member's ID: lowercase letters, digits and hyphens.</param>
 /// <param name="Address">The absolute HTTP or HTTPS address at which peers reach the member.</param>
-/// <param name="Zone">The member's failure domain, such as a rack or an availability zone. Replicas are spread over zones.</param>
+/// <param name="Zone">The failure domain in which the ring places the member, unless a newer <see cref="ZoneTable"/> overrides it.</param>
 /// <param name="State">The member's lifecycle state.</param>
 /// <param name="Incarnation">Incremented when other members remove this one. Earlier releases also incremented it when it rejoined.</param>
 /// <param name="Version">Increases with every change of the record, and jumps ahead when the member restarts with an empty disk.</param>
@@ -88,6 +88,20 @@ public sealed record MemberRecord(
     /// this member has left, because some time passes before the successors add the tokens to their own member records.
     /// </summary>
     public ImmutableArray<TokenTransfer> TokenSuccessors { get; init; } = [];
+
+    /// <summary>
+    /// The zone in the member's settings, which placement ignores; null if the member has none, or if it equals <see cref="Zone"/>.
+    /// </summary>
+    public string? ConfiguredZone { get; init; }
+
+    /// <summary>The number of the newest zone table that the member has adopted, or that existed when it joined; 0 for none.</summary>
+    public ulong ZoneTableNumber { get; init; }
+
+    /// <summary>The table of a finished zone change; null for none. It stays in effect after this member has left.</summary>
+    public ZoneTable? ZoneTable { get; init; }
+
+    /// <summary>The table that this member's ring change applies; null if it has no change in progress, or changes no zones.</summary>
+    public ZoneTable? ZoneTableAfterRingChange { get; init; }
 
     /// <summary>The ID of the dead member that this member replaces, or will replace when it joins; null for none.</summary>
     public string? Replaces { get; init; }

@@ -10,6 +10,10 @@ public static class MemberRecordCodec
 {
     private const byte FormatVersion = 2;
 
+    // The format of a record that uses the fields of ZonePlans. It has its own number so that release 0.4.0 rejects it. That release would
+    // otherwise drop those fields, and store and gossip the rest under the same version, from which members would compute another ring.
+    private const byte ZoneFormatVersion = 3;
+
     // The prefix of an extra entry, in the serialized list of node IDs, that holds the newest feature that the member supports. No node ID
     // starts with this character. The feature is not a separate field, because earlier releases drop unknown fields when they store or
     // gossip a member record, but they preserve the list.
@@ -21,7 +25,8 @@ public static class MemberRecordCodec
         ArgumentNullException.ThrowIfNull(record);
         using var bytes = new MemoryStream();
         using var writer = new BinaryWriter(bytes, Encoding.UTF8);
-        writer.Write(FormatVersion);
+        var hasZoneFields = record is not { ConfiguredZone: null, ZoneTableNumber: 0, ZoneTable: null, ZoneTableAfterRingChange: null };
+        writer.Write(hasZoneFields ? ZoneFormatVersion : FormatVersion);
         writer.Write(record.NodeId);
         writer.Write(record.Address.ToString());
         writer.Write(record.Zone);
@@ -52,6 +57,14 @@ public static class MemberRecordCodec
             writer.Write(nodeId);
         }
 
+        if (hasZoneFields)
+        {
+            writer.Write(record.ConfiguredZone ?? "");
+            writer.Write(record.ZoneTableNumber);
+            Write(writer, record.ZoneTable);
+            Write(writer, record.ZoneTableAfterRingChange);
+        }
+
         writer.Flush();
         return bytes.ToArray();
     }
@@ -63,7 +76,8 @@ public static class MemberRecordCodec
         try
         {
             using var reader = new BinaryReader(new MemoryStream(encoded.ToArray()), Encoding.UTF8);
-            if (reader.ReadByte() != FormatVersion)
+            var format = reader.ReadByte();
+            if (format is not (FormatVersion or ZoneFormatVersion))
             {
                 throw new InvalidDataException("Unknown member record format.");
             }
@@ -101,6 +115,7 @@ public static class MemberRecordCodec
                 OwnersThatMissedTransfer = leftOut.RemoveAll(entry => entry.StartsWith(FeatureEntryPrefix)),
                 RingChangeStepCount = steps,
             };
+            record = format == ZoneFormatVersion ? ReadZoneFields(reader, record) : record;
             return record with { NewestSupportedFeature = leftOut.Select(entry => DecodeFeature(entry, record)).DefaultIfEmpty().Max() };
         }
         catch (Exception failure) when (failure is IOException or UriFormatException or FormatException or DecoderFallbackException)
@@ -125,6 +140,49 @@ public static class MemberRecordCodec
         var feature = (Feature)number;
         var isCurrent = entry == EncodeFeature(feature, record);
         return isCurrent ? feature : Feature.None;
+    }
+
+    private static MemberRecord ReadZoneFields(BinaryReader reader, MemberRecord record)
+    {
+        var configuredZone = reader.ReadString();
+        var number = reader.ReadUInt64();
+        var table = ReadZoneTable(reader);
+        var nextTable = ReadZoneTable(reader);
+        return record with
+        {
+            ConfiguredZone = configuredZone.Length == 0 ? null : configuredZone,
+            ZoneTableNumber = number,
+            ZoneTable = table,
+            ZoneTableAfterRingChange = nextTable,
+        };
+    }
+
+    private static ZoneTable? ReadZoneTable(BinaryReader reader)
+    {
+        var number = reader.ReadUInt64();
+        if (number == 0)
+        {
+            return null;
+        }
+
+        var zones = ReadMany(reader, () => KeyValuePair.Create(reader.ReadString(), reader.ReadString()));
+        return new(number, ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal).SetItems(zones));
+    }
+
+    private static void Write(BinaryWriter writer, ZoneTable? table)
+    {
+        writer.Write(table?.Number ?? 0);
+        if (table is null)
+        {
+            return;
+        }
+
+        writer.Write7BitEncodedInt(table.ZonesByNodeId.Count);
+        foreach (var (nodeId, zone) in table.ZonesByNodeId)
+        {
+            writer.Write(nodeId);
+            writer.Write(zone);
+        }
     }
 
     private static void Write(BinaryWriter writer, ImmutableArray<Token> tokens)

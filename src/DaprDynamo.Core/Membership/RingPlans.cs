@@ -22,18 +22,20 @@ public static class RingPlans
     {
         ArgumentNullException.ThrowIfNull(newcomer);
         var others = RingMembersAfterAllChanges(records).Where(member => member.NodeId != newcomer.NodeId).ToList();
-        return newcomer.WithNextRingChangeStep() with
+        var zoned = ZonePlans.AssignZoneForJoin(records, newcomer, zoneIfUnset: ZonePlans.DefaultZone);
+        return zoned.WithNextRingChangeStep() with
         {
             State = MemberState.Pending,
             RingChangePhase = ChangePhase.Copying,
-            TokensAfterRingChange = TokenClaim.ChooseTokensForJoin(space, replicas, others, newcomer.NodeId, newcomer.Zone),
+            TokensAfterRingChange = TokenClaim.ChooseTokensForJoin(space, replicas, others, zoned.NodeId, zoned.Zone),
             Replaces = null,
         };
     }
 
     /// <summary>
     /// Returns the member record that starts the replacement of a dead member. The new member takes the dead member's tokens (ring
-    /// positions), and increments each token's ownership version so that its tokens take precedence over the dead member's.
+    /// positions), and increments each token's ownership version so that its tokens take precedence over the dead member's. Unless it has a
+    /// zone, it also takes the dead member's, so that no other data moves.
     /// </summary>
     /// <exception cref="InvalidOperationException">The dead member is not in the ring.</exception>
     public static MemberRecord Replace(IReadOnlyCollection<MemberRecord> records, MemberRecord newcomer, string deadId)
@@ -41,7 +43,7 @@ public static class RingPlans
         ArgumentNullException.ThrowIfNull(newcomer);
         var dead = RingMembersAfterAllChanges(records).FirstOrDefault(member => member.NodeId == deadId)
             ?? throw new InvalidOperationException($"{deadId} is not in the ring.");
-        return newcomer.WithNextRingChangeStep() with
+        return ZonePlans.AssignZoneForJoin(records, newcomer, zoneIfUnset: dead.Zone).WithNextRingChangeStep() with
         {
             State = MemberState.Pending,
             RingChangePhase = ChangePhase.Copying,
@@ -159,36 +161,35 @@ public static class RingPlans
     }
 
     /// <summary>
-    /// Returns the member record that starts the next ring change of a rebalance. In that change, one member claims all the additional
-    /// tokens that it needs.
+    /// Returns the member record that starts the next ring change of a rebalance. The first change applies the configured zones, if they
+    /// differ. In each further one, one member claims all the additional tokens that it needs.
     /// </summary>
     /// <returns>Null if the ring is balanced, or if no token move improves the balance.</returns>
     public static MemberRecord? Rebalance(PartitionSpace space, int replicas, IReadOnlyCollection<MemberRecord> records)
     {
         ArgumentNullException.ThrowIfNull(space);
         ArgumentNullException.ThrowIfNull(records);
-        var before = RingMembersAfterAllChanges(records);
-        var ring = before;
-        string? newOwnerId = null;
-        for (var steps = 0; steps < space.Count && Ring.Rebalance.FindBestTokenMove(space, replicas, ring) is { } newOwner; steps++)
+        if (ZonePlans.ApplyConfiguredZones(records) is { } zoneChange)
         {
-            newOwnerId ??= newOwner.NodeId;
-            ring = [.. ring.Select(member => member.NodeId == newOwner.NodeId ? newOwner : member)];
+            return zoneChange;
         }
 
-        if (newOwnerId is null)
+        // The member that is asked to claim tokens must arrive at the same plan, and the previous release ignores zones.
+        var ring = RingMembersAfterAllChanges(records);
+        var isZoneAware = ZonedRebalance.AppliesTo(replicas, ring) && UpgradeState.Of(records).CommonFeature >= Feature.Release5Held;
+        var claimant = isZoneAware
+            ? ZonedRebalance.FindNextClaim(space, replicas, ring)
+            : Ring.Rebalance.FindNextClaim(space, replicas, ring);
+        if (claimant is null)
         {
             return null;
         }
 
-        // A rebalance may move tokens to several members, but a ring change belongs to one member. So apply only the moves to the first
-        // member that gains tokens. The other moves are planned again after this ring change has finished.
-        var own = before.Single(member => member.NodeId == newOwnerId).Tokens;
-        var claimed = ring.Single(member => member.NodeId == newOwnerId).Tokens;
-        return records.Single(record => record.NodeId == newOwnerId).WithNextRingChangeStep() with
+        var own = ring.Single(member => member.NodeId == claimant.NodeId).Tokens;
+        return records.Single(record => record.NodeId == claimant.NodeId).WithNextRingChangeStep() with
         {
             RingChangePhase = ChangePhase.Copying,
-            TokensAfterRingChange = NewestTokenPerPosition(own.Concat(claimed)),
+            TokensAfterRingChange = NewestTokenPerPosition(own.Concat(claimant.Tokens)),
         };
     }
 
@@ -226,10 +227,11 @@ public static class RingPlans
         ArgumentNullException.ThrowIfNull(changing);
         var done = changing.WithNextRingChangeStep() with
         {
-            RingChangePhase =
-            ChangePhase.None,
+            RingChangePhase = ChangePhase.None,
             TokensAfterRingChange = [],
-            Tokens = changing.TokensAfterRingChange
+            Tokens = changing.TokensAfterRingChange,
+            ZoneTableAfterRingChange = null,
+            ZoneTable = changing.ZoneTableAfterRingChange ?? changing.ZoneTable,
         };
         return changing.State == MemberState.Leaving ? done with { State = MemberState.Left, Tokens = [] } : done;
     }
@@ -246,6 +248,7 @@ public static class RingPlans
             State = changing.State == MemberState.Pending ? MemberState.New : MemberState.Ready,
             RingChangePhase = ChangePhase.None,
             TokensAfterRingChange = [],
+            ZoneTableAfterRingChange = null,
             TokenSuccessors = [],
             Replaces = changing.State == MemberState.Pending ? changing.Replaces : null,
             ReplacedMemberIncarnation = 0,

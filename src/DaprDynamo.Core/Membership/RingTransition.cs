@@ -82,6 +82,7 @@ public sealed class RingTransition
     internal static IReadOnlyList<RingMember> RingMembersOf(
         IReadOnlyCollection<MemberRecord> records, Func<MemberRecord, bool> isChangeApplied)
     {
+        var zones = ZoneTable.NewestIn(records, isChangeApplied);
         var tokens = new SortedDictionary<string, (string Zone, Dictionary<int, uint> Claims)>(StringComparer.Ordinal);
         foreach (var record in records.Where(record => IsInRing(record, isChangeApplied)))
         {
@@ -93,7 +94,7 @@ public sealed class RingTransition
                 AddTokenIfNewer(claims, token);
             }
 
-            tokens.Add(record.NodeId, (record.Zone, claims));
+            tokens.Add(record.NodeId, (zones?.ZoneOverriding(record) ?? record.Zone, claims));
         }
 
         foreach (var transfer in records.Where(record => HasLeft(record, isChangeApplied)).SelectMany(record => record.TokenSuccessors))

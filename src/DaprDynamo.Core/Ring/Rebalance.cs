@@ -6,11 +6,31 @@ namespace DaprDynamo.Core.Ring;
 /// </summary>
 public static class Rebalance
 {
+    /// <summary>The acceptable ratio of the highest load to the mean load.</summary>
+    internal const double MaxBalance = 1.10;
+
     // The weight of crowding in the cost function that rebalancing minimizes. Crowding means that one member owns two partitions that are
     // fewer than N ring positions apart. With this weight, one crowded pair costs as much as a small difference in the members' partition
     // counts. A move may thus remove crowding between similarly loaded members, but never at the price of a large imbalance.
     private const int CrowdingCostWeight = 4;
     private const int LoadCostWeight = 1000;
+
+    /// <summary>
+    /// Plans all moves, and returns the first member that gains tokens, with all its new tokens. A ring change belongs to one member, so
+    /// the other moves are planned again after that member's change.
+    /// </summary>
+    /// <returns>Null if the ring is balanced enough or no move improves it.</returns>
+    internal static RingMember? FindNextClaim(PartitionSpace space, int replicas, IReadOnlyList<RingMember> ring)
+    {
+        string? claimantId = null;
+        for (var steps = 0; steps < space.Count && FindBestTokenMove(space, replicas, ring) is { } newOwner; steps++)
+        {
+            claimantId ??= newOwner.NodeId;
+            ring = [.. ring.Select(member => member.NodeId == newOwner.NodeId ? newOwner : member)];
+        }
+
+        return ring.FirstOrDefault(member => member.NodeId == claimantId);
+    }
 
     /// <summary>
     /// Finds the token move that improves the balance most. Each move strictly lowers the same cost function, so repeated calls terminate.
@@ -20,7 +40,7 @@ public static class Rebalance
     /// <param name="maxBalance">The acceptable ratio of the highest load to the mean load; above 1.</param>
     /// <returns>The member that gains the token, with its new tokens; null if the ring is balanced enough or no move improves it.</returns>
     public static RingMember? FindBestTokenMove(
-        PartitionSpace space, int replicas, IReadOnlyCollection<RingMember> members, double maxBalance = 1.10)
+        PartitionSpace space, int replicas, IReadOnlyCollection<RingMember> members, double maxBalance = MaxBalance)
     {
         var balance = Placement.Of(space, replicas, members).Balance;
         if (balance.PrimariesMaxToMean <= maxBalance && balance.ReplicasMaxToMean <= maxBalance)

@@ -10,7 +10,6 @@ internal sealed class RingOwners
 
     private readonly int _replicationFactor;
     private readonly int[] _zoneIndexByMember;
-    private readonly bool _hasSeveralZones;
     private readonly int[] _partitionCountByMember;
     private readonly int[] _ownerByPartition;
     private readonly uint[] _ownershipVersionByPartition;
@@ -28,12 +27,16 @@ internal sealed class RingOwners
 
         var zoneNames = Members.Select(member => member.Zone).Distinct(StringComparer.Ordinal).ToList();
         _zoneIndexByMember = [.. Members.Select(member => zoneNames.IndexOf(member.Zone))];
-        _hasSeveralZones = zoneNames.Count > 1;
+        ZoneCount = zoneNames.Count;
     }
 
     internal IReadOnlyList<RingMember> Members { get; }
 
     internal int PartitionCount => _ownerByPartition.Length;
+
+    internal int ZoneCount { get; }
+
+    internal int ZoneOf(int member) => _zoneIndexByMember[member];
 
     internal int OwnerOf(int partition) => _ownerByPartition[partition];
 
@@ -82,7 +85,7 @@ internal sealed class RingOwners
                 {
                     crowding += sameOwner;
                 }
-                else if (_hasSeveralZones && owner != NoOwner && _zoneIndexByMember[owner] == _zoneIndexByMember[member])
+                else if (ZoneCount > 1 && owner != NoOwner && _zoneIndexByMember[owner] == _zoneIndexByMember[member])
                 {
                     crowding += sameZone;
                 }
@@ -115,7 +118,7 @@ internal sealed class RingOwners
             ? claim
             : _ownershipVersionByPartition[partition] + 1;
 
-    private int WrapAroundRing(int partition) => (partition + PartitionCount) % PartitionCount;
+    private int WrapAroundRing(int partition) => ((partition % PartitionCount) + PartitionCount) % PartitionCount;
 
     /// <summary>
     /// Computes two arrays that are indexed by partition: the index of the member that owns the partition, and the highest ownership

@@ -18,7 +18,8 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
     private static readonly TimeSpan UnresponsiveTimeout = TimeSpan.FromSeconds(60);
 
     /// <summary>Waits until a node that the operator starts separately is a full member.</summary>
-    internal Task JoinAsync(string nodeId, CancellationToken cancellationToken) => PollUntilCompleteAsync(
+    /// <returns>The member list that shows it.</returns>
+    internal Task<MembersResponse> JoinAsync(string nodeId, CancellationToken cancellationToken) => PollUntilCompleteAsync(
         [cluster.Node],
         members => FindMember(members, nodeId) switch
         {
@@ -76,7 +77,8 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
             cancellationToken);
 
     /// <summary>Starts a rebalance, and waits until all its steps are complete.</summary>
-    internal async Task RebalanceAsync(CancellationToken cancellationToken)
+    /// <returns>The state of the zones afterwards; null if the node runs a release before 0.5.0.</returns>
+    internal async Task<ZonesResponse?> RebalanceAsync(CancellationToken cancellationToken)
     {
         await cluster.Admin.RebalanceAsync(cluster.Node, cancellationToken);
         while (true)
@@ -87,9 +89,10 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
                     ? ChangeStatus.Complete
                     : CreatePendingStatus("Rebalancing", members),
                 cancellationToken);
-            if (await IsBalancedAsync(cancellationToken))
+            var plan = await TryReadRebalancePlanAsync(cancellationToken);
+            if (plan is { MovedReplicas: 0, ZoneChanges: 0 })
             {
-                return;
+                return plan.ZonesAfter;
             }
 
             await Task.Delay(PollInterval, cancellationToken);
@@ -132,19 +135,18 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
     }
 
     /// <summary>
-    /// Whether the rebalance plan has no replicas left to move. The member list cannot show this: between two steps of a rebalance, it
-    /// looks as if the rebalance were complete.
+    /// Reads what is left of a rebalance. The member list cannot show this: between two steps, it looks as if the rebalance were complete.
     /// </summary>
-    private async Task<bool> IsBalancedAsync(CancellationToken cancellationToken)
+    /// <returns>Null while a step is running, because the node then rejects the request.</returns>
+    private async Task<PlanResponse?> TryReadRebalancePlanAsync(CancellationToken cancellationToken)
     {
         try
         {
-            return (await cluster.Admin.ReadPlanAsync(cluster.Node, RebalanceQuery, cancellationToken)).MovedReplicas == 0;
+            return await cluster.Admin.ReadPlanAsync(cluster.Node, RebalanceQuery, cancellationToken);
         }
         catch (DaprDynamoRequestException)
         {
-            // Treat a rejection as "not balanced yet", because the node rejects a request for a plan while a rebalance step is running.
-            return false;
+            return null;
         }
         catch (DaprDynamoException failure)
         {
@@ -156,7 +158,8 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
     /// <summary>Polls the member list until a change is complete.</summary>
     /// <param name="nodes">The nodes to poll. Each is used only if the nodes before it do not respond.</param>
     /// <param name="describe">Derives the status of the change from a member list.</param>
-    private async Task PollUntilCompleteAsync(
+    /// <returns>The member list that shows the completed change.</returns>
+    private async Task<MembersResponse> PollUntilCompleteAsync(
         IReadOnlyList<NodeAddress> nodes, Func<MembersResponse, ChangeStatus> describe, CancellationToken cancellationToken)
     {
         var lastResponseAt = TimeProvider.System.GetTimestamp();
@@ -167,7 +170,7 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
                 var status = describe(members);
                 if (status.IsComplete)
                 {
-                    return;
+                    return members;
                 }
 
                 show(status.Progress);

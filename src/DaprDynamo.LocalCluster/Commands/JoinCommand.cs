@@ -34,6 +34,12 @@ internal static class JoinCommand
 
         var added = await run.ChangeLocalMembershipAsync(changes => changes.JoinAsync(zone, run.Stopping));
         await run.PrintAsync(new ChangeReport(Name, added.Id, added.Address), $"{added.Id} has joined at {added.Address}.");
+        if (zone is not null && added.Zone is { } actual && actual != zone)
+        {
+            await run.Terminal.WriteMessageAsync(
+                $"The other nodes have no zone, so {added.Id} is in the zone {actual} too. Alone in {zone}, it would store every key.");
+        }
+
         return ExitCodes.Success;
     }
 
@@ -57,8 +63,13 @@ internal static class JoinCommand
                 "The new node also needs the cluster's tokens. To replace a dead node, add --Dynamo:Replaces=DEAD_NODE_ID.");
         }
 
-        await run.ChangeMembersAsync(cluster, changes => changes.JoinAsync(node, run.Stopping));
+        var joined = await run.ChangeMembersAsync(cluster, changes => changes.JoinAsync(node, run.Stopping));
         await run.PrintAsync(new ChangeReport(Name, node), $"{node} has joined the cluster.");
+        if (joined.Zones?.Warning is { } warning)
+        {
+            await run.Terminal.WriteMessageAsync(warning);
+        }
+
         return ExitCodes.Success;
     }
 }

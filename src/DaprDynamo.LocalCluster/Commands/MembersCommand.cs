@@ -19,12 +19,13 @@ internal static class MembersCommand
             var members = response.Members.Where(member => run.ValueOf(all) || member.State != MemberState.Left).ToList();
             if (run.IsJson)
             {
-                var lines = members.Select(member => MemberLine.Of(member, response.Upgrade));
+                var lines = members.Select(member => MemberLine.Of(member, response));
                 await run.Terminal.Out.WriteLineAsync(JsonOutput.ToSingleLineJson(lines));
             }
             else
             {
                 run.Terminal.Write(CreateMemberTable(members));
+                await WriteZoneStateAsync(run.Terminal.Out, response.Zones);
                 await WriteUpgradeStateAsync(run.Terminal.Out, response);
             }
 
@@ -36,6 +37,9 @@ internal static class MembersCommand
             return ExitCodes.Success;
         });
     }
+
+    private static Task WriteZoneStateAsync(TextWriter output, ZonesResponse? zones) =>
+        zones is null ? Task.CompletedTask : output.WriteLineAsync(PlainText.EscapeControlCharacters(zones.Summary));
 
     private static async Task WriteUpgradeStateAsync(TextWriter output, MembersResponse response)
     {
@@ -53,6 +57,7 @@ internal static class MembersCommand
         .. response.Members.Where(member => member is { IsSelf: false, ChangeWaitsFor: not null })
             .Select(member => $"{member.NodeId} is waiting: {member.ChangeWaitsFor}"),
         .. response.Members.Select(member => member.Warning),
+        response.Zones?.Warning,
     ];
 
     private static Table CreateMemberTable(IReadOnlyList<MemberResponse> members)
@@ -60,7 +65,8 @@ internal static class MembersCommand
         var table = new Table().Border(TableBorder.Rounded).AddColumn("Node").AddColumn("State").AddColumn("Zone").AddColumn("Address");
         foreach (var member in members)
         {
-            table.AddRow(Cell(member.NodeId), new Markup(StateOf(member)), Cell(member.Zone), Cell(member.Address.TrimEnd('/')));
+            var zone = member.ConfiguredZone is { } configured ? $"{member.Zone} (configured: {configured})" : member.Zone;
+            table.AddRow(Cell(member.NodeId), new Markup(StateOf(member)), Cell(zone), Cell(member.Address.TrimEnd('/')));
         }
 
         return table;
@@ -84,10 +90,12 @@ internal static class MembersCommand
     private static Text Cell(string text) => new(PlainText.EscapeControlCharacters(text));
 
     private sealed record MemberLine(
-        string Node, string State, bool Answers, string Zone, string Address, bool Removed, bool? Ready, string? Disk, bool? CanRollBack)
+        string Node, string State, bool Answers, string Zone, string Address, bool Removed, bool? Ready, string? Disk, bool? CanRollBack,
+        string? ConfiguredZone, bool? SurvivesZoneLoss)
     {
-        internal static MemberLine Of(MemberResponse member, UpgradeResponse? upgrade) => new(
+        internal static MemberLine Of(MemberResponse member, MembersResponse cluster) => new(
             member.NodeId, member.State.ToString(), member.Health != MemberHealth.Suspect, member.Zone, member.Address.TrimEnd('/'),
-            member.IsRemoved, member.IsReady, member.Disk?.ToString(), upgrade?.CanRollBack);
+            member.IsRemoved, member.IsReady, member.Disk?.ToString(), cluster.Upgrade?.CanRollBack, member.ConfiguredZone,
+            cluster.Zones?.SurvivesZoneLoss);
     }
 }

@@ -24,6 +24,10 @@ internal static class MembershipChangeExtensions
             return true;
         });
 
+    /// <summary>Runs a membership change through the admin API, and returns its result.</summary>
+    internal static Task<T> ChangeMembersAsync<T>(this Invocation run, ClusterClients cluster, Func<MembershipChanger, Task<T>> change) =>
+        run.RunWithProgressAsync(show => change(new MembershipChanger(cluster, show)));
+
     private static async Task<T> RunWithProgressAsync<T>(this Invocation run, Func<Action<string>, Task<T>> change)
     {
         try

@@ -3,18 +3,24 @@ using DaprDynamo.LocalCluster.Output;
 
 namespace DaprDynamo.LocalCluster.Commands;
 
-/// <summary>The <c>rebalance</c> command: spreads the partitions evenly over the members.</summary>
+/// <summary>The <c>rebalance</c> command: applies the configured zones, and spreads the partitions evenly.</summary>
 internal static class RebalanceCommand
 {
     private const string Name = "rebalance";
 
     internal static Command Create(CommandSet set) =>
         set.ConfigureAdminApiCommand(new Command(
-            Name, "Spreads the data evenly, for example after nodes have left."), isMutating: true, async run =>
+            Name, "Applies changed zones, and spreads the data evenly, for example after nodes have left."), isMutating: true, async run =>
         {
             using var cluster = await run.ConnectAsync();
-            await run.ChangeMembersAsync(cluster, changes => changes.RebalanceAsync(run.Stopping));
-            await run.PrintAsync(new ChangeReport(Name), "The cluster is balanced.");
+            var zones = await run.ChangeMembersAsync(cluster, changes => changes.RebalanceAsync(run.Stopping));
+            var verdict = zones is { Zones.Count: > 1 } ? $" {zones.Summary}" : "";
+            await run.PrintAsync(new ChangeReport(Name), $"The cluster is balanced.{verdict}");
+            if (zones?.Warning is { } warning)
+            {
+                await run.Terminal.WriteMessageAsync(warning);
+            }
+
             return ExitCodes.Success;
         });
 }

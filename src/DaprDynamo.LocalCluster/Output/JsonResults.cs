@@ -38,7 +38,9 @@ internal static class JsonResults
             {"written","replaced","existing","expired","rejected","invalid","dryRun","format","problems":[{"line","item","text"}],"notes"}
             'problems' has the first 100.
             """,
-        "members" => """[{"node","state","answers","zone","address","removed","ready","disk","canRollBack"},...]""",
+        "members" => """
+            [{"node","state","answers","zone","address","removed","ready","disk","canRollBack","configuredZone","survivesZoneLoss"},...]
+            """,
         "ok-to-stop" => """
             {"nodeId","stop":{"verdict","partitionsAtRisk","reasons","needsMoreNodes"},"loseDisk":{...}}
             'verdict' is Safe, Unsafe or Unknown.

@@ -65,12 +65,12 @@ internal sealed class DiagnosticsReport(
         var view = running.Membership.Current;
         var admin = running.Node.Admin;
         var peers = view.MemberIds.Where(id => id != options.NodeId).Order(StringComparer.Ordinal).Select(id => view.Members[id]).ToList();
-        var roundTripsByOtherZone = peers.Where(peer => peer.Zone != options.Zone)
-            .ToLookup(peer => peer.Zone, peer => admin.ReadShortestRoundTrip(peer.NodeId), StringComparer.Ordinal);
+        var roundTripsByOtherZone = peers.Where(peer => view.ConfiguredZoneOf(peer.NodeId) != view.ConfiguredZoneOf(options.NodeId))
+            .ToLookup(peer => view.ConfiguredZoneOf(peer.NodeId), peer => admin.ReadShortestRoundTrip(peer.NodeId), StringComparer.Ordinal);
         return peers.ConvertAll(peer =>
             new PeerDiagnostics(peer.NodeId, Summarize(admin.ReadRoundTrips(peer.NodeId)), admin.IsSuspect(peer.NodeId))
             {
-                ZoneRoundTripMs = roundTripsByOtherZone[peer.Zone].Min()?.TotalMilliseconds,
+                ZoneRoundTripMs = roundTripsByOtherZone[view.ConfiguredZoneOf(peer.NodeId)].Min()?.TotalMilliseconds,
             });
     }
 

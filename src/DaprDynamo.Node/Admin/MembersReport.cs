@@ -1,4 +1,5 @@
 using System.Globalization;
+using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Core.Membership;
@@ -16,7 +17,7 @@ internal static class MembersReport
         var view = running.Membership.Current;
         return new MembersResponse
         {
-            Members = [.. view.Members.Values.Select(member => Of(running, member))],
+            Members = [.. view.Members.Values.Select(member => WithZones(Of(running, member), view))],
             Formation = running.Node.ClusterId,
             ViewDigest = view.MembershipDigest.ToString("x16", CultureInfo.InvariantCulture),
             Epoch = view.RingEpoch,
@@ -24,7 +25,15 @@ internal static class MembersReport
             NotReadyReason = running.Node.NotReadyReason,
             ChangeWaitsFor = running.Node.Admin.RingChangeWaitReason ?? rebalancing.WaitReason,
             Upgrade = view.Members.IsEmpty ? null : UpgradeReport.Of(view),
+            Zones = ZonesReport.Of(view, running),
         };
+    }
+
+    private static MemberResponse WithZones(MemberResponse member, ClusterView view)
+    {
+        var zone = view.ZoneOf(member.NodeId);
+        var configured = view.ConfiguredZoneOf(member.NodeId);
+        return member with { Zone = zone, ConfiguredZone = configured == zone ? null : configured };
     }
 
     private static MemberResponse Of(RunningNode running, MemberRecord member)

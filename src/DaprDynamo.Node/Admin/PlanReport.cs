@@ -41,10 +41,7 @@ internal sealed class PlanReport(RunningNode running)
         {
             cancellationToken.ThrowIfCancellationRequested();
             // Plan each step of the change against the ring as it will be once the previous step has completed.
-            stepView =
-                stepView.With(
-                    [.. stepView.ChangingMembers.Select(
-                        previous => RingPlans.FinishRingChange(RingPlans.SwitchReadsToNewOwners(previous))), step]);
+            stepView = stepView.With([.. FinishChanges(stepView), step]);
             steps.Add(step);
             gains.AddRange(stepView.Ring.ReplicaMoves.GainedReplicas);
             after = stepView.Ring.NewRing;
@@ -76,8 +73,13 @@ internal sealed class PlanReport(RunningNode running)
                     gains.Count(gain => gain.NodeId == nodeId))),
             ],
             PreferenceListsAfter = [.. AllPartitionNumbers(after).Select(partition => after.PreferenceListOf(partition).ReplicaIds)],
+            ZoneChanges = after.Members.Count(member => before.Members.Any(old => old.NodeId == member.NodeId && old.Zone != member.Zone)),
+            ZonesAfter = ZonesReport.Of(stepView.With(FinishChanges(stepView)), running),
         };
     }
+
+    private static IEnumerable<MemberRecord> FinishChanges(ClusterView view) =>
+        view.ChangingMembers.Select(changing => RingPlans.FinishRingChange(RingPlans.SwitchReadsToNewOwners(changing)));
 
     /// <summary>
     /// Simulates the requested ring change, and returns one member record per step: the record that a node would publish to start that
@@ -97,7 +99,7 @@ internal sealed class PlanReport(RunningNode running)
             { Join: null, Leave: null, Remove: { } nodeId, Replace: null, Rebalance: false } =>
                 [RingPlans.Remove(space, replicas, records, GetMember(view, nodeId))],
             { Join: null, Leave: null, Remove: null, Replace: { } nodeId, By: { } by, Rebalance: false } =>
-                [RingPlans.Replace(records, CreateNewMemberRecord(view, by, request.Zone ?? GetMember(view, nodeId).Zone), nodeId)],
+                [RingPlans.Replace(records, CreateNewMemberRecord(view, by, request.Zone), GetMember(view, nodeId).NodeId)],
             { Join: null, Leave: null, Remove: null, Replace: null, Rebalance: true } => RingPlans.RebalanceSteps(space, replicas, records),
             _ => throw new ArgumentException(
                 "Specify exactly one of: join=ID with zone=ZONE, leave=ID, remove=ID, replace=ID with by=ID, rebalance=true."),
@@ -126,12 +128,13 @@ internal sealed class PlanReport(RunningNode running)
         // Use a placeholder address for the new member, because the address does not affect which partitions it gets.
         var placeholderAddress = new Uri("http://localhost");
         var incarnation = (earlier?.Incarnation ?? 0) + 1;
-        return new(nodeId, placeholderAddress, zone ?? earlier?.Zone ?? NodeDefaults.Zone, MemberState.New, incarnation, Version: 1, []);
+        var setting = zone ?? earlier?.ConfiguredZone ?? earlier?.Zone ?? NodeDefaults.Zone;
+        return new(nodeId, placeholderAddress, setting, MemberState.New, incarnation, Version: 1, []) { ZoneTable = earlier?.ZoneTable };
     }
 
     private static double CountMinimumPartitionMoves(IReadOnlyList<MemberRecord> steps, Placement before, Placement after) => steps switch
     {
-        [{ Replaces: { } dead }] => PlacementChange.MinMovesForLeave(before, dead),
+        [{ State: MemberState.Pending, Replaces: { } dead }] => PlacementChange.MinMovesForLeave(before, dead),
         [{ State: MemberState.Pending }] => PlacementChange.MinMovesForJoin(after),
         [{ State: MemberState.Leaving } leaver] => PlacementChange.MinMovesForLeave(before, leaver.NodeId),
         _ => PlacementChange.Between(before, after).MovedReplicaCount,
@@ -140,7 +143,9 @@ internal sealed class PlanReport(RunningNode running)
     private static string Describe(IReadOnlyList<MemberRecord> steps) => steps switch
     {
         [] => "The cluster is already balanced.",
-        [{ Replaces: { } dead } newcomer] => $"{newcomer.NodeId} replaces {dead}.",
+        [{ ZoneTableAfterRingChange: not null }] => "The members move to their configured zones.",
+        [{ ZoneTableAfterRingChange: not null }, ..] => $"The members move to their configured zones. Then {Describe([.. steps.Skip(1)])}",
+        [{ State: MemberState.Pending, Replaces: { } dead } newcomer] => $"{newcomer.NodeId} replaces {dead}.",
         [{ IsRemoved: true } removed] => $"{removed.NodeId} is removed from the cluster.",
         [{ State: MemberState.Pending } newcomer] => $"{newcomer.NodeId} joins.",
         [{ State: MemberState.Leaving } leaver] => $"{leaver.NodeId} leaves.",

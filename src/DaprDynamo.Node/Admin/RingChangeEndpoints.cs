@@ -23,7 +23,7 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
                 + "some data");
         admin.MapPost("/rebalance", RebalanceAsync).WithName("rebalance")
             .Produces<ChangeResponse>().Produces<ChangeResponse>(202).Produces(409)
-            .WithSummary("Rebalance the cluster");
+            .WithSummary("Apply the configured zones, and rebalance the cluster");
     }
 
     private async Task<IResult> GetPlanAsync(
@@ -100,11 +100,16 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
             return notJoined;
         }
 
+        var view = running.Membership.Current;
+        var zoneWarning = ZonesReport.DescribeMismatch(view, running);
         return await rebalancing.BeginAsync() switch
         {
-            RingChangeStarted started => Accepted($"Rebalancing has started. {started.NodeId} is the first node to take over partitions."),
+            RingChangeStarted when view.PendingZones.CanBeApplied =>
+                Accepted("Rebalancing has started. The members move to their configured zones."),
+            RingChangeStarted started => Accepted(
+                $"Rebalancing has started. {started.NodeId} is the first node to take over partitions. {zoneWarning}".TrimEnd()),
             RingChangeRejected rejected => new ProblemResult(Problem.Conflict(rejected.Reason)),
-            _ => Results.Ok(new ChangeResponse("The cluster is already balanced.")),
+            _ => Results.Ok(new ChangeResponse($"The cluster is already balanced. {zoneWarning}".TrimEnd())),
         };
     }
 

@@ -28,7 +28,7 @@ internal static class RingReport
                 .. view.Members.Values.Where(member => member.IsInCluster).Select(member => new RingMemberResponse(
                     member.NodeId,
                     member.Address.ToString(),
-                    member.Zone,
+                    view.ZoneOf(member.NodeId),
                     [.. member.Tokens.Select(token => token.Partition)],
                     primaries.GetValueOrDefault(member.NodeId),
                     replicas.GetValueOrDefault(member.NodeId))),

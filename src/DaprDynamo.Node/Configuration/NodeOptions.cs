@@ -29,8 +29,8 @@ public sealed record NodeOptions : IValidatableObject
     public string ClusterName { get; init; } = NodeDefaults.ClusterName;
 
     /// <summary>
-    /// Failure domain of this node, such as a rack or an availability zone. The replicas of a key are spread across zones. Cannot be
-    /// changed after the node has joined.
+    /// Failure domain of this node, such as a rack or an availability zone. The replicas of a key are spread across zones. In a cluster
+    /// without zones, or after a change, the setting takes effect with the next <c>daprdynamo rebalance</c>.
     /// </summary>
     [StringLength(64, MinimumLength = 1)]
     public string Zone { get; init; } = NodeDefaults.Zone;

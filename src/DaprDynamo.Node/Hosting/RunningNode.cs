@@ -57,6 +57,9 @@ internal sealed class RunningNode(
     /// <inheritdoc cref="SqliteRecordStore.MigrationStatus"/>
     internal string? MigrationStatus => (_store as SqliteRecordStore)?.MigrationStatus;
 
+    /// <summary>The zone in this node's settings, which the ring may not use yet.</summary>
+    internal string ConfiguredZone => membership.Zone;
+
     internal bool IsRunning => _node is not null;
 
     /// <summary>The node's local view of the cluster membership.</summary>

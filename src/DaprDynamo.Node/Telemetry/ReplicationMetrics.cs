@@ -24,6 +24,8 @@ internal sealed class ReplicationMetrics : IDisposable
             "dynamo.members.suspect", CountSuspectMembers, "{member}", "Members that are not responding to this node.");
         _meter.CreateObservableGauge(
             "dynamo.members.returned", CountReturnedMembers, "{member}", "Members that were removed by force but are running.");
+        _meter.CreateObservableGauge("dynamo.partitions.at_risk", MeasurePartitionsAtRisk, "{partition}",
+            "Partitions that would have no majority of their replicas after the loss of a configured zone.");
         _meter.CreateObservableGauge(
             "dynamo.disk.faulty", MeasureIsDiskFaulty, "{disk}", "Whether this node's disk is stalled or failing (1) or not (0).");
         _meter.CreateObservableGauge(
@@ -128,6 +130,11 @@ internal sealed class ReplicationMetrics : IDisposable
     private long CountUnacknowledgedLosses() => _running.IsRunning ? _running.Node.Admin.LostRecords.Unacknowledged : 0;
 
     private int MeasureIsDiskFaulty() => _running.IsRunning && _running.Node.Admin.DiskProblem is not null ? 1 : 0;
+
+    private IEnumerable<Measurement<int>> MeasurePartitionsAtRisk() => _running.IsRunning
+        ? _running.Membership.Current.ZoneExposures
+            .Select(zone => new Measurement<int>(zone.PartitionsAtRisk, Tag("dynamo.zone", zone.Zone)))
+        : [];
 
     private int CountSuspectMembers() =>
         _running.IsRunning ? _running.Membership.Current.MemberIds.Count(nodeId => _running.Node.Admin.IsSuspect(nodeId)) : 0;

@@ -22,6 +22,9 @@ internal enum OperatorAction
 
     /// <summary>The ring is rebalanced.</summary>
     Rebalance,
+
+    /// <summary>The configured zones are applied, and some machines get another zone for their next start.</summary>
+    ChangeZones,
 }
 
 /// <summary>The kinds and frequency of ring changes. Each simulation run generates them from its seed.</summary>
@@ -38,8 +41,11 @@ internal sealed record RingChangeOptions(IReadOnlyList<OperatorAction> Kinds, Ti
     /// <summary>The cluster size below which no member leaves; null for the replication factor.</summary>
     internal int? MinMembers { get; init; }
 
+    /// <summary>The number of zones that the machines are configured with; 0 for none. The initial ring never has zones.</summary>
+    internal int ZoneCount { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() =>
         $"RingChangeOptions {{ {MaxCount}, every {Interval}: {string.Join(", ", Kinds)}; "
-            + $"{MinMembers?.ToString(CultureInfo.InvariantCulture) ?? "N"} members at least }}";
+            + $"{MinMembers?.ToString(CultureInfo.InvariantCulture) ?? "N"} members at least; {ZoneCount} zones }}";
 }

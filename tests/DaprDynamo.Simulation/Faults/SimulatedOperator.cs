@@ -104,6 +104,7 @@ internal sealed class SimulatedOperator(Simulator simulator, SimulatedCluster cl
     private void PollTasks()
     {
         _openTasks.RemoveAll(isDone => isDone());
+        CountAppliedZoneChanges();
         foreach (var removed in cluster.Nodes.Where(NeedsEmptyDataDirectory))
         {
             removed.LoseDisk();
@@ -141,8 +142,47 @@ internal sealed class SimulatedOperator(Simulator simulator, SimulatedCluster cl
             case OperatorAction.Rebalance:
                 RunOn(random.Pick(cluster.Nodes), node => _ = RebalanceAsync(node));
                 return true;
+            case OperatorAction.ChangeZones:
+                _openTasks.Add(AdvanceZoneChange);
+                return true;
             default:
                 return false;
+        }
+    }
+
+    /// <summary>
+    /// Repeats the command until the configured zones are applied. It then changes some machines' settings, which take effect if a fault
+    /// restarts them. A restart of its own would exempt the run from the checks that allow no crash.
+    /// </summary>
+    /// <returns>True once no command follows.</returns>
+    private bool AdvanceZoneChange()
+    {
+        var view = cluster.View;
+        if (!_isOver && view.Ring.IsChanging)
+        {
+            return false;
+        }
+
+        if (!_isOver && view.PendingZones.CanBeApplied)
+        {
+            RunOn(random.Pick(cluster.Nodes), node => _ = RebalanceAsync(node));
+            return false;
+        }
+
+        foreach (var node in cluster.Nodes.Where(_ => random.Chance(0.5)))
+        {
+            node.Zone = ZoneChangeGenerator.PickZone(options.Changes, random);
+        }
+
+        return true;
+    }
+
+    private void CountAppliedZoneChanges()
+    {
+        var newestTable = cluster.View.Members.Values.Max(record => record.ZoneTable?.Number);
+        if (newestTable is { } number)
+        {
+            _counts["ZonesApplied"] = (long)number;
         }
     }
 

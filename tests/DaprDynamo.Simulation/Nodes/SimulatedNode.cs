@@ -48,6 +48,9 @@ internal sealed class SimulatedNode(
     /// <summary>Whether the node holds the upgrade from its next start on.</summary>
     internal bool HoldsUpgrade { get; set; } = options.InitialFeature == Feature.Release5Held;
 
+    /// <summary>The zone that the node is configured with from its next start on.</summary>
+    internal string Zone { get; set; } = ZoneChangeGenerator.PickZone(options.Changes, streams.Open($"zone {nodeId}"));
+
     internal SimulatedDisk Disk => disk;
 
     internal WallClock WallClock { get; } = new();
@@ -97,6 +100,7 @@ internal sealed class SimulatedNode(
             Address = new Uri($"http://{Host}"),
             Discovery = Discovery ?? member.Discovery,
             HoldsUpgrade = HoldsUpgrade,
+            Zone = Zone,
         };
         var engineRandom = streams.Open($"engine {NodeId} {_startCount}");
         _startCount++;

@@ -21,8 +21,8 @@ internal static class RunOptionsGenerator
         [FaultKind.DiskLost, FaultKind.BitRot, FaultKind.OlderCopy, FaultKind.RunningCopy];
 
     /// <summary>Generates a run's complete options from its seed: either a run with pairs of faults, or a general one.</summary>
-    internal static RunOptions Of(long seed) => ProgressOptions.AddTo(TransactionOptions.AddTo(
-        FaultPairGenerator.FocusOf(seed) is { } focus ? FaultPairGenerator.Of(seed, focus) : General(seed), isForced: false));
+    internal static RunOptions Of(long seed) => ZoneChangeGenerator.AddTo(ProgressOptions.AddTo(TransactionOptions.AddTo(
+        FaultPairGenerator.FocusOf(seed) is { } focus ? FaultPairGenerator.Of(seed, focus) : General(seed), isForced: false)));
 
     /// <summary>Generates the options of a general run, which may have every optional feature.</summary>
     private static RunOptions General(long seed) => MirrorWorkloadGenerator.Of(
@@ -49,7 +49,7 @@ internal static class RunOptionsGenerator
     /// </summary>
     internal static RunOptions Of(long seed, InjectedBug bug, PairFocus? focus = null) => (bug, focus) switch
     {
-        (InjectedBug.None, { } chosen) => ProgressOptions.AddTo(FaultPairGenerator.Of(seed, chosen)),
+        (InjectedBug.None, { } chosen) => ZoneChangeGenerator.AddTo(ProgressOptions.AddTo(FaultPairGenerator.Of(seed, chosen))),
         (_, { } chosen) => FaultPairGenerator.Of(seed, chosen) with { Bug = bug },
         (InjectedBug.None, _) => Of(seed),
         _ => BugWorkloads.Of(bug, seed) with { Bug = bug },
@@ -119,7 +119,7 @@ internal static class RunOptionsGenerator
             return RingChangeOptions.None;
         }
 
-        var kinds = Enum.GetValues<OperatorAction>().Where(_ => random.Chance(0.6)).ToList();
+        var kinds = Enum.GetValues<OperatorAction>().Except([OperatorAction.ChangeZones]).Where(_ => random.Chance(0.6)).ToList();
         if (write < 2)
         {
             kinds.RemoveAll(kind => DiskDestroyingActions.Contains(kind));

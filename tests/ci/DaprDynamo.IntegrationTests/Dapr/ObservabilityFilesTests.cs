@@ -116,6 +116,22 @@ public sealed partial class ObservabilityFilesTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Zone_alert_fires_only_for_a_cluster_with_several_zones_and_partitions_at_risk()
+    {
+        Needs.Promtool();
+        (string Job, string Zone, int Count)[] samples =
+            [("unzoned", "default", 256), ("safe", "a", 0), ("safe", "b", 0), ("exposed", "a", 0), ("exposed", "b", 33)];
+        var series = samples.Select(sample => new
+        {
+            series = $$"""dynamo_partitions_at_risk{job="{{sample.Job}}",dynamo_zone="{{sample.Zone}}"}""",
+            values = $"{sample.Count}+0x160",
+        });
+
+        await AssertAllAsync(
+            series, [("""count by (job) (ALERTS{alertname="DynamoZoneLossNotSurvived",alertstate="firing"})""", """{job="exposed"}""")]);
+    }
+
+    [Fact]
     public async Task Failed_lists_fire_the_alert_for_failing_requests()
     {
         Needs.Promtool();
@@ -169,7 +185,7 @@ public sealed partial class ObservabilityFilesTests : IAsyncLifetime
             "dynamo_ready" => "0+0x160",
             "dynamo_disk_free_bytes" => "9+0x160",
             _ => SteadyValues(sample),
-        }));
+        })).Append(new { series = """dynamo_partitions_at_risk{dynamo_zone="second"}""", values = "0+0x160" });
 
         var alerts = AlertName().Matches(await File.ReadAllTextAsync(Alerts)).Select(match => match.Groups[1].Value)
             .Except(["DynamoAllNodesDown"]);

@@ -65,10 +65,15 @@ public static class ChangeRisks
                 : "After this change, a single node failure will make some keys unavailable."));
         }
 
-        if (HasPartitionConfinedToOneZone(plan.PreferenceListsAfter, change, members)
-            && !HasPartitionConfinedToOneZone(ring.PreferenceLists, change, members))
+        // A cluster that has never had several zones is not expected to survive one.
+        if (plan.ZonesAfter is { SurvivesZoneLoss: false } zones && (zones.Zones.Count > 1 || members.Zones is { Zones.Count: > 1 }))
         {
-            risks.Add(new(Tone.Warn, "Some keys will have all their replicas in one zone."));
+            risks.Add(new(Tone.Warn, $"After this change: {zones.Summary}"));
+        }
+
+        if (plan.ZonesAfter?.Warning is { } unappliedZones)
+        {
+            risks.Add(new(Tone.Warn, unappliedZones));
         }
 
         var others = unresponsive.Where(nodeId => nodeId != change.NodeId).Order(StringComparer.Ordinal).ToList();
@@ -84,19 +89,6 @@ public static class ChangeRisks
     /// <summary>Returns how many more nodes can fail before some key has fewer reachable replicas than the quorum.</summary>
     private static int CountTolerableFailures(IReadOnlyList<IReadOnlyList<string>> lists, HashSet<string> unresponsive, int quorum) =>
         lists.Count == 0 ? 0 : lists.Min(owners => owners.Count(owner => !unresponsive.Contains(owner))) - quorum;
-
-    /// <summary>Returns whether the cluster has several zones, but some partition has all its replicas in one of them.</summary>
-    private static bool HasPartitionConfinedToOneZone(
-        IReadOnlyList<IReadOnlyList<string>> lists, RingChange change, MembersResponse members)
-    {
-        var zones = members.Members.ToDictionary(member => member.NodeId, member => member.Zone, StringComparer.Ordinal);
-        zones[change.ChangingNodeId] = change.Zone ?? zones.GetValueOrDefault(change.ChangingNodeId)
-            ?? zones.GetValueOrDefault(change.NodeId, NodeDefaults.Zone);
-        var hasSeveralZones = members.Members.Where(member => member.State != MemberState.Left).Select(member => member.Zone)
-            .Distinct(StringComparer.Ordinal).Skip(1).Any();
-        return hasSeveralZones && lists.Any(owners =>
-            owners.Count > 1 && owners.Select(owner => zones.GetValueOrDefault(owner)).Distinct(StringComparer.Ordinal).Count() == 1);
-    }
 
     private static bool IsUnresponsive(MemberResponse member, ClusterSnapshot cluster) =>
         member.IsPresent() && !member.IsResponsive(cluster.Nodes.GetValueOrDefault(member.NodeId));

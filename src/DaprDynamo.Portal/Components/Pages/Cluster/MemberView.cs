@@ -44,6 +44,9 @@ public sealed record MemberView
     /// <summary>When the node's process started; null if unknown.</summary>
     public DateTimeOffset? StartedAt { get; init; }
 
+    /// <summary>The member's zone in the ring, followed by its configured zone if that is not in effect.</summary>
+    public string ZoneText => Member.ConfiguredZone is { } configured ? $"{Member.Zone} (configured: {configured})" : Member.Zone;
+
     /// <summary>Whether the member has neither left nor been removed.</summary>
     public bool IsCurrentMember => Member.IsPresent();
 

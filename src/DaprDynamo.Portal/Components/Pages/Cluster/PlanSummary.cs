@@ -10,6 +10,9 @@ internal static class PlanSummary
     // If the bounds of an estimate differ by more than this factor, the upper one says nothing.
     private const double MaxEstimateSpread = 3;
 
+    /// <summary>Returns whether a plan neither copies data nor changes a zone.</summary>
+    internal static bool IsEmpty(PlanResponse plan) => plan is { MovedReplicas: 0, ZoneChanges: 0 };
+
     /// <summary>Describes how many partition replicas will move, compared with the theoretical minimum.</summary>
     internal static string DescribeMoves(PlanResponse plan)
     {

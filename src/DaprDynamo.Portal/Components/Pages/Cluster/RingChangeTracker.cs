@@ -118,8 +118,8 @@ public sealed class RingChangeTracker(AuditLog audit, LiveCluster cluster, DaprD
         try
         {
             return snapshot.ReachableNodes.FirstOrDefault() is { } node
-                && (await nodes.ReadPlanAsync(
-                    node, new RingChange(RingChangeKind.Rebalance).PlanQuery, cancellationToken)).MovedReplicas == 0;
+                && PlanSummary.IsEmpty(
+                    await nodes.ReadPlanAsync(node, new RingChange(RingChangeKind.Rebalance).PlanQuery, cancellationToken));
         }
         catch (DaprDynamoException)
         {

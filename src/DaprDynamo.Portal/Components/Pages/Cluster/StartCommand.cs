@@ -81,7 +81,8 @@ internal static class StartCommand
         var zone = change.Zone;
         if (zone is null && change.Kind == RingChangeKind.Replace)
         {
-            zone = cluster.Members?.Members.FirstOrDefault(member => member.NodeId == change.NodeId)?.Zone;
+            var dead = cluster.Members?.Members.FirstOrDefault(member => member.NodeId == change.NodeId);
+            zone = dead?.ConfiguredZone ?? dead?.Zone;
         }
 
         return zone == NodeDefaults.Zone ? null : zone;

@@ -47,16 +47,20 @@ public sealed class ChangeRisksTests
         "node-1 is not responding, which may delay the change.",
         RisksOf(Leave, TestSnapshots.Of(5).With("node-1", member => member with { Health = MemberHealth.Suspect }), nodesAfter: 4));
 
-    [Fact]
-    public void Ring_change_warns_if_it_puts_all_replicas_of_a_key_in_one_zone()
+    [Theory]
+    [InlineData(3, 2, true)]
+    [InlineData(2, 1, true)]
+    [InlineData(3, 3, false)]
+    [InlineData(1, 1, false)]
+    public void Ring_change_warns_if_a_cluster_with_zones_would_not_survive_one(int zonesBefore, int zonesAfter, bool isWarned)
     {
-        var cluster = TestSnapshots.Of(4)
-            .With("node-3", member => member with { Zone = "b" })
-            .With("node-4", member => member with { Zone = "b" });
-        Assert.DoesNotContain("Some keys will have all their replicas in one zone.", RisksOf(Leave, cluster, nodesAfter: 3));
-        var alone = TestSnapshots.Of(4).With("node-4", member => member with { Zone = "b" });
-        alone = alone with { Ring = alone.Ring! with { PreferenceLists = [["node-1", "node-2", "node-4"]] } };
-        Assert.Contains("Some keys will have all their replicas in one zone.", RisksOf(Leave, alone, nodesAfter: 3));
+        var cluster = TestSnapshots.Of(5);
+        cluster = cluster with { Members = cluster.Members! with { Zones = TestPlans.WithZones(zonesBefore) } };
+        var plan = TestPlans.WithNodes(4) with { ZonesAfter = TestPlans.WithZones(zonesAfter) };
+
+        var risks = ChangeRisks.Assess(Leave, plan, cluster);
+
+        Assert.Equal(isWarned, risks.Any(risk => risk.Text.Contains(plan.ZonesAfter.Summary, StringComparison.Ordinal)));
     }
 
     private static IEnumerable<string> RisksOf(RingChange change, ClusterSnapshot cluster, int nodesAfter, int moved = 12) =>

@@ -1,0 +1,23 @@
+namespace DaprDynamo.Contracts.Admin;
+
+/// <summary>Whether a ring survives the loss of a zone. It uses the zones in the members' settings, even if they are not applied.</summary>
+public sealed record ZonesResponse
+{
+    /// <summary>Whether every partition keeps a majority of its replicas after the loss of any one zone.</summary>
+    public required bool SurvivesZoneLoss { get; init; }
+
+    /// <summary>The zones, ordered by name. Members without a zone are in <see cref="NodeDefaults.Zone"/>.</summary>
+    public required IReadOnlyList<ZoneResponse> Zones { get; init; }
+
+    /// <summary>The verdict, as a message for the operator.</summary>
+    public required string Summary { get; init; }
+
+    /// <summary>A message that names the members whose zone is missing or not in effect, and the remedy; null if there are none.</summary>
+    public string? Warning { get; init; }
+}
+
+/// <summary>A zone, and the effect of its loss.</summary>
+/// <param name="Zone">The zone's name.</param>
+/// <param name="Members">The IDs of the members that are in the zone.</param>
+/// <param name="PartitionsAtRisk">The number of partitions that would have no majority of their replicas without the zone.</param>
+public sealed record ZoneResponse(string Zone, IReadOnlyList<string> Members, int PartitionsAtRisk);

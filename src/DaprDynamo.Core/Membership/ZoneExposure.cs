@@ -1,0 +1,29 @@
+using System.Collections.Immutable;
+using DaprDynamo.Core.Ring;
+
+namespace DaprDynamo.Core.Membership;
+
+/// <summary>
+/// The effect of losing one zone. It uses the configured zones, because those fail together, whether or not the ring has applied them.
+/// </summary>
+/// <param name="Zone">The zone's name.</param>
+/// <param name="MemberIds">The members of the ring that are in the zone.</param>
+/// <param name="PartitionsAtRisk">The number of partitions that have no majority of their replicas outside the zone.</param>
+public sealed record ZoneExposure(string Zone, ImmutableArray<string> MemberIds, int PartitionsAtRisk)
+{
+    /// <summary>Assesses each zone of a placement, in the order of their names.</summary>
+    /// <param name="placement">The ring to assess.</param>
+    /// <param name="records">The member records from which that ring was computed.</param>
+    public static ImmutableArray<ZoneExposure> Of(Placement placement, IEnumerable<MemberRecord> records)
+    {
+        ArgumentNullException.ThrowIfNull(placement);
+        var zones = ZonePlans.ConfiguredZonesOf(placement.Members, records);
+        return
+        [
+            .. from zone in zones.Values.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)
+               let rest = MajorityReach.Of(placement, nodeId => zones[nodeId] != zone)
+               select new ZoneExposure(
+                   zone, [.. zones.Keys.Where(nodeId => zones[nodeId] == zone)], rest.PartitionCount - rest.ReachedPartitionCount),
+        ];
+    }
+}

@@ -1,0 +1,109 @@
+using System.Collections.Immutable;
+using DaprDynamo.Core.Ring;
+
+namespace DaprDynamo.Core.Membership;
+
+/// <summary>
+/// The rules by which a member's setting becomes its zone in the ring.
+/// <list type="number">
+/// <item>A joining member enters its zone, unless the ring has none.</item>
+/// <item>A member whose setting differs from its zone publishes it as <see cref="MemberRecord.ConfiguredZone"/>.</item>
+/// <item>A rebalance applies all those settings in one ring change, with a <see cref="ZoneTable"/>.</item>
+/// <item>Each member then adopts its entry, which does not change the ring.</item>
+/// </list>
+/// Steps 2 and 3 wait until the upgrade is final, because the previous release can neither read nor apply those fields.
+/// </summary>
+public static class ZonePlans
+{
+    /// <summary>The zone of a node that has none in its settings.</summary>
+    public const string DefaultZone = "default";
+
+    // So many members copy a finished table into their own records. The carrier alone could lose it: with an empty disk, it continues from
+    // the record that one seed has, which may be outdated. A copy in every record would grow with the square of the cluster's size.
+    private const int TableCopyCount = 3;
+
+    /// <summary>Brings a member's own record up to date with its setting and with the newest table. The ring does not change.</summary>
+    /// <param name="records">All member records.</param>
+    /// <param name="own">The member's record.</param>
+    /// <param name="setting">The zone in the member's settings.</param>
+    /// <returns>The next version of the record; null if it is up to date, or the member has left or is being removed.</returns>
+    public static MemberRecord? UpdateOwnZone(IReadOnlyCollection<MemberRecord> records, MemberRecord own, string setting)
+    {
+        ArgumentNullException.ThrowIfNull(own);
+        var updated = own switch
+        {
+            { IsRemoved: true } or { IsInCluster: false } => own,
+            { State: MemberState.New } => own with { Zone = setting, ConfiguredZone = null },
+            _ => WithSetting(records, AdoptNewestTable(records, own), setting),
+        };
+        return updated == own ? null : updated.WithNextVersion();
+    }
+
+    /// <summary>Returns the record of a member that is about to join, with the zone in which it enters the ring.</summary>
+    /// <param name="records">All member records.</param>
+    /// <param name="newcomer">The record of the new member.</param>
+    /// <param name="zoneIfUnset">The zone for a member that has none in its settings.</param>
+    internal static MemberRecord AssignZoneForJoin(IReadOnlyCollection<MemberRecord> records, MemberRecord newcomer, string zoneIfUnset)
+    {
+        var setting = newcomer.ConfiguredZone ?? newcomer.Zone;
+        var ring = RingPlans.RingMembersAfterAllChanges(records);
+
+        // As the only member of a second zone, the newcomer would become a replica of every partition.
+        var isRingUnzoned = ring.Count > 0 && ring.All(member => member.Zone == DefaultZone);
+        var zone = isRingUnzoned || setting == DefaultZone ? zoneIfUnset : setting;
+        return WithSetting(records, newcomer with { Zone = zone, ZoneTableNumber = HighestTableNumber(records) }, setting);
+    }
+
+    /// <summary>Returns the member record that starts the ring change to the configured zones.</summary>
+    /// <returns>Null unless <see cref="PendingZones.CanBeApplied"/>.</returns>
+    internal static MemberRecord? ApplyConfiguredZones(IReadOnlyCollection<MemberRecord> records)
+    {
+        if (!MayUseZoneFields(records) || !PendingZones.Of(records).CanBeApplied)
+        {
+            return null;
+        }
+
+        // A member that changes the ring without tokens counts as joining.
+        var ring = RingPlans.RingMembersAfterAllChanges(records);
+        var carrier = ring.Select(member => records.Single(record => record.NodeId == member.NodeId))
+            .FirstOrDefault(record => !record.Tokens.IsEmpty);
+        return carrier is null ? null : carrier.WithNextRingChangeStep() with
+        {
+            RingChangePhase = ChangePhase.Copying,
+            TokensAfterRingChange = carrier.Tokens,
+            ZoneTableAfterRingChange = new(HighestTableNumber(records) + 1, ConfiguredZonesOf(ring, records)),
+        };
+    }
+
+    /// <summary>Returns the zone that each member of a ring is configured with. A member without that setting stays in its zone.</summary>
+    internal static ImmutableSortedDictionary<string, string> ConfiguredZonesOf(
+        IEnumerable<RingMember> ring, IEnumerable<MemberRecord> records)
+    {
+        var settings = records.ToDictionary(record => record.NodeId, record => record.ConfiguredZone, StringComparer.Ordinal);
+        return ring.ToImmutableSortedDictionary(
+            member => member.NodeId, member => settings[member.NodeId] ?? member.Zone, StringComparer.Ordinal);
+    }
+
+    private static MemberRecord AdoptNewestTable(IReadOnlyCollection<MemberRecord> records, MemberRecord own)
+    {
+        if (ZoneTable.NewestIn(records, _ => false) is not { } table || table.ZoneOverriding(own) is not { } zone)
+        {
+            return own;
+        }
+
+        var keepsCopy = table.ZonesByNodeId.Keys.Take(TableCopyCount).Contains(own.NodeId, StringComparer.Ordinal);
+        return own with { Zone = zone, ZoneTableNumber = table.Number, ZoneTable = keepsCopy ? table : own.ZoneTable };
+    }
+
+    private static MemberRecord WithSetting(IReadOnlyCollection<MemberRecord> records, MemberRecord member, string setting)
+    {
+        var isPublished = setting != DefaultZone && setting != member.Zone && MayUseZoneFields(records);
+        return member with { ConfiguredZone = isPublished ? setting : null };
+    }
+
+    private static ulong HighestTableNumber(IReadOnlyCollection<MemberRecord> records) =>
+        records.Select(record => Math.Max(record.ZoneTableNumber, record.ZoneTable?.Number ?? 0)).DefaultIfEmpty().Max();
+
+    private static bool MayUseZoneFields(IReadOnlyCollection<MemberRecord> records) =>
+        UpgradeState.Of(records).CommonFeature >= Feature.Release5;
+}

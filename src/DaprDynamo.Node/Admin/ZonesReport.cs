@@ -1,0 +1,63 @@
+using System.Globalization;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Core.Membership;
+using DaprDynamo.Node.Hosting;
+
+namespace DaprDynamo.Node.Admin;
+
+/// <summary>Words a view's <see cref="ZoneExposure"/> and <see cref="PendingZones"/> for the admin API, the tool and the portal.</summary>
+internal static class ZonesReport
+{
+    /// <returns>Null if the view has no ring.</returns>
+    internal static ZonesResponse? Of(ClusterView view, RunningNode running) => view.ZoneExposures.Count == 0 ? null : new()
+    {
+        SurvivesZoneLoss = view.ZoneExposures.All(zone => zone.PartitionsAtRisk == 0),
+        Zones = [.. view.ZoneExposures.Select(zone => new ZoneResponse(zone.Zone, zone.MemberIds, zone.PartitionsAtRisk))],
+        Summary = Summarize(view.ZoneExposures, view.Settings.Space.Count),
+        Warning = DescribeMismatch(view, running),
+    };
+
+    /// <summary>Says which zones are not as the operator intends, and what to do.</summary>
+    /// <returns>Null if all members are in their configured zones, or none has a zone.</returns>
+    internal static string? DescribeMismatch(ClusterView view, RunningNode running)
+    {
+        // Until the upgrade is final, no member announces its setting, so only this node's is known.
+        var selfId = running.Membership.SelfId;
+        if (!view.AllMembersSupport(Feature.Release5) && view.MemberIds.Contains(selfId)
+            && running.ConfiguredZone != ZonePlans.DefaultZone && running.ConfiguredZone != view.ZoneOf(selfId))
+        {
+            return $"Dynamo:Zone is not in effect on {selfId}. Once the upgrade is final, run 'daprdynamo rebalance' to apply the zones.";
+        }
+
+        var pending = view.PendingZones;
+        var state = $"Dynamo:Zone is not in effect on {string.Join(", ", pending.MovingIds)}.";
+        var remedy = $"Set Dynamo:Zone on {string.Join(", ", pending.UnzonedIds)}, and then run 'daprdynamo rebalance'.";
+        return pending switch
+        {
+            { CanBeApplied: true } => $"{state} Run 'daprdynamo rebalance' to apply the zones.",
+            { MovingIds.IsEmpty: false } => $"{state} Zones are applied only if every member has one. {remedy}",
+            { UnzonedIds.IsEmpty: false } when view.ZoneExposures.Count > 1 =>
+                $"The members without a zone count as a zone of their own, wherever they run. {remedy}",
+            _ => null,
+        };
+    }
+
+    private static string Summarize(IReadOnlyList<ZoneExposure> zones, int partitionCount)
+    {
+        if (zones.Count == 1)
+        {
+            return "All members are in one zone, so the cluster does not survive the loss of a zone.";
+        }
+
+        var risks = zones.Where(zone => zone.PartitionsAtRisk > 0)
+            .Select(zone => string.Create(CultureInfo.InvariantCulture, $"{zone.PartitionsAtRisk} without {zone.Zone}"))
+            .ToList();
+        return risks.Count == 0
+            ? "The cluster survives the loss of any one zone."
+            : string.Create(
+                CultureInfo.InvariantCulture,
+                $"The cluster does not survive the loss of every zone. "
+                + $"Of {partitionCount} partitions, these have no majority: {string.Join(", ", risks)}.");
+    }
+}

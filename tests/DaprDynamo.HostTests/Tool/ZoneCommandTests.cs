@@ -1,0 +1,72 @@
+using System.Net.Http.Json;
+using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HostTests.ServiceDefaults;
+using DaprDynamo.LocalCluster.Clients;
+using DaprDynamo.TestKit.InProcess;
+using Xunit;
+
+namespace DaprDynamo.HostTests.Tool;
+
+/// <summary>Follows the manual's procedure for zones, and checks what the operator sees at each step.</summary>
+public sealed class ZoneCommandTests
+{
+    [Fact]
+    public async Task Rebalance_applies_the_zones_once_every_member_has_one()
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            3, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite", ["Dynamo:Partitions"] = "32" });
+        using var tool = new ToolRun((ClusterConnectionSettings.AddressVariable, cluster[3].Address.ToString()));
+
+        var joined = await cluster.JoinAsync(4, InZone("zone-a"));
+        Assert.Contains("not in effect on node-4", (await tool.RunAsync("rebalance")).ShouldSucceed().Messages, StringComparison.Ordinal);
+        Assert.Equal(("default", "zone-a"), (await MembersAsync(joined)).Members.Select(ZonesOf).Last());
+        await Poll.UntilAsync(
+            () => joined.Output(200).Contains("Dynamo:Zone is zone-a", StringComparison.Ordinal), () => joined.Output(30));
+
+        foreach (var (nodeId, zone) in ((string, string)[])[("node-1", "zone-a"), ("node-2", "zone-b"), ("node-3", "zone-c")])
+        {
+            await cluster.StopAsync(nodeId);
+            await (await cluster.RestartAsync(nodeId, settings: InZone(zone))).WaitUntilReadyAsync();
+        }
+
+        await cluster.WaitForStableRingAsync();
+        var before = (await MembersAsync(joined)).Zones!;
+        Assert.Equal([true, false, false], before.Zones.Select(zone => zone.PartitionsAtRisk > 0));
+        var metrics = PrometheusText.Parse(await joined.Http.GetStringAsync("/metrics"));
+        Assert.Contains(metrics, sample => sample.Name == "dynamo_partitions_at_risk" && sample.Labels["dynamo_zone"] == "zone-a"
+            && $"{sample.Value}" == $"{before.Zones[0].PartitionsAtRisk}");
+        var listed = (await tool.RunAsync("members")).ShouldSucceed();
+        Assert.Contains(before.Summary, listed.Output, StringComparison.Ordinal);
+        Assert.Contains(before.Warning!, listed.Messages, StringComparison.Ordinal);
+        var plan = (await joined.Http.GetFromJsonAsync<PlanResponse>("/admin/plan?rebalance=true"))!;
+        Assert.Equal((4, true, null), (plan.ZoneChanges, plan.ZonesAfter!.SurvivesZoneLoss, plan.ZonesAfter.Warning));
+
+        (await tool.RunAsync("rebalance")).ShouldSucceed();
+
+        var members = (await tool.RunAsync("members", "--json")).ShouldSucceed().Json.EnumerateArray().ToList();
+        Assert.Equal(["zone-a", "zone-b", "zone-c", "zone-a"], members.Select(member => member.GetProperty("zone").GetString()));
+        Assert.True(members[0].GetProperty("survivesZoneLoss").GetBoolean());
+        Assert.Equal(plan.DigestAfter, (await cluster[3].Http.GetFromJsonAsync<RingResponse>("/admin/ring"))!.Digest);
+    }
+
+    [Theory]
+    [InlineData("default", "b", true, "upgrade is final")]
+    [InlineData("a", "default", false, "Set Dynamo:Zone on node-2")]
+    public async Task Rebalance_says_why_a_member_has_no_zone_in_the_ring(string first, string second, bool isHeld, string reason)
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            1, new Dictionary<string, string?>(InZone(first)) { ["Dynamo:HoldUpgrade"] = $"{isHeld}" });
+        var joined = await cluster.JoinAsync(2, InZone(second));
+        using var tool = new ToolRun((ClusterConnectionSettings.AddressVariable, joined.Address.ToString()));
+
+        Assert.Contains(reason, (await tool.RunAsync("rebalance")).ShouldSucceed().Messages, StringComparison.Ordinal);
+        Assert.Equal("default", (await MembersAsync(joined)).Members[1].Zone);
+    }
+
+    private static Dictionary<string, string?> InZone(string zone) => new() { ["Dynamo:Zone"] = zone };
+
+    private static (string, string?) ZonesOf(MemberResponse member) => (member.Zone, member.ConfiguredZone);
+
+    private static async Task<MembersResponse> MembersAsync(TestNode node) =>
+        (await node.Http.GetFromJsonAsync<MembersResponse>("/admin/members"))!;
+}
