@@ -14,7 +14,8 @@ image:
   # Existing image pull secrets, such as [{name: my-registry}].
   pullSecrets: []
 
-# The service account of all pods. The nodes and the portal do not call the Kubernetes API, so the account needs no roles.
+# The service account of all pods. The nodes and the portal do not call the Kubernetes API, so the account needs no roles,
+# except for the one that nodes.zoneLookup creates.
 serviceAccount:
   create: false
   # The account's name. If you leave it empty and "create" is true, the account gets the same name as the other resources. If you leave it
@@ -41,9 +42,18 @@ nodes:
   settings: {}
   # Additional environment variables, such as those for Serilog, OpenTelemetry or Kestrel.
   env: []
-  # The availability zone to assign to every node. If empty, each node uses the zone of the machine it runs on (requires Kubernetes 1.35 or
-  # later).
+  # The availability zone to assign to every node. If empty, each node uses the zone of the machine it runs on, which requires Kubernetes
+  # 1.35 or zoneLookup. See the chart's README.
   zone: ""
+  zoneLookup:
+    # Before Kubernetes 1.35: whether an init container reads the machine's zone from the Kubernetes API. The chart then allows the service
+    # account to get Node objects, so the pods need an account of their own.
+    enabled: false
+    # An image with sh, sed and curl that runs as a non-root user with a numeric ID.
+    image: ""
+  # Whether a pod waits instead of starting in a zone that has too many, or while fewer than three zones have machines. A volume keeps its
+  # pod in its first zone permanently, so an uneven start cannot be corrected later.
+  strictZoneSpread: false
   storage:
     size: 8Gi
     # If empty, the cluster's default storage class is used.

@@ -51,6 +51,14 @@ serviceAccountName: {{ . | quote }}
 {{- end }}
 {{- end }}
 
+{{/* Where a node gets its zone: "value", "label" (Kubernetes copies it to the pod), "lookup", or empty for nowhere. */}}
+{{- define "daprdynamo.zoneSource" -}}
+{{- if .Values.nodes.zone }}value
+{{- else if semverCompare ">=1.35.0-0" .Capabilities.KubeVersion.Version }}label
+{{- else if (.Values.nodes.zoneLookup).enabled }}lookup
+{{- end }}
+{{- end }}
+
 {{- define "daprdynamo.tokens" -}}
 {{ .Values.tokens.existingSecret | default (printf "%s-tokens" (include "daprdynamo.fullname" .)) }}
 {{- end }}

@@ -7,6 +7,16 @@
 {{- fail "serviceAccount.annotations requires serviceAccount.create=true." }}
 {{- end }}
 
+{{- if (.Values.nodes.zoneLookup).enabled }}
+{{- if .Values.nodes.zone }}
+{{- fail "nodes.zoneLookup.enabled has no effect with nodes.zone. Set only one of them." }}
+{{- else if not .Values.nodes.zoneLookup.image }}
+{{- fail "nodes.zoneLookup.enabled requires nodes.zoneLookup.image: an image with sh, sed and curl." }}
+{{- else if not (include "daprdynamo.serviceAccountName" .) }}
+{{- fail "nodes.zoneLookup.enabled requires serviceAccount.create=true or serviceAccount.name, so that no other pod gets its role." }}
+{{- end }}
+{{- end }}
+
 {{- /*
 With podManagementPolicy Parallel, a rollout goes from the highest ordinal down and waits only for pods that it has already replaced
 (kubernetes#96218). It would therefore stop a ready pod while a lower-numbered pod is unready, and keys replicated on both pods would lose

@@ -2,6 +2,7 @@
 {{- $name := include "daprdynamo.fullname" . }}
 {{- $throughDapr := eq .Values.nodes.transport "Dapr" }}
 {{- $labels := dict "root" . "component" "node" }}
+{{- $zoneSource := include "daprdynamo.zoneSource" . }}
 {{- range $index := ternary (until (int .Values.nodes.count)) (list 0) $throughDapr }}
 {{- $set := ternary (printf "%s-%d" $name $index) $name $throughDapr }}
 {{- $selector := include "daprdynamo.selector" $labels | fromYaml }}
@@ -57,10 +58,36 @@ spec:
         {{- range $key := list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
         - topologyKey: {{ $key }}
           maxSkew: 1
+          {{- if and $.Values.nodes.strictZoneSpread (eq $key "topology.kubernetes.io/zone") }}
+          whenUnsatisfiable: DoNotSchedule
+          minDomains: 3
+          {{- else }}
           whenUnsatisfiable: ScheduleAnyway
+          {{- end }}
           labelSelector:
             matchLabels: {{- include "daprdynamo.selector" $labels | nindent 14 }}
         {{- end }}
+      {{- if eq $zoneSource "lookup" }}
+      initContainers:
+        - name: zone
+          image: {{ $.Values.nodes.zoneLookup.image | quote }}
+          command:
+            - sh
+            - -c
+            - |
+              {{- $.Files.Get "files/look-up-zone.sh" | nindent 14 }}
+          env:
+            - name: MACHINE
+              valueFrom:
+                fieldRef: {fieldPath: spec.nodeName}
+            - {name: ACCOUNT, value: /run/zone-lookup}
+            - {name: SETTINGS, value: /zone/appsettings.json}
+          securityContext: {{- include "daprdynamo.containerSecurity" $ | nindent 12 }}
+          resources: {{- toYaml $.Values.nodes.resources | nindent 12 }}
+          volumeMounts:
+            - {name: zone, mountPath: /zone}
+            - {name: zone-lookup, mountPath: /run/zone-lookup, readOnly: true}
+      {{- end }}
       containers:
         - name: node
           image: {{ include "daprdynamo.image" $labels }}
@@ -76,10 +103,10 @@ spec:
             - name: Dynamo__AdvertisedAddress
               value: http://$(Dynamo__NodeId).{{ $name }}-nodes.{{ $.Release.Namespace }}.svc:5081
               {{- end }}
-            {{- if $.Values.nodes.zone }}
+            {{- if eq $zoneSource "value" }}
             - name: Dynamo__Zone
               value: {{ $.Values.nodes.zone | quote }}
-            {{- else if semverCompare ">=1.35.0-0" $.Capabilities.KubeVersion.Version }}
+            {{- else if eq $zoneSource "label" }}
             - name: ZONE
               valueFrom:
                 fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
@@ -144,6 +171,10 @@ spec:
           volumeMounts:
             - {name: home, mountPath: /home/app}
             - {name: tmp, mountPath: /tmp}
+            {{- if eq $zoneSource "lookup" }}
+            # The node's image has no shell that could set a variable, so the zone arrives as the settings file in the program's folder.
+            - {name: zone, mountPath: /app/appsettings.json, subPath: appsettings.json, readOnly: true}
+            {{- end }}
             {{- if $.Values.tokens.reload }}
             - {name: daprdynamo-tokens, mountPath: /run/daprdynamo, readOnly: true}
             {{- end }}
@@ -153,6 +184,16 @@ spec:
       volumes:
         - name: tmp
           emptyDir: {}
+        {{- if eq $zoneSource "lookup" }}
+        - name: zone
+          emptyDir: {}
+        # Only the init container mounts this token.
+        - name: zone-lookup
+          projected:
+            sources:
+              - serviceAccountToken: {path: token, expirationSeconds: 600}
+              - configMap: {name: kube-root-ca.crt}
+        {{- end }}
         {{- if $.Values.tokens.reload }}
         {{- include "daprdynamo.tokenVolume" $labels | nindent 8 }}
         {{- end }}
