@@ -74,7 +74,7 @@ groups:
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.member }} keeps deleted and expired keys from being reaped. Start, upgrade or replace that member."
+          summary: "{{ $labels.member }} keeps deleted and expired keys from being reaped. Start, repair or replace that member."
       - alert: DynamoSlow
         expr: histogram_quantile(0.99, sum by (job, namespace, le) (rate(dynamo_request_duration_seconds_bucket[5m]))) > 0.5
         for: 10m

@@ -84,7 +84,7 @@ internal sealed record CompareKeys(int Partition, ulong Leaves, Key? After, Key?
 /// </summary>
 internal sealed record ConfirmTombstones(ImmutableArray<Tombstone> Tombstones) : PeerRequest(maxEpochLag: 0, readsStoredData: true)
 {
-    /// <summary>The moment since which the keys must have been unchanged; null from release 0.4.0, which then reaps nothing.</summary>
+    /// <summary>The moment since which the keys must have been unchanged; null until the upgrade is final.</summary>
     public ClockInterval? Cutoff { get; init; }
 }
 

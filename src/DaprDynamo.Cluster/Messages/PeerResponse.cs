@@ -64,7 +64,6 @@ public abstract record PeerResponse
         ?? VariantField(ref f, 8, m as TombstonesConfirmed, (ref f, m) => new(f.PackedIntegers(1, m?.Verdicts))
         {
             PromisedBallotUpperBound = f.Number(2, m?.PromisedBallotUpperBound),
-            HasCheckedCutoff = f.Flag(3, m?.HasCheckedCutoff),
         })
         ?? VariantField(ref f, 9, m as TombstonesReaped, (ref f, m) => TombstonesReaped.Instance)
         ?? VariantField(ref f, 10, m as MembersSynced, (ref f, m) =>

@@ -293,9 +293,6 @@ internal sealed record TombstonesConfirmed(ImmutableArray<TombstoneVerdict> Verd
     /// promised none.
     /// </summary>
     public ulong PromisedBallotUpperBound { get; init; }
-
-    /// <summary>False from release 0.4.0, which ignores <see cref="ConfirmTombstones.Cutoff"/>, so that its votes prove nothing.</summary>
-    public bool HasCheckedCutoff { get; init; }
 }
 
 /// <summary>Acknowledges <see cref="ReapTombstones"/>: the removal is durable.</summary>

@@ -9,7 +9,7 @@ namespace DaprDynamo.Cluster.Reaping;
 /// <param name="ReplicaDiffers">Tombstones that wait for anti-entropy, because a replica holds a different record.</param>
 /// <param name="HintPending">Tombstones that wait for a hint for the key to be delivered.</param>
 /// <param name="MemberBusy">
-/// Tombstones that wait because a member is overloaded, has just started, or runs the previous release.
+/// Tombstones that wait because a member is overloaded, has just started, or is waiting for anti-entropy.
 /// </param>
 /// <param name="InFlight">Tombstones that are being reaped right now.</param>
 public sealed record PendingTombstones(

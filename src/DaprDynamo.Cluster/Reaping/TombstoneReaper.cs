@@ -66,7 +66,7 @@ internal sealed class TombstoneReaper(
         while (true)
         {
             var view = node.Members.Current;
-            _cutoff.Advance(view);
+            Advance(view);
 
             // Sweep when a pause ends, to catch up, and when it begins, to count what it delays.
             var isPaused = PrepareRound(view) is null;
@@ -108,6 +108,12 @@ internal sealed class TombstoneReaper(
         return highest > registers.HighestDroppedBallotNumber ? registers.RaiseHighestDroppedBallotAsync(highest) : Task.CompletedTask;
     }
 
+    private void Advance(ClusterView view)
+    {
+        _cutoff.Advance(view);
+        node.Fences.DropExpired();
+    }
+
     private GracePeriod ReadGracePeriod()
     {
         var untilQuiet = node.Options.QuietPeriod + (CutoffLagSteps * node.Options.QuietPeriodStep);
@@ -125,23 +131,18 @@ internal sealed class TombstoneReaper(
     private bool IsRingStable(ClusterView view) =>
         node.Members.Current is { Ring.IsChanging: false } current && current.RingEpoch == view.RingEpoch;
 
-    /// <returns>Null if no member is known to prevent all reaping.</returns>
-    private DelayedTombstone? FindBlockingMember(ClusterView view)
+    /// <returns>Null while reaping is paused.</returns>
+    private ReapingRound? PrepareRound(ClusterView view)
     {
-        if (view.MemberIds.FirstOrDefault(detector.IsSuspect) is { } suspectId)
-        {
-            return new(ReapDelayReason.MemberUnreachable, suspectId);
-        }
-
-        var outdatedId = view.MemberIds.FirstOrDefault(nodeId => !UpgradeState.IsUpgraded(view.Members[nodeId]));
-        return outdatedId is null ? null : new(ReapDelayReason.MemberBusy, outdatedId);
+        var needsCutoff = view.AllMembersSupport(Feature.Release5);
+        var cutoffs = needsCutoff ? _cutoff.Find(view) : null;
+        var isPaused = !IsRingStable(view) || view.MemberIds.Any(detector.IsSuspect) || (needsCutoff && cutoffs is null);
+        return isPaused ? null : new(node, replicas, detector, localResponder, view, cutoffs);
     }
 
-    /// <returns>Null while reaping is paused.</returns>
-    private ReapingRound? PrepareRound(ClusterView view) =>
-        IsRingStable(view) && FindBlockingMember(view) is null && _cutoff.Find(view) is { } cutoffs
-            ? new(node, replicas, detector, localResponder, view, cutoffs)
-            : null;
+    private DelayedTombstone ExplainPause(ClusterView view) => view.MemberIds.FirstOrDefault(detector.IsSuspect) is { } suspectId
+        ? new(ReapDelayReason.MemberUnreachable, suspectId)
+        : new(ReapDelayReason.MemberBusy, node.SelfId);
 
     private async Task SweepAsync(ClusterView view, CancellationToken stopping)
     {
@@ -150,11 +151,11 @@ internal sealed class TombstoneReaper(
         await foreach (var step in _pace.SplitIntoStepsAsync(dueKeys).TakeWhile(_ => IsRingStable(view)))
         {
             var started = node.Time.GetTimestamp();
-            _cutoff.Advance(view);
+            Advance(view);
             var keys = tally.SkipBusy(step);
             var delays = PrepareRound(view) is { } round
                 ? await ReapAsync(round, keys.Select(static due => due.Key))
-                : [.. Enumerable.Repeat(FindBlockingMember(view) ?? new(ReapDelayReason.MemberBusy, node.SelfId), keys.Count)];
+                : [.. Enumerable.Repeat(ExplainPause(view), keys.Count)];
             tally.AddStep(keys, delays);
             await _pace.PauseAfterStepAsync(started, hasProgressed: delays.Count < keys.Count, stopping);
         }
@@ -178,6 +179,9 @@ internal sealed class TombstoneReaper(
         var delays = new List<DelayedTombstone>();
         await foreach (var group in _groups.ReadAsync(keys.Distinct(), static key => key))
         {
+            // The index listed the key a moment ago, and only this node removes it, so a missing record is an unreadable one.
+            var unreadable = group.Where(static stored => stored.Record is null);
+            delays.AddRange(unreadable.Select(_ => new DelayedTombstone(ReapDelayReason.ReplicaDiffers, node.SelfId)));
             var grace = ReadGracePeriod();
             ImmutableArray<Tombstone> tombstones =
             [

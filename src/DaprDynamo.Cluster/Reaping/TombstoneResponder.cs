@@ -31,15 +31,14 @@ internal sealed class TombstoneResponder(NodeContext node, LocalRecords records,
     /// <summary>Returns, for each tombstone, whether this node agrees that it may be reaped (purged).</summary>
     internal async Task<TombstonesConfirmed> ConfirmAsync(ConfirmTombstones request)
     {
-        if (request.Cutoff is not { } cutoff || node.Clock.TimestampOf(cutoff.Earliest) is not { } cutoffAt)
+        // The order matters. From now on, no older version arrives. One that arrived earlier is either found, or was a recent change.
+        var view = node.Members.Current;
+        var isProtected = TryRejectOlderVersions(view, request);
+        if (!isProtected)
         {
             return new([.. request.Tombstones.Select(static _ => TombstoneVerdict.Busy)]);
         }
 
-        // The order matters. From now on, no older version arrives. One that arrived earlier is either found, or was a recent change.
-        node.Clock.RejectRecordsReadUpTo(cutoff.LatestMs);
-
-        var view = node.Members.Current;
         var verdicts = new List<TombstoneVerdict>();
         var closedUpTo = 0UL;
         await foreach (var group in ReadInGroupsAsync(request.Tombstones))
@@ -51,12 +50,12 @@ internal sealed class TombstoneResponder(NodeContext node, LocalRecords records,
             await records.RunTransactionsAsync(checks);
             foreach (var (tombstone, check) in group.Zip(checks))
             {
-                verdicts.Add(check.Failure is { } failure ? VerdictOn(failure) : await JudgeAsync(tombstone, check.Result, cutoffAt));
+                verdicts.Add(check.Failure is { } failure ? VerdictOn(failure) : await JudgeAsync(tombstone, check.Result, request.Cutoff));
                 closedUpTo = Math.Max(closedUpTo, check.Result.Register?.PromisedBallot.Number ?? 0);
             }
         }
 
-        return new([.. verdicts]) { PromisedBallotUpperBound = closedUpTo, HasCheckedCutoff = true };
+        return new([.. verdicts]) { PromisedBallotUpperBound = closedUpTo };
     }
 
     /// <summary>
@@ -75,17 +74,12 @@ internal sealed class TombstoneResponder(NodeContext node, LocalRecords records,
     /// counted.</returns>
     internal async Task<int> RemoveAsync(ReapTombstones request)
     {
-        if (request.Cutoff is not { } cutoff || node.Clock.TimestampOf(cutoff.Earliest) is not { } cutoffAt)
-        {
-            return 0;
-        }
-
         await registers.RaiseHighestDroppedBallotAsync(request.PromisedBallotUpperBound);
         var count = 0;
         await foreach (var group in ReadInGroupsAsync(request.Tombstones))
         {
             var removals = group.ConvertAll(tombstone => new RecordTransaction.Removal(
-                tombstone.Key, held => MayRemove(tombstone, held, cutoffAt), includesRegister: true, isReaping: true));
+                tombstone.Key, held => TryPrepareRemoval(tombstone, held, request.Cutoff), includesRegister: true, isReaping: true));
             await records.RunTransactionsAsync(removals);
             count += removals.Count(static removal => removal is { Failure: null, IsRemoved: true, RecordBeforeUpdate: not null });
         }
@@ -98,9 +92,9 @@ internal sealed class TombstoneResponder(NodeContext node, LocalRecords records,
         return count;
     }
 
-    /// <summary>Only this tombstone is rejected, so that one corrupt record does not block the rest of the batch.</summary>
+    /// <summary>Only this tombstone is rejected, so that a corrupt record or page does not hold up the other keys.</summary>
     private static TombstoneVerdict VerdictOn(StoreException failure) =>
-        failure is StoreCorruptException { Key: not null } ? TombstoneVerdict.Differs : TombstoneVerdict.Busy;
+        failure is StoreCorruptException ? TombstoneVerdict.Differs : TombstoneVerdict.Busy;
 
     private static DottedVersionVectorSet VersionsOf(StoredKey held) => held.Record?.Versions ?? DottedVersionVectorSet.Empty;
 
@@ -108,13 +102,41 @@ internal sealed class TombstoneResponder(NodeContext node, LocalRecords records,
     private IAsyncEnumerable<List<Tombstone>> ReadInGroupsAsync(IEnumerable<Tombstone> tombstones) =>
         _groups.ReadAsync(tombstones, static tombstone => tombstone.Key).Select(static group => group.ConvertAll(static pair => pair.Item));
 
-    private bool MayRemove(Tombstone tombstone, StoredKey held, long cutoffAt) =>
-        VersionsOf(held).Equals(tombstone.Versions) && IsUnchanged(tombstone, held.Record, cutoffAt)
-        && (held.Register is null || MayDeleteRegister(tombstone.Key, held.Register));
+    /// <returns>False if the cutoff is from before this node's start, or a round without one finds too many fences.</returns>
+    private bool TryRejectOlderVersions(ClusterView view, ConfirmTombstones request)
+    {
+        if (request.Cutoff is not { } cutoff)
+        {
+            var keys = request.Tombstones.Where(static tombstone => !tombstone.Versions.IsEmpty).Select(static tombstone => tombstone.Key);
+            return node.Fences.TryRaiseForRound(keys, key => view.IsReplica(node.SelfId, key));
+        }
 
-    /// <summary>An empty tombstone deletes no value, so no message could bring one back.</summary>
-    private bool IsUnchanged(Tombstone tombstone, StoredRecord? record, long cutoffAt) =>
-        tombstone.Versions.IsEmpty || records.RecentChanges.IsUnchangedSince(cutoffAt, tombstone.Key, record);
+        if (node.Clock.TimestampOf(cutoff.Earliest) is null)
+        {
+            return false;
+        }
+
+        node.Clock.RejectRecordsReadUpTo(cutoff.LatestMs);
+        return true;
+    }
+
+    /// <summary>Runs in the store's transaction, so that no record arrives between the fence and the removal.</summary>
+    private bool TryPrepareRemoval(Tombstone tombstone, StoredKey held, ClockInterval? cutoff)
+    {
+        var mayRemove = VersionsOf(held).Equals(tombstone.Versions) && IsUnchanged(tombstone, held.Record, cutoff)
+            && (held.Register is null || MayDeleteRegister(tombstone.Key, held.Register));
+        if (mayRemove && cutoff is null && held.Record is not null)
+        {
+            node.Fences.RaiseForRemoval(tombstone.Key);
+        }
+
+        return mayRemove;
+    }
+
+    /// <summary>An empty tombstone deletes no value, so no message could bring one back. Without a cutoff, fences stop those.</summary>
+    private bool IsUnchanged(Tombstone tombstone, StoredRecord? record, ClockInterval? cutoff) => tombstone.Versions.IsEmpty
+        || cutoff is null
+        || (node.Clock.TimestampOf(cutoff.Earliest) is { } at && records.RecentChanges.IsUnchangedSince(at, tombstone.Key, record));
 
     /// <summary>
     /// Returns whether a key's Paxos state can be deleted without breaking a promise. It must hold no accepted proposal, and no promise
@@ -125,7 +147,7 @@ internal sealed class TombstoneResponder(NodeContext node, LocalRecords records,
         registers.DecodeOrDefault(key, stored) is { Accepted: null } register && register.InvalidateBallots() == register
             && register.PromisedBallot.Number <= registers.HighestDroppedBallotNumber;
 
-    private async ValueTask<TombstoneVerdict> JudgeAsync(Tombstone tombstone, KeyCheck check, long cutoffAt)
+    private async ValueTask<TombstoneVerdict> JudgeAsync(Tombstone tombstone, KeyCheck check, ClockInterval? cutoff)
     {
         if (!check.IsAsExpected)
         {
@@ -145,7 +167,7 @@ internal sealed class TombstoneResponder(NodeContext node, LocalRecords records,
             return VerdictOn(failure);
         }
 
-        if (!IsUnchanged(tombstone, check.Record, cutoffAt))
+        if (!IsUnchanged(tombstone, check.Record, cutoff))
         {
             return TombstoneVerdict.Busy;
         }

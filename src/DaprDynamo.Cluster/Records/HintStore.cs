@@ -88,7 +88,7 @@ internal sealed class HintStore(IRecordStore store, long maxHints, int maxDroppe
     internal async Task<long?> DropExpiredValuesAsync(
         string ownerId, long afterSequence, int limit, long upToMs, CancellationToken cancellationToken)
     {
-        var page = await store.ReadHintsAsync(ownerId, afterSequence, limit, cancellationToken);
+        var (page, _) = await DropCorruptAsync(ownerId, () => store.ReadHintsAsync(ownerId, afterSequence, limit, cancellationToken));
         await Task.WhenAll(page
             .Where(hint => !ReferenceEquals(hint.Record.DropExpiredValues(upToMs), hint.Record))
             .Select(hint => UpdateHintAsync(ownerId, hint.Key, current => current?.DropExpiredValues(upToMs)).AsTask()));
@@ -99,23 +99,9 @@ internal sealed class HintStore(IRecordStore store, long maxHints, int maxDroppe
     /// Reads a page like <see cref="ReadPageAsync"/>, but deletes corrupt hints instead of failing. Their owner gets those writes from
     /// the other replicas through anti-entropy.
     /// </summary>
-    internal async ValueTask<(IReadOnlyList<Hint> Hints, int DroppedCount)> ReadPageDroppingCorruptAsync(
-        string ownerId, long afterSequence, int limit, CancellationToken cancellationToken)
-    {
-        for (var dropped = 0; ; dropped++)
-        {
-            try
-            {
-                return (await ReadPageAsync(ownerId, afterSequence, limit, cancellationToken), dropped);
-            }
-            catch (StoreCorruptException corruption) when (corruption.Key is { } key && dropped < maxDropped)
-            {
-                // Delete the corrupt hint with an update that returns its input: the store passes a corrupt hint as null, and returning
-                // null removes it.
-                await UpdateHintAsync(ownerId, key, current => current);
-            }
-        }
-    }
+    internal ValueTask<(IReadOnlyList<Hint> Hints, int DroppedCount)> ReadPageDroppingCorruptAsync(
+        string ownerId, long afterSequence, int limit, CancellationToken cancellationToken) =>
+        DropCorruptAsync(ownerId, () => ReadPageAsync(ownerId, afterSequence, limit, cancellationToken));
 
     /// <summary>
     /// Returns whether this node stores a hint that satisfies both predicates. It scans the hints of each matching owner page by page.
@@ -150,7 +136,26 @@ internal sealed class HintStore(IRecordStore store, long maxHints, int maxDroppe
     internal ValueTask<StoredRecord?> RemoveAsync(string ownerId, Hint delivered) =>
         UpdateHintAsync(ownerId, delivered.Key, current => delivered.Record.Versions.Equals(current?.Versions) ? null : current);
 
-    /// <summary>Returns whether this node stores a hint for a key. One that is still being written shows in the recent changes.</summary>
+    /// <summary>Returns whether this node stores a hint for a key, or may be writing one.</summary>
     /// <exception cref="StoreCorruptException">The hint is corrupt.</exception>
-    internal async ValueTask<bool> ContainsAsync(Key key) => !(await ReadAsync(key, CancellationToken.None)).IsEmpty;
+    internal async ValueTask<bool> ContainsAsync(Key key) =>
+        records.RecentChanges.IsChanging(key) || !(await ReadAsync(key, CancellationToken.None)).IsEmpty;
+
+    private async ValueTask<(IReadOnlyList<Hint> Hints, int DroppedCount)> DropCorruptAsync(
+        string ownerId, Func<ValueTask<IReadOnlyList<Hint>>> readPageAsync)
+    {
+        for (var dropped = 0; ; dropped++)
+        {
+            try
+            {
+                return (await readPageAsync(), dropped);
+            }
+            catch (StoreCorruptException corruption) when (corruption.Key is { } key && dropped < maxDropped)
+            {
+                // Delete the corrupt hint with an update that returns its input: the store passes a corrupt hint as null, and returning
+                // null removes it.
+                await UpdateHintAsync(ownerId, key, current => current);
+            }
+        }
+    }
 }

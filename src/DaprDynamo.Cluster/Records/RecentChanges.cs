@@ -54,6 +54,9 @@ internal sealed class RecentChanges(TimeProvider time, TimeSpan periodLength)
         }
     }
 
+    /// <summary>Returns whether a change that leaves no record of the key may be in flight.</summary>
+    internal bool IsChanging(Key key) => !IsUnchangedSince(long.MaxValue, key, record: null);
+
     private Period FindCurrentPeriod()
     {
         // With a change that a stalled disk has not finished, the oldest period must stay, and the newest grows longer instead.

@@ -56,6 +56,9 @@ internal sealed class SimulatedDisk(PartitionSpace space, Random random, DiskOpt
     /// <summary>A partition whose due keys, or without an index its records, lie on a bad sector; null for none.</summary>
     internal int? UnreadablePartition { get; set; }
 
+    /// <summary>A partition in which no register or record can be changed, as if a page of its table were corrupt; null for none.</summary>
+    internal int? PartitionWithFailingChanges { get; set; }
+
     /// <summary>The extra latency of every read and sync.</summary>
     internal TimeSpan ExtraLatency { get; set; }
 
@@ -272,6 +275,11 @@ internal sealed class SimulatedDisk(PartitionSpace space, Random random, DiskOpt
     /// </summary>
     internal RegisterChange WithObservers(Key key, RegisterChange change) => current =>
     {
+        if (space.PartitionOf(key) == PartitionWithFailingChanges)
+        {
+            throw new StoreCorruptException("A page of the simulated disk is corrupt.");
+        }
+
         var after = change(current);
         RegisterChanged?.Invoke(key, current, after);
         NotifyObservers(key, current.Record, after.Record, RecordStored, RecordRemoved);

@@ -22,7 +22,7 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
             (_, RequestBundle { Requests: [IAcceptorRequest, ..] } bundle) =>
                 await bundle.HandleEachAsync(part => HandleAsync(part, deadline, cancellationToken)),
             (InjectedBug.ConfirmsTombstonesUnseen, ConfirmTombstones confirm) =>
-                VoteOf([.. confirm.Tombstones.Select(_ => TombstoneVerdict.Confirmed)]),
+                new TombstonesConfirmed([.. confirm.Tombstones.Select(_ => TombstoneVerdict.Confirmed)]),
             (InjectedBug.ReapsTombstonesAtOnce, ConfirmTombstones confirm) =>
                 await ReapImmediatelyAsync(confirm, deadline, cancellationToken),
             (InjectedBug.SkipsRepairs, MergeReplica { Cause: not MergeCause.Write }) => ReplicaMerged.Instance,
@@ -47,7 +47,8 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
                 await node.HandleAsync(
                     sync with { Records = FaultyGossip.WithoutRemovals(sync.Records, node.Membership.Current) }, deadline,
                     cancellationToken),
-            (InjectedBug.AcceptsRecordsFromBeforeCutoff, ConfirmTombstones confirm) => VoteOf(TombstoneVerdictsFromDisk(confirm)),
+            (InjectedBug.AcceptsRecordsFromBeforeCutoff, ConfirmTombstones confirm) =>
+                new TombstonesConfirmed(TombstoneVerdictsFromDisk(confirm)),
             (InjectedBug.RevivesRemovedMembers, SyncMembers sync) => FaultyGossip.RequestRemovedMembers(
                 await node.HandleAsync(
                     sync with { Records = FaultyGossip.WithRemovedRevived(sync.Records, node.Membership.Current) },
@@ -89,7 +90,7 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
             pong with { Status = pong.Status with { LastTransferredRingEpoch = node.Membership.Current.RingEpoch } },
         (InjectedBug.CutsComparisonsShort, CompareKeys, KeysCompared compared) => new KeysCompared([.. compared.Different.Take(1)]),
         (InjectedBug.ForgetsDiskMarks or InjectedBug.OverlooksThatItsDiskIsOlder, Ping, Pong pong) => FaultyGossip.WithoutWatermarks(pong),
-        (InjectedBug.IgnoresHintsForOthers, ConfirmTombstones, TombstonesConfirmed confirmed) => VoteOf(
+        (InjectedBug.IgnoresHintsForOthers, ConfirmTombstones, TombstonesConfirmed confirmed) => new TombstonesConfirmed(
             [.. confirmed.Verdicts.Select(verdict => verdict == TombstoneVerdict.HintPending ? TombstoneVerdict.Confirmed : verdict)]),
         (InjectedBug.TellsNoEnds, ReadReplica, ReplicaRead read) => new ReplicaRead(
             DottedVersionVectorSet.FromParts(
@@ -102,8 +103,6 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
             read with { Register = Register.Empty },
         _ => response,
     };
-
-    private static TombstonesConfirmed VoteOf(ImmutableArray<TombstoneVerdict> verdicts) => new(verdicts) { HasCheckedCutoff = true };
 
     private static PeerResponse OmitKeys(PeerResponse response)
     {
@@ -148,7 +147,7 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
         var verdicts = TombstoneVerdictsFromDisk(confirm);
         var confirmed = confirm.Tombstones.Where((_, i) => verdicts[i] == TombstoneVerdict.Confirmed);
         await node.HandleAsync(new ReapTombstones([.. confirmed]) { Cutoff = confirm.Cutoff }, deadline, cancellationToken);
-        return VoteOf(verdicts);
+        return new TombstonesConfirmed(verdicts);
     }
 
     private Task<PeerResponse> DropPartitionsAndHandleAsync(PeerRequest request, Deadline deadline, CancellationToken cancellationToken)

@@ -106,6 +106,7 @@ internal sealed record RunOptions
         $"{Progress}",
         QuietPhases?.ToString() ?? "no quiet phases",
         SeedLists is null ? "preformed cluster" : "the nodes bootstrap the cluster",
+        $"initial feature: {InitialFeature}",
         $"injected bug: {Bug}",
     ];
 }

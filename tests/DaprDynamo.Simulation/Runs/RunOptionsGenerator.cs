@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Simulation.Clients;
 using DaprDynamo.Simulation.Disks;
@@ -21,8 +22,14 @@ internal static class RunOptionsGenerator
         [FaultKind.DiskLost, FaultKind.BitRot, FaultKind.OlderCopy, FaultKind.RunningCopy];
 
     /// <summary>Generates a run's complete options from its seed: either a run with pairs of faults, or a general one.</summary>
-    internal static RunOptions Of(long seed) => ZoneChangeGenerator.AddTo(ProgressOptions.AddTo(TransactionOptions.AddTo(
-        FaultPairGenerator.FocusOf(seed) is { } focus ? FaultPairGenerator.Of(seed, focus) : General(seed), isForced: false)));
+    internal static RunOptions Of(long seed) => MayHoldUpgrade(ZoneChangeGenerator.AddTo(ProgressOptions.AddTo(TransactionOptions.AddTo(
+        FaultPairGenerator.FocusOf(seed) is { } focus ? FaultPairGenerator.Of(seed, focus) : General(seed), isForced: false))));
+
+    /// <summary>Keeps some runs on the previous release's protocols, such as reaping with fences. Zones need a final upgrade.</summary>
+    private static RunOptions MayHoldUpgrade(RunOptions run) =>
+        run.Changes.ZoneCount == 0 && new SeedStreams(run.Seed).Open("held upgrade").Chance(0.1)
+            ? run with { InitialFeature = Feature.Release5Held }
+            : run;
 
     /// <summary>Generates the options of a general run, which may have every optional feature.</summary>
     private static RunOptions General(long seed) => MirrorWorkloadGenerator.Of(

@@ -270,8 +270,8 @@ internal static class WorkloadBuilder
         };
 
     /// <summary>
-    /// Makes the clients issue many deletes, to reveal bugs that resurrect deleted values. After a tombstone is reaped, nodes reject older
-    /// records of its key for about twelve seconds, so anti-entropy is postponed until that protection has ended.
+    /// Makes the clients issue many deletes, to reveal bugs that resurrect deleted values. Anti-entropy is postponed, because it would
+    /// spread a tombstone again before a resurrected value is noticed.
     /// </summary>
     internal static RunOptions WithManyDeletes(this RunOptions run, int messageLifetimeMs) => run with
     {

@@ -43,6 +43,21 @@ public class ExpiredValueTests
         scenario.RunUntil(() => !scenario.Cluster.Nodes.SelectMany(StoredOn).Any(), "all keys are reaped");
     }
 
+    [Fact]
+    public void Corrupt_hint_does_not_keep_the_bytes_of_the_others()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 4);
+        var (down, fallback) = (scenario.Cluster.Nodes[0], scenario.Cluster.Nodes[1]);
+        down.Crash();
+        scenario.WriteAll(fallback, Keys, ttlSeconds: TtlSeconds);
+        scenario.RunSeconds(1);
+        fallback.Disk.Corrupt(down.NodeId, StoredPages.HintsFor(fallback.Disk.DurableStore, down.NodeId)[1].Key);
+
+        scenario.RunSeconds(SecondsUntilDropped);
+
+        Assert.Equal(0, StoredOn(fallback).Sum(static record => record.ValuesSizeBytes));
+    }
+
     /// <summary>The node's disk still has the bytes, because it was down when they became due.</summary>
     [Fact]
     public void Returning_node_repairs_the_others_without_the_bytes()
@@ -111,10 +126,8 @@ public class ExpiredValueTests
     [Fact]
     public void Held_upgrade_stores_no_dropped_value_but_still_reaps()
     {
-        using var scenario = Scenario.CreateStopped(Engine, Feature.Release5Held);
-        var nodes = scenario.Cluster.Nodes.ToList();
-        nodes.ForEach(static node => node.Start());
-        scenario.RunUntil(() => nodes.TrueForAll(static node => node.Engine is { NotReadyReason: null }), "the nodes are ready");
+        using var scenario = Scenario.Start(Engine, nodes: 3, feature: Feature.Release5Held);
+        var nodes = scenario.Cluster.Nodes;
         nodes[2].Crash();
         scenario.WriteAll(nodes[0], Keys, ttlSeconds: TtlSeconds);
 

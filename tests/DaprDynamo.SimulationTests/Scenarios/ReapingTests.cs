@@ -1,6 +1,7 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Disks;
@@ -126,11 +127,13 @@ public class ReapingTests
         Assert.InRange(asked, 1, 800);
     }
 
-    /// <summary>The tombstone is long due, so only the wait after the hint's removal makes the duplicate old enough to reject.</summary>
-    [Fact]
-    public void Duplicate_of_a_late_hint_does_not_resurrect_a_reaped_value()
+    /// <summary>The tombstone is long due, so only the wait for a later cutoff, or a fence, rejects the duplicate.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Duplicate_of_a_late_hint_does_not_resurrect_a_reaped_value(bool holdsUpgrade)
     {
-        using var scenario = Scenario.Start(Engine with { ExchangeIntervalMs = 2_000 }, nodes: 4);
+        using var scenario = StartCluster(Engine with { ExchangeIntervalMs = 2_000 }, holdsUpgrade);
         var (coordinator, owner, fallback) = (scenario.PreferenceList[0], scenario.PreferenceList[2], scenario.PreferenceList[3]);
         var deliver = scenario.Cluster.Network.Conditions.Block((_, _, request) => request is MergeReplica { Cause: MergeCause.Handoff });
         var put = scenario.Put(coordinator, "deleted", VersionVector.Empty, quorum: 3);
@@ -150,18 +153,33 @@ public class ReapingTests
     }
 
     [Fact]
-    public void Round_of_the_previous_release_reaps_nothing()
+    public void Held_upgrade_reaps_many_times_more_tombstones_than_there_are_fences()
     {
-        using var scenario = Scenario.Start(Engine, nodes: 3);
-        var node = scenario.PreferenceList[1];
-        scenario.Put(node, "deleted", VersionVector.Empty, quorum: 3);
-        scenario.Delete(node);
-        var tombstone = new Tombstone(Scenario.SomeKey, Scenario.StoredAt(node));
+        var few = new CapacityLimits { MaxTombstonesPerMessage = 10, MaxTombstoneFences = 50 };
+        using var scenario = StartCluster(Engine with { Capacity = few }, holdsUpgrade: true);
+        DeleteAll(scenario, ManyKeys.Of(200));
 
-        var vote = Assert.IsType<TombstonesConfirmed>(scenario.Send(node, new ConfirmTombstones([tombstone])));
-        scenario.Send(node, new ReapTombstones([tombstone]));
+        scenario.RunUntil(() => RecordsLeft(scenario) == 0, "all tombstones are reaped");
 
-        Assert.Equal((TombstoneVerdict.Busy, true), (Assert.Single(vote.Verdicts), Scenario.StoredAt(node).IsTombstone));
+        Assert.Equal(OperationStatus.Written, scenario.Execute(scenario.Cluster.Nodes[0], PutOf(ManyKeys.Of(200)[^1])).Status);
+    }
+
+    [Fact]
+    public void Unreadable_partition_of_another_replica_holds_up_only_its_own_keys()
+    {
+        var few = new CapacityLimits { MaxTombstonesPerMessage = 2 };
+        using var scenario = Scenario.Start(Engine with { Capacity = few, ExchangeIntervalMs = 4_000 }, nodes: 3);
+        var view = scenario.Cluster.View;
+        var faulty = scenario.NodeOf(view.ReadPlacement.PreferenceListOf(0).ReplicaIds[1]);
+        DeleteAll(scenario, ManyKeys.Of(200));
+        scenario.Run(Grace / 2);
+        faulty.Disk.PartitionWithFailingChanges = 0;
+
+        scenario.Run(2 * Grace);
+
+        var stuckCount = ManyKeys.Of(200).Count(key => view.Settings.Space.PartitionOf(key) == 0);
+        Assert.Equal(3 * stuckCount, RecordsLeft(scenario));
+        Assert.Equal(stuckCount, scenario.Cluster.Nodes.Sum(node => node.Engine!.Admin.CountTombstonesHeldUpBy(faulty.NodeId)));
     }
 
     [Fact]
@@ -205,12 +223,17 @@ public class ReapingTests
         scenario.RunUntil(() => RecordsLeft(scenario) == 0, "all tombstones are reaped");
     }
 
+    private static Scenario StartCluster(StorageNodeOptions engine, bool holdsUpgrade) =>
+        Scenario.Start(engine, nodes: 4, feature: holdsUpgrade ? Feature.Release5Held : Feature.Release5);
+
+    private static WriteKey PutOf(Key key) => WriteKey.Put(key, 3, "x"u8.ToArray(), VersionVector.Empty);
+
     private static void DeleteAll(Scenario scenario, IReadOnlyList<Key> keys)
     {
         foreach (var (i, key) in keys.Index())
         {
             var at = scenario.Cluster.Nodes[i % scenario.Cluster.Nodes.Count];
-            var put = scenario.Execute(at, WriteKey.Put(key, 3, "x"u8.ToArray(), VersionVector.Empty));
+            var put = scenario.Execute(at, PutOf(key));
             Assert.Equal(OperationStatus.Deleted, scenario.Execute(at, WriteKey.Delete(key, 3, put.CausalContext)).Status);
         }
     }

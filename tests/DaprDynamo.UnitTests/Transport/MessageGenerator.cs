@@ -168,7 +168,6 @@ internal sealed class MessageGenerator(ulong seed)
         new CountHints(),
         new ConfirmTombstones(ListOf(Tombstone)) { Cutoff = new(Echo(), Small()) },
         new ReapTombstones(ListOf(Tombstone)) { Cutoff = new(Echo(), Small()) },
-        new TombstonesConfirmed([TombstoneVerdict.Confirmed]) { HasCheckedCutoff = true },
         new HintsCounted(Small()) { LostRecords = Small() },
         new CommitByIdRequest(Key(), new(Ballot(), Number()), Echo()),
         new AcceptorResponse(Flag(), Ballot()) { TracksPendingProposals = Flag(), LastPeerVote = new(Proposal().Id, Small()) },
