@@ -225,7 +225,7 @@ internal sealed class MemberTable : IMembership
 
     private void ReportPendingZone()
     {
-        if (!_hasReportedPendingZone && Options.Zone != ZonePlans.DefaultZone
+        if (!_hasReportedPendingZone && !ZonePlans.IsUnset(Options.Zone)
             && OwnRecord is { State: MemberState.Ready } && _current.ZoneOf(SelfId) != Options.Zone)
         {
             _hasReportedPendingZone = true;

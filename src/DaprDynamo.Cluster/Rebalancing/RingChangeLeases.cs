@@ -89,7 +89,7 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
 
         // The proposer may not have received the setting with which this node has just restarted.
         if (proposed.ZoneTableAfterRingChange?.ZonesByNodeId.GetValueOrDefault(table.SelfId) is { } zone
-            && table.Options.Zone != ZonePlans.DefaultZone && table.Options.Zone != zone)
+            && !ZonePlans.IsUnset(table.Options.Zone) && table.Options.Zone != zone)
         {
             return Approval.Denied($"{table.SelfId} has not announced its zone {table.Options.Zone} to all members yet. Try again.");
         }

@@ -17,6 +17,6 @@ public sealed record PendingZones(ImmutableArray<string> MovingIds, ImmutableArr
         var configured = ZonePlans.ConfiguredZonesOf(ring, records);
         return new(
             [.. ring.Where(member => configured[member.NodeId] != member.Zone).Select(member => member.NodeId)],
-            [.. configured.Keys.Where(nodeId => configured[nodeId] == ZonePlans.DefaultZone)]);
+            [.. configured.Keys.Where(nodeId => ZonePlans.IsUnset(configured[nodeId]))]);
     }
 }

@@ -22,7 +22,7 @@ public static class RingPlans
     {
         ArgumentNullException.ThrowIfNull(newcomer);
         var others = RingMembersAfterAllChanges(records).Where(member => member.NodeId != newcomer.NodeId).ToList();
-        var zoned = ZonePlans.AssignZoneForJoin(records, newcomer, zoneIfUnset: ZonePlans.DefaultZone);
+        var zoned = ZonePlans.AssignZoneForJoin(records, newcomer, replacedZone: null);
         return zoned.WithNextRingChangeStep() with
         {
             State = MemberState.Pending,
@@ -43,7 +43,7 @@ public static class RingPlans
         ArgumentNullException.ThrowIfNull(newcomer);
         var dead = RingMembersAfterAllChanges(records).FirstOrDefault(member => member.NodeId == deadId)
             ?? throw new InvalidOperationException($"{deadId} is not in the ring.");
-        return ZonePlans.AssignZoneForJoin(records, newcomer, zoneIfUnset: dead.Zone).WithNextRingChangeStep() with
+        return ZonePlans.AssignZoneForJoin(records, newcomer, dead.Zone).WithNextRingChangeStep() with
         {
             State = MemberState.Pending,
             RingChangePhase = ChangePhase.Copying,

@@ -6,7 +6,7 @@ namespace DaprDynamo.Core.Membership;
 /// <summary>
 /// The effect of losing one zone. It uses the configured zones, because those fail together, whether or not the ring has applied them.
 /// </summary>
-/// <param name="Zone">The zone's name.</param>
+/// <param name="Zone">The zone's name; <see cref="ZonePlans.DefaultZone"/> for all members without a zone.</param>
 /// <param name="MemberIds">The members of the ring that are in the zone.</param>
 /// <param name="PartitionsAtRisk">The number of partitions that have no majority of their replicas outside the zone.</param>
 public sealed record ZoneExposure(string Zone, ImmutableArray<string> MemberIds, int PartitionsAtRisk)
@@ -17,7 +17,8 @@ public sealed record ZoneExposure(string Zone, ImmutableArray<string> MemberIds,
     public static ImmutableArray<ZoneExposure> Of(Placement placement, IEnumerable<MemberRecord> records)
     {
         ArgumentNullException.ThrowIfNull(placement);
-        var zones = ZonePlans.ConfiguredZonesOf(placement.Members, records);
+        var zones = ZonePlans.ConfiguredZonesOf(placement.Members, records).ToImmutableSortedDictionary(
+            pair => pair.Key, pair => ZonePlans.IsUnset(pair.Value) ? ZonePlans.DefaultZone : pair.Value, StringComparer.Ordinal);
         return
         [
             .. from zone in zones.Values.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)

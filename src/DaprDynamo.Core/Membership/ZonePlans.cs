@@ -18,9 +18,15 @@ public static class ZonePlans
     /// <summary>The zone of a node that has none in its settings.</summary>
     public const string DefaultZone = "default";
 
+    // The Helm chart appends the machine's zone label to this prefix, even if the label is missing.
+    private const string UnlabelledZone = "zone-";
+
     // So many members copy a finished table into their own records. The carrier alone could lose it: with an empty disk, it continues from
     // the record that one seed has, which may be outdated. A copy in every record would grow with the square of the cluster's size.
     private const int TableCopyCount = 3;
+
+    /// <summary>Whether a zone's name says nothing about where a node runs. Placement still treats each such name as a zone.</summary>
+    public static bool IsUnset(string zone) => zone is DefaultZone or UnlabelledZone;
 
     /// <summary>Brings a member's own record up to date with its setting and with the newest table. The ring does not change.</summary>
     /// <param name="records">All member records.</param>
@@ -42,15 +48,16 @@ public static class ZonePlans
     /// <summary>Returns the record of a member that is about to join, with the zone in which it enters the ring.</summary>
     /// <param name="records">All member records.</param>
     /// <param name="newcomer">The record of the new member.</param>
-    /// <param name="zoneIfUnset">The zone for a member that has none in its settings.</param>
-    internal static MemberRecord AssignZoneForJoin(IReadOnlyCollection<MemberRecord> records, MemberRecord newcomer, string zoneIfUnset)
+    /// <param name="replacedZone">The zone of the member that the newcomer replaces; null for none.</param>
+    internal static MemberRecord AssignZoneForJoin(IReadOnlyCollection<MemberRecord> records, MemberRecord newcomer, string? replacedZone)
     {
         var setting = newcomer.ConfiguredZone ?? newcomer.Zone;
         var ring = RingPlans.RingMembersAfterAllChanges(records);
+        var wanted = IsUnset(setting) ? replacedZone ?? setting : setting;
 
         // As the only member of a second zone, the newcomer would become a replica of every partition.
-        var isRingUnzoned = ring.Count > 0 && ring.All(member => member.Zone == DefaultZone);
-        var zone = isRingUnzoned || setting == DefaultZone ? zoneIfUnset : setting;
+        var joinsUnzonedMembers = IsUnset(wanted) || ring.All(member => IsUnset(member.Zone));
+        var zone = joinsUnzonedMembers ? FindUnsetZone(ring, replacedZone) ?? wanted : wanted;
         return WithSetting(records, newcomer with { Zone = zone, ZoneTableNumber = HighestTableNumber(records) }, setting);
     }
 
@@ -84,6 +91,15 @@ public static class ZonePlans
             member => member.NodeId, member => settings[member.NodeId] ?? member.Zone, StringComparer.Ordinal);
     }
 
+    /// <summary>Returns the name under which a ring has its members without a zone: the preferred one, or else the most common.</summary>
+    /// <returns>Null if all members have a zone.</returns>
+    private static string? FindUnsetZone(IEnumerable<RingMember> ring, string? preferred) => ring
+        .Where(member => IsUnset(member.Zone))
+        .GroupBy(member => member.Zone, StringComparer.Ordinal)
+        .OrderByDescending(zone => zone.Key == preferred)
+        .ThenByDescending(zone => zone.Count())
+        .FirstOrDefault()?.Key;
+
     private static MemberRecord AdoptNewestTable(IReadOnlyCollection<MemberRecord> records, MemberRecord own)
     {
         if (ZoneTable.NewestIn(records, _ => false) is not { } table || table.ZoneOverriding(own) is not { } zone)
@@ -97,7 +113,7 @@ public static class ZonePlans
 
     private static MemberRecord WithSetting(IReadOnlyCollection<MemberRecord> records, MemberRecord member, string setting)
     {
-        var isPublished = setting != DefaultZone && setting != member.Zone && MayUseZoneFields(records);
+        var isPublished = !IsUnset(setting) && setting != member.Zone && MayUseZoneFields(records);
         return member with { ConfiguredZone = isPublished ? setting : null };
     }
 

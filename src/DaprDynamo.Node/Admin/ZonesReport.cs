@@ -25,7 +25,7 @@ internal static class ZonesReport
         // Until the upgrade is final, no member announces its setting, so only this node's is known.
         var selfId = running.Membership.SelfId;
         if (!view.AllMembersSupport(Feature.Release5) && view.MemberIds.Contains(selfId)
-            && running.ConfiguredZone != ZonePlans.DefaultZone && running.ConfiguredZone != view.ZoneOf(selfId))
+            && !ZonePlans.IsUnset(running.ConfiguredZone) && running.ConfiguredZone != view.ZoneOf(selfId))
         {
             return $"Dynamo:Zone is not in effect on {selfId}. Once the upgrade is final, run 'daprdynamo rebalance' to apply the zones.";
         }

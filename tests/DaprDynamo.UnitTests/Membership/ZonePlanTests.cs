@@ -9,6 +9,7 @@ namespace DaprDynamo.UnitTests.Membership;
 public class ZonePlanTests(ITestOutputHelper output)
 {
     private const string Default = ZonePlans.DefaultZone;
+    private const string Unlabelled = "zone-";
 
     [Fact]
     public void Configured_zones_change_the_ring_only_through_one_rebalancing_step()
@@ -131,6 +132,34 @@ public class ZonePlanTests(ITestOutputHelper output)
         Assert.Equal("node-07", Assert.Single(ring.Ring.ReplicaMoves.NewOwners));
     }
 
+    [Theory]
+    [InlineData(Unlabelled, "zone-b", "zone-b")]
+    [InlineData(Unlabelled, Default, null)]
+    [InlineData(Default, Unlabelled, null)]
+    public void Missing_label_of_the_chart_never_starts_a_second_zone(string ringZone, string setting, string? published)
+    {
+        var ring = SixInZone(ringZone);
+
+        var joining = RingPlans.Join(ring.Space, 3, ring.All, Newcomer("node-07", setting));
+
+        Assert.Equal(ringZone, joining.Zone);
+        Assert.Equal(published, joining.ConfiguredZone);
+    }
+
+    [Theory]
+    [InlineData(Default)]
+    [InlineData(Unlabelled)]
+    public void Zones_are_not_applied_while_a_machine_has_no_label(string ringZone)
+    {
+        var ring = SixInZone(ringZone);
+        Configure(ring, "abcab");
+
+        Assert.Null(ZonePlans.UpdateOwnZone(ring.All, ring["node-06"], Unlabelled));
+        Assert.Null(PlanStep(ring));
+        Assert.Equal("node-06", Assert.Single(PendingZones.Of(ring.All).UnzonedIds));
+        Assert.Equal(["a", "b", "c", Default], ExposuresOf(ring).Select(zone => zone.Zone));
+    }
+
     [Fact]
     public void Two_zones_survive_the_loss_of_neither()
     {
@@ -243,6 +272,13 @@ public class ZonePlanTests(ITestOutputHelper output)
     {
         var ring = MemberRecords.Of(members, partitions);
         ring.All.ToList().ForEach(record => ring.Put(record with { NewestSupportedFeature = Feature.Release5 }));
+        return ring;
+    }
+
+    private static MemberRecords SixInZone(string zone)
+    {
+        var ring = Unzoned(6);
+        ring.All.ToList().ForEach(record => ring.Put(record with { Zone = zone }));
         return ring;
     }
 
