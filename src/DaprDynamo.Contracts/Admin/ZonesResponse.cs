@@ -16,7 +16,7 @@ public sealed record ZonesResponse
     public string? Warning { get; init; }
 }
 
-/// <summary>A zone, and the effect of its loss.</summary>
+/// <summary>A zone, and the effect of its loss. Members without a zone count as lost with each zone.</summary>
 /// <param name="Zone">The zone's name.</param>
 /// <param name="Members">The IDs of the members that are in the zone.</param>
 /// <param name="PartitionsAtRisk">The number of partitions that would have no majority of their replicas without the zone.</param>

@@ -5,6 +5,7 @@ namespace DaprDynamo.Core.Membership;
 
 /// <summary>
 /// The effect of losing one zone. It uses the configured zones, because those fail together, whether or not the ring has applied them.
+/// A member without a zone may run in any of them, so it counts as lost with each.
 /// </summary>
 /// <param name="Zone">The zone's name; <see cref="ZonePlans.DefaultZone"/> for all members without a zone.</param>
 /// <param name="MemberIds">The members of the ring that are in the zone.</param>
@@ -22,7 +23,7 @@ public sealed record ZoneExposure(string Zone, ImmutableArray<string> MemberIds,
         return
         [
             .. from zone in zones.Values.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)
-               let rest = MajorityReach.Of(placement, nodeId => zones[nodeId] != zone)
+               let rest = MajorityReach.Of(placement, nodeId => zones[nodeId] != zone && !ZonePlans.IsUnset(zones[nodeId]))
                select new ZoneExposure(
                    zone, [.. zones.Keys.Where(nodeId => zones[nodeId] == zone)], rest.PartitionCount - rest.ReachedPartitionCount),
         ];

@@ -38,7 +38,7 @@ internal static class ZonesReport
             { CanBeApplied: true } => $"{state} Run 'daprdynamo rebalance' to apply the zones.",
             { MovingIds.IsEmpty: false } => $"{state} Zones are applied only if every member has one. {remedy}",
             { UnzonedIds.IsEmpty: false } when view.ZoneExposures.Count > 1 =>
-                $"The members without a zone count as a zone of their own, wherever they run. {remedy}",
+                $"The ring treats the members without a zone as a zone of their own, wherever they run. {remedy}",
             _ => null,
         };
     }
@@ -53,11 +53,12 @@ internal static class ZonesReport
         var risks = zones.Where(zone => zone.PartitionsAtRisk > 0)
             .Select(zone => string.Create(CultureInfo.InvariantCulture, $"{zone.PartitionsAtRisk} without {zone.Zone}"))
             .ToList();
+        var note = zones.Any(zone => ZonePlans.IsUnset(zone.Zone)) ? " Members without a zone count as lost with each zone." : "";
         return risks.Count == 0
             ? "The cluster survives the loss of any one zone."
             : string.Create(
                 CultureInfo.InvariantCulture,
                 $"The cluster does not survive the loss of every zone. "
-                + $"Of {partitionCount} partitions, these have no majority: {string.Join(", ", risks)}.");
+                + $"Of {partitionCount} partitions, these have no majority: {string.Join(", ", risks)}.{note}");
     }
 }

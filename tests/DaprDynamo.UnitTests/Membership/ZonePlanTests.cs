@@ -161,6 +161,15 @@ public class ZonePlanTests(ITestOutputHelper output)
     }
 
     [Fact]
+    public void Member_without_a_zone_counts_as_lost_with_each_zone()
+    {
+        var ring = Unzoned(3);
+        Configure(ring, "ab");
+
+        Assert.Equal([("a", 256), ("b", 256), (Default, 0)], ExposuresOf(ring).Select(zone => (zone.Zone, zone.PartitionsAtRisk)));
+    }
+
+    [Fact]
     public void Two_zones_survive_the_loss_of_neither()
     {
         var ring = Unzoned(6);
