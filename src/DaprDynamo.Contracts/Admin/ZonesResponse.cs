@@ -12,7 +12,10 @@ public sealed record ZonesResponse
     /// <summary>The verdict, as a message for the operator.</summary>
     public required string Summary { get; init; }
 
-    /// <summary>A message that names the members whose zone is missing or not in effect, and the remedy; null if there are none.</summary>
+    /// <summary>
+    /// A message with a remedy. It names the members whose zone is missing or not in effect, or else a zone that has at least half of the
+    /// members. Null if there is neither.
+    /// </summary>
     public string? Warning { get; init; }
 }
 

@@ -10,7 +10,8 @@ namespace DaprDynamo.Core.Membership;
 /// <param name="Zone">The zone's name; <see cref="ZonePlans.DefaultZone"/> for all members without a zone.</param>
 /// <param name="MemberIds">The members of the ring that are in the zone.</param>
 /// <param name="PartitionsAtRisk">The number of partitions that have no majority of their replicas outside the zone.</param>
-public sealed record ZoneExposure(string Zone, ImmutableArray<string> MemberIds, int PartitionsAtRisk)
+/// <param name="LeavesMemberMajority">Whether a majority of the members remains, as ring changes and the cluster time require.</param>
+public sealed record ZoneExposure(string Zone, ImmutableArray<string> MemberIds, int PartitionsAtRisk, bool LeavesMemberMajority)
 {
     /// <summary>Assesses each zone of a placement, in the order of their names.</summary>
     /// <param name="placement">The ring to assess.</param>
@@ -23,9 +24,13 @@ public sealed record ZoneExposure(string Zone, ImmutableArray<string> MemberIds,
         return
         [
             .. from zone in zones.Values.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)
-               let rest = MajorityReach.Of(placement, nodeId => zones[nodeId] != zone && !ZonePlans.IsUnset(zones[nodeId]))
+               let survivorIds = zones.Keys.Where(nodeId => zones[nodeId] != zone && !ZonePlans.IsUnset(zones[nodeId])).ToList()
+               let rest = MajorityReach.Of(placement, nodeId => survivorIds.Contains(nodeId))
                select new ZoneExposure(
-                   zone, [.. zones.Keys.Where(nodeId => zones[nodeId] == zone)], rest.PartitionCount - rest.ReachedPartitionCount),
+                   zone,
+                   [.. zones.Keys.Where(nodeId => zones[nodeId] == zone)],
+                   rest.PartitionCount - rest.ReachedPartitionCount,
+                   LeavesMemberMajority: survivorIds.Count * 2 > zones.Count),
         ];
     }
 }

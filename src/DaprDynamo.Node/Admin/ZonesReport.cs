@@ -15,7 +15,7 @@ internal static class ZonesReport
         SurvivesZoneLoss = view.ZoneExposures.All(zone => zone.PartitionsAtRisk == 0),
         Zones = [.. view.ZoneExposures.Select(zone => new ZoneResponse(zone.Zone, zone.MemberIds, zone.PartitionsAtRisk))],
         Summary = Summarize(view.ZoneExposures, view.Settings.Space.Count),
-        Warning = DescribeMismatch(view, running),
+        Warning = DescribeMismatch(view, running) ?? DescribeLargeZone(view.ZoneExposures),
     };
 
     /// <summary>Says which zones are not as the operator intends, and what to do.</summary>
@@ -42,6 +42,13 @@ internal static class ZonesReport
             _ => null,
         };
     }
+
+    /// <returns>Null if a majority of the members survives each zone, or if the summary already reports a worse loss.</returns>
+    private static string? DescribeLargeZone(IReadOnlyList<ZoneExposure> zones) =>
+        zones.All(zone => zone.PartitionsAtRisk == 0) && zones.FirstOrDefault(zone => !zone.LeavesMemberMajority) is { } large
+            ? $"Without {large.Zone}, no majority of the members remains: no node could join or leave, and a node that restarts would "
+                + "reject requests for values that have a TTL. Add nodes to the other zones."
+            : null;
 
     private static string Summarize(IReadOnlyList<ZoneExposure> zones, int partitionCount)
     {

@@ -39,7 +39,8 @@ public sealed class ZoneCommandTests
         Assert.Contains(before.Summary, listed.Output, StringComparison.Ordinal);
         Assert.Contains(before.Warning!, listed.Messages, StringComparison.Ordinal);
         var plan = (await joined.Http.GetFromJsonAsync<PlanResponse>("/admin/plan?rebalance=true"))!;
-        Assert.Equal((4, true, null), (plan.ZoneChanges, plan.ZonesAfter!.SurvivesZoneLoss, plan.ZonesAfter.Warning));
+        Assert.Equal((4, true), (plan.ZoneChanges, plan.ZonesAfter!.SurvivesZoneLoss));
+        Assert.StartsWith("Without zone-a,", plan.ZonesAfter.Warning, StringComparison.Ordinal);
 
         (await tool.RunAsync("rebalance")).ShouldSucceed();
 

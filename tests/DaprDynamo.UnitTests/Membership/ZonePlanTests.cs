@@ -169,6 +169,19 @@ public class ZonePlanTests(ITestOutputHelper output)
         Assert.Equal([("a", 256), ("b", 256), (Default, 0)], ExposuresOf(ring).Select(zone => (zone.Zone, zone.PartitionsAtRisk)));
     }
 
+    [Theory]
+    [InlineData("abc", "")]
+    [InlineData("abca", "a")]
+    [InlineData("abcab", "")]
+    [InlineData("abcbb", "b")]
+    public void Zone_with_half_of_the_members_leaves_no_majority_of_them(string zones, string largeZone)
+    {
+        var ring = Unzoned(zones.Length);
+        Configure(ring, zones);
+
+        Assert.Equal(largeZone, string.Concat(ExposuresOf(ring).Where(zone => !zone.LeavesMemberMajority).Select(zone => zone.Zone)));
+    }
+
     [Fact]
     public void Two_zones_survive_the_loss_of_neither()
     {
