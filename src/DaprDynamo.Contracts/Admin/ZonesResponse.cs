@@ -3,7 +3,9 @@ namespace DaprDynamo.Contracts.Admin;
 /// <summary>Whether a ring survives the loss of a zone. It uses the zones in the members' settings, even if they are not applied.</summary>
 public sealed record ZonesResponse
 {
-    /// <summary>Whether every partition keeps a majority of its replicas after the loss of any one zone.</summary>
+    /// <summary>
+    /// Whether every partition keeps a majority of its replicas after the loss of any one zone. False while a member does not respond.
+    /// </summary>
     public required bool SurvivesZoneLoss { get; init; }
 
     /// <summary>The zones, ordered by name. Members without a zone are in <see cref="NodeDefaults.Zone"/>.</summary>

@@ -10,13 +10,26 @@ namespace DaprDynamo.Node.Admin;
 internal static class ZonesReport
 {
     /// <returns>Null if the view has no ring.</returns>
-    internal static ZonesResponse? Of(ClusterView view, RunningNode running) => view.ZoneExposures.Count == 0 ? null : new()
+    internal static ZonesResponse? Of(ClusterView view, RunningNode running)
     {
-        SurvivesZoneLoss = view.ZoneExposures.All(zone => zone.PartitionsAtRisk == 0),
-        Zones = [.. view.ZoneExposures.Select(zone => new ZoneResponse(zone.Zone, zone.MemberIds, zone.PartitionsAtRisk))],
-        Summary = Summarize(view.ZoneExposures, view.Settings.Space.Count),
-        Warning = DescribeMismatch(view, running) ?? DescribeLargeZone(view.ZoneExposures),
-    };
+        var zones = view.ZoneExposures;
+        if (zones.Count == 0)
+        {
+            return null;
+        }
+
+        // A planned ring may have a node that is no member yet, and that the failure detector still suspects from before it left.
+        var suspectIds = view.ReadPlacement.Members.Select(member => member.NodeId)
+            .Where(nodeId => running.Membership.Current.MemberIds.Contains(nodeId) && running.Node.Admin.IsSuspect(nodeId))
+            .ToList();
+        return new()
+        {
+            SurvivesZoneLoss = suspectIds.Count == 0 && zones.All(zone => zone.PartitionsAtRisk == 0),
+            Zones = [.. zones.Select(zone => new ZoneResponse(zone.Zone, zone.MemberIds, zone.PartitionsAtRisk))],
+            Summary = Summarize(zones, view.Settings.Space.Count, suspectIds),
+            Warning = DescribeMismatch(view, running) ?? DescribeLargeZone(zones),
+        };
+    }
 
     /// <summary>Says which zones are not as the operator intends, and what to do.</summary>
     /// <returns>Null if all members are in their configured zones, or none has a zone.</returns>
@@ -50,19 +63,20 @@ internal static class ZonesReport
                 + "reject requests for values that have a TTL. Add nodes to the other zones."
             : null;
 
-    private static string Summarize(IReadOnlyList<ZoneExposure> zones, int partitionCount)
+    private static string Summarize(IReadOnlyList<ZoneExposure> zones, int partitionCount, List<string> suspectIds)
     {
         if (zones.Count == 1)
         {
             return "All members are in one zone, so the cluster does not survive the loss of a zone.";
         }
 
+        var condition = suspectIds.Count == 0 ? "" : $" if all members respond. Not responding: {string.Join(", ", suspectIds)}";
         var risks = zones.Where(zone => zone.PartitionsAtRisk > 0)
             .Select(zone => string.Create(CultureInfo.InvariantCulture, $"{zone.PartitionsAtRisk} without {zone.Zone}"))
             .ToList();
         var note = zones.Any(zone => ZonePlans.IsUnset(zone.Zone)) ? " Members without a zone count as lost with each zone." : "";
         return risks.Count == 0
-            ? "The cluster survives the loss of any one zone."
+            ? $"The cluster survives the loss of any one zone{condition}."
             : string.Create(
                 CultureInfo.InvariantCulture,
                 $"The cluster does not survive the loss of every zone. "

@@ -30,6 +30,7 @@ public sealed class ZoneCommandTests
         }
 
         await cluster.WaitForStableRingAsync();
+        await Poll.UntilAsync(async () => (await MembersAsync(joined)).Members.All(IsUp), () => joined.Output(30));
         var before = (await MembersAsync(joined)).Zones!;
         Assert.Equal([true, false, false], before.Zones.Select(zone => zone.PartitionsAtRisk > 0));
         var metrics = PrometheusText.Parse(await joined.Http.GetStringAsync("/metrics"));
@@ -48,6 +49,12 @@ public sealed class ZoneCommandTests
         Assert.Equal(["zone-a", "zone-b", "zone-c", "zone-a"], members.Select(member => member.GetProperty("zone").GetString()));
         Assert.True(members[0].GetProperty("survivesZoneLoss").GetBoolean());
         Assert.Equal(plan.DigestAfter, (await cluster[3].Http.GetFromJsonAsync<RingResponse>("/admin/ring"))!.Digest);
+
+        await cluster.StopAsync("node-2");
+        await Poll.UntilAsync(async () => !(await MembersAsync(joined)).Members.All(IsUp), () => joined.Output(30));
+        var degraded = (await MembersAsync(joined)).Zones!;
+        Assert.False(degraded.SurvivesZoneLoss);
+        Assert.Contains("node-2", degraded.Summary, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -65,6 +72,8 @@ public sealed class ZoneCommandTests
     }
 
     private static Dictionary<string, string?> InZone(string zone) => new() { ["Dynamo:Zone"] = zone };
+
+    private static bool IsUp(MemberResponse member) => member.Health == MemberHealth.Up;
 
     private static (string, string?) ZonesOf(MemberResponse member) => (member.Zone, member.ConfiguredZone);
 
