@@ -140,6 +140,13 @@ public sealed class AdminService
     /// <summary>Returns whether this node's failure detector suspects a member.</summary>
     public bool IsSuspect(string nodeId) => _detector.IsSuspect(nodeId);
 
+    /// <summary>
+    /// Returns whether a member is this node, or is not suspect and has recently answered a heartbeat. A member that rejects this node is
+    /// not suspect, because a rejection is a sign of life.
+    /// </summary>
+    public bool IsReachable(string nodeId) =>
+        nodeId == _node.SelfId || (!IsSuspect(nodeId) && _statuses.TimeSinceResponse(nodeId) <= _node.Options.UnreachableTimeout);
+
     /// <summary>Returns the round-trip times of the heartbeats to which a member responded in the last minute, shortest first.</summary>
     public IReadOnlyList<TimeSpan> ReadRoundTrips(string nodeId) => _roundTrips.ReadSorted(nodeId);
 

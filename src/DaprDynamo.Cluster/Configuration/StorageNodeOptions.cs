@@ -45,6 +45,9 @@ public sealed record StorageNodeOptions
     /// <summary>How long a peer may take to respond to a heartbeat.</summary>
     public int HeartbeatTimeoutMs { get; init; } = 1000;
 
+    /// <summary>How long a peer counts as reachable after it has answered a heartbeat.</summary>
+    internal TimeSpan UnreachableTimeout => TimeSpan.FromMilliseconds(2 * (HeartbeatIntervalMs + HeartbeatTimeoutMs));
+
     /// <summary>The maximum number of hints that this node stores for unreachable peers. Further hints are rejected.</summary>
     public long MaxHints { get; init; } = 1_000_000;
 

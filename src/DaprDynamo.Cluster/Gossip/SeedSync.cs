@@ -13,8 +13,6 @@ internal sealed class SeedSync(NodeContext node, PeerStatusTable peers, ClusterB
     private static readonly TimeSpan MinSyncInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxSyncInterval = TimeSpan.FromSeconds(15);
 
-    private readonly TimeSpan _unreachableTimeout =
-        TimeSpan.FromMilliseconds(2 * (node.Options.HeartbeatIntervalMs + node.Options.HeartbeatTimeoutMs));
     private int _syncRoundCount;
 
     internal async Task RunAsync(CancellationToken stopping)
@@ -62,5 +60,6 @@ internal sealed class SeedSync(NodeContext node, PeerStatusTable peers, ClusterB
     /// Returns whether a member has not answered a heartbeat recently. The failure detector is not used, because another node at the
     /// member's old address would reject requests, and a rejection counts there as a sign of life.
     /// </summary>
-    private bool IsUnreachable(string nodeId) => nodeId != node.SelfId && !(peers.TimeSinceResponse(nodeId) <= _unreachableTimeout);
+    private bool IsUnreachable(string nodeId) =>
+        nodeId != node.SelfId && !(peers.TimeSinceResponse(nodeId) <= node.Options.UnreachableTimeout);
 }

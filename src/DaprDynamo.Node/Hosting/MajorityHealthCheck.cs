@@ -16,12 +16,12 @@ internal sealed class MajorityHealthCheck(RunningNode running) : IHealthCheck
     private HealthCheckResult Check()
     {
         var view = running.Membership.Current;
-        var suspectIds = view.MemberIds.Where(running.Node.Admin.IsSuspect).ToList();
-        var reach = MajorityReach.Of(view.ReadPlacement, nodeId => !suspectIds.Contains(nodeId));
+        var unreachableIds = view.MemberIds.Where(nodeId => !running.Node.Admin.IsReachable(nodeId)).ToList();
+        var reach = MajorityReach.Of(view.ReadPlacement, nodeId => !unreachableIds.Contains(nodeId));
         var description = string.Create(
             CultureInfo.InvariantCulture,
             $"The node reaches a majority of the replicas of {reach.ReachedPartitionCount} of {reach.PartitionCount} partitions.");
-        var cause = suspectIds.Count == 0 ? "" : $" It cannot reach {string.Join(", ", suspectIds)}.";
+        var cause = unreachableIds.Count == 0 ? "" : $" It cannot reach {string.Join(", ", unreachableIds)}.";
         return new(reach.IsMajoritySide ? HealthStatus.Healthy : HealthStatus.Unhealthy, description + cause);
     }
 }
