@@ -25,6 +25,10 @@ internal sealed class ClusterBootstrapper(
     private readonly Dictionary<Seed, (string NodeId, long QueriedAt)> _unjoinedSeeds = [];
     private long? _searchingSince;
 
+    // The last rejection by each seed that has not since reported having no cluster. A seed that rejects this node's settings or token may
+    // hold the data, even while it does not respond. A node that has lost its disk would serve an empty second cluster beside it.
+    private readonly Dictionary<string, string> _rejectionsBySeedName = new(StringComparer.Ordinal);
+
     // The seeds that had not joined any cluster, as far as this node knows, when it joined or created its own. It keeps contacting them.
     private List<Seed> _seedsToContact = [];
 
@@ -52,6 +56,11 @@ internal sealed class ClusterBootstrapper(
             if (seedResponse is ClusterNotFound notFound)
             {
                 _unjoinedSeeds[seed] = (notFound.Self.NodeId, sentAt);
+                _rejectionsBySeedName.Remove(seed.Name);
+            }
+            else if (seedResponse is PeerFailure { Kind: PeerFailureKind.Refused })
+            {
+                _rejectionsBySeedName[seed.Name] = DescribeFailure((seed, seedResponse));
             }
         }
 
@@ -64,13 +73,13 @@ internal sealed class ClusterBootstrapper(
             return ReportWaiting(lookupError);
         }
 
-        var reasons = seeds.Where(pair => pair.Response is not ClusterNotFound).Select(DescribeFailure).ToList();
+        var failures = seeds.Where(pair => pair.Response is not ClusterNotFound).Select(DescribeFailure).ToList();
+        var reasons = _rejectionsBySeedName.Values.Except(failures, StringComparer.Ordinal)
+            .Select(rejection => $"{rejection.TrimEnd('.')}. That seed has not responded since, and may hold the data.")
+            .Concat(failures)
+            .ToList();
         var unresponsive = seeds.Where(pair => SeedMayBelongToCluster(pair.Response)).Select(pair => pair.Seed).ToList();
-
-        // A seed that rejects this node's settings or token may hold the data. A node that has lost its disk would serve an empty second
-        // cluster beside it.
-        var isRejected = seeds.Exists(pair => pair.Response is PeerFailure { Kind: PeerFailureKind.Refused });
-        if (!isRejected && HasSearchedLongEnough(round, discovered, unresponsive))
+        if (_rejectionsBySeedName.Count == 0 && HasSearchedLongEnough(round, discovered, unresponsive))
         {
             try
             {

@@ -22,8 +22,10 @@ public class ClusterBootstrapTests
         RunUntilOneCluster(scenario);
     }
 
-    [Fact]
-    public void Wiped_first_seed_creates_no_second_cluster_while_the_members_reject_it()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Wiped_first_seed_creates_no_second_cluster_while_the_members_reject_it(bool losesItsLinks)
     {
         using var scenario =
             Scenario.CreateWithoutBootstrap(Engine, ParseSeedList("node-1 node-2", "node-1"), ParseSeedList("node-1 node-2", "node-2"));
@@ -34,9 +36,13 @@ public class ClusterBootstrapTests
         wiped.LoseDisk();
         scenario.Cluster.Network.Conditions.RejectedNodeId = wiped.NodeId;
         wiped.Start();
-        scenario.Run(TimeSpan.FromMinutes(1));
+        scenario.Run(TimeSpan.FromSeconds(30));
+        scenario.Cluster.Network.Conditions.NodeWithoutOutboundLinks = losesItsLinks ? wiped.NodeId : null;
+        scenario.Run(TimeSpan.FromSeconds(30));
 
         Assert.Null(wiped.Engine!.ClusterId);
+        Assert.Contains("node-2 rejected", wiped.Engine!.NotServingReason, StringComparison.Ordinal);
+        scenario.Cluster.Network.Conditions.NodeWithoutOutboundLinks = null;
         scenario.Cluster.Network.Conditions.RejectedNodeId = null;
         RunUntilOneCluster(scenario);
     }
