@@ -307,10 +307,10 @@ internal sealed class RingChangeCoordinator(
         try
         {
             var records = view.Members.Values.ToList();
-            // Join as the replacement of the dead member if that member is still in the cluster. Otherwise join as an ordinary new member.
+            // Take the dead member's tokens if that member is still in the cluster. Otherwise only its zone is left to take.
             var joining = dead is { IsInCluster: true }
                 ? RingPlans.Replace(records, own, dead.NodeId)
-                : RingPlans.Join(view.Settings.Space, view.Settings.Quorum.Replicas, records, own);
+                : RingPlans.Join(view.Settings.Space, view.Settings.Quorum.Replicas, records, own, dead);
             return await proposer.ProposeAsync(view, joining, isForced: false);
         }
         catch (InvalidOperationException error)

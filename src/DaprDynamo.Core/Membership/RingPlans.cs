@@ -18,11 +18,14 @@ public static class RingPlans
     }
 
     /// <summary>Returns the member record that starts a join: the new member begins to copy its share of the partitions.</summary>
-    public static MemberRecord Join(PartitionSpace space, int replicas, IReadOnlyCollection<MemberRecord> records, MemberRecord newcomer)
+    /// <param name="replaced">A member that has been removed, and whose zone the newcomer takes unless it has one; null for none.</param>
+    public static MemberRecord Join(
+        PartitionSpace space, int replicas, IReadOnlyCollection<MemberRecord> records, MemberRecord newcomer, MemberRecord? replaced = null)
     {
         ArgumentNullException.ThrowIfNull(newcomer);
         var others = RingMembersAfterAllChanges(records).Where(member => member.NodeId != newcomer.NodeId).ToList();
-        var zoned = ZonePlans.AssignZoneForJoin(records, newcomer, replacedZone: null);
+        var replacedZone = replaced is null ? null : ZoneTable.NewestIn(records, _ => true)?.ZoneOverriding(replaced) ?? replaced.Zone;
+        var zoned = ZonePlans.AssignZoneForJoin(records, newcomer, replacedZone);
         return zoned.WithNextRingChangeStep() with
         {
             State = MemberState.Pending,

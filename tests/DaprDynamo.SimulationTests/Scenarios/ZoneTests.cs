@@ -125,6 +125,21 @@ public class ZoneTests
     }
 
     [Fact]
+    public void Replacement_takes_the_zone_of_a_member_that_died_during_its_ring_change()
+    {
+        using var scenario = StartWithConfiguredZones();
+        var carrier = scenario.NodeOf("node-1");
+        Assert.IsType<RingChangeStarted>(Rebalance(scenario));
+        scenario.HoldRingChangeAtSwitch(carrier);
+        scenario.Destroy(carrier);
+
+        var replacement = scenario.Join(replaces: carrier.NodeId);
+        scenario.RunUntil(() => scenario.Cluster.IsRingStable, "the replacement has joined");
+
+        Assert.Equal("a", scenario.Cluster.View.ZoneOf(replacement.NodeId));
+    }
+
+    [Fact]
     public void Zones_are_neither_sent_nor_applied_until_the_upgrade_is_final()
     {
         using var scenario = Scenario.CreateStopped(Engine, Feature.Release5Held);

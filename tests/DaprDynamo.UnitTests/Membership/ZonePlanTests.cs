@@ -182,6 +182,17 @@ public class ZonePlanTests(ITestOutputHelper output)
         Assert.Equal(largeZone, string.Concat(ExposuresOf(ring).Where(zone => !zone.LeavesMemberMajority).Select(zone => zone.Zone)));
     }
 
+    [Theory]
+    [InlineData(Default, "b")]
+    [InlineData("c", "c")]
+    public void Replacement_of_a_removed_member_takes_its_zone_unless_it_has_one(string setting, string zone)
+    {
+        var ring = WithUnadoptedTable();
+        ring.ApplyChange(RingPlans.Remove(ring.Space, 3, ring.All, ring["node-05"]));
+
+        Assert.Equal(zone, RingPlans.Join(ring.Space, 3, ring.All, Newcomer("node-07", setting), ring["node-05"]).Zone);
+    }
+
     [Fact]
     public void Two_zones_survive_the_loss_of_neither()
     {
