@@ -17,6 +17,9 @@ public sealed record MembershipOptions
     /// <summary>The node's failure domain, such as a rack. <see cref="ZonePlans"/> says when it takes effect.</summary>
     public string Zone { get; init; } = ZonePlans.DefaultZone;
 
+    /// <summary>Whether zones are only a demonstration, so that the node enters its zone even if the ring has none.</summary>
+    public bool HasSimulatedZones { get; init; }
+
     /// <summary>The source of the seeds that the node contacts to find its cluster.</summary>
     public IDiscovery Discovery { get; init; } = FixedSeeds.None;
 

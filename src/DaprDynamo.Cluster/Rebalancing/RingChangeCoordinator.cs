@@ -310,7 +310,8 @@ internal sealed class RingChangeCoordinator(
             // Take the dead member's tokens if that member is still in the cluster. Otherwise only its zone is left to take.
             var joining = dead is { IsInCluster: true }
                 ? RingPlans.Replace(records, own, dead.NodeId)
-                : RingPlans.Join(view.Settings.Space, view.Settings.Quorum.Replicas, records, own, dead);
+                : RingPlans.Join(
+                    view.Settings.Space, view.Settings.Quorum.Replicas, records, own, dead, node.Members.Options.HasSimulatedZones);
             return await proposer.ProposeAsync(view, joining, isForced: false);
         }
         catch (InvalidOperationException error)

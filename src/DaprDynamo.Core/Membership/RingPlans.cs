@@ -19,13 +19,15 @@ public static class RingPlans
 
     /// <summary>Returns the member record that starts a join: the new member begins to copy its share of the partitions.</summary>
     /// <param name="replaced">A member that has been removed, and whose zone the newcomer takes unless it has one; null for none.</param>
+    /// <param name="mayStartFirstZone">Whether the newcomer enters its zone even if the ring has none, and so stores every key.</param>
     public static MemberRecord Join(
-        PartitionSpace space, int replicas, IReadOnlyCollection<MemberRecord> records, MemberRecord newcomer, MemberRecord? replaced = null)
+        PartitionSpace space, int replicas, IReadOnlyCollection<MemberRecord> records, MemberRecord newcomer,
+        MemberRecord? replaced = null, bool mayStartFirstZone = false)
     {
         ArgumentNullException.ThrowIfNull(newcomer);
         var others = RingMembersAfterAllChanges(records).Where(member => member.NodeId != newcomer.NodeId).ToList();
         var replacedZone = replaced is null ? null : ZoneTable.NewestIn(records, _ => true)?.ZoneOverriding(replaced) ?? replaced.Zone;
-        var zoned = ZonePlans.AssignZoneForJoin(records, newcomer, replacedZone);
+        var zoned = ZonePlans.AssignZoneForJoin(records, newcomer, replacedZone, mayStartFirstZone);
         return zoned.WithNextRingChangeStep() with
         {
             State = MemberState.Pending,
@@ -46,7 +48,7 @@ public static class RingPlans
         ArgumentNullException.ThrowIfNull(newcomer);
         var dead = RingMembersAfterAllChanges(records).FirstOrDefault(member => member.NodeId == deadId)
             ?? throw new InvalidOperationException($"{deadId} is not in the ring.");
-        return ZonePlans.AssignZoneForJoin(records, newcomer, dead.Zone).WithNextRingChangeStep() with
+        return ZonePlans.AssignZoneForJoin(records, newcomer, dead.Zone, mayStartFirstZone: false).WithNextRingChangeStep() with
         {
             State = MemberState.Pending,
             RingChangePhase = ChangePhase.Copying,

@@ -49,14 +49,16 @@ public static class ZonePlans
     /// <param name="records">All member records.</param>
     /// <param name="newcomer">The record of the new member.</param>
     /// <param name="replacedZone">The zone of the member that the newcomer replaces; null for none.</param>
-    internal static MemberRecord AssignZoneForJoin(IReadOnlyCollection<MemberRecord> records, MemberRecord newcomer, string? replacedZone)
+    /// <param name="mayStartFirstZone">Whether the newcomer enters its zone even if the ring has none.</param>
+    internal static MemberRecord AssignZoneForJoin(
+        IReadOnlyCollection<MemberRecord> records, MemberRecord newcomer, string? replacedZone, bool mayStartFirstZone)
     {
         var setting = newcomer.ConfiguredZone ?? newcomer.Zone;
         var ring = RingPlans.RingMembersAfterAllChanges(records);
         var wanted = IsUnset(setting) ? replacedZone ?? setting : setting;
 
         // As the only member of a second zone, the newcomer would become a replica of every partition.
-        var joinsUnzonedMembers = IsUnset(wanted) || ring.All(member => IsUnset(member.Zone));
+        var joinsUnzonedMembers = IsUnset(wanted) || (!mayStartFirstZone && ring.All(member => IsUnset(member.Zone)));
         var zone = joinsUnzonedMembers ? FindUnsetZone(ring, replacedZone) ?? wanted : wanted;
         return WithSetting(records, newcomer with { Zone = zone, ZoneTableNumber = HighestTableNumber(records) }, setting);
     }

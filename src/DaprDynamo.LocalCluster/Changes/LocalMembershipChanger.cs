@@ -21,7 +21,7 @@ internal sealed class LocalMembershipChanger(ControlClient cluster, Action<strin
             var joining = nodes.Find(node => node.Id == added.Id) ?? throw new ToolException($"{added.Id} stopped before it was ready.");
             if (joining.IsReady)
             {
-                return joining;
+                return added;
             }
 
             await ShowProgressAndDelayAsync($"{added.Id} is joining", joining, nodes, cancellationToken);

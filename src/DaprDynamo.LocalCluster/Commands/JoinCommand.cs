@@ -34,12 +34,6 @@ internal static class JoinCommand
 
         var added = await run.ChangeLocalMembershipAsync(changes => changes.JoinAsync(zone, run.Stopping));
         await run.PrintAsync(new ChangeReport(Name, added.Id, added.Address), $"{added.Id} has joined at {added.Address}.");
-        if (zone is not null && added.Zone is { } actual && actual != zone)
-        {
-            await run.Terminal.WriteMessageAsync(
-                $"The other nodes have no zone, so {added.Id} is in the zone {actual} too. Alone in {zone}, it would store every key.");
-        }
-
         return ExitCodes.Success;
     }
 

@@ -73,7 +73,7 @@ internal sealed class LocalNode : IAsyncDisposable
                     // Turn off this node's telemetry collection, because the portal's host already collects it for the whole process.
                     defaults.CollectsTelemetry = false;
                 },
-                services => services.AddSingleton<IHostLifetime, PassiveHostLifetime>()));
+                services => services.AddSingleton<IHostLifetime, PassiveHostLifetime>().AddSingleton<SimulatedZones>()));
             await node._host.StartAsync(cancellationToken);
             return node;
         }

@@ -85,7 +85,7 @@ internal sealed class PlanReport(RunningNode running)
     /// Simulates the requested ring change, and returns one member record per step: the record that a node would publish to start that
     /// step. Only a rebalance can have several steps.
     /// </summary>
-    private static IEnumerable<MemberRecord> PlanSteps(ClusterView view, PlanRequest request)
+    private IEnumerable<MemberRecord> PlanSteps(ClusterView view, PlanRequest request)
     {
         var space = view.Settings.Space;
         var replicas = view.Settings.Quorum.Replicas;
@@ -93,7 +93,11 @@ internal sealed class PlanReport(RunningNode running)
         return request switch
         {
             { Join: { } nodeId, Leave: null, Remove: null, Replace: null, Rebalance: false } =>
-                [RingPlans.Join(space, replicas, records, CreateNewMemberRecord(view, nodeId, request.Zone))],
+                [
+                    RingPlans.Join(
+                        space, replicas, records, CreateNewMemberRecord(view, nodeId, request.Zone),
+                        mayStartFirstZone: running.HasSimulatedZones),
+                ],
             { Join: null, Leave: { } nodeId, Remove: null, Replace: null, Rebalance: false } =>
                 [RingPlans.Leave(space, replicas, records, GetMember(view, nodeId))],
             { Join: null, Leave: null, Remove: { } nodeId, Replace: null, Rebalance: false } =>

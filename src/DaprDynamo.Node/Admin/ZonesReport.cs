@@ -50,7 +50,7 @@ internal static class ZonesReport
         {
             { CanBeApplied: true } => $"{state} Run 'daprdynamo rebalance' to apply the zones.",
             { MovingIds.IsEmpty: false } => $"{state} Zones are applied only if every member has one. {remedy}",
-            { UnzonedIds.IsEmpty: false } when view.ZoneExposures.Count > 1 =>
+            { UnzonedIds.IsEmpty: false } when view.ZoneExposures.Count > 1 && !running.HasSimulatedZones =>
                 $"The ring treats the members without a zone as a zone of their own, wherever they run. {remedy}",
             _ => null,
         };

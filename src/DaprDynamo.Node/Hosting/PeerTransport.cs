@@ -96,6 +96,7 @@ internal static class PeerTransport
             NodeId = options.NodeId,
             Address = address,
             Zone = options.Zone,
+            HasSimulatedZones = provider.GetService<SimulatedZones>() is not null,
             Discovery = options.Discovery == DiscoveryKind.Consul
                 ? new ConsulDiscovery(
                     provider.GetRequiredService<ConsulAgent>(),

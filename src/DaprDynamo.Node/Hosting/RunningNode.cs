@@ -60,6 +60,9 @@ internal sealed class RunningNode(
     /// <summary>The zone in this node's settings, which the ring may not use yet.</summary>
     internal string ConfiguredZone => membership.Zone;
 
+    /// <inheritdoc cref="MembershipOptions.HasSimulatedZones"/>
+    internal bool HasSimulatedZones => membership.HasSimulatedZones;
+
     internal bool IsRunning => _node is not null;
 
     /// <summary>The node's local view of the cluster membership.</summary>
