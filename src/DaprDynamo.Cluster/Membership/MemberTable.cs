@@ -90,8 +90,9 @@ internal sealed class MemberTable : IMembership
         var isPredefined = saved is null && options.InitialMembers is not null;
         var clusterId = isPredefined ? PredefinedClusterId : saved?.ClusterId;
         var view = new ClusterView(options.Settings, saved?.Members ?? options.InitialMembers ?? []);
-        var isOnlyMember = view.MemberIds.SequenceEqual([options.NodeId]);
-        if (saved?.Settings?.CheckChangeTo(PermanentSettings.Of(options.Settings), isOnlyMember) is { IsDenied: true } unsafeChange)
+        var sharesKeys = !view.MemberIds.SequenceEqual([options.NodeId])
+            && view.Members.GetValueOrDefault(options.NodeId) is not { State: MemberState.Left };
+        if (saved?.Settings?.CheckChangeTo(PermanentSettings.Of(options.Settings), sharesKeys) is { IsDenied: true } unsafeChange)
         {
             throw new StoreMismatchException(unsafeChange.Reason);
         }

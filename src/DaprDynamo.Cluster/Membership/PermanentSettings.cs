@@ -11,15 +11,18 @@ internal sealed record PermanentSettings(string ClusterName, int Replicas)
     internal static PermanentSettings Of(ClusterSettings settings) => new(settings.Name, settings.Quorum.Replicas);
 
     /// <summary>Decides whether a node that has stored these settings may start with the configured ones.</summary>
-    /// <param name="isOnlyMember">Whether the node is its cluster's only member, which stores every key for any number of replicas.</param>
-    internal Approval CheckChangeTo(PermanentSettings configured, bool isOnlyMember)
+    /// <param name="sharesKeys">
+    /// False for a cluster's only member, which stores every key for any number of replicas, and for a node that has left, which stores
+    /// none. The handshake checks the latter's value before it rejoins.
+    /// </param>
+    internal Approval CheckChangeTo(PermanentSettings configured, bool sharesKeys)
     {
         if (configured.ClusterName != ClusterName)
         {
             return Deny("ClusterName", ClusterName, configured.ClusterName, "the clients' vector clocks are signed with it");
         }
 
-        return configured.Replicas == Replicas || isOnlyMember
+        return configured.Replicas == Replicas || !sharesKeys
             ? Approval.Granted
             : Deny("Replicas", Replicas, configured.Replicas, "a quorum of the new replicas could miss existing keys");
     }

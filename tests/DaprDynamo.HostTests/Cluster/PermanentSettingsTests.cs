@@ -46,6 +46,22 @@ public sealed class PermanentSettingsTests
     }
 
     [Fact]
+    public async Task Departed_node_rejoins_with_the_value_that_the_last_member_has_changed_to()
+    {
+        await using var cluster = await StartAsync(2);
+        using var leave = await cluster[2].Http.PostAsync("/admin/leave", content: null);
+        leave.EnsureSuccessStatusCode();
+        await cluster.WaitUntilLeftAsync("node-2");
+        await cluster.StopAsync("node-2");
+        await RestartAsync(cluster, "node-1", "Dynamo:Replicas", "5");
+
+        await RestartAsync(cluster, "node-2", "Dynamo:Replicas", "5");
+
+        await cluster.WaitForStableRingAsync();
+        await Assert.ThrowsAsync<StoreMismatchException>(() => RestartAsync(cluster, "node-2", "Dynamo:Replicas", "3"));
+    }
+
+    [Fact]
     public async Task Folder_of_an_earlier_release_adopts_only_a_value_that_the_other_members_accept()
     {
         await using var cluster = await StartAsync(2);
