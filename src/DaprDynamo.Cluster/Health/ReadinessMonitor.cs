@@ -103,14 +103,16 @@ internal sealed class ReadinessMonitor(
                 "The node is joining the ring and copying its partitions.",
             _ when transfer.CountLostPartitionsToCopy(view) is > 0 and var remaining =>
                 $"The node lost its data and must still copy {remaining} partitions from the other replicas.",
-            _ when catchUp.State.MustAwaitCompleteCopies(CollectCompletionEvidence(view)) => DescribeIncompleteCopies(view),
+            _ when catchUp.State.MustAwaitCompleteCopies(CollectCompletionEvidence(view), catchUp.IsWaitForPeerCopiesOverdue) =>
+                DescribeIncompleteCopies(view),
             _ => null,
         };
     }
 
     private CompletionEvidence CollectCompletionEvidence(ClusterView view) => new(
         HasIncompleteCopy: node.Recovery.GetIncompleteCopies(view).Count > 0,
-        HasIncompletePeer: view.MemberIds.Any(nodeId => statuses[nodeId] is { IncompletePartitionCount: > 0 }),
+        HasIncompletePeer: view.MemberIds.Any(
+            nodeId => statuses[nodeId] is { IncompletePartitionCount: > 0 } && statuses.HealthOf(nodeId) is { IsCatchingUp: false }),
         CanCompleteCopies(view));
 
     /// <summary>Incomplete copies are repaired between ring changes, and may need every member's disk.</summary>

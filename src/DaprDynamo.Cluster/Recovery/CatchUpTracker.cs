@@ -20,18 +20,24 @@ internal sealed class CatchUpTracker(NodeContext node, PeerStatusTable peers, Ex
     /// <summary>The limit in <see cref="RecoveryState.MustAwait"/>.</summary>
     private static readonly TimeSpan MaxCatchUpTimeAfterJointOutage = TimeSpan.FromSeconds(10);
 
+    /// <summary>The limit in <see cref="RecoveryState.MustAwaitCompleteCopies"/>, counted from the end of the outage.</summary>
+    private static readonly TimeSpan MaxWaitForPeerCopies = TimeSpan.FromMinutes(1);
+
     private static readonly TimeSpan ClusterTimeTimeout = TimeSpan.FromSeconds(10);
 
     private readonly TimeSpan _peerTimeout =
         TimeSpan.FromMilliseconds(node.Options.MembershipSyncTimeoutMs + node.Options.HeartbeatIntervalMs);
     private volatile StepResult _progress = CheckingForMissedWrites;
     private volatile int _handledDiskFaultCount;
+    private long _outageEndedAt = node.Time.GetTimestamp();
 
     /// <summary>The node's state, including a disk fault that the loop has yet to notice.</summary>
     internal RecoveryState State => HasNewDiskFault ? node.Recovery.State.WithCaughtUp(false) : node.Recovery.State;
 
     /// <summary>What the node is waiting for, as long as it has not caught up.</summary>
     internal string WaitReason => _progress.WaitReason ?? CheckingForMissedWrites.WaitReason!;
+
+    internal bool IsWaitForPeerCopiesOverdue => node.Time.GetElapsedTime(Volatile.Read(ref _outageEndedAt)) >= MaxWaitForPeerCopies;
 
     private bool HasNewDiskFault => node.Disk.FaultCount != _handledDiskFaultCount;
 
@@ -50,6 +56,7 @@ internal sealed class CatchUpTracker(NodeContext node, PeerStatusTable peers, Ex
                 node.Recovery.Apply(static state => state.WithCaughtUp(false));
                 _handledDiskFaultCount = node.Disk.FaultCount;
                 var now = node.Time.GetTimestamp();
+                Volatile.Write(ref _outageEndedAt, now);
                 attempt = new Attempt(now, comparedSince: now);
             }
             else if (_progress.IsBlocked)

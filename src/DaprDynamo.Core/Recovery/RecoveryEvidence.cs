@@ -17,6 +17,6 @@ public readonly record struct CatchUpEvidence(bool MayHaveHints, bool IsCompared
 
 /// <summary>What decides whether a starting node waits for incomplete copies.</summary>
 /// <param name="HasIncompleteCopy">Whether a partition that this node replicates is <see cref="CopyState.Incomplete"/>.</param>
-/// <param name="HasIncompletePeer">Whether a peer reports such a partition.</param>
+/// <param name="HasIncompletePeer">Whether a peer that has caught up reports such a partition. Any other peer waits for its own.</param>
 /// <param name="CanComplete">Whether the ring is stable, and all members respond and have healthy disks.</param>
 public readonly record struct CompletionEvidence(bool HasIncompleteCopy, bool HasIncompletePeer, bool CanComplete);

@@ -222,10 +222,12 @@ public sealed record RecoveryState
     /// are ready. A node that catches up therefore waits for its own copies, and for those of peers that became ready while it was down.
     /// Only a declared restore also waits for members that are down, because its procedure ends when the node is ready.
     /// </summary>
-    public bool MustAwaitCompleteCopies(CompletionEvidence copies)
+    /// <param name="isOverdue">Whether the limit of the wait for peers has passed. A peer may never complete its copies.</param>
+    public bool MustAwaitCompleteCopies(CompletionEvidence copies, bool isOverdue)
     {
         var isIncomplete = Transfer.IsRefill || copies.HasIncompleteCopy;
-        return !HasCaughtUp && ((isIncomplete && IsRestoreDeclared) || ((isIncomplete || copies.HasIncompletePeer) && copies.CanComplete));
+        var awaitsPeer = copies.HasIncompletePeer && !isOverdue;
+        return !HasCaughtUp && ((isIncomplete && IsRestoreDeclared) || ((isIncomplete || awaitsPeer) && copies.CanComplete));
     }
 
     /// <summary>Returns the version of this node's disk for a heartbeat response. An unconfirmed peer gets the old one.</summary>

@@ -87,6 +87,7 @@ public sealed class CatchUpSpeedTests : IDisposable
         Writer.LoseDisk();
         Writer.Start();
         _sim.RunUntil(() => Writer.Engine?.Admin.GetStatus(Writer.NodeId)?.IncompletePartitionCount == 16, "all copies are incomplete");
+        WaitUntilReady(Writer);
         var inFlight = new HashSet<int>();
         var maxInFlight = 0;
         _sim.Cluster.Network.OnRequestSending = (_, _, request) =>

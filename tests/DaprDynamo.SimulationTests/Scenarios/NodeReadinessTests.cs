@@ -90,6 +90,45 @@ public class NodeReadinessTests
     }
 
     [Fact]
+    public void Restarted_majority_does_not_wait_for_the_refill_of_the_third_node()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var (late, restarted, wiped) = (scenario.Cluster.Nodes[0], scenario.Cluster.Nodes[1], scenario.Cluster.Nodes[2]);
+        ManyKeys.WriteAll(scenario, Keys, quorum: 3);
+        scenario.Cluster.Network.Conditions.Block((from, _, request) => from == wiped.NodeId && request is PullRecords { Partition: 15 });
+        late.Crash();
+        wiped.LoseDisk();
+        wiped.Start();
+        scenario.RunUntil(() => wiped.Engine?.Admin.GetStatus(wiped.NodeId)?.IncompletePartitionCount > 0, "some copies are incomplete");
+
+        late.Start();
+        restarted.Crash();
+        restarted.Start();
+        scenario.Run(TimeSpan.FromSeconds(30));
+
+        Assert.Equal((true, true, false), (IsReady(late), IsReady(restarted), IsReady(wiped)));
+        Assert.True(late.Engine!.Admin.HasCompleteCopy(0) && restarted.Engine!.Admin.HasCompleteCopy(0));
+    }
+
+    [Fact]
+    public void Returning_node_becomes_ready_even_if_a_peer_cannot_complete_its_copies()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var (late, wiped) = (scenario.Cluster.Nodes[0], scenario.Cluster.Nodes[2]);
+        ManyKeys.WriteAll(scenario, Keys, quorum: 3);
+        late.Crash();
+        wiped.LoseDisk();
+        wiped.Start();
+        scenario.RunUntil(() => IsReady(wiped), "the empty node has copied from the live one");
+        scenario.Cluster.Network.Conditions.Block((from, _, request) => from == wiped.NodeId && request is PullRecords);
+
+        late.Start();
+        scenario.RunUntil(() => IsReady(late), "the returning node is ready");
+
+        Assert.False(wiped.Engine!.Admin.HasCompleteCopy(0));
+    }
+
+    [Fact]
     public void New_nodes_are_ready_only_after_they_have_joined()
     {
         using var scenario = Scenario.Start(Engine, nodes: 1);

@@ -122,8 +122,9 @@ public class RecoveryStateTests
         var state = isDeclared ? Restarted.WithDeclaredRestore() : Restarted;
         var evidence = new CompletionEvidence(own, peer, canComplete);
 
-        Assert.Equal(waits, state.MustAwaitCompleteCopies(evidence));
-        Assert.False(state.WithCaughtUp(true).MustAwaitCompleteCopies(evidence));
+        Assert.Equal(waits, state.MustAwaitCompleteCopies(evidence, isOverdue: false));
+        Assert.Equal(waits && own, state.MustAwaitCompleteCopies(evidence, isOverdue: true));
+        Assert.False(state.WithCaughtUp(true).MustAwaitCompleteCopies(evidence, isOverdue: false));
     }
 
     private static MemberRecord Member(string nodeId, MemberState state) => MemberRecords.NewMemberRecord(nodeId) with { State = state };
