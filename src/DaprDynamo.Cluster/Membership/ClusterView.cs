@@ -45,7 +45,7 @@ public sealed class ClusterView
 
     /// <summary>
     /// The records of the members that have a ring change in progress. There is at most one, unless changes started on both sides of a
-    /// network partition, or a forced removal is unblocking a change that lost its majority.
+    /// network partition, or a forced removal is unblocking a change that needs members that are down.
     /// </summary>
     public ImmutableArray<MemberRecord> ChangingMembers { get; }
 

@@ -44,11 +44,14 @@ internal sealed class LeaveHandoff(
             _pushed.Clear();
         }
 
+        // Only the switch of reads needs a majority of the remaining owners. After it, no abort would end a wait for them.
+        var needsMajority = view.ChangingMembers.Any(static record => record.RingChangePhase == ChangePhase.Copying)
+            && !RingChangeBarrier.IsRingChangeForced(view);
         foreach (var partition in GetPartitionsToPush(view))
         {
             var owners = view.Ring.NewRing.PreferenceListOf(partition).ReplicaIds;
             var liveOwners = owners.RemoveAll(barrier.IsDown);
-            if (barrier.LacksMajority(owners) && IsShrinking(view, partition) && !RingChangeBarrier.IsRingChangeForced(view))
+            if (needsMajority && barrier.LacksMajority(owners) && IsShrinking(view, partition))
             {
                 return false;
             }

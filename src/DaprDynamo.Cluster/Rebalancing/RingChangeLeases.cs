@@ -101,15 +101,22 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
     }
 
     /// <summary>
-    /// Returns whether a running change must end before a proposed one starts. A change that loses its majority after reads have switched
-    /// can neither finish nor be aborted, so it must admit the forced removal that lets it finish.
+    /// Returns whether a running change must end before a proposed one starts. A change cannot be aborted after reads have switched. If it
+    /// then needs members that are down, it must admit the forced removal that lets it finish.
     /// </summary>
     private bool ConflictsWith(ClusterView view, MemberRecord running, PrepareChange request)
     {
         var isStuck = running is { RingChangePhase: ChangePhase.Switched, IsRemoved: false }
-            && !RingChangeBarrier.IsMajority(view, IsAlive);
+            && (!RingChangeBarrier.IsMajority(view, IsAlive) || (MayBeRecoveringLeaver(running) && !IsAlive(request.Proposed.NodeId)));
         return running.NodeId != request.Proposed.NodeId && !(isStuck && request.IsForced);
     }
+
+    /// <summary>
+    /// A leaving node that has lost data must purge, refill and push before it finishes, and each of these can need a member that is down.
+    /// Only that node knows whether it has, so the others leave the rejection to its vote.
+    /// </summary>
+    private bool MayBeRecoveringLeaver(MemberRecord running) => running.State == MemberState.Leaving
+        && (running.NodeId == table.SelfId ? table.Recovery.State.HasLostData : IsAlive(running.NodeId));
 
     /// <summary>Returns the new member that joins next: the one with the lowest ID among those that respond and are not blocked.</summary>
     /// <returns>The member's ID; null if no new member can join.</returns>

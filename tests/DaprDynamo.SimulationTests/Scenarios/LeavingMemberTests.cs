@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Rebalancing;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Nodes;
@@ -94,6 +95,46 @@ public class LeavingMemberTests
         scenario.RunUntil(() => leaver.Engine!.Membership.Current.Members[leaver.NodeId].State == MemberState.Left, "the member has left");
 
         Assert.Equal(OperationStatus.NotServing, scenario.Put(leaver, "late", VersionVector.Empty, quorum: 1).Status);
+    }
+
+    [Fact]
+    public void Leave_finishes_after_a_disk_loss_although_a_remaining_replica_is_dead()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var (leaver, dead, remaining) = (scenario.PreferenceList[0], scenario.PreferenceList[1], scenario.PreferenceList[2]);
+
+        LoseDiskAfterSwitch(scenario, leaver, [dead]);
+
+        scenario.RunUntil(() => !scenario.Cluster.View.MemberIds.Contains(leaver.NodeId), "the member has left");
+        Assert.True(Scenario.StoredAt(remaining).IsLive);
+    }
+
+    [Fact]
+    public void Leave_whose_refill_needs_dead_members_admits_a_forced_removal()
+    {
+        using var scenario = Scenario.Start(Engine);
+        var nodes = scenario.PreferenceList;
+        var (leaver, dead, remaining) = (nodes[0], nodes[1], nodes[3]);
+        LoseDiskAfterSwitch(scenario, leaver, [dead, nodes[2]]);
+        scenario.Run(TimeSpan.FromSeconds(20));
+        Assert.Contains(leaver.NodeId, scenario.Cluster.View.MemberIds.ToList());
+        scenario.ExpectError("is lost unless this node already holds it");
+
+        Assert.IsType<RingChangeStarted>(scenario.Remove(remaining, dead.NodeId, isForced: true));
+
+        scenario.RunUntil(() => scenario.Cluster.View is { MemberIds.Length: 3, Ring.IsChanging: false }, "both ring changes have ended");
+        Assert.Contains(scenario.Cluster.Nodes, node => node != leaver && Scenario.StoredAt(node).IsLive);
+    }
+
+    private static void LoseDiskAfterSwitch(Scenario scenario, SimulatedNode leaver, List<SimulatedNode> dead)
+    {
+        Assert.True(scenario.Put(leaver, "kept", VersionVector.Empty, quorum: 3).HasWritten);
+        scenario.Leave(leaver);
+        var release = scenario.HoldRingChangeAtSwitch(leaver);
+        dead.ForEach(scenario.Destroy);
+        leaver.LoseDisk();
+        release();
+        leaver.Start();
     }
 
     private static void AssertLeaveWaitsFor(Scenario scenario, SimulatedNode leaver, IEnumerable<string> downIds)
