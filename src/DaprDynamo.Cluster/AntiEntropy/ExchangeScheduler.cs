@@ -91,8 +91,8 @@ internal sealed class ExchangeScheduler(
         }
     }
 
-    private bool IsWaitingForRound(string nodeId) =>
-        statuses.LatestOf(nodeId)?.UrgentWatermark > node.Recovery.State.Watermarks.RememberedOf(nodeId).LatestReceived;
+    private bool IsWaitingForRound(string nodeId) => statuses.LatestOf(nodeId)?.UrgentWatermark
+        > node.Recovery.State.Watermarks.RememberedOf(nodeId).LatestReceivedIn(node.Members.Current.RingEpoch);
 
     private void TrackPeersThatCatchUp(List<string> peerIds)
     {

@@ -19,6 +19,7 @@ internal sealed class ReapingGate(TimeProvider time, TimeSpan maxWait)
     private long _openBeforeMs;
     private long _newestHeldMs = -1;
     private long _waitingSince;
+    private ulong _ringEpoch;
 
     /// <summary>The watermark that the members should receive as soon as possible; 0 if no record is waiting.</summary>
     internal ulong UrgentWatermark
@@ -39,11 +40,20 @@ internal sealed class ReapingGate(TimeProvider time, TimeSpan maxWait)
     /// <summary>Opens the gate as far as the members have received, and chooses the next watermark to wait for.</summary>
     /// <param name="changesBeforeMs">The wall-clock time before which all changes are counted in the watermark.</param>
     /// <param name="watermark">This node's durable watermark.</param>
-    /// <param name="receivedByAll">The lowest watermark that a member has received.</param>
-    internal void Advance(long changesBeforeMs, ulong watermark, ulong receivedByAll)
+    /// <param name="receivedByAll">The lowest watermark that a member has received in the current ring.</param>
+    /// <param name="ringEpoch">A new epoch closes the gate, because a purge may reject what was received in an earlier ring.</param>
+    internal void Advance(long changesBeforeMs, ulong watermark, ulong receivedByAll, ulong ringEpoch)
     {
         lock (_lock)
         {
+            if (ringEpoch != _ringEpoch)
+            {
+                // A wait in progress keeps its deadline, so that a series of ring changes cannot extend it.
+                _newestHeldMs = IsWaiting ? _newestHeldMs : -1;
+                _openBeforeMs = 0;
+                _ringEpoch = ringEpoch;
+            }
+
             // The wall clock may have been set back.
             _openBeforeMs = Math.Min(_openBeforeMs, changesBeforeMs);
             _newestHeldMs = Math.Min(_newestHeldMs, changesBeforeMs);

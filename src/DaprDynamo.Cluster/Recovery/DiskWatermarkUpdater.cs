@@ -76,7 +76,9 @@ internal sealed class DiskWatermarkUpdater(
                 : node.Recovery.SaveWatermarksAsync(state => state.WithNextWatermark(self)));
             _changeCountAtLastUpdate = changes;
             Volatile.Write(ref _hintChangeCountWhenEmpty, hasHints ? Unknown : hintChanges);
-            gate.Advance(startedAtMs, node.Recovery.State.DurableWatermarks.OwnWatermark(self), FindLowestReceivedWatermark());
+            var view = node.Members.Current;
+            var watermark = node.Recovery.State.DurableWatermarks.OwnWatermark(self);
+            gate.Advance(startedAtMs, watermark, FindLowestReceivedWatermark(view), view.RingEpoch);
         }
         catch (StoreException)
         {
@@ -84,14 +86,14 @@ internal sealed class DiskWatermarkUpdater(
         }
     }
 
-    private ulong FindLowestReceivedWatermark()
+    private ulong FindLowestReceivedWatermark(ClusterView view)
     {
         var lowest = ulong.MaxValue;
-        foreach (var nodeId in node.Members.Current.MemberIds)
+        foreach (var nodeId in view.MemberIds)
         {
             if (nodeId != node.SelfId)
             {
-                lowest = Math.Min(lowest, statuses.LatestOf(nodeId)?.Remembered.LatestReceived ?? 0);
+                lowest = Math.Min(lowest, statuses.LatestOf(nodeId)?.Remembered.LatestReceivedIn(view.RingEpoch) ?? 0);
             }
         }
 

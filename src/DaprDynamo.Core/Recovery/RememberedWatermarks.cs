@@ -22,6 +22,9 @@ public sealed record RememberedWatermarks(ulong Latest, ImmutableArray<DiskVersi
     /// <summary>The watermark of the last version that the node has received; 0 for none.</summary>
     public ulong LatestReceived => Received.LastOrDefault().Watermark;
 
+    /// <summary>Returns <see cref="LatestReceived"/> if it covers the node's partitions in a ring; otherwise 0.</summary>
+    public ulong LatestReceivedIn(ulong ringEpoch) => LatestRingEpoch == ringEpoch ? LatestReceived : 0;
+
     internal RememberedWatermarks WithReceived(DiskVersion version, ulong ringEpoch)
     {
         var otherHistories = Received.Where(received => !received.HasSameHistoryAs(version)).TakeLast(MaxHistories - 1);

@@ -210,6 +210,26 @@ public class ReapingTests
     }
 
     [Fact]
+    public void Reaping_waits_for_a_round_of_anti_entropy_in_the_current_ring()
+    {
+        using var scenario = Scenario.Start(Engine with { ExchangeIntervalMs = 2_000 }, nodes: 3);
+        DeleteAll(scenario, [Scenario.SomeKey]);
+        scenario.Run(Grace / 2);
+        var unblock = scenario.Cluster.Network.Conditions.Block(static (_, _, request) => request is CompareRoots);
+        var leaver = scenario.Cluster.Nodes[0];
+        scenario.Leave(leaver);
+        scenario.RunUntil(() => leaver.Engine!.Admin.HasLeftCluster, "it has left");
+        scenario.Destroy(leaver);
+
+        scenario.Run(3 * Grace);
+        Assert.Equal(2, RecordsLeft(scenario));
+
+        unblock();
+        scenario.Run(3 * Grace);
+        Assert.Equal(0, RecordsLeft(scenario));
+    }
+
+    [Fact]
     public void Corrupt_record_does_not_block_the_reaping_of_other_tombstones()
     {
         using var scenario = Scenario.Start(Engine with { TombstoneGraceMs = 2_000 }, nodes: 3);
