@@ -121,7 +121,7 @@ internal sealed record CheckedRun
     /// <summary>The Paxos proposals and reaped tombstones that were observed on the disks.</summary>
     internal RegisterLog Registers { get; init; } = new();
 
-    /// <summary>What was left after W or more nodes were restored together; null if that did not happen.</summary>
+    /// <summary>What was left after nodes were restored; null if none was.</summary>
     internal RestoredState? Restored { get; init; }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Core.Recovery;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Checkers;
@@ -21,7 +22,7 @@ internal sealed class RestoreMonitor(Simulator simulator, SimulatedCluster clust
 
     internal IReadOnlyList<string> Violations => _violations;
 
-    /// <summary>The state after the restore; null unless it may have erased an acknowledged write, or the proof of a delete.</summary>
+    /// <summary>The state after the restore; null until then.</summary>
     internal RestoredState? State { get; private set; }
 
     /// <summary>The latest ring that any node has known, because all nodes may be down.</summary>
@@ -50,20 +51,42 @@ internal sealed class RestoreMonitor(Simulator simulator, SimulatedCluster clust
 
     private void OnRestored(IReadOnlyList<SimulatedNode> restored, IReadOnlyList<ClusterView> viewsInCopies)
     {
-        // A replica that acquired a key after a copy proves deletes only after a round in the current ring, which nothing waits for.
-        var reaped = _reaped
-            .Where(pair => ReplicasOf(pair.Key).Except(restored)
-                .Any(node => viewsInCopies.All(view => view.IsReplica(node.NodeId, pair.Key))))
-            .ToDictionary();
         var records = history.Entries.Select(entry => entry.Key).Distinct().ToDictionary(key => key, MergeRecords);
-        var state = new RestoredState(simulator.Now, records, reaped);
         var deadCount = cluster.RetiredNodes.Count(node => node.LastView?.Members.GetValueOrDefault(node.NodeId) is { IsInCluster: true });
-        State = restored.Count + deadCount >= options.Quorum.WriteQuorum || reaped.Count < _reaped.Count ? state : null;
+        var evidence = _reaped.Keys.ToDictionary(
+            key => key, key => ReplicasOf(key).Except(restored).Select(replica => ReadLateEvidence(replica, key)).ToList());
+        var state = new RestoredState(simulator.Now, records, _reaped.ToDictionary())
+        {
+            HasHitWriteQuorum = restored.Count + deadCount >= options.Quorum.WriteQuorum,
+
+            // The epoch is read at each call, because a ring change between the restore and the purge voids the evidence too.
+            HasProof = key => evidence[key].Exists(late => late.TrueForAll(witness => witness.HasReceivedCopyIn(LatestView.RingEpoch))),
+        };
+        State = state;
         foreach (var node in cluster.Nodes.Except(restored))
         {
             node.Disk.RecordStored += (key, record) => CheckStored(state, node, key, record);
         }
+
+        // A replica that acquired a key after a copy proves deletes to that copy only after a round in the current ring.
+        List<RollbackWitness> ReadLateEvidence(SimulatedNode replica, Key key) =>
+        [
+            .. restored.Zip(viewsInCopies)
+                .Where(copy => !copy.Second.IsReplica(replica.NodeId, key))
+                .Select(copy => ReadWitness(replica, copy.First, copy.Second)),
+        ];
     }
+
+    private static RollbackWitness ReadWitness(SimulatedNode replica, SimulatedNode restored, ClusterView viewInCopy)
+    {
+        var copy = ReadRecoveryState(restored, viewInCopy);
+        return new(
+            ReadRecoveryState(replica, view: null).Watermarks.RememberedOf(restored.NodeId),
+            copy.Watermarks.Unconfirmed.GetValueOrDefault(replica.NodeId) ?? copy.ThisStart);
+    }
+
+    private static RecoveryState ReadRecoveryState(SimulatedNode node, ClusterView? view) =>
+        RecoveryLedger.OpenAsync(node.Disk.DurableStore, view, node.NodeId, CancellationToken.None).GetAwaiter().GetResult().State;
 
     private IEnumerable<SimulatedNode> ReplicasOf(Key key) => cluster.Nodes.Where(node => LatestView.IsReplica(node.NodeId, key));
 
@@ -73,7 +96,7 @@ internal sealed class RestoreMonitor(Simulator simulator, SimulatedCluster clust
 
     private void CheckStored(RestoredState state, SimulatedNode node, Key key, DottedVersionVectorSet record)
     {
-        if (_violations.Count == 0 && record.Siblings.Any(sibling => state.IsReaped(key, sibling.Dot)))
+        if (_violations.Count == 0 && record.Siblings.Any(sibling => state.IsReaped(key, sibling.Dot)) && state.HasProof(key))
         {
             _violations.Add(string.Create(
                 CultureInfo.InvariantCulture,

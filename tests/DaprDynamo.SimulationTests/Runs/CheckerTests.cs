@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Checkers;
 using Xunit;
@@ -67,6 +68,29 @@ public class CheckerTests
 
         run.AssertCaughtBy<NoAcknowledgedWriteIsLost>($"write {First}");
         run.AssertCaughtBy<NoAcknowledgedWriteIsLost>($"write {Second}");
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void Missing_proof_after_a_restore_excuses_only_the_return_of_reaped_values(bool hasHitWriteQuorum, bool hasProof)
+    {
+        var run = new HandMadeRun();
+        var write = new KnownWrite(run.Put(VersionVector.Empty, Second), Second, VersionVector.Empty, VersionVector.Empty);
+        var delete = run.Delete(HandMadeRun.Context(First, Second));
+        var reaped = new Dictionary<Key, VersionVector> { [HandMadeRun.SomeKey] = HandMadeRun.Context(First) };
+
+        var state = new RestoredState(TimeSpan.FromMinutes(1), new Dictionary<Key, DottedVersionVectorSet>(), reaped)
+        {
+            HasHitWriteQuorum = hasHitWriteQuorum,
+            HasProof = _ => hasProof,
+        };
+
+        Assert.Equal(!hasProof, state.HasUndone(delete, First));
+        Assert.Equal(hasHitWriteQuorum, state.HasUndone(delete, Second));
+        Assert.Equal(hasHitWriteQuorum, state.HasErased(write));
     }
 
     [Fact]
