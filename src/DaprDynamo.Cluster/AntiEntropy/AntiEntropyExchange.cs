@@ -36,13 +36,14 @@ internal sealed class AntiEntropyExchange(
     // Only pages run concurrently. The peer limits its concurrent merges, and the throttle is not thread-safe.
     private readonly AsyncSerializer _keyRepairs = new();
     private readonly ConcurrentDictionary<int, bool> _partitionsWithSkippedRecords = [];
+    private readonly ConcurrentDictionary<int, bool> _partitionsWithFailedPage = [];
+    private int _consecutivePageFailures;
     private int _comparedPartitionCount;
     private int _differingPartitionCount;
     private int _repairedRecordCount;
     private volatile bool _isIncomplete;
     private volatile bool _isAborted;
     private volatile bool _hasPulledPage;
-    private volatile bool _hasFailedPage;
     private volatile bool _peerRejectsRepairs;
 
     /// <summary>
@@ -178,8 +179,13 @@ internal sealed class AntiEntropyExchange(
         return !_isAborted;
     }
 
-    /// <summary>A page of a gained partition would make the peer fence off requests that the ring change still allows.</summary>
-    private bool MayPullPages(int partition) => !_hasFailedPage && !view.Ring.IsBeingAcquiredBy(node.SelfId, partition);
+    /// <summary>
+    /// A failure can cost a timeout, so pages stop once more fail in a row than can be in flight together. A page of a gained partition
+    /// would make the peer fence off requests that the ring change still allows.
+    /// </summary>
+    private bool MayPullPages(int partition) => !_partitionsWithFailedPage.ContainsKey(partition)
+        && Volatile.Read(ref _consecutivePageFailures) <= node.Options.MaxTransfers
+        && !view.Ring.IsBeingAcquiredBy(node.SelfId, partition);
 
     /// <returns>Null if the exchange was aborted.</returns>
     private async Task<KeyRange?> CompareRangeAsync(int partition, ulong leaves, Key? after, CancellationToken stopping)
@@ -209,15 +215,17 @@ internal sealed class AntiEntropyExchange(
         };
     }
 
-    /// <returns>Null if the page has failed. The exchange then continues key by key.</returns>
+    /// <returns>Null if the page has failed. The partition then continues key by key.</returns>
     private async Task<KeyRange?> MergePageAsync(int partition, Key? after, CancellationToken stopping)
     {
         if (await pages.RepairAsync(view, peerId, partition, after, stopping) is not { } page)
         {
-            _hasFailedPage = true;
+            _partitionsWithFailedPage[partition] = true;
+            Interlocked.Increment(ref _consecutivePageFailures);
             return null;
         }
 
+        Volatile.Write(ref _consecutivePageFailures, 0);
         _hasPulledPage = true;
         CountRepairs(page.RepairedCount);
         if (page.MayLackRecords)

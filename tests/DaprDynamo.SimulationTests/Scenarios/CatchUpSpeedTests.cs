@@ -80,6 +80,22 @@ public sealed class CatchUpSpeedTests : IDisposable
     }
 
     [Fact]
+    public void Failed_page_slows_down_only_its_own_partition()
+    {
+        Absent.Crash();
+        Put(Keys);
+        _sim.Cluster.Network.Conditions.Block((_, _, request) => request is PullRecords { Partition: 0 });
+        var pulled = new HashSet<int>();
+        _sim.Cluster.Network.OnRequestSending = (_, _, request) =>
+            pulled.UnionWith(request is PullRecords { Partition: > 0 } pull ? [pull.Partition] : []);
+
+        WaitUntilReady(StartAbsent());
+
+        Assert.Equal(15, pulled.Count);
+        Assert.All(Keys, key => Assert.Equal(StoredAt(Writer, key), StoredAt(Absent, key)));
+    }
+
+    [Fact]
     public void Incomplete_copies_are_repaired_as_many_at_a_time_as_in_a_join()
     {
         Put(Keys.Take(200));
