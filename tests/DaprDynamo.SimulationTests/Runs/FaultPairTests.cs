@@ -124,6 +124,10 @@ public class FaultPairTests
         Restored = new(
             TimeSpan.FromMinutes(1),
             new Dictionary<Key, DottedVersionVectorSet> { [SomeKey] = left },
-            new Dictionary<Key, VersionVector> { [SomeKey] = reaped }),
+            new Dictionary<Key, VersionVector> { [SomeKey] = reaped })
+        {
+            HasHitWriteQuorum = true,
+            HasProof = static _ => true,
+        },
     };
 }
