@@ -74,8 +74,9 @@ public enum RecordAccess
 /// <para>
 /// The check may time out, so a witness leads to Purging from any stage. The comparison is made with each peer separately, whenever that
 /// peer first responds. Until then, the node exchanges no records with the peer, and reports only the old watermark to it. Neither time,
-/// writes nor further restarts can therefore hide a rollback. Peers cannot reveal one of less than a heartbeat interval; read repair and
-/// anti-entropy then restore the missing writes.
+/// writes nor further restarts can therefore hide a rollback from a member that the directory knows. One that joined after the copy is a
+/// witness only until the next restart. Peers cannot reveal a rollback of less than a heartbeat interval; read repair and anti-entropy then
+/// restore the missing writes.
 /// </para>
 /// </summary>
 public sealed record RecoveryState
