@@ -21,6 +21,7 @@ internal sealed class MemberTable : IMembership
     private volatile ClusterView _persistedView;
     private bool _hasPublishedSettings;
     private bool _hasReportedPendingZone;
+    private ClusterView? _viewCheckedForOwnZone;
 
     private MemberTable(
         MembershipOptions options, IRecordStore store, ILogger logger, AsyncPulse changed, string? clusterId, ClusterView current,
@@ -213,9 +214,15 @@ internal sealed class MemberTable : IMembership
             _hasPublishedSettings = true;
         }
 
-        if (Recovery.State.HasCompletedCheck && UpdateOwnZone(_current) is not null)
+        var current = _current;
+        if (Recovery.State.HasCompletedCheck && !ReferenceEquals(current, _viewCheckedForOwnZone))
         {
-            await UpdateMembersAsync(view => UpdateOwnZone(view) is { } updated ? [updated] : []);
+            if (UpdateOwnZone(current) is not null)
+            {
+                await UpdateMembersAsync(view => UpdateOwnZone(view) is { } updated ? [updated] : []);
+            }
+
+            _viewCheckedForOwnZone = current;
         }
 
         ReportPendingZone();

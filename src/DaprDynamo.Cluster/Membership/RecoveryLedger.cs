@@ -108,7 +108,7 @@ internal sealed class RecoveryLedger
 
     /// <summary>Returns the incomplete copies among the partitions that this node replicates in a view.</summary>
     internal IReadOnlyList<KeyValuePair<int, CopySources>> GetIncompleteCopies(ClusterView view) =>
-        [.. _state.Transfer.IncompleteCopies.Where(copy => view.IsReplica(_selfId, copy.Key))];
+        _state.Transfer.IncompleteCopies is { IsEmpty: false } copies ? [.. copies.Where(copy => view.IsReplica(_selfId, copy.Key))] : [];
 
     /// <summary>Returns the previous owners from which this node must still copy, to complete its copies.</summary>
     internal ImmutableArray<string> GetOwnersStillToCopyFrom(ClusterView view) =>

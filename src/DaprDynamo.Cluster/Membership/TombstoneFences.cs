@@ -57,6 +57,11 @@ internal sealed class TombstoneFences(NodeClock clock, StorageNodeOptions option
 
     internal void DropExpired()
     {
+        if (_count == 0)
+        {
+            return;
+        }
+
         var upToMs = clock.Now.ClockMs - (long)options.QuietPeriod.TotalMilliseconds;
         lock (_lock)
         {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
@@ -11,51 +12,85 @@ namespace DaprDynamo.Cluster.Reaping;
 /// </summary>
 internal sealed class ReapingCutoff(NodeContext node, PeerStatusTable statuses)
 {
-    private readonly List<Sample> _samples = [];
+    private readonly Queue<Cutoff> _waiting = [];
+    private Sample? _newest;
+    private Cutoff? _current;
 
-    /// <summary>Takes a sample if one is due, and forgets those that a later cutoff replaces.</summary>
+    /// <summary>Takes a sample if one is due, and moves on to the latest cutoff that is old enough.</summary>
     internal void Advance(ClusterView view)
     {
-        if (_samples is [var oldest, ..] && !IsCurrent(oldest, view))
+        if (!IsNewestSampleCurrent(view))
         {
-            _samples.Clear();
+            _newest = null;
+            _current = null;
+            _waiting.Clear();
         }
 
         if (IsSampleDue(view))
         {
-            var clocks = view.MemberIds.ToDictionary(static nodeId => nodeId, nodeId => ReadClock(nodeId)!.Value, StringComparer.Ordinal);
-            _samples.Add(new(view.RingEpoch, clocks, node.Time.GetTimestamp()));
+            TakeSample(view);
         }
 
-        while (_samples is [_, _, var third, ..] && IsOldEnough(third))
+        while (_waiting.Count > 0 && node.Time.GetElapsedTime(_waiting.Peek().EnclosedAt) >= node.Options.QuietPeriod)
         {
-            _samples.RemoveAt(0);
+            _current = _waiting.Dequeue();
         }
     }
 
     /// <summary>Returns the cutoff on each member's clock; null if there is none yet.</summary>
-    internal Dictionary<string, ClockInterval>? Find(ClusterView view) =>
-        _samples is [var before, var after, ..] && IsOldEnough(after) && IsCurrent(before, view) && IsCurrent(after, view)
-            ? before.Clocks.ToDictionary(
-                static pair => pair.Key, pair => new ClockInterval(pair.Value, after.Clocks[pair.Key].ClockMs), StringComparer.Ordinal)
-            : null;
+    internal Dictionary<string, ClockInterval>? Find(ClusterView view) => IsNewestSampleCurrent(view) ? _current?.Intervals : null;
+
+    private void TakeSample(ClusterView view)
+    {
+        ClockEcho[] clocks = [.. view.MemberIds.Select(nodeId => ReadClock(nodeId)!.Value)];
+        var sample = new Sample(view.RingEpoch, view.MemberIds, clocks, node.Time.GetTimestamp());
+        if (_newest is { } previous)
+        {
+            var intervals = new Dictionary<string, ClockInterval>(clocks.Length, StringComparer.Ordinal);
+            for (var i = 0; i < clocks.Length; i++)
+            {
+                intervals[view.MemberIds[i]] = new(previous.Clocks[i], clocks[i].ClockMs);
+            }
+
+            _waiting.Enqueue(new(intervals, sample.TakenAt));
+        }
+
+        _newest = sample;
+    }
 
     private bool IsSampleDue(ClusterView view)
     {
-        var previous = _samples.LastOrDefault();
-        var previousAt = previous?.TakenAt ?? long.MinValue;
-        return !view.Ring.IsChanging
-            && (previous is null || node.Time.GetElapsedTime(previousAt) >= node.Options.QuietPeriodStep)
-            && view.MemberIds.All(nodeId => nodeId == node.SelfId || statuses.HasRespondedSince(nodeId, previousAt));
+        if (view.Ring.IsChanging || (_newest is not null && node.Time.GetElapsedTime(_newest.TakenAt) < node.Options.QuietPeriodStep))
+        {
+            return false;
+        }
+
+        return view.MemberIds.All(nodeId => nodeId == node.SelfId || statuses.HasRespondedSince(nodeId, _newest?.TakenAt ?? long.MinValue));
     }
 
-    private bool IsOldEnough(Sample sample) => node.Time.GetElapsedTime(sample.TakenAt) >= node.Options.QuietPeriod;
+    /// <summary>All earlier samples have the same ring and sessions as the newest.</summary>
+    private bool IsNewestSampleCurrent(ClusterView view)
+    {
+        if (_newest is null || _newest.RingEpoch != view.RingEpoch || !_newest.MemberIds.AsSpan().SequenceEqual(view.MemberIds.AsSpan()))
+        {
+            return false;
+        }
 
-    private bool IsCurrent(Sample sample, ClusterView view) =>
-        sample.RingEpoch == view.RingEpoch && sample.Clocks.Count == view.MemberIds.Length
-        && view.MemberIds.All(nodeId => sample.Clocks.ContainsKey(nodeId) && sample.Clocks[nodeId].Session == ReadClock(nodeId)?.Session);
+        for (var i = 0; i < view.MemberIds.Length; i++)
+        {
+            if (_newest.Clocks[i].Session != ReadClock(view.MemberIds[i])?.Session)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
 
     private ClockEcho? ReadClock(string nodeId) => nodeId == node.SelfId ? node.Clock.Now : statuses.LatestOf(nodeId)?.Clock;
 
-    private sealed record Sample(ulong RingEpoch, Dictionary<string, ClockEcho> Clocks, long TakenAt);
+    private sealed record Sample(ulong RingEpoch, ImmutableArray<string> MemberIds, ClockEcho[] Clocks, long TakenAt);
+
+    /// <param name="EnclosedAt">When the later of its two samples was taken.</param>
+    private sealed record Cutoff(Dictionary<string, ClockInterval> Intervals, long EnclosedAt);
 }

@@ -69,7 +69,8 @@ internal sealed class TombstoneReaper(
             Advance(view);
 
             // Sweep when a pause ends, to catch up, and when it begins, to count what it delays.
-            var isPaused = PrepareRound(view) is null;
+            var round = PrepareRound(view);
+            var isPaused = round is null;
             try
             {
                 await AdoptDroppedBallotsAsync(view);
@@ -78,9 +79,10 @@ internal sealed class TombstoneReaper(
                     wasPaused = isPaused;
                     _pace.StartSweep();
                     await SweepAsync(view, stopping);
+                    round = PrepareRound(view);
                 }
 
-                if (PrepareRound(view) is { } round)
+                if (round is not null)
                 {
                     await _registerScanner.ScanDuePartitionsAsync(view, keys => round.RunAsync([.. keys]), stopping);
                 }

@@ -291,8 +291,12 @@ public sealed record RecoveryState
     }
 
     /// <summary>Protects the values that are written under a storage generation from the purge after a late detection.</summary>
-    public RecoveryState WithGenerationInUse(ulong generation) =>
-        this with { ThisStart = ThisStart.WithGeneration(generation), Watermarks = Watermarks.WithGeneration(generation) };
+    public RecoveryState WithGenerationInUse(ulong generation)
+    {
+        var (start, watermarks) = (ThisStart.WithGeneration(generation), Watermarks.WithGeneration(generation));
+        var isKnown = ReferenceEquals(start, ThisStart) && ReferenceEquals(watermarks, Watermarks);
+        return isKnown ? this : this with { ThisStart = start, Watermarks = watermarks };
+    }
 
     /// <summary>Records a purge in which a witness could prove deletes. No other peer can then show the need for one.</summary>
     /// <param name="endedAt">The timestamp at which the purge ended.</param>

@@ -17,5 +17,5 @@ public sealed record RestorePoint(DiskVersion Version, ImmutableSortedSet<ulong>
     public bool MayPrecede(Dot dot) => IsFull || LaterGenerations.Contains(dot.Actor.Generation);
 
     internal RestorePoint WithGeneration(ulong generation) =>
-        IsFull ? this : this with { LaterGenerations = LaterGenerations.Add(generation) };
+        IsFull || LaterGenerations.Contains(generation) ? this : this with { LaterGenerations = LaterGenerations.Add(generation) };
 }
