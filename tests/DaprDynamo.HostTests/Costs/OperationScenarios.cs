@@ -43,6 +43,12 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
 
     internal IEnumerable<CostRow> Measure()
     {
+        // The scrub of a start reads on threads that the meter does not wait for. On a busy machine, it would last for many minutes.
+        while (cluster.Engines.Any(static engine => engine.Admin.ScrubProgress.LastPassEndedAt is null))
+        {
+            meter.Advance(TimeSpan.FromSeconds(1));
+        }
+
         // Take several samples, because the last work that follows a start can fall into the first one.
         var idleCost = Cost.TypicalOf(sampleCount: 3, () => meter.Measure(() => meter.Advance(TimeSpan.FromMinutes(1))));
         yield return new("Idle cluster, one minute", idleCost);
