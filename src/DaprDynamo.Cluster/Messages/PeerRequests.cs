@@ -143,8 +143,11 @@ internal sealed record WithdrawChange : PeerRequest
     public static readonly WithdrawChange Instance = new();
 }
 
-/// <summary>Asks the receiver to claim the tokens that, by its own calculation, balance the ring better.</summary>
-internal sealed record BeginRebalance : PeerRequest
+/// <summary>
+/// Asks the receiver to claim the tokens that, by its own calculation, balance the ring better. It holds only for the sender's ring, so
+/// that a duplicate cannot start a further step.
+/// </summary>
+internal sealed record BeginRebalance() : PeerRequest(maxEpochLag: 0)
 {
     /// <summary>A shared instance, because the request has no fields of its own.</summary>
     public static readonly BeginRebalance Instance = new();

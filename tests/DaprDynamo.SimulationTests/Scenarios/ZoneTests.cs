@@ -4,6 +4,7 @@ using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Rebalancing;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -26,6 +27,20 @@ public class ZoneTests
     };
 
     private static readonly IReadOnlyList<Key> Keys = ManyKeys.Of(60);
+
+    [Fact]
+    public void Request_for_a_rebalancing_step_is_rejected_once_the_ring_has_changed()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var duplicate = BeginRebalance.Instance with { RingEpoch = scenario.Cluster.View.RingEpoch };
+        scenario.Join();
+        scenario.RunUntil(() => scenario.Cluster.IsRingStable, "the node has joined");
+
+        var response = scenario.Invoke(
+            scenario.Cluster.Nodes[0], node => node.Engine!.HandleAsync(duplicate, Deadline.Never, CancellationToken.None));
+
+        Assert.Equal(PeerFailureKind.StaleView, Assert.IsType<PeerFailure>(response).Kind);
+    }
 
     [Theory]
     [InlineData("a")]
