@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Simulation.Disks;
@@ -216,11 +217,15 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
     private bool HasMajorities(Func<SimulatedNode, int, bool> isHealthy)
     {
         var core = Core.ToDictionary(static node => node.NodeId, StringComparer.Ordinal);
-        var view = cluster.View;
-        return Majority.IsReachedBy([view.MemberIds], core.ContainsKey) && Enumerable.Range(0, options.Partitions).All(partition =>
-            Majority.IsReachedBy(
-                [view.Ring.OldRing.PreferenceListOf(partition).ReplicaIds, view.Ring.NewRing.PreferenceListOf(partition).ReplicaIds],
-                nodeId => core.TryGetValue(nodeId, out var node) && isHealthy(node, partition)));
+
+        // A ring change continues for the core if only a faulty node knows that it was aborted.
+        var rings = core.Values.Select(static node => node.Engine?.Membership.Current.Ring).OfType<RingTransition>()
+            .Where(static ring => ring.IsChanging)
+            .Append(cluster.View.Ring);
+        return Majority.IsReachedBy([cluster.View.MemberIds], core.ContainsKey) && rings.All(ring =>
+            Enumerable.Range(0, options.Partitions).All(partition => Majority.IsReachedBy(
+                [ring.OldRing.PreferenceListOf(partition).ReplicaIds, ring.NewRing.PreferenceListOf(partition).ReplicaIds],
+                nodeId => core.TryGetValue(nodeId, out var node) && isHealthy(node, partition))));
     }
 
     private IEnumerable<Probe> PrepareAndProbe(KeyKind kind)
