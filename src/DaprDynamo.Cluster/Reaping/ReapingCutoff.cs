@@ -16,11 +16,15 @@ internal sealed class ReapingCutoff(NodeContext node, PeerStatusTable statuses)
     private Sample? _newest;
     private Cutoff? _current;
 
+    /// <summary>The member whose restart has discarded the last cutoff; null if the cause was another, such as this node's start.</summary>
+    internal string? RestartedMemberId { get; private set; }
+
     /// <summary>Takes a sample if one is due, and moves on to the latest cutoff that is old enough.</summary>
     internal void Advance(ClusterView view)
     {
-        if (!IsNewestSampleCurrent(view))
+        if (_newest is { } newest && !IsNewestSampleCurrent(view))
         {
+            RestartedMemberId = FindRestartedMember(newest);
             _newest = null;
             _current = null;
             _waiting.Clear();
@@ -69,22 +73,20 @@ internal sealed class ReapingCutoff(NodeContext node, PeerStatusTable statuses)
     }
 
     /// <summary>All earlier samples have the same ring and sessions as the newest.</summary>
-    private bool IsNewestSampleCurrent(ClusterView view)
-    {
-        if (_newest is null || _newest.RingEpoch != view.RingEpoch || !_newest.MemberIds.AsSpan().SequenceEqual(view.MemberIds.AsSpan()))
-        {
-            return false;
-        }
+    private bool IsNewestSampleCurrent(ClusterView view) => _newest is { } newest && newest.RingEpoch == view.RingEpoch
+        && newest.MemberIds.AsSpan().SequenceEqual(view.MemberIds.AsSpan()) && FindRestartedMember(newest) is null;
 
-        for (var i = 0; i < view.MemberIds.Length; i++)
+    private string? FindRestartedMember(Sample sample)
+    {
+        for (var i = 0; i < sample.MemberIds.Length; i++)
         {
-            if (_newest.Clocks[i].Session != ReadClock(view.MemberIds[i])?.Session)
+            if (sample.Clocks[i].Session != ReadClock(sample.MemberIds[i])?.Session)
             {
-                return false;
+                return sample.MemberIds[i];
             }
         }
 
-        return true;
+        return null;
     }
 
     private ClockEcho? ReadClock(string nodeId) => nodeId == node.SelfId ? node.Clock.Now : statuses.LatestOf(nodeId)?.Clock;

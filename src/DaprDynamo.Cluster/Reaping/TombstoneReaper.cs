@@ -144,7 +144,7 @@ internal sealed class TombstoneReaper(
 
     private DelayedTombstone ExplainPause(ClusterView view) => view.MemberIds.FirstOrDefault(detector.IsSuspect) is { } suspectId
         ? new(ReapDelayReason.MemberUnreachable, suspectId)
-        : new(ReapDelayReason.MemberBusy, node.SelfId);
+        : new(ReapDelayReason.MemberBusy, _cutoff.RestartedMemberId ?? node.SelfId);
 
     private async Task SweepAsync(ClusterView view, CancellationToken stopping)
     {

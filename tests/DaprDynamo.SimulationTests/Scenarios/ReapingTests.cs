@@ -165,6 +165,23 @@ public class ReapingTests
     }
 
     [Fact]
+    public void Member_that_keeps_restarting_is_named_as_holding_up_the_tombstones()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var (observer, restarting) = (scenario.Cluster.Nodes[0], scenario.Cluster.Nodes[2]);
+        DeleteAll(scenario, ManyKeys.Of(100));
+
+        for (var restart = 0; restart < 5; restart++)
+        {
+            scenario.RestartGracefully(restarting);
+            scenario.Run(TimeSpan.FromSeconds(7));
+        }
+
+        Assert.NotEqual(0, observer.Engine!.Admin.CountTombstonesHeldUpBy(restarting.NodeId));
+        Assert.Equal(0, observer.Engine.Admin.CountTombstonesHeldUpBy(observer.NodeId));
+    }
+
+    [Fact]
     public void Unreadable_partition_of_another_replica_holds_up_only_its_own_keys()
     {
         var few = new CapacityLimits { MaxTombstonesPerMessage = 2 };

@@ -92,15 +92,15 @@ public sealed class OverviewPageTests : PortalTestContext
     }
 
     [Fact]
-    public void Focusing_a_row_of_the_node_list_previews_the_loss_of_its_node()
+    public async Task Focusing_a_row_of_the_node_list_previews_the_loss_of_its_node()
     {
         Cluster.Update(cluster => cluster.WithVerdicts());
         var page = Open("");
-        page.FindAll(".nodes tbody tr")[1].FocusIn();
+        await page.FindAll(".nodes tbody tr")[1].FocusInAsync(new());
         Assert.Equal("16 partitions would have 2 copies", page.Find(".readout .preview p").TextContent);
         Assert.Equal("Safe to stop", page.Find(".readout .state-mark").TextContent.Trim());
         Assert.Single(page.FindAll("path.under-replicated"));
-        page.FindAll(".nodes tbody tr")[1].FocusOut();
+        await page.FindAll(".nodes tbody tr")[1].FocusOutAsync(new());
         Assert.Empty(page.FindAll("path.under-replicated"));
     }
 
