@@ -177,7 +177,7 @@ public sealed partial class ObservabilityFilesTests : IAsyncLifetime
         {
             "dynamo_members_suspect" or "dynamo_disk_faulty" or "dynamo_records_lost_unacknowledged" => "1+0x160",
             "dynamo_members_returned" => "1+0x160",
-            "dynamo_hints_pending" => "20000+10x160",
+            "dynamo_hints_pending" or "dynamo_tombstones_overdue" => "20000+10x160",
             "dynamo_log_events_dropped_total" => "0+1x160",
 
             // The test's clock starts at 0.
