@@ -30,6 +30,9 @@ internal sealed class AntiEntropyExchange(
     BackgroundThrottle throttle,
     ComparedPartitions passes)
 {
+    /// <summary>Pages end once they have cost this much more than single repairs. Keys are hashed, so all partitions are alike.</summary>
+    private const long MaxWastedPageBytes = 512 * 1024;
+
     private static readonly TimeSpan CompareTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RepairTimeout = TimeSpan.FromSeconds(5);
 
@@ -38,6 +41,7 @@ internal sealed class AntiEntropyExchange(
     private readonly ConcurrentDictionary<int, bool> _partitionsWithSkippedRecords = [];
     private readonly ConcurrentDictionary<int, bool> _partitionsWithFailedPage = [];
     private int _consecutivePageFailures;
+    private long _wastedPageBytes;
     private int _comparedPartitionCount;
     private int _differingPartitionCount;
     private int _repairedRecordCount;
@@ -185,6 +189,7 @@ internal sealed class AntiEntropyExchange(
     /// </summary>
     private bool MayPullPages(int partition) => !_partitionsWithFailedPage.ContainsKey(partition)
         && Volatile.Read(ref _consecutivePageFailures) <= node.Options.MaxTransfers
+        && Volatile.Read(ref _wastedPageBytes) <= MaxWastedPageBytes
         && !view.Ring.IsBeingAcquiredBy(node.SelfId, partition);
 
     /// <returns>Null if the exchange was aborted.</returns>
@@ -226,6 +231,7 @@ internal sealed class AntiEntropyExchange(
         }
 
         Volatile.Write(ref _consecutivePageFailures, 0);
+        Interlocked.Add(ref _wastedPageBytes, page.WastedBytes);
         _hasPulledPage = true;
         CountRepairs(page.RepairedCount);
         if (page.MayLackRecords)

@@ -13,7 +13,11 @@ namespace DaprDynamo.Cluster.AntiEntropy;
 /// <param name="StillDifferent">The keys that still differ, usually because the peer is behind.</param>
 /// <param name="IsWide">Whether the range differed widely, so that the next one probably does too.</param>
 /// <param name="MayLackRecords">Whether the peer may have left out records, such as corrupt ones.</param>
-internal sealed record RepairedPage(Key? UpTo, int RepairedCount, ImmutableArray<Key> StillDifferent, bool IsWide, bool MayLackRecords);
+internal sealed record RepairedPage(Key? UpTo, int RepairedCount, ImmutableArray<Key> StillDifferent, bool IsWide, bool MayLackRecords)
+{
+    /// <summary>The bytes of the equal values in the page, less the cost of repairing its different keys one by one.</summary>
+    internal long WastedBytes { get; init; }
+}
 
 /// <summary>
 /// Repairs keys that differ widely with the pages of a <see cref="KeyStateTransfer"/>, which cost one request for hundreds of records. A
@@ -23,6 +27,9 @@ internal sealed class PageRepair(NodeContext node, IRecordIndex index, KeyStateT
 {
     /// <summary>Receiving this many equal records in a page costs about as much as repairing one key alone.</summary>
     private const int MaxRecordsPerDifference = 8;
+
+    /// <summary>The same in bytes of values. Digests do not show sizes, so only a page reveals that the equal values are large.</summary>
+    private const long MaxBytesPerDifference = 16 * 1024;
 
     /// <summary>Returns whether pages are cheaper than repairing each key. They never are if one step of such repairs suffices.</summary>
     /// <param name="keyCount">The number of keys in the range, whether or not they differ.</param>
@@ -55,8 +62,12 @@ internal sealed class PageRepair(NodeContext node, IRecordIndex index, KeyStateT
         var merged = different.IsEmpty ? before : await ReadDigestsAsync(partition, after, upTo, limit + different.Length, stopping);
         var unequal = different.Select(static record => record.Key).Where(key => !IsEqual(merged, key)).ToList();
         var onlyLocal = before.Keys.Where(key => !theirs.ContainsKey(key)).ToList();
+        var equalBytes = records.Where(record => IsEqual(before, record.Key)).Sum(static record => record.Value.ValuesSizeBytes);
         var isWide = IsWide(different.Length + onlyLocal.Count, records.Length + onlyLocal.Count);
-        return new(upTo, different.Length - unequal.Count, [.. unequal, .. onlyLocal], isWide, page.MayLackRecords);
+        return new(upTo, different.Length - unequal.Count, [.. unequal, .. onlyLocal], isWide, page.MayLackRecords)
+        {
+            WastedBytes = equalBytes - (different.Length * MaxBytesPerDifference),
+        };
 
         bool IsEqual(Dictionary<Key, ulong> own, Key key) => own.TryGetValue(key, out var digest) && digest == theirs[key];
     }
