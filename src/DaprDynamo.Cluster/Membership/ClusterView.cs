@@ -61,7 +61,7 @@ public sealed class ClusterView
     /// <summary>How far the upgrade from the previous release has come.</summary>
     public UpgradeState Upgrade { get; }
 
-    /// <summary>What the loss of each zone would cost the ring that reads use.</summary>
+    /// <summary>The effect of losing each zone on the ring that reads use.</summary>
     public IReadOnlyList<ZoneExposure> ZoneExposures => field ??= ZoneExposure.Of(ReadPlacement, Members.Values);
 
     /// <summary>The configured zones that the ring does not use yet.</summary>

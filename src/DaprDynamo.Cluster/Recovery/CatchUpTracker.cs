@@ -34,7 +34,7 @@ internal sealed class CatchUpTracker(NodeContext node, PeerStatusTable peers, Ex
     /// <summary>The node's state, including a disk fault that the loop has yet to notice.</summary>
     internal RecoveryState State => HasNewDiskFault ? node.Recovery.State.WithCaughtUp(false) : node.Recovery.State;
 
-    /// <summary>What the node is waiting for, as long as it has not caught up.</summary>
+    /// <summary>The reason that the node has not caught up yet.</summary>
     internal string WaitReason => _progress.WaitReason ?? CheckingForMissedWrites.WaitReason!;
 
     internal bool IsWaitForPeerCopiesOverdue => node.Time.GetElapsedTime(Volatile.Read(ref _outageEndedAt)) >= MaxWaitForPeerCopies;

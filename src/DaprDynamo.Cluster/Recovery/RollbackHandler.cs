@@ -28,7 +28,7 @@ internal sealed class RollbackHandler(NodeContext node, StorageGenerations gener
     private bool _hasStartedRefill;
     private volatile StepResult _purge = StepResult.Done;
 
-    /// <summary>What the node tells clients during a purge; null in any other stage.</summary>
+    /// <summary>The reason reported to clients during a purge; null in any other stage.</summary>
     internal string? PurgeDescription => node.Recovery.State.Stage != RecoveryStage.Purging
         ? null
         : _purge.WaitReason ?? $"The data directory of {node.SelfId} is an old copy. The node is comparing it with the other replicas.";
