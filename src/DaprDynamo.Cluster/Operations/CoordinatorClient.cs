@@ -37,6 +37,10 @@ internal sealed class CoordinatorClient(NodeContext node, ReplicaClient replicas
         return new(await replicas.WaitUntilSuspectAsync(nodeId, pending, minWait: TimeSpan.Zero, mayHedge), pending);
     }
 
+    /// <summary>Pings the key's suspected replicas, and waits until one responds or all have failed.</summary>
+    internal Task WaitForAnyReplicaAsync(RunningOperation operation) =>
+        replicas.WaitForAnySuspectAsync(operation.View, operation.PreferenceList.ReplicaIds, operation.Deadline);
+
     /// <summary>Continues to wait for a silent replica, until it responds or becomes suspect.</summary>
     internal Task<PeerResponse> WaitAgainAsync(string nodeId, ForwardedOperation forwarded) =>
         replicas.WaitUntilSuspectAsync(nodeId, forwarded.Pending, minWait: TimeSpan.Zero);

@@ -21,7 +21,21 @@ internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selec
         }
 
         var mayHedge = CoordinatorRules.MayHedge(operation.Operation);
-        return TryProposersAsync(operation, selector.RankProposers(operation), mayHedge, cancellationToken);
+        var proposerIds = selector.RankProposers(operation);
+        return proposerIds.IsEmpty
+            ? TrySuspectsAsync(operation, mayHedge, cancellationToken)
+            : TryProposersAsync(operation, proposerIds, mayHedge, cancellationToken);
+    }
+
+    /// <summary>
+    /// Late heartbeats can make all replicas suspect although they are healthy. A ping finds that out without making the outcome of a
+    /// write unknown, as forwarding it to a silent replica would.
+    /// </summary>
+    private async Task<AttemptResult> TrySuspectsAsync(RunningOperation operation, bool mayHedge, CancellationToken cancellationToken)
+    {
+        await coordinators.WaitForAnyReplicaAsync(operation);
+        var proposerIds = coordinators.HasTimeForAttempt(operation) ? selector.RankProposers(operation) : [];
+        return await TryProposersAsync(operation, proposerIds, mayHedge, cancellationToken);
     }
 
     private async Task<AttemptResult> TryProposersAsync(

@@ -162,6 +162,22 @@ internal sealed class ReplicaClient(
         return IsPeerClockKnown(nodeId) ? null : timeout with { Kind = PeerFailureKind.Unreachable };
     }
 
+    /// <summary>
+    /// Pings suspects, and waits until one responds or all have failed. Those that count as down are left to the heartbeats, so that a
+    /// node that stays cut off rejects requests immediately.
+    /// </summary>
+    internal async Task WaitForAnySuspectAsync(ClusterView view, ImmutableArray<string> nodeIds, Deadline deadline)
+    {
+        var pings = nodeIds
+            .Where(nodeId => detector.GetSuspicionDuration(nodeId)?.TotalMilliseconds < node.Options.DownAfterMs)
+            .Select(nodeId => PingWithLongTimeoutAsync(view, nodeId, deadline, CancellationToken.None))
+            .ToList();
+        while (pings.Count > 0 && nodeIds.All(detector.IsSuspect))
+        {
+            pings.Remove(await Task.WhenAny(pings));
+        }
+    }
+
     private bool IsPeerClockKnown(string nodeId) =>
         statuses.EstimatePeerClockAt(nodeId, node.Time.GetTimestamp(), _maxPeerClockReadingAge) is not null;
 

@@ -70,6 +70,25 @@ public class LinearizableFailoverTests
         Assert.Equal([isIdempotent ? "once" : stored], ReadLinearizable(scenario, other, Scenario.SomeKey));
     }
 
+    [Theory]
+    [InlineData(true, OperationStatus.Created, OperationEffect.Applied)]
+    [InlineData(false, OperationStatus.QuorumNotReached, OperationEffect.None)]
+    public void Node_that_suspects_all_replicas_fails_a_write_only_if_they_are_still_unreachable(
+        bool isHealed, OperationStatus status, OperationEffect effect)
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 5);
+        var router = scenario.PreferenceList[4];
+        var conditions = scenario.Cluster.Network.Conditions;
+        conditions.Isolate(new HashSet<string> { router.NodeId });
+        scenario.RunUntil(
+            () => scenario.PreferenceList.Take(3).All(replica => router.Engine!.Admin.IsSuspect(replica.NodeId)), "all replicas are suspect");
+        conditions.Isolate(isHealed ? null : new HashSet<string> { router.NodeId });
+
+        var result = Write(scenario, router, "value", Condition.NoValue);
+
+        Assert.Equal((status, effect), (result.Status, result.Effect));
+    }
+
     [Fact]
     public void Proposer_that_resumes_does_not_repeat_a_write_that_went_around_it()
     {
