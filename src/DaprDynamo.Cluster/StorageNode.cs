@@ -195,7 +195,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
             members, options, time, clusterTime, session: (ulong)ports.Random.NextInt64() ^ store.StorageGeneration, disk, ports.Logger);
         var retention = new ReceiptRetention(store.Receipts, options.Paxos, time, ports.Logger);
         var registers = await RegisterStore.OpenAsync(store, records, retention, cancellationToken);
-        var hints = new HintStore(store, options.MaxHints, options.Capacity.MaxCorruptHintsDeletedPerRead, records);
+        var hints = new HintStore(store, options.MaxHints, options.Capacity.MaxCorruptHintsDeletedPerRead, records, ports.Logger);
         var losses = await LostRecordLedger.OpenAsync(store, cancellationToken);
         var pending = new PendingProposals(registers, store.Index, node.Space, node.Members.Current.Settings.Quorum.Replicas);
         var local = new LocalState(store, records, registers, hints, losses, pending);

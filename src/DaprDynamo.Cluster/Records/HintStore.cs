@@ -1,5 +1,6 @@
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
+using Microsoft.Extensions.Logging;
 
 namespace DaprDynamo.Cluster.Records;
 
@@ -7,7 +8,7 @@ namespace DaprDynamo.Cluster.Records;
 /// <param name="maxHints">The maximum number of hints, for all owners together.</param>
 /// <param name="maxDropped">How many corrupt hints one read of a page drops before it fails.</param>
 /// <param name="records">Hints share its logs of changes, and its rule for expired values.</param>
-internal sealed class HintStore(IRecordStore store, long maxHints, int maxDropped, LocalRecords records)
+internal sealed class HintStore(IRecordStore store, long maxHints, int maxDropped, LocalRecords records, ILogger logger)
 {
     private long _changeCount;
     private volatile SortedDictionary<string, long>? _lastCounts;
@@ -88,7 +89,7 @@ internal sealed class HintStore(IRecordStore store, long maxHints, int maxDroppe
     internal async Task<long?> DropExpiredValuesAsync(
         string ownerId, long afterSequence, int limit, long upToMs, CancellationToken cancellationToken)
     {
-        var (page, _) = await DropCorruptAsync(ownerId, () => store.ReadHintsAsync(ownerId, afterSequence, limit, cancellationToken));
+        var page = await DropCorruptAsync(ownerId, () => store.ReadHintsAsync(ownerId, afterSequence, limit, cancellationToken));
         await Task.WhenAll(page
             .Where(hint => !ReferenceEquals(hint.Record.DropExpiredValues(upToMs), hint.Record))
             .Select(hint => UpdateHintAsync(ownerId, hint.Key, current => current?.DropExpiredValues(upToMs)).AsTask()));
@@ -99,7 +100,7 @@ internal sealed class HintStore(IRecordStore store, long maxHints, int maxDroppe
     /// Reads a page like <see cref="ReadPageAsync"/>, but deletes corrupt hints instead of failing. Their owner gets those writes from
     /// the other replicas through anti-entropy.
     /// </summary>
-    internal ValueTask<(IReadOnlyList<Hint> Hints, int DroppedCount)> ReadPageDroppingCorruptAsync(
+    internal ValueTask<IReadOnlyList<Hint>> ReadPageDroppingCorruptAsync(
         string ownerId, long afterSequence, int limit, CancellationToken cancellationToken) =>
         DropCorruptAsync(ownerId, () => ReadPageAsync(ownerId, afterSequence, limit, cancellationToken));
 
@@ -114,7 +115,7 @@ internal sealed class HintStore(IRecordStore store, long maxHints, int maxDroppe
             var afterSequence = 0L;
             while (true)
             {
-                var (page, _) = await ReadPageDroppingCorruptAsync(ownerId, afterSequence, hintsPerPage, cancellationToken);
+                var page = await ReadPageDroppingCorruptAsync(ownerId, afterSequence, hintsPerPage, cancellationToken);
                 if (page.Count == 0)
                 {
                     break;
@@ -141,14 +142,22 @@ internal sealed class HintStore(IRecordStore store, long maxHints, int maxDroppe
     internal async ValueTask<bool> ContainsAsync(Key key) =>
         records.RecentChanges.IsChanging(key) || !(await ReadAsync(key, CancellationToken.None)).IsEmpty;
 
-    private async ValueTask<(IReadOnlyList<Hint> Hints, int DroppedCount)> DropCorruptAsync(
-        string ownerId, Func<ValueTask<IReadOnlyList<Hint>>> readPageAsync)
+    private async ValueTask<IReadOnlyList<Hint>> DropCorruptAsync(string ownerId, Func<ValueTask<IReadOnlyList<Hint>>> readPageAsync)
     {
         for (var dropped = 0; ; dropped++)
         {
             try
             {
-                return (await readPageAsync(), dropped);
+                var page = await readPageAsync();
+                if (dropped > 0)
+                {
+                    logger.LogWarning(
+                        "Dropped {Hints} corrupt hints (pending writes) for {Owner}; that member will get the writes from the other "
+                        + "replicas (anti-entropy)",
+                        dropped, ownerId);
+                }
+
+                return page;
             }
             catch (StoreCorruptException corruption) when (corruption.Key is { } key && dropped < maxDropped)
             {

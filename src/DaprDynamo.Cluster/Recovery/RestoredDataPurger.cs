@@ -67,7 +67,7 @@ internal sealed class RestoredDataPurger(
     {
         foreach (var ownerId in (await hints.CountAsync()).Keys)
         {
-            var (page, _) = await hints.ReadPageDroppingCorruptAsync(ownerId, 0, PageSize, stopping);
+            var page = await hints.ReadPageDroppingCorruptAsync(ownerId, 0, PageSize, stopping);
             while (page.Count > 0)
             {
                 var result = await PurgeKeysAsync(
@@ -79,7 +79,7 @@ internal sealed class RestoredDataPurger(
                     return result;
                 }
 
-                (page, _) = await hints.ReadPageDroppingCorruptAsync(ownerId, page[^1].Sequence, PageSize, stopping);
+                page = await hints.ReadPageDroppingCorruptAsync(ownerId, page[^1].Sequence, PageSize, stopping);
             }
         }
 

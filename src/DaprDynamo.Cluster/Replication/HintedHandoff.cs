@@ -74,7 +74,8 @@ internal sealed class HintedHandoff(
 
             // Read a page of hints. If the replica that they are meant for is unreachable, read only the oldest hint: only hints past the
             // maximum age are processed then, and the oldest reaches that age first.
-            var page = await ReadPageAsync(ownerId, last, isDeliverable ? node.Options.Capacity.MaxHintsPerPage : 1, stopping);
+            var limit = isDeliverable ? node.Options.Capacity.MaxHintsPerPage : 1;
+            var page = await hints.ReadPageDroppingCorruptAsync(ownerId, last, limit, stopping);
             if (page.Count == 0)
             {
                 return;
@@ -113,23 +114,6 @@ internal sealed class HintedHandoff(
 
             last = page[^1].Sequence;
         }
-    }
-
-    /// <summary>
-    /// Reads a page of hints, and drops corrupt ones. Their owner gets those writes from the other replicas by anti-entropy.
-    /// </summary>
-    private async Task<IReadOnlyList<Hint>> ReadPageAsync(string ownerId, long afterSequence, int limit, CancellationToken stopping)
-    {
-        var (page, dropped) = await hints.ReadPageDroppingCorruptAsync(ownerId, afterSequence, limit, stopping);
-        if (dropped > 0)
-        {
-            node.Logger.LogWarning(
-                "Dropped {Hints} corrupt hints (pending writes) for {Owner}; that member will get the writes from the other replicas "
-                + "(anti-entropy)",
-                dropped, ownerId);
-        }
-
-        return page;
     }
 
     private async Task<bool> DeliverAsync(string ownerId, Hint hint, long readStartedAt)
