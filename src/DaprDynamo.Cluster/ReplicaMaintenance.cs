@@ -29,10 +29,11 @@ internal sealed class ReplicaMaintenance
         var handoff = new HintedHandoff(node, epochs, local.Hints, peers.Client, peers.Detector, barrier);
         Scrubber = new Scrubber(node, local.Store, local.Records, local.Registers);
         var dropper = new ExpiredValueDropper(node, local.Records, local.Hints, TombstoneResponder);
+        var droppedBallots = new DroppedBallotFollower(node, local.Registers, peers.Statuses);
         Loops =
         [
             handoff.RunAsync, Scrubber.RunAsync, CorruptRecordRepair.RunAsync, ExchangeScheduler.RunAsync, Reaper.RunAsync,
-            dropper.RunRecordLoopAsync, dropper.RunHintLoopAsync,
+            dropper.RunRecordLoopAsync, dropper.RunHintLoopAsync, droppedBallots.RunAsync,
         ];
     }
 

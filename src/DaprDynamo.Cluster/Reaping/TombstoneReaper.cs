@@ -73,7 +73,6 @@ internal sealed class TombstoneReaper(
             var isPaused = round is null;
             try
             {
-                await AdoptDroppedBallotsAsync(view);
                 if (IsRingStable(view) && (isPaused != wasPaused || _pace.IsSweepDue))
                 {
                     wasPaused = isPaused;
@@ -98,16 +97,6 @@ internal sealed class TombstoneReaper(
 
             await Task.Delay(TimeSpan.FromMilliseconds(node.Options.HeartbeatIntervalMs), node.Time, stopping);
         }
-    }
-
-    /// <summary>
-    /// Makes all members report the same promise for a key without a register. Otherwise two majorities would differ, and an atomic read
-    /// could not tell that an absent key has stayed absent.
-    /// </summary>
-    private Task AdoptDroppedBallotsAsync(ClusterView view)
-    {
-        var highest = view.MemberIds.Max(nodeId => statuses.LatestOf(nodeId)?.HighestDroppedBallotNumber) ?? 0;
-        return highest > registers.HighestDroppedBallotNumber ? registers.RaiseHighestDroppedBallotAsync(highest) : Task.CompletedTask;
     }
 
     private void Advance(ClusterView view)

@@ -1,0 +1,33 @@
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Records;
+
+namespace DaprDynamo.Cluster.Reaping;
+
+/// <summary>
+/// Adopts the highest ballot that any member has dropped with a register, so that all report the same promise for a key without one.
+/// Otherwise two majorities would differ, and an atomic read could not tell that an absent key has stayed absent.
+/// </summary>
+internal sealed class DroppedBallotFollower(NodeContext node, RegisterStore registers, PeerStatusTable statuses)
+{
+    internal async Task RunAsync(CancellationToken stopping)
+    {
+        while (true)
+        {
+            var highest = node.Members.Current.MemberIds.Max(nodeId => statuses.LatestOf(nodeId)?.HighestDroppedBallotNumber) ?? 0;
+            try
+            {
+                if (highest > registers.HighestDroppedBallotNumber)
+                {
+                    await registers.RaiseHighestDroppedBallotAsync(highest);
+                }
+            }
+            catch (StoreException)
+            {
+                // The disk monitor reports a fault, and the next round tries again.
+            }
+
+            await Task.Delay(TimeSpan.FromMilliseconds(node.Options.HeartbeatIntervalMs), node.Time, stopping);
+        }
+    }
+}
