@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Membership;
-using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Health;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Messages;

@@ -1,6 +1,6 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
-using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Operations;
 

@@ -4,8 +4,8 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Replication;
-using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Quorum;
+using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using Microsoft.Extensions.Logging;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Paxos;
 

@@ -4,7 +4,6 @@ using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Cluster.Transfers;
-using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using Microsoft.Extensions.Logging;
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Core.Membership;
 
@@ -36,8 +37,7 @@ public sealed record CopySources(int RequiredTransferCount, ImmutableArray<CopyS
         var others = ownerIds.Remove(selfId)
             .Select(nodeId => new CopySource(nodeId, members[nodeId].DiskGeneration, IsTransferComplete: false))
             .ToImmutableArray();
-        var majority = (ownerIds.Length / 2) + 1;
-        return new(Math.Min(majority, others.Length), others);
+        return new(Math.Min(Majority.Of(ownerIds.Length), others.Length), others);
     }
 
     /// <summary>Returns a new state in which the given members are marked as having transferred all their data for the partition.</summary>

@@ -30,7 +30,7 @@ public sealed record ZoneExposure(string Zone, ImmutableArray<string> MemberIds,
                    zone,
                    [.. zones.Keys.Where(nodeId => zones[nodeId] == zone)],
                    rest.PartitionCount - rest.ReachedPartitionCount,
-                   LeavesMemberMajority: survivorIds.Count * 2 > zones.Count),
+                   LeavesMemberMajority: survivorIds.Count >= Majority.Of(zones.Count)),
         ];
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Core.Paxos;
 

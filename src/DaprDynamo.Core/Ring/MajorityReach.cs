@@ -12,7 +12,7 @@ public readonly record struct MajorityReach(int ReachedPartitionCount, int Parti
     /// Whether most partitions are reached, which holds on one side at most. Requiring all of them would take every node out of service as
     /// soon as two replicas of one partition are down.
     /// </summary>
-    public bool IsMajoritySide => ReachedPartitionCount * 2 > PartitionCount;
+    public bool IsMajoritySide => ReachedPartitionCount >= Majority.Of(PartitionCount);
 
     /// <summary>Counts the partitions of a placement whose replicas are mostly reachable.</summary>
     public static MajorityReach Of(Placement placement, Func<string, bool> isReachable)
@@ -21,7 +21,7 @@ public readonly record struct MajorityReach(int ReachedPartitionCount, int Parti
         var reachable = placement.Members.Select(member => member.NodeId).Where(isReachable).ToHashSet(StringComparer.Ordinal);
         var reached = Enumerable.Range(0, placement.PartitionSpace.Count)
             .Select(partition => placement.PreferenceListOf(partition).ReplicaIds)
-            .Count(replicaIds => replicaIds.Count(reachable.Contains) * 2 > replicaIds.Length);
+            .Count(replicaIds => replicaIds.Count(reachable.Contains) >= Majority.Of(replicaIds.Length));
         return new(reached, placement.PartitionSpace.Count);
     }
 }

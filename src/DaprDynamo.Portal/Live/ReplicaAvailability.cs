@@ -1,5 +1,5 @@
 using DaprDynamo.Contracts.Admin;
-using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Portal.Live;
 

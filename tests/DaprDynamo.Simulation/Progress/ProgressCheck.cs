@@ -1,6 +1,5 @@
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Membership;
-using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Faults;

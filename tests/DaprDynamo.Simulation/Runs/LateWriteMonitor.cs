@@ -1,6 +1,6 @@
 using System.Globalization;
 using DaprDynamo.Cluster.Messages;
-using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
 using DaprDynamo.Simulation.Checkers;
 using DaprDynamo.Simulation.Clients;
 using DaprDynamo.Simulation.Disks;

@@ -1,6 +1,5 @@
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Transactions;
-using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Transactions;
 using DaprDynamo.Core.Versioning;

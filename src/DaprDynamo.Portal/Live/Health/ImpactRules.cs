@@ -1,6 +1,6 @@
 using DaprDynamo.Backup.Text;
 using DaprDynamo.Contracts.Admin;
-using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Portal.Live.Health;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace DaprDynamo.Core.Paxos;
+namespace DaprDynamo.Core.Ring;
 
 /// <summary>
 /// The quorum of Paxos: more than half of a key's replicas. During a ring change it is a joint quorum, a majority of both the old and the
