@@ -18,6 +18,7 @@ var app = builder.Build();
 app.UseCloudEvents();
 app.MapActorsHandlers();
 app.MapSubscribeHandler();
+app.MapBenchmarkRoutes();
 
 app.MapPost("/counters/{id}", (string id, int keys) => Counter(id).IncrementAsync(keys));
 app.MapPost("/reminders/{id}", (string id) => Counter(id).StartReminderAsync());

@@ -34,7 +34,7 @@ internal static class JitWarmUp
 
     /// <summary>Waits until the servers are nearly idle, but at most for a minute.</summary>
     /// <returns>The time that this took.</returns>
-    private static async Task<TimeSpan> WaitUntilIdleAsync(Func<TimeSpan> readProcessorTime)
+    public static async Task<TimeSpan> WaitUntilIdleAsync(Func<TimeSpan> readProcessorTime)
     {
         var startedAt = Stopwatch.GetTimestamp();
         TimeSpan before;

@@ -6,34 +6,59 @@ using DaprDynamo.TestKit.Processes;
 
 namespace DaprDynamo.Benchmarks.StateStore;
 
+/// <summary>The options of the <c>actors</c> benchmark.</summary>
+/// <param name="Baseline">The folder of another build, with the subfolders <c>node</c> and <c>state-store</c>; null for none.</param>
+internal sealed record ActorsOptions(
+    ActorWorkload[] Workloads, PeerStore[] ExcludedStores, string? Baseline, int Connections, TimeSpan Duration, bool WarmsUp);
+
 /// <summary>
-/// Compares actors and workflows of Dapr's .NET SDK on two state stores: three durable nodes, and Redis with an fsync for every write.
-/// A sidecar has only one store for actors, so each store has its own application, sidecar, placement and scheduler. They take turns.
+/// Compares the rate and the CPU time of actors and workflows of Dapr's .NET SDK on several state stores, which take turns. A store's CPU
+/// time includes the work that it defers to the turns of the others, but not what it would have used there while idle.
 /// </summary>
-internal sealed class ActorsRun(int connections, TimeSpan duration, bool warmsUp)
+internal sealed class ActorsRun(ActorsOptions options)
 {
-    private const int StepsPerWorkflow = 10;
+    // Longer than the interval of the nodes' heartbeats and gossip.
+    private static readonly TimeSpan IdleSampleDuration = TimeSpan.FromSeconds(3);
 
-    private static readonly string[] Stores = ["daprdynamo", "redis"];
-
-    private static readonly Workload[] Workloads =
-    [
-        new("actor turns that write 1 key", 1, static client => $"/counters/one-{client}?keys=1"),
-        new("actor turns that write 3 keys", 1, static client => $"/counters/three-{client}?keys=3"),
-        new("workflow steps", StepsPerWorkflow, static _ => $"/sequences?activities={StepsPerWorkflow}"),
-    ];
+    private readonly List<ActorStore> _stores = [];
 
     internal static Command CreateCommand()
     {
-        Option<int> connections = new("--connections") { Description = "How many connections send", DefaultValueFactory = _ => 16 };
-        Option<int> seconds = new("--seconds") { Description = "How long each measurement takes", DefaultValueFactory = _ => 6 };
-        Option<bool> cold = new("--cold") { Description = "Skip the warm-up, to check quickly that the benchmark runs" };
-        Command command = new("actors", "Compare Dapr actors and workflows with Redis; needs daprd, placement, scheduler and Redis")
+        Option<ActorWorkload[]> workloads = new("--requests")
         {
-            connections, seconds, cold,
+            Description = "The workloads to measure",
+            AllowMultipleArgumentsPerToken = true,
+            DefaultValueFactory = _ => Enum.GetValues<ActorWorkload>(),
         };
-        command.SetAction((parsed, _) =>
-            new ActorsRun(parsed.GetValue(connections), TimeSpan.FromSeconds(parsed.GetValue(seconds)), !parsed.GetValue(cold)).RunAsync());
+        Option<PeerStore[]> excluded = new("--without")
+        {
+            Description = "The stores to leave out",
+            AllowMultipleArgumentsPerToken = true,
+            DefaultValueFactory = _ => [],
+        };
+        Option<DirectoryInfo> baseline = new("--baseline")
+        {
+            Description = "Another build to measure too, published to this folder's subfolders 'node' and 'state-store'",
+        };
+        baseline.AcceptExistingOnly();
+        Option<int> connections = new("--connections") { Description = "How many connections send", DefaultValueFactory = _ => 16 };
+        Option<int> seconds = new("--seconds")
+        {
+            Description = "How long each store is measured per workload; for purges, how many each connection sends",
+            DefaultValueFactory = _ => 6,
+        };
+        Option<bool> cold = new("--cold") { Description = "Skip the warm-up, to check quickly that the benchmark runs" };
+        Command command = new("actors", "Compare Dapr actors and workflows with PostgreSQL and Redis; needs daprd, placement and scheduler")
+        {
+            workloads, excluded, baseline, connections, seconds, cold,
+        };
+        command.SetAction((parsed, _) => new ActorsRun(new(
+            parsed.GetValue(workloads)!,
+            parsed.GetValue(excluded)!,
+            parsed.GetValue(baseline)?.FullName,
+            parsed.GetValue(connections),
+            TimeSpan.FromSeconds(parsed.GetValue(seconds)),
+            !parsed.GetValue(cold))).RunAsync());
         return command;
     }
 
@@ -41,71 +66,119 @@ internal sealed class ActorsRun(int connections, TimeSpan duration, bool warmsUp
     private async Task<int> RunAsync()
     {
         DaprApplication.CheckPrerequisites();
-        using var sockets = new TempFolder();
-        using var redisFolder = new TempFolder();
-        var redisPort = LoopbackPorts.FindFreeRange(1);
-        await using var redis = await RedisProcess.StartAsync(redisPort, redisFolder.Path);
-        await using var cluster = await NodeCluster.StartAsync(new());
-        await using var component = await StateStoreProcess.StartAsync(sockets.Path);
-        await using var ours = await StartAppAsync(sockets.Path, Stores[0], $"{{name: nodes, value: '{cluster.Nodes[0].Address}'}}");
-        await using var baseline = await StartAppAsync(sockets.Path, Stores[1], $"{{name: redisHost, value: '127.0.0.1:{redisPort}'}}");
-        DaprApplication[] apps = [ours, baseline];
-        if (warmsUp)
+        try
         {
-            ChildProcess[] others = [component, ours.App, baseline.App];
-            await JitWarmUp.RunAsync(
-                () => InterleavedLoad.MeasureAsync([.. Workloads.SelectMany(workload => LoadsOf(apps, workload))], JitWarmUp.BurstDuration),
-                () => cluster.Nodes.Select(static node => node.ProcessorTime)
-                    .Concat(others.Select(static process => process.Usage.ProcessorTime))
-                    .Aggregate(static (sum, time) => sum + time));
+            await StartStoresAsync();
+            var load = new ActorLoad(_stores, options.Connections);
+            if (options.WarmsUp)
+            {
+                await WarmUpAsync(load);
+            }
+
+            var failures = 0L;
+            foreach (var workload in options.Workloads)
+            {
+                await load.PrepareAsync(workload, options.Duration);
+                var results = await MeasureAsync(load, workload);
+                Print(workload, results);
+                failures += results.Sum(static result => result.Requests.Failures);
+            }
+
+            return failures > 0 ? 1 : 0;
+        }
+        finally
+        {
+            foreach (var store in _stores)
+            {
+                await store.DisposeAsync();
+            }
+        }
+    }
+
+    private async Task StartStoresAsync()
+    {
+        _stores.Add(await ActorStore.StartDynamoAsync(baselineFolder: null));
+        if (options.Baseline is not null)
+        {
+            _stores.Add(await ActorStore.StartDynamoAsync(options.Baseline));
         }
 
-        var failures = 0L;
-        foreach (var workload in Workloads)
+        foreach (var peer in Enum.GetValues<PeerStore>().Except(options.ExcludedStores))
         {
-            var results = await InterleavedLoad.MeasureAsync(LoadsOf(apps, workload), duration);
-            Print(workload, results);
-            failures += results.Sum(static result => result.Failures);
+            _stores.Add(await ActorStore.StartAsync(peer));
+        }
+    }
+
+    private Task WarmUpAsync(ActorLoad load) => JitWarmUp.RunAsync(
+        async () =>
+        {
+            foreach (var workload in options.Workloads)
+            {
+                await load.PrepareAsync(workload, JitWarmUp.BurstDuration);
+                await load.SendAsync(workload, JitWarmUp.BurstDuration);
+            }
+        },
+        ReadTotalProcessorTime);
+
+    private TimeSpan ReadTotalProcessorTime() =>
+        _stores.Aggregate(TimeSpan.Zero, static (sum, store) => sum + store.ProcessorTime + store.Application.App.Usage.ProcessorTime);
+
+    private async Task<List<Result>> MeasureAsync(ActorLoad load, ActorWorkload workload)
+    {
+        // Work that the preparation or the previous workload left behind would count as idle use, and then be subtracted.
+        await JitWarmUp.WaitUntilIdleAsync(ReadTotalProcessorTime);
+        var beforeIdle = _stores.ConvertAll(Usage.Of);
+        await Task.Delay(IdleSampleDuration);
+        var before = _stores.ConvertAll(Usage.Of);
+        var requests = await load.SendAsync(workload, options.Duration);
+        await Task.Delay(IdleSampleDuration);
+        var after = _stores.ConvertAll(Usage.Of);
+        return [.. _stores.Select((store, index) =>
+            new Result(store.Name, requests[index], before[index] - beforeIdle[index], after[index] - before[index]))];
+    }
+
+    private static void Print(ActorWorkload workload, List<Result> results)
+    {
+        var (unit, perRequest) = ActorLoad.UnitOf(workload);
+        Console.WriteLine($"Per {unit}");
+        foreach (var result in results)
+        {
+            Console.WriteLine(string.Create(
+                CultureInfo.InvariantCulture,
+                $"  {result.Store}: {result.Requests.RequestsPerSecond * perRequest:N0} per second, "
+                + $"CPU {result.StoreMs / perRequest:0.00} ms, sidecar {result.SidecarMs / perRequest:0.00} ms, "
+                + $"idle {result.Idle.Store / result.Idle.Time:0.000} cores ({result.Requests})"));
         }
 
-        return failures > 0 ? 1 : 0;
-    }
-
-    private static async Task<DaprApplication> StartAppAsync(string socketsFolder, string store, string metadata)
-    {
-        var component = StateSidecar.Component("statestore", $"state.{store}", $"{metadata}, {DaprApplication.ActorStateStoreEntry}");
-        return await DaprApplication.StartAsync(["DaprDynamo.ActorApp.dll"], socketsFolder, [component]);
-    }
-
-    private static void Print(Workload workload, IReadOnlyList<RequestStatistics> results)
-    {
-        foreach (var (store, result) in Stores.Zip(results))
+        var ours = results[0];
+        foreach (var other in results.Skip(1))
         {
-            var rate = result.RequestsPerSecond * workload.UnitsPerRequest;
-            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{store}: {rate:N0} {workload.Unit} per second ({result})"));
+            Console.WriteLine(string.Create(
+                CultureInfo.InvariantCulture,
+                $"  Relative to {other.Store}: rate {ours.Requests.RequestsPerSecond / other.Requests.RequestsPerSecond:0.00}, "
+                + $"CPU {ours.StoreMs / other.StoreMs:0.00}, "
+                + $"CPU with sidecar {(ours.StoreMs + ours.SidecarMs) / (other.StoreMs + other.SidecarMs):0.00}"));
         }
-
-        var share = results[0].RequestsPerSecond / results[1].RequestsPerSecond;
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"Share of the {Stores[1]} rate of {workload.Unit}: {share:0.00}"));
     }
 
-    private Func<TimeSpan, Task<RequestStatistics>>[] LoadsOf(DaprApplication[] apps, Workload workload) =>
-        Array.ConvertAll(apps, app => (Func<TimeSpan, Task<RequestStatistics>>)(turn => SendAsync(app, workload, turn)));
-
-    private async Task<RequestStatistics> SendAsync(DaprApplication app, Workload workload, TimeSpan turn)
+    /// <summary>The time and the CPU times of a store and its sidecar, as a reading or as the difference of two.</summary>
+    private readonly record struct Usage(TimeSpan Time, TimeSpan Store, TimeSpan Sidecar)
     {
-        var statistics = new RequestStatistics();
-        var latencies = Enumerable.Range(0, connections).Select(_ => statistics.CreateLatencyList()).ToList();
-        await SteadyLoad.SendAsync(connections, rate: null, turn, async client =>
-        {
-            var sentAt = Stopwatch.GetTimestamp();
-            using var response = await app.Http.PostAsync(workload.PathOf(client), content: null);
-            statistics.RecordStatus((int)response.StatusCode);
-            latencies[client].Add(Stopwatch.GetTimestamp() - sentAt);
-        });
-        statistics.Stop();
-        return statistics;
+        public static Usage operator -(Usage later, Usage earlier) =>
+            new(later.Time - earlier.Time, later.Store - earlier.Store, later.Sidecar - earlier.Sidecar);
+
+        internal static Usage Of(ActorStore store) => new(Stopwatch.GetElapsedTime(0), store.ProcessorTime, store.SidecarProcessorTime);
     }
 
-    private sealed record Workload(string Unit, int UnitsPerRequest, Func<int, string> PathOf);
+    /// <param name="Idle">The usage without requests.</param>
+    /// <param name="Total">The usage during the turns of all stores, and the pause after them.</param>
+    private sealed record Result(string Store, RequestStatistics Requests, Usage Idle, Usage Total)
+    {
+        internal double StoreMs => MsPerRequest(Total.Store, Idle.Store);
+
+        internal double SidecarMs => MsPerRequest(Total.Sidecar, Idle.Sidecar);
+
+        private double MsPerRequest(TimeSpan total, TimeSpan idle) =>
+            (total - (idle * ((Total.Time - Requests.Duration) / Idle.Time))).TotalMilliseconds / Requests.Requests;
+    }
 }

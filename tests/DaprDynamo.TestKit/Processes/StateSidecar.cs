@@ -54,11 +54,11 @@ public sealed class StateSidecar : IAsyncDisposable
     /// <summary>Returns the text of a component file.</summary>
     /// <param name="type">The type, such as <c>state.daprdynamo</c>.</param>
     /// <param name="metadata">The entries of <c>spec.metadata</c> in YAML's flow style, separated by commas.</param>
-    public static string Component(string name, string type, string metadata) => $$"""
+    public static string Component(string name, string type, string metadata, string version = "v1") => $$"""
         apiVersion: dapr.io/v1alpha1
         kind: Component
         metadata: {name: {{name}}}
-        spec: {type: {{type}}, version: v1, metadata: [{{metadata}}]}
+        spec: {type: {{type}}, version: {{version}}, metadata: [{{metadata}}]}
         """;
 
     /// <summary>Starts a sidecar, and waits until it has initialized its components.</summary>

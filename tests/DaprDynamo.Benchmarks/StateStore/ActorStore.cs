@@ -1,0 +1,107 @@
+using DaprDynamo.TestKit.Processes;
+
+namespace DaprDynamo.Benchmarks.StateStore;
+
+/// <summary>A store that the <c>actors</c> benchmark can compare with DaprDynamo.</summary>
+internal enum PeerStore
+{
+    /// <summary>A primary with two standbys and synchronous commit, behind version 2 of Dapr's component.</summary>
+    PostgreSql,
+
+    /// <summary>One process with an fsync for every write.</summary>
+    Redis,
+}
+
+/// <summary>
+/// A state store with its own application, sidecar, placement and scheduler, because a sidecar has only one store for actors.
+/// </summary>
+internal sealed class ActorStore : IAsyncDisposable
+{
+    private readonly TempFolder _folder = new();
+    private readonly Stack<IAsyncDisposable> _started = [];
+    private Func<TimeSpan> _readProcessorTime = static () => TimeSpan.Zero;
+    private DaprApplication? _application;
+
+    private ActorStore(string name) => Name = name;
+
+    public string Name { get; private set; }
+
+    public DaprApplication Application => _application!;
+
+    /// <summary>The CPU time of the store's own processes.</summary>
+    public TimeSpan ProcessorTime => _readProcessorTime();
+
+    /// <summary>The CPU time of the sidecar, which includes the components of the other stores.</summary>
+    public TimeSpan SidecarProcessorTime => Application.Sidecar.Process.Usage.ProcessorTime;
+
+    /// <summary>Starts three durable nodes and a state store.</summary>
+    /// <param name="baselineFolder">The folder of another build, with the subfolders <c>node</c> and <c>state-store</c>; or null.</param>
+    public static Task<ActorStore> StartDynamoAsync(string? baselineFolder) =>
+        StartAsync(baselineFolder is null ? "DaprDynamo" : "DaprDynamo, baseline", store => store.StartNodesAsync(baselineFolder));
+
+    public static Task<ActorStore> StartAsync(PeerStore peer) =>
+        StartAsync($"{peer}", store => peer == PeerStore.Redis ? store.StartRedisAsync() : store.StartPostgresAsync());
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var started in _started)
+        {
+            await started.DisposeAsync();
+        }
+
+        _folder.Dispose();
+    }
+
+    /// <param name="startServersAsync">Starts the store's processes, and returns the text of its component file.</param>
+    private static async Task<ActorStore> StartAsync(string name, Func<ActorStore, Task<string>> startServersAsync)
+    {
+        var store = new ActorStore(name);
+        try
+        {
+            var component = await startServersAsync(store);
+            store._application = store.Own(await DaprApplication.StartAsync(["DaprDynamo.ActorApp.dll"], store._folder.Path, [component]));
+            return store;
+        }
+        catch
+        {
+            await store.DisposeAsync();
+            throw;
+        }
+    }
+
+    private static string Component(string type, string entry, string value, string version = "v1") => StateSidecar.Component(
+        "statestore", type, $"{{name: {entry}, value: '{value}'}}, {DaprApplication.ActorStateStoreEntry}", version);
+
+    private async Task<string> StartNodesAsync(string? baselineFolder)
+    {
+        string? Published(string name) => baselineFolder is null ? null : Path.GetFullPath(Path.Combine(baselineFolder, name));
+        var node = Path.Combine(Published("node") ?? "", NodeClusterOptions.CurrentNodeProgram[0]);
+        var cluster = Own(await NodeCluster.StartAsync(new() { Program = [node] }));
+        var component = Own(await StateStoreProcess.StartAsync(_folder.Path, publishedFolder: Published("state-store")));
+        _readProcessorTime = () => cluster.Nodes.Aggregate(component.Usage.ProcessorTime, static (sum, each) => sum + each.ProcessorTime);
+        return Component("state.daprdynamo", "nodes", $"{cluster.Nodes[0].Address}");
+    }
+
+    private async Task<string> StartPostgresAsync()
+    {
+        var cluster = Own(await PostgresCluster.StartAsync());
+        Name = cluster.Name;
+        _readProcessorTime = () => cluster.ProcessorTime;
+        return Component("state.postgresql", "connectionString", cluster.ConnectionString, "v2");
+    }
+
+    private async Task<string> StartRedisAsync()
+    {
+        var port = LoopbackPorts.FindFreeRange(1);
+        var redis = Own(await RedisProcess.StartAsync(port, _folder.Path));
+        _readProcessorTime = () => redis.Usage.ProcessorTime;
+        return Component("state.redis", "redisHost", $"127.0.0.1:{port}");
+    }
+
+    private T Own<T>(T started)
+        where T : IAsyncDisposable
+    {
+        _started.Push(started);
+        return started;
+    }
+}
