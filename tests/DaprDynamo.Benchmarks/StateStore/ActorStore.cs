@@ -60,6 +60,7 @@ internal sealed class ActorStore : IAsyncDisposable
         {
             var component = await startServersAsync(store);
             store._application = store.Own(await DaprApplication.StartAsync(["DaprDynamo.ActorApp.dll"], store._folder.Path, [component]));
+            Console.WriteLine($"Started {store.Name}");
             return store;
         }
         catch

@@ -47,7 +47,7 @@ internal sealed class ActorsRun(ActorsOptions options)
             Description = "How long each store is measured per workload; for purges, how many each connection sends",
             DefaultValueFactory = _ => 6,
         };
-        Option<bool> cold = new("--cold") { Description = "Skip the warm-up, to check quickly that the benchmark runs" };
+        Option<bool> cold = new("--cold") { Description = "Skip the warm-up and the pauses, to check that the benchmark runs" };
         Command command = new("actors", "Compare Dapr actors and workflows with PostgreSQL and Redis; needs daprd, placement and scheduler")
         {
             workloads, excluded, baseline, connections, seconds, cold,
@@ -126,7 +126,11 @@ internal sealed class ActorsRun(ActorsOptions options)
     private async Task<List<Result>> MeasureAsync(ActorLoad load, ActorWorkload workload)
     {
         // Work that the preparation or the previous workload left behind would count as idle use, and then be subtracted.
-        await JitWarmUp.WaitUntilIdleAsync(ReadTotalProcessorTime);
+        if (options.WarmsUp)
+        {
+            await JitWarmUp.WaitUntilIdleAsync(ReadTotalProcessorTime);
+        }
+
         var beforeIdle = _stores.ConvertAll(Usage.Of);
         await Task.Delay(IdleSampleDuration);
         var before = _stores.ConvertAll(Usage.Of);
