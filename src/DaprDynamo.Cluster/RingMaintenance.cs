@@ -79,11 +79,14 @@ internal sealed class RingMaintenance
     };
 
     /// <summary>The node's progress in ring changes, which it reports in every heartbeat response.</summary>
-    internal MemberStatus Status => new(
-        _node.Members.Current.MembershipDigest, _ringEpochTracker.OldestActiveEpoch, OwnershipTransfer.LastTransferredRingEpoch,
+    internal MemberStatus Status => StatusIn(_node.Members.Current);
+
+    private MemberStatus StatusIn(ClusterView view) => new(
+        view.MembershipDigest, _ringEpochTracker.OldestActiveEpoch, OwnershipTransfer.LastTransferredRingEpoch,
         _node.Members.PersistedEpoch, OwnershipTransfer.Progress)
     {
-        IncompletePartitionCount = _node.Recovery.GetIncompleteCopies(_node.Members.Current).Count,
-        PreviousOwnersToCopyFrom = _node.Recovery.GetOwnersStillToCopyFrom(_node.Members.Current),
+        RingDigest = view.RingDigest,
+        IncompletePartitionCount = _node.Recovery.GetIncompleteCopies(view).Count,
+        PreviousOwnersToCopyFrom = _node.Recovery.GetOwnersStillToCopyFrom(view),
     };
 }

@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 
@@ -12,6 +13,7 @@ namespace DaprDynamo.Cluster.Membership;
 public sealed class ClusterView
 {
     private readonly ImmutableArray<ImmutableArray<ImmutableArray<string>>> _writeGroups;
+    private readonly Lazy<ulong> _ringDigest;
 
     /// <summary>Computes the ring, the epoch and the digest from member records.</summary>
     public ClusterView(ClusterSettings settings, IEnumerable<MemberRecord> members)
@@ -24,6 +26,7 @@ public sealed class ClusterView
         ChangingMembers = [.. Members.Values.Where(member => member.RingChangePhase != ChangePhase.None)];
         RingEpoch = Members.Values.Aggregate(0UL, (sum, member) => sum + member.RingChangeStepCount);
         MembershipDigest = ComputeDigest(Members.Values);
+        _ringDigest = new(() => HashOf($"{RingEpoch}/{Ring.OldRing.Digest}/{Ring.ReadRing.Digest}/{Ring.NewRing.Digest}"));
         Upgrade = UpgradeState.Of([.. Members.Values]);
         _writeGroups = [.. Enumerable.Range(0, settings.Space.Count).Select(ComputeWriteGroups)];
     }
@@ -57,6 +60,11 @@ public sealed class ClusterView
     /// differ.
     /// </summary>
     public ulong MembershipDigest { get; }
+
+    /// <summary>
+    /// A hash of the ring epoch and the rings. The epoch is a sum over all members, so two views can reach the same one by different steps.
+    /// </summary>
+    internal ulong RingDigest => _ringDigest.Value;
 
     /// <summary>How far the upgrade from the previous release has come.</summary>
     public UpgradeState Upgrade { get; }
@@ -114,6 +122,11 @@ public sealed class ClusterView
     /// </summary>
     public bool AllMembersSupport(Feature feature) => Upgrade.CommonFeature >= feature;
 
+    /// <summary>Returns whether a member has reported that it uses this view's ring, and that no request of it uses an older one.</summary>
+    /// <param name="status">Null if the member has not responded yet.</param>
+    internal bool IsConfirmedBy(MemberStatus? status) =>
+        status?.OldestActiveEpoch >= RingEpoch && (status.RingDigest == 0 || status.RingDigest == RingDigest);
+
     /// <summary>Returns whether both views route all reads and writes to the same members.</summary>
     internal bool HasSameRingAs(ClusterView other) => ReferenceEquals(Ring, other.Ring)
         || (Ring.OldRing.Digest == other.Ring.OldRing.Digest
@@ -162,6 +175,8 @@ public sealed class ClusterView
             text.Append(CultureInfo.InvariantCulture, $"{member.NodeId}/{member.Incarnation}/{member.Version}\n");
         }
 
-        return BinaryPrimitives.ReadUInt64BigEndian(MD5.HashData(Encoding.UTF8.GetBytes(text.ToString())));
+        return HashOf(text.ToString());
     }
+
+    private static ulong HashOf(string text) => BinaryPrimitives.ReadUInt64BigEndian(MD5.HashData(Encoding.UTF8.GetBytes(text)));
 }

@@ -15,6 +15,9 @@ namespace DaprDynamo.Cluster.Messages;
 public sealed record MemberStatus(
     ulong ViewDigest, ulong OldestActiveEpoch, ulong LastTransferredRingEpoch, ulong PersistedEpoch, TransferProgress Transfer)
 {
+    /// <summary>A digest of the node's ring epoch and rings; 0 if the node runs release 0.4.0.</summary>
+    public ulong RingDigest { get; init; }
+
     /// <summary>
     /// A counter that the node increments and persists while its data changes. If it is lower than the value that a peer remembers,
     /// the node's data directory was restored from a backup.

@@ -158,6 +158,7 @@ public abstract record PeerResponse
         DiskWatermark = f.Number(10, m?.DiskWatermark),
         IncompletePartitionCount = f.Number(12, m?.IncompletePartitionCount),
         PreviousOwnersToCopyFrom = f.List(13, m?.PreviousOwnersToCopyFrom, CoreTypeCodecs.Text),
+        RingDigest = f.Fixed64(14, m?.RingDigest),
     };
 
     private static NodeHealth NodeHealthFields(ref FieldCodec f, NodeHealth? m) => new(

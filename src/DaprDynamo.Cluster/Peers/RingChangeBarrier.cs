@@ -24,24 +24,23 @@ internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detect
 
     /// <summary>
     /// Returns whether this node and every member that is not down have finished their requests that use a ring view older than the given
-    /// ring epoch. Those members must also be a majority, unless the ring change is forced.
+    /// one. Those members must also be a majority, unless the ring change is forced.
     /// </summary>
-    /// <param name="epoch">The ring epoch.</param>
-    internal bool HaveAllFinishedOlderRequests(ClusterView view, ulong epoch) => !CheckOlderRequestsFinished(view, epoch).IsDenied;
+    internal bool HaveAllFinishedOlderRequests(ClusterView view) => !CheckOlderRequestsFinished(view).IsDenied;
 
     /// <summary>
     /// Checks that this node and every member that is not down have finished their requests that use an older ring view; see
     /// <see cref="HaveAllFinishedOlderRequests"/>. A denial says what the ring change is waiting for.
     /// </summary>
-    internal Approval CheckOlderRequestsFinished(ClusterView view, ulong epoch)
+    internal Approval CheckOlderRequestsFinished(ClusterView view)
     {
-        if (epochs.OldestActiveEpoch < epoch)
+        if (epochs.OldestActiveEpoch < view.RingEpoch)
         {
             return Approval.Denied($"{node.SelfId} is still serving requests that started before the ring change.");
         }
 
         var confirmed = MembersThatMustConfirm(view)
-            .Where(nodeId => nodeId == node.SelfId || (HasFinishedOlderRequests(nodeId, epoch) && !IsDown(nodeId)))
+            .Where(nodeId => nodeId == node.SelfId || (HasFinishedOlderRequests(nodeId, view) && !IsDown(nodeId)))
             .ToHashSet(StringComparer.Ordinal);
         if (MembersThatMustConfirm(view).FirstOrDefault(nodeId => !confirmed.Contains(nodeId) && !IsDown(nodeId)) is { } missing)
         {
@@ -65,8 +64,8 @@ internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detect
     /// <summary>Whether an operator has forced the current ring change.</summary>
     internal static bool IsRingChangeForced(ClusterView view) => view.ChangingMembers.Any(record => record.IsRemovalForced);
 
-    /// <summary>Whether a member has reported that none of its requests uses a ring view older than the epoch.</summary>
-    internal bool HasFinishedOlderRequests(string nodeId, ulong epoch) => statuses[nodeId]?.OldestActiveEpoch >= epoch;
+    /// <inheritdoc cref="ClusterView.IsConfirmedBy"/>
+    internal bool HasFinishedOlderRequests(string nodeId, ClusterView view) => view.IsConfirmedBy(statuses[nodeId]);
 
     /// <summary>Whether a member has copied all partitions that it gains in the ring change with this epoch.</summary>
     internal bool HasCopiedGainedPartitions(string nodeId, ulong epoch) => statuses[nodeId]?.LastTransferredRingEpoch == epoch;

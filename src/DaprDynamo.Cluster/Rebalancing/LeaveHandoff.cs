@@ -76,7 +76,7 @@ internal sealed class LeaveHandoff(
     /// <summary>Does the last step of a refill, once all partitions are copied. Only a node that is leaving has anything to do.</summary>
     /// <returns>True if the refill may end; false if the handoff must be retried.</returns>
     internal async Task<bool> PushAfterRefillAsync(ClusterView view, CancellationToken stopping) =>
-        !IsLeaving(view) || (barrier.HaveAllFinishedOlderRequests(view, view.RingEpoch) && await PushAsync(view, stopping));
+        !IsLeaving(view) || (barrier.HaveAllFinishedOlderRequests(view) && await PushAsync(view, stopping));
 
     /// <summary>
     /// Checks that neither restored data nor the evidence of a lost record would leave with this node. Transfers skip a corrupt record, so

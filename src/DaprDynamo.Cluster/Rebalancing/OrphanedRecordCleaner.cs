@@ -37,7 +37,7 @@ internal sealed class OrphanedRecordCleaner(
             var isDue = view.RingEpoch != doneEpoch
                 || node.Time.GetElapsedTime(doneAt).TotalMilliseconds >= node.Options.ExchangeIntervalMs;
             if (isDue && !view.Ring.IsChanging && !node.Recovery.State.HasLostData
-                && barrier.HaveAllFinishedOlderRequests(view, view.RingEpoch))
+                && barrier.HaveAllFinishedOlderRequests(view))
             {
                 try
                 {

@@ -40,10 +40,10 @@ internal sealed class OrphanedRegisterCleaner(
     }
 
     /// <summary>
-    /// Returns whether a member has reported, at the view's ring epoch or later, that it is not copying any partition and that none of its
-    /// copies may lack writes.
+    /// Returns whether a member has reported, in the view's ring, that it is not copying any partition and that none of its copies
+    /// may lack writes.
     /// </summary>
     private bool HasOnlyCompleteCopies(ClusterView view, string nodeId) => !detector.IsSuspect(nodeId)
         && statuses[nodeId] is { IncompletePartitionCount: 0, Transfer.PartitionsTotal: 0 } status
-        && status.OldestActiveEpoch >= view.RingEpoch;
+        && view.IsConfirmedBy(status);
 }

@@ -135,7 +135,7 @@ internal sealed class OwnershipTransfer(
     private bool MayCopyForRingChange(ClusterView view) =>
         view.ChangingMembers.Any(record => record.RingChangePhase == ChangePhase.Copying)
         && LastTransferredRingEpoch != view.RingEpoch
-        && barrier.HaveAllFinishedOlderRequests(view, view.RingEpoch);
+        && barrier.HaveAllFinishedOlderRequests(view);
 
     /// <summary>
     /// Does this node's share of a ring change's data transfer. It copies the partitions that it gains, and sends the data that it gives up

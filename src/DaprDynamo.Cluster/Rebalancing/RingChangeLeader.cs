@@ -39,7 +39,7 @@ internal sealed class RingChangeLeader(
                 : Approval.Denied("The node is waiting for a member to learn that its join was cancelled.");
         }
 
-        if (barrier.CheckOlderRequestsFinished(view, view.RingEpoch) is { IsDenied: true } notDrained)
+        if (barrier.CheckOlderRequestsFinished(view) is { IsDenied: true } notDrained)
         {
             return notDrained;
         }
@@ -156,13 +156,13 @@ internal sealed class RingChangeLeader(
             .Where(nodeId => nodeId != node.SelfId && !detector.IsSuspect(nodeId) && !HasConfirmed(nodeId))
             .Select(nodeId => replicas.PingAsync(view, nodeId, CancellationToken.None)));
 
-        bool HasConfirmed(string nodeId) => barrier.HasFinishedOlderRequests(nodeId, view.RingEpoch)
+        bool HasConfirmed(string nodeId) => barrier.HasFinishedOlderRequests(nodeId, view)
             && (!transferring.Contains(nodeId) || barrier.HasCopiedGainedPartitions(nodeId, view.RingEpoch));
     }
 
     private async Task<Approval> ApproveNextPhaseAsync(ClusterView view, MemberRecord change, ImmutableArray<string> downOwners)
     {
-        if (barrier.CheckOlderRequestsFinished(view, view.RingEpoch) is { IsDenied: true } notDrained)
+        if (barrier.CheckOlderRequestsFinished(view) is { IsDenied: true } notDrained)
         {
             return notDrained;
         }

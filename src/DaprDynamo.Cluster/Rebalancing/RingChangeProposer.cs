@@ -119,7 +119,7 @@ internal sealed class RingChangeProposer(
     private string? FindMemberDependingOn(ClusterView view, string leaverId) => RingChangeBarrier.MembersThatMustConfirm(view)
         .Where(nodeId => nodeId != leaverId && !barrier.IsDown(nodeId))
         .FirstOrDefault(nodeId =>
-            !barrier.HasFinishedOlderRequests(nodeId, view.RingEpoch) || statuses[nodeId]!.PreviousOwnersToCopyFrom.Contains(leaverId));
+            !barrier.HasFinishedOlderRequests(nodeId, view) || statuses[nodeId]!.PreviousOwnersToCopyFrom.Contains(leaverId));
 
     private Approval CountVotes(ClusterView planned, List<string> voterIds, PeerResponse[] responses, bool isForced, long startedAt)
     {

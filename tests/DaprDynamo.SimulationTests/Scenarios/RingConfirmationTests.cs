@@ -1,0 +1,41 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Membership;
+using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Scenarios;
+using Xunit;
+
+namespace DaprDynamo.SimulationTests.Scenarios;
+
+public class RingConfirmationTests
+{
+    [Fact]
+    public void Members_whose_epoch_has_risen_for_another_reason_do_not_confirm_a_join()
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions { DownAfterMs = 60_000 }, nodes: 3);
+        var (member, conditions) = (scenario.Cluster.Nodes[0], scenario.Cluster.Network.Conditions);
+
+        // A node that finds an initial ring, whose epoch is 0, counts that as a step of its own.
+        var (joiner, other) = (scenario.Join(), scenario.Join());
+        var releaseOther = conditions.Block((from, to, request) =>
+            (from == other.NodeId && (request is PrepareChange || to == joiner.NodeId)) || (from == joiner.NodeId && to == other.NodeId));
+        var announceOther = conditions.Block((from, _, request) => from == other.NodeId && request is SyncMembers);
+        var releaseGossip = conditions.Block((from, to, request) =>
+            request is SyncMembers && (from == joiner.NodeId || to == joiner.NodeId) && PhaseOf(joiner) == ChangePhase.Copying);
+        scenario.RunUntil(() => PhaseOf(joiner) == ChangePhase.Copying, "the join has begun, but is unknown to the members");
+
+        announceOther();
+        scenario.RunUntil(() => EpochOf(member) == EpochOf(joiner), "the epochs are equal");
+        scenario.Run(TimeSpan.FromSeconds(3));
+
+        Assert.Equal(ChangePhase.Copying, PhaseOf(joiner));
+        releaseGossip();
+        releaseOther();
+        scenario.RunUntil(() => member.Engine!.Membership.Current.ReadPlacement.Members.Length == 5, "both nodes have joined");
+    }
+
+    private static ulong EpochOf(SimulatedNode node) => node.Engine!.Membership.Current.RingEpoch;
+
+    private static ChangePhase? PhaseOf(SimulatedNode node) =>
+        node.Engine?.Membership.Current.Members.GetValueOrDefault(node.NodeId)?.RingChangePhase;
+}
