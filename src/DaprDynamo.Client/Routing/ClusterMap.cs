@@ -62,6 +62,14 @@ internal sealed record ClusterMap(
         return (int)(BinaryPrimitives.ReadUInt32BigEndian(hash) >> (32 - BitOperations.Log2((uint)Replicas.Length)));
     }
 
+    /// <summary>Returns the partition of a key's group, which is the text before its third <c>||</c>; null if the key has none.</summary>
+    internal int? GroupPartitionOf(string key)
+    {
+        Span<Range> parts = stackalloc Range[4];
+        var count = key.AsSpan().Split(parts, "||");
+        return count == parts.Length ? PartitionOf(key[..parts[2].End]) : null;
+    }
+
     private static bool IsValid(NodesResponse response) =>
         BitOperations.IsPow2(response.Replicas.Count)
         && response.Nodes.All(static node => node is { NodeId: not null, Address: not null })

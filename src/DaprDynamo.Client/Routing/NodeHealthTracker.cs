@@ -54,7 +54,7 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
             }
         }
 
-        return key.Length == 0 ? table.Nodes : table.NodeOrderForPartition(table.Map.PartitionOf(key));
+        return key.Length == 0 ? table.Nodes : table.NodeOrderForKey(key);
     }
 
     /// <summary>Records that a node responded. For the duration of its <c>Retry-After</c>, other nodes are preferred.</summary>
@@ -286,10 +286,26 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
 
         internal bool IsResponsive(NodeAddress node) => HealthRankOf(node) == ResponsiveNodeRank;
 
-        internal IReadOnlyList<NodeAddress> NodeOrderForPartition(int partition) => _nodeOrderByPartition[partition] ??= NodeOrder.Of(
-            map.Replicas.Length == 0 ? [] : map.Replicas[partition].Select(index => map.Nodes[index]).Where(nodes.Contains),
-            nodes,
-            HealthRankOf);
+        /// <summary>The keys of a Dapr actor prefer those of their replicas as proposers that also replicate their group.</summary>
+        internal IReadOnlyList<NodeAddress> NodeOrderForKey(string key)
+        {
+            var partition = map.PartitionOf(key);
+            if (map.Replicas.IsEmpty || map.GroupPartitionOf(key) is not { } group)
+            {
+                return NodeOrderForPartition(partition);
+            }
+
+            var replicas = map.Replicas[partition];
+            return map.Replicas[group].All(replicas.Contains)
+                ? NodeOrderForPartition(group)
+                : OrderWithReplicasFirst(map.Replicas[group].Intersect(replicas).Union(replicas));
+        }
+
+        private IReadOnlyList<NodeAddress> NodeOrderForPartition(int partition) =>
+            _nodeOrderByPartition[partition] ??= OrderWithReplicasFirst(map.Replicas.IsEmpty ? [] : map.Replicas[partition]);
+
+        private IReadOnlyList<NodeAddress> OrderWithReplicasFirst(IEnumerable<int> replicas) =>
+            NodeOrder.Of(replicas.Select(index => map.Nodes[index]).Where(nodes.Contains), nodes, HealthRankOf);
 
         private int HealthRankOf(NodeAddress node) => HealthRanks?.GetValueOrDefault(node, FailedNodeRank) ?? ResponsiveNodeRank;
     }

@@ -85,6 +85,10 @@ public sealed class ClusterView
     /// <summary>Returns a key's replicas, primary first, and the fallback members that replace unreachable replicas.</summary>
     public PreferenceList PreferenceListOf(Key key) => ReadPlacement.PreferenceListOf(Settings.Space.PartitionOf(key));
 
+    /// <summary>Returns a key's replicas in their order as proposers. It is the ring's order while a node of 0.4.0 may use that.</summary>
+    internal ImmutableArray<string> ProposerOrderOf(Key key) =>
+        AllMembersSupport(Feature.Release5) ? ProposerOrder.Of(key, ReadPlacement) : PreferenceListOf(key).ReplicaIds;
+
     /// <summary>
     /// Returns the replica sets in each of which a write of the key must reach its quorum. Normally there is one set. While the key's
     /// partition moves, the old and the new owners each form a set. The set that reads use comes first.

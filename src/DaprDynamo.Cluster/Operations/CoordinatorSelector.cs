@@ -27,12 +27,13 @@ internal sealed class CoordinatorSelector(NodeContext node, FailureDetector dete
 
     /// <summary>
     /// Returns the key's reachable replicas in the order in which they are asked to act as Paxos proposer: by the condition of their disks
-    /// and links, and then in ring order. A failover could not replace this, because only the proposer that has begun a transaction can
-    /// decide it. Each replica's own report counts, rather than this node's measurements, so that all nodes choose the same proposer.
+    /// and links, and then in <see cref="ClusterView.ProposerOrderOf"/>. A failover could not replace this, because only the proposer that
+    /// has begun a transaction can decide it. Each replica's own report counts, rather than this node's measurements, so that all nodes
+    /// choose the same proposer.
     /// </summary>
     internal ImmutableArray<string> RankProposers(RunningOperation operation)
     {
-        var replicaIds = operation.PreferenceList.ReplicaIds;
+        var replicaIds = operation.View.ProposerOrderOf(operation.Key);
         foreach (var nodeId in replicaIds)
         {
             if (!IsReachable(nodeId) || ConditionOf(nodeId) != ReplicaCondition.Good)

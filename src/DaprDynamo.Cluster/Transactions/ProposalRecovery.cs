@@ -158,9 +158,9 @@ internal sealed class ProposalRecovery(
         }
     }
 
-    /// <summary>How many live replicas precede this node in the key's preference list.</summary>
+    /// <summary>How many live replicas precede this node as the key's proposer.</summary>
     private int CountPrecedingLiveReplicas(ClusterView view, Key key) =>
-        view.PreferenceListOf(key).ReplicaIds.TakeWhile(nodeId => nodeId != node.SelfId).Count(nodeId => !detector.IsSuspect(nodeId));
+        view.ProposerOrderOf(key).TakeWhile(nodeId => nodeId != node.SelfId).Count(nodeId => !detector.IsSuspect(nodeId));
 
     /// <summary>A key's in-progress proposal.</summary>
     /// <param name="Progress">The proposal's ID and the promised ballot.</param>

@@ -12,6 +12,8 @@ public sealed class Key : IEquatable<Key>, IComparable<Key>
     /// <summary>The longest key accepted, in bytes of UTF-8.</summary>
     public const int MaxSizeBytes = 1024;
 
+    private const int SeparatorsOfGroup = 3;
+
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     private readonly byte[] _utf8;
@@ -19,9 +21,7 @@ public sealed class Key : IEquatable<Key>, IComparable<Key>
     private Key(byte[] utf8)
     {
         _utf8 = utf8;
-        Span<byte> digest = stackalloc byte[Md5.HashSizeBytes];
-        Md5.HashData(utf8, digest);
-        RingPosition = BinaryPrimitives.ReadUInt64BigEndian(digest);
+        RingPosition = PositionOf(utf8);
     }
 
     /// <summary>The key's ring position: the first 64 bits of the MD5 hash of its bytes.</summary>
@@ -32,6 +32,8 @@ public sealed class Key : IEquatable<Key>, IComparable<Key>
 
     /// <summary>The key's hash (its ring position) as 16 hexadecimal digits. Logs show this hash instead of the key.</summary>
     public string HashText => RingPosition.ToString("x16", System.Globalization.CultureInfo.InvariantCulture);
+
+    private static ReadOnlySpan<byte> GroupSeparator => "||"u8;
 
     /// <summary>Creates a key from a string.</summary>
     /// <exception cref="ArgumentException">The text is empty, too long, or holds an unpaired surrogate.</exception>
@@ -72,6 +74,35 @@ public sealed class Key : IEquatable<Key>, IComparable<Key>
 
     /// <summary>Orders keys by their UTF-8 bytes, which is the order in which stores list them.</summary>
     public int CompareTo(Key? other) => other is null ? 1 : _utf8.AsSpan().SequenceCompareTo(other._utf8);
+
+    /// <summary>
+    /// Returns the ring position of the key's group, which is the text before its third <c>||</c>. Dapr names an actor's keys
+    /// <c>app||type||id||name</c>, and reads and writes them together.
+    /// </summary>
+    /// <returns>Null if the key has fewer separators.</returns>
+    internal ulong? FindGroupPosition()
+    {
+        var end = 0;
+        for (var count = 0; count < SeparatorsOfGroup; count++)
+        {
+            var length = _utf8.AsSpan(end).IndexOf(GroupSeparator);
+            if (length < 0)
+            {
+                return null;
+            }
+
+            end += length + GroupSeparator.Length;
+        }
+
+        return PositionOf(_utf8.AsSpan(0, end - GroupSeparator.Length));
+    }
+
+    private static ulong PositionOf(ReadOnlySpan<byte> utf8)
+    {
+        Span<byte> digest = stackalloc byte[Md5.HashSizeBytes];
+        Md5.HashData(utf8, digest);
+        return BinaryPrimitives.ReadUInt64BigEndian(digest);
+    }
 
     /// <summary>The key as text.</summary>
     public override string ToString() => Encoding.UTF8.GetString(_utf8);

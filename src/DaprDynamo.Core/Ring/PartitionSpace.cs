@@ -38,10 +38,12 @@ public sealed record PartitionSpace
     public int PartitionOf(Key key)
     {
         ArgumentNullException.ThrowIfNull(key);
-        // Take the top bits of the key's hash. Return 0 explicitly if there is only one partition: that case needs a shift by 64, which C#
-        // treats as a shift by 0.
-        return Count == 1 ? 0 : (int)(key.RingPosition >> _ringPositionShiftBits);
+        return PartitionAt(key.RingPosition);
     }
+
+    // Take the top bits of the hash. Return 0 explicitly if there is only one partition: that case needs a shift by 64, which C# treats as
+    // a shift by 0.
+    internal int PartitionAt(ulong ringPosition) => Count == 1 ? 0 : (int)(ringPosition >> _ringPositionShiftBits);
 
     /// <summary>Returns the first and the last ring position (64-bit key hash) of the partition with the given zero-based index.</summary>
     public (ulong First, ulong Last) RingPositionRangeOf(int partition) =>

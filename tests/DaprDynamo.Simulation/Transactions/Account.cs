@@ -15,7 +15,9 @@ internal sealed record Account(int Balance, ImmutableArray<int> Writers)
 {
     internal static readonly Account Empty = new(0, []);
 
-    internal static readonly ImmutableArray<Key> GroupKeys = [.. Enumerable.Range(1, 3).Select(number => Key.FromText($"group-{number}"))];
+    // These are named like the keys of a Dapr actor, so that they prefer the same proposers.
+    internal static readonly ImmutableArray<Key> GroupKeys =
+        [.. Enumerable.Range(1, 3).Select(number => Key.FromText($"app||type||id||group-{number}"))];
 
     internal static ImmutableArray<Key> KeysOf(TransactionOptions options) =>
         [.. Enumerable.Range(1, options.Accounts).Select(number => Key.FromText($"account-{number}"))];
