@@ -82,7 +82,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var proposerRouter = new ProposerRouter(node, selector, localCoordinator, coordinators);
         var router = new OperationRouter(
             node, ringEpochs, _gossip, selector, localCoordinator, writeRouter, proposerRouter, ports.Observer);
-        var batches = new BatchExecutor(node, router, replicas);
+        var batches = new BatchExecutor(node, router, replicas, ringEpochs, new(node, acceptors, peers.Detector, ports.Observer));
         var steps = new StepClient(node, router, batches);
         var resolver = new BlockerResolver(node, _proposer, steps, _background);
         var transactions = new TransactionCoordinator(node, router, steps, peers.Detector, _background, forProposals, ports.Observer);

@@ -135,6 +135,12 @@ public sealed record CapacityLimits
     /// </summary>
     public int MaxTombstonesSkippedPerPage { get; init; } = 20_000;
 
+    /// <summary>
+    /// How many strong reads a batch needs to ask all replicas instead of the proposers. Fewer would not make up for the wait for the
+    /// slowest replica.
+    /// </summary>
+    public int MinBulkStrongReads { get; init; } = 16;
+
     /// <summary>How many keys a listing reads concurrently when replicas disagree about them. The others wait.</summary>
     public int ConcurrentListReads { get; init; } = 32;
 

@@ -9,8 +9,10 @@ namespace DaprDynamo.Cluster.Operations;
 /// <summary>
 /// Executes the operations of a batch concurrently, in groups. Each goes through <see cref="OperationRouter"/> like a single operation, and
 /// fails independently. A <see cref="RequestBundler"/> combines the peer requests that a group sends to the same node into one message.
+/// Many strong reads first get the chance of a <see cref="BulkStrongRead"/>.
 /// </summary>
-internal sealed class BatchExecutor(NodeContext node, OperationRouter router, ReplicaClient replicas)
+internal sealed class BatchExecutor(
+    NodeContext node, OperationRouter router, ReplicaClient replicas, RingEpochTracker epochs, BulkReadServices bulkReads)
 {
     internal async Task<IReadOnlyList<OperationResult>> ExecuteAsync(
         IReadOnlyList<KeyOperation> operations, long maxSizeBytes, MemoryLease? response, Deadline deadline,
@@ -18,6 +20,7 @@ internal sealed class BatchExecutor(NodeContext node, OperationRouter router, Re
     {
         var groupSize = node.Options.Capacity.ConcurrentBatchOperations;
         var results = new BatchResults(operations, maxSizeBytes, response, deadline);
+        await ReadInBulkAsync(results, deadline);
         var running = new List<Task>(Math.Min(operations.Count, groupSize));
         for (var first = 0; first < operations.Count; first += groupSize)
         {
@@ -26,7 +29,7 @@ internal sealed class BatchExecutor(NodeContext node, OperationRouter router, Re
             {
                 for (var i = first; i < Math.Min(first + groupSize, operations.Count); i++)
                 {
-                    running.Add(ExecuteAsync(i, results, bundler, deadline, cancellationToken));
+                    running.Add(results.Has(i) ? Task.CompletedTask : ExecuteAsync(i, results, bundler, deadline, cancellationToken));
                 }
             }
 
@@ -38,6 +41,32 @@ internal sealed class BatchExecutor(NodeContext node, OperationRouter router, Re
         }
 
         return await results.CompleteAsync();
+    }
+
+    private async ValueTask ReadInBulkAsync(BatchResults results, Deadline deadline)
+    {
+        var capacity = node.Options.Capacity;
+        if (results.Operations.Count(BulkStrongRead.CanServe) < capacity.MinBulkStrongReads)
+        {
+            return;
+        }
+
+        // A message has as many requests as one of a proposer.
+        var indexes = Enumerable.Range(0, results.Operations.Count).Where(index => BulkStrongRead.CanServe(results.Operations[index]));
+        foreach (var chunk in indexes.Chunk(2 * capacity.ConcurrentBatchOperations))
+        {
+            using var lease = epochs.AcquireViewLease();
+            if (!router.MayServe(lease.View) || lease.View.Ring.IsChanging)
+            {
+                return;
+            }
+
+            var isInTime = await new BulkStrongRead(bulkReads, lease.View, results, deadline).RunAsync(chunk);
+            if (!isInTime)
+            {
+                return;
+            }
+        }
     }
 
     /// <summary>

@@ -29,6 +29,8 @@ internal sealed class BatchResults(IReadOnlyList<KeyOperation> operations, long 
 
     internal IReadOnlyList<KeyOperation> Operations => operations;
 
+    internal bool Has(int index) => Volatile.Read(ref _results[index]) is not null;
+
     /// <summary>Whether an operation is a read whose result would be dropped, because earlier ones already fill the response.</summary>
     internal bool IsLeftOut(int index) => index > _firstOverflowingIndex && operations[index] is ReadKey;
 

@@ -68,6 +68,13 @@ internal sealed class OperationRouter(
     }
 
     /// <summary>
+    /// Returns whether this node is a member that serves clients. It checks the ring view for whether the node has left, because the view
+    /// shows that sooner than the gossip loop's serving state, and a node that has left must not accept writes.
+    /// </summary>
+    internal bool MayServe(ClusterView view) =>
+        gossip.MayServe && !view.ReadPlacement.Members.IsEmpty && GetOwnMemberState(view) != MemberState.Left;
+
+    /// <summary>
     /// Coordinates an operation that another node forwarded. It is never forwarded again, because nodes with different ring views could
     /// forward it in a loop.
     /// </summary>
@@ -210,10 +217,7 @@ internal sealed class OperationRouter(
 
     private Task<AttemptResult> RouteAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
-        // Reject the operation unless this node is a member that serves clients. Check the ring view for whether the node has left, because
-        // the view shows that sooner than the gossip loop's serving state, and a node that has left must not accept writes.
-        var view = operation.View;
-        if (!gossip.MayServe || view.ReadPlacement.Members.IsEmpty || GetOwnMemberState(view) == MemberState.Left)
+        if (!MayServe(operation.View))
         {
             return Task.FromResult<AttemptResult>(OperationResult.NotExecuted(OperationStatus.NotServing, node.SelfId));
         }
