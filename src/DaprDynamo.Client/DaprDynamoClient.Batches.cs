@@ -42,6 +42,10 @@ public sealed partial class DaprDynamoClient
     /// </summary>
     internal void EnableCoalescing() => _keyConnection.EnableCoalescing();
 
-    private BatchSender CreateSender(KeyBatch batch) =>
-        new(_keyConnection, Json, _time) { RetriesRejectedOperations = batch.RetriesRejectedOperations, Limit = batch.Limit };
+    private BatchSender CreateSender(KeyBatch batch) => new(_keyConnection, Json, _time)
+    {
+        RetriesRejectedOperations = batch.RetriesRejectedOperations,
+        Limit = batch.Limit,
+        MayExtendLimits = batch.MayExtendLimits,
+    };
 }

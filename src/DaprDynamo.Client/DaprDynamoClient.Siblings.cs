@@ -48,6 +48,8 @@ public sealed partial class DaprDynamoClient
             Value = ValueJson.Serialize(sibling.Value, Json),
             TimeToLive = ValueExpiry.At(sibling.ExpiresAt).TtlParameter,
         });
-        return new KeyRequest(HttpMethod.Put, key, Quorum: null) { Siblings = new KeySiblingsRequest { Siblings = [.. items] } };
+
+        // These writes copy a key, so they must accept every value that a key can hold.
+        return new(HttpMethod.Put, key, Quorum: null) { Siblings = new() { Siblings = [.. items] }, MayExtendLimits = true };
     }
 }

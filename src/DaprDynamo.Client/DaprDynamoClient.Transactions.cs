@@ -29,7 +29,11 @@ public sealed partial class DaprDynamoClient
     public Task<TransactionResult> TransactAsync(KeyTransaction transaction, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(transaction);
-        var sender = new TransactionSender(_keyConnection, Json, _time) { Limit = transaction.Limit };
+        var sender = new TransactionSender(_keyConnection, Json, _time)
+        {
+            Limit = transaction.Limit,
+            MayExtendLimits = transaction.MayExtendLimits,
+        };
         return sender.SendAsync([.. transaction.Operations], transaction.Quorum, cancellationToken);
     }
 

@@ -1,4 +1,3 @@
-using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.StateStore.Protocol;
 using Grpc.Core;
 
@@ -7,9 +6,9 @@ namespace DaprDynamo.StateStore;
 /// <summary>The gRPC service that reports how many operations a sidecar may accept in one transaction.</summary>
 internal sealed class TransactionLimitService : TransactionalStoreMultiMaxSize.TransactionalStoreMultiMaxSizeBase
 {
-    // After the sidecar has checked this limit, its outbox adds a marker for each set, which can double the number of operations.
-    private const int MaxOperations = KeyApi.MaxTransactionOperations / 2;
+    // A sidecar would apply a limit to purges too, which can have any size; see WorkflowCleanup. The nodes check the other transactions.
+    private const int Unlimited = 0;
 
     public override Task<TransactionLimit> MultiMaxSize(Empty request, ServerCallContext context) =>
-        Task.FromResult(new TransactionLimit { MaxOperations = MaxOperations });
+        Task.FromResult(new TransactionLimit { MaxOperations = Unlimited });
 }

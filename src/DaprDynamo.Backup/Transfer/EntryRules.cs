@@ -13,12 +13,13 @@ public static class EntryRules
     private const int SiblingOverheadSizeBytes = 64;
 
     /// <summary>Returns why the store does not accept an entry, as a sentence; null if no reason is known.</summary>
-    public static string? FindError(Entry entry)
+    /// <param name="maxValueSizeBytes">By default, the largest value that a key can hold.</param>
+    public static string? FindError(Entry entry, int maxValueSizeBytes = KeyApi.MaxExtendedValueSizeBytes)
     {
         ArgumentNullException.ThrowIfNull(entry);
         return KeyPath.FindError(entry.Key)
             ?? FindSiblingsError(entry)
-            ?? entry.Values.Select(static value => FindValueError(value.Json.Utf8.Span)).FirstOrDefault(static error => error is not null);
+            ?? entry.Values.Select(value => FindValueError(value.Json.Utf8.Span, maxValueSizeBytes)).OfType<string>().FirstOrDefault();
     }
 
     /// <summary>Returns why the store does not accept an entry's expiries at a given time, as sentences; null if it does.</summary>
@@ -44,7 +45,7 @@ public static class EntryRules
         _ => null,
     };
 
-    private static string? FindValueError(ReadOnlySpan<byte> json)
+    private static string? FindValueError(ReadOnlySpan<byte> json, int maxSizeBytes)
     {
         // Check the syntax first, because measuring a base64 data URL parses the value.
         if (JsonInput.FindError(json) is { } syntaxError)
@@ -52,8 +53,8 @@ public static class EntryRules
             return syntaxError;
         }
 
-        return ValueSize.IsWithinLimit(json)
+        return ValueSize.IsWithinLimit(json, maxSizeBytes)
             ? null
-            : $"The value has {json.Length:N0} bytes, but the limit is {KeyApi.MaxValueSizeBytes:N0}.";
+            : $"The value has {json.Length:N0} bytes, but the limit is {maxSizeBytes:N0}.";
     }
 }

@@ -72,6 +72,9 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     /// <summary>The value of <see cref="KeyApi.NotAfterHeader"/> in one attempt; null to omit the header.</summary>
     internal long? NotAfterMs { get; init; }
 
+    /// <summary>Whether a request that may exceed the default limits is sent with <see cref="KeyApi.LimitsHeader"/>.</summary>
+    internal bool MayExtendLimits { get; init; }
+
     /// <summary>Whether the response should contain <see cref="KeyApi.ClusterTimeHeader"/>.</summary>
     internal bool AsksForClusterTime { get; init; }
 
@@ -198,6 +201,14 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
             message.Headers.TryAddWithoutValidation(KeyApi.ClusterTimeHeader, KeyApi.ClusterTimeQuery);
         }
 
+        if (MayExtendLimits && MayExceedDefaultLimits(message.Content))
+        {
+            message.Headers.TryAddWithoutValidation(KeyApi.LimitsHeader, KeyApi.ExtendedLimits);
+
+            // A node of an earlier release would close the connection during the upload, which leaves the outcome unknown.
+            message.Headers.ExpectContinue = true;
+        }
+
         return message;
     }
 
@@ -205,6 +216,16 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     // retry a chunked body, and silently truncates a long one.
     private static ByteArrayContent JsonContent(byte[] json, string mediaType = "application/json") =>
         new(json) { Headers = { ContentType = new MediaTypeHeaderValue(mediaType) } };
+
+    private static bool IsLarge(RawJson value) => value.Utf8.Length > KeyApi.MaxValueSizeBytes;
+
+    private bool MayExceedDefaultLimits(HttpContent? body) => (Batch, Siblings) switch
+    {
+        ({ Operations: var operations }, _) =>
+            body!.Headers.ContentLength > KeyApi.MaxBatchSizeBytes || operations.Any(static operation => IsLarge(operation.Value)),
+        (_, { Siblings: var siblings }) => siblings.Any(static sibling => IsLarge(sibling.Value)),
+        _ => IsLarge(Value),
+    };
 
     private string CreateKeyAddress() => KeyAddress.Of(
         Key,

@@ -14,6 +14,9 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
     /// <inheritdoc cref="KeyRequest.Limit"/>
     internal WriteLimit? Limit { get; init; }
 
+    /// <inheritdoc cref="KeyRequest.MayExtendLimits"/>
+    internal bool MayExtendLimits { get; init; }
+
     internal async Task<TransactionResult> SendAsync(
         IReadOnlyList<BatchOperation> operations, int? quorum, CancellationToken cancellationToken)
     {
@@ -117,6 +120,7 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
             BatchJson = JsonSerializer.SerializeToUtf8Bytes(batch, ApiJson.Context.KeyBatchRequest),
             IsReadOnlyDespiteMethod = requests.TrueForAll(static request => request.IsReadOnly),
             Limit = Limit,
+            MayExtendLimits = MayExtendLimits,
         };
     }
 
@@ -125,12 +129,13 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
         (requests.Find(static request => request.IfMatch is not null || request.IfNoneMatch is not null) ?? requests[0]).Key;
 
     /// <summary>A node closes the connection during an oversized upload, which would leave the outcome unknown.</summary>
-    private static void ThrowIfTooLarge(int sizeBytes)
+    private void ThrowIfTooLarge(int sizeBytes)
     {
-        if (sizeBytes > KeyApi.MaxBatchSizeBytes)
+        var maxSizeBytes = MayExtendLimits ? KeyApi.MaxExtendedBodySizeBytes : KeyApi.MaxBatchSizeBytes;
+        if (sizeBytes > maxSizeBytes)
         {
             throw new DaprDynamoRequestException(
-                $"The transaction is too large: it has {sizeBytes} bytes as JSON, and the limit is 4 MiB.",
+                $"The transaction is too large: it has {sizeBytes} bytes as JSON, and the limit is {maxSizeBytes / (1024 * 1024)} MiB.",
                 HttpStatusCode.RequestEntityTooLarge)
             {
                 ProblemType = ProblemTypes.TooLarge,

@@ -15,7 +15,7 @@ namespace DaprDynamo.Cluster.Operations;
 /// </summary>
 internal sealed class LocalCoordinator(NodeContext node, KeyOperationCoordinator operations, LocalReplica local, RecordMemory memory)
 {
-    /// <summary>The size that is assumed if the disk is too slow to report the real one: that of the largest value.</summary>
+    /// <summary>The size that is assumed if the disk is too slow to report the real one: the default limit of a value.</summary>
     internal const int AssumedRecordSizeBytes = 1024 * 1024;
 
     internal Task<AttemptResult> CoordinateAsync(RunningOperation operation, CancellationToken cancellationToken)

@@ -62,6 +62,24 @@ public static class KeyApi
     /// </summary>
     public const int MaxSiblingsBodySizeBytes = ((3 * 8) + 1) * 1024 * 1024;
 
+    /// <summary>
+    /// The request header that, with the value <see cref="ExtendedLimits"/>, lets a write store whatever a Dapr sidecar accepts by default.
+    /// Releases before 0.5.0 ignore the header.
+    /// </summary>
+    public const string LimitsHeader = "X-Dynamo-Limits";
+
+    /// <summary>The only valid value of <see cref="LimitsHeader"/>.</summary>
+    public const string ExtendedLimits = "extended";
+
+    /// <summary>Replaces <see cref="MaxValueSizeBytes"/> in a request with <see cref="LimitsHeader"/>.</summary>
+    public const int MaxExtendedValueSizeBytes = 4 * 1024 * 1024;
+
+    /// <summary>
+    /// The maximum size of the body of a write or a batch with <see cref="LimitsHeader"/>, in bytes. It holds 4 MiB of binary values in
+    /// base64, and the keys of the largest transaction.
+    /// </summary>
+    public const int MaxExtendedBodySizeBytes = 8 * 1024 * 1024;
+
     /// <summary>The maximum nesting depth of the arrays and objects in a value.</summary>
     public const int MaxValueDepth = 127;
 

@@ -16,17 +16,25 @@ public static class ValueSize
 
     private static ReadOnlySpan<byte> Base64Marker => ";base64,"u8;
 
-    private static readonly int MaxEncodedSizeBytes = Base64.GetMaxEncodedToUtf8Length(KeyApi.MaxValueSizeBytes) + MaxEnvelopeSizeBytes;
-
     private static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = KeyApi.MaxValueDepth };
 
     /// <summary>Returns whether a value is within the size limit.</summary>
     /// <param name="json">The value as valid JSON, without insignificant white space.</param>
-    public static bool IsWithinLimit(ReadOnlySpan<byte> json) =>
-        json.Length <= KeyApi.MaxValueSizeBytes || (json.Length <= MaxEncodedSizeBytes && IsBinary(json));
+    public static bool IsWithinLimit(ReadOnlySpan<byte> json) => IsWithinLimit(json, KeyApi.MaxValueSizeBytes);
 
-    private static bool IsBinary(ReadOnlySpan<byte> json)
+    /// <summary>Returns whether a value is within a given size limit, such as <see cref="KeyApi.MaxExtendedValueSizeBytes"/>.</summary>
+    /// <param name="json">The value as valid JSON, without insignificant white space.</param>
+    /// <param name="maxSizeBytes">The limit, in bytes of JSON or of binary data.</param>
+    public static bool IsWithinLimit(ReadOnlySpan<byte> json, int maxSizeBytes) =>
+        json.Length <= maxSizeBytes || IsBinaryWithinLimit(json, maxSizeBytes);
+
+    private static bool IsBinaryWithinLimit(ReadOnlySpan<byte> json, int maxSizeBytes)
     {
+        if (json.Length - MaxEnvelopeSizeBytes > (maxSizeBytes + 2L) / 3 * 4)
+        {
+            return false;
+        }
+
         var reader = new Utf8JsonReader(json, ReaderOptions);
         while (reader.Read())
         {
@@ -35,7 +43,7 @@ public static class ValueSize
                 var url = reader.ValueSpan;
                 return url.StartsWith("data:"u8) && url.IndexOf(Base64Marker) is >= 0 and var at
                     && json.Length - url.Length + at + Base64Marker.Length <= MaxEnvelopeSizeBytes
-                    && Base64.IsValid(url[(at + Base64Marker.Length)..], out var sizeBytes) && sizeBytes <= KeyApi.MaxValueSizeBytes;
+                    && Base64.IsValid(url[(at + Base64Marker.Length)..], out var sizeBytes) && sizeBytes <= maxSizeBytes;
             }
         }
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.ServiceDefaults.Guard;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -7,7 +8,8 @@ namespace DaprDynamo.HttpApi.Guard;
 
 /// <summary>
 /// Reads request bodies within a shared memory budget. Only received bytes count, so a client cannot exhaust the budget by announcing a
-/// large Content-Length. Thread-safe.
+/// large Content-Length. The budget of a small process cannot hold the largest body with <see cref="KeyApi.LimitsHeader"/>, so one such
+/// body at a time is read outside it. Thread-safe.
 /// </summary>
 /// <param name="maxSizeBytes">The budget for the bodies of all requests in flight; null for a share of the process's memory.</param>
 public sealed class RequestBodyReader(long? maxSizeBytes = null)
@@ -24,6 +26,7 @@ public sealed class RequestBodyReader(long? maxSizeBytes = null)
 
     private readonly long _maxSizeBytes = maxSizeBytes ?? ProcessLimits.ShareOfMemory(MaxProcessMemoryFraction, MaxBudgetBytes);
     private long _inFlightSizeBytes;
+    private Reservation? _outsideBudget;
 
     /// <summary>The total size of the bodies of the requests in flight, in bytes.</summary>
     public long InFlightSizeBytes => Interlocked.Read(ref _inFlightSizeBytes);
@@ -39,7 +42,7 @@ public sealed class RequestBodyReader(long? maxSizeBytes = null)
     public bool CanNeverRead(HttpRequest request)
     {
         ArgumentNullException.ThrowIfNull(request);
-        return request.ContentLength > _maxSizeBytes;
+        return request.ContentLength > Math.Max(_maxSizeBytes, RequestLimits.AreExtended(request) ? KeyApi.MaxExtendedBodySizeBytes : 0);
     }
 
     /// <summary>Reads a request's whole body, which counts against the budget until the request completes.</summary>
@@ -56,6 +59,12 @@ public sealed class RequestBodyReader(long? maxSizeBytes = null)
         var reservation = new Reservation(this);
         request.HttpContext.Response.RegisterForDispose(reservation);
         request.HttpContext.Features.Set(reservation);
+        if (RequestLimits.AreExtended(request))
+        {
+            RequestLimits.RaiseBodySizeLimit(request, KeyApi.MaxExtendedBodySizeBytes);
+            reservation.LeaveBudgetIfAlone();
+        }
+
         return await ReadAsync(request, reservation).ConfigureAwait(false);
     }
 
@@ -97,20 +106,30 @@ public sealed class RequestBodyReader(long? maxSizeBytes = null)
     {
         private long _sizeBytes;
 
+        // The first bytes of the body, which do not count against the budget.
+        private long _exemptSizeBytes;
+
         internal long SizeBytes => _sizeBytes;
 
         public void Dispose()
         {
             var reserved = Interlocked.Exchange(ref _sizeBytes, 0);
-            Interlocked.Add(ref owner._inFlightSizeBytes, -reserved);
+            Interlocked.Add(ref owner._inFlightSizeBytes, -CountedPartOf(reserved));
+            Interlocked.CompareExchange(ref owner._outsideBudget, null, this);
+        }
+
+        internal void LeaveBudgetIfAlone()
+        {
+            var other = Interlocked.CompareExchange(ref owner._outsideBudget, this, null);
+            _exemptSizeBytes = other is null ? KeyApi.MaxExtendedBodySizeBytes : 0;
         }
 
         internal bool TryGrowTo(long sizeBytes)
         {
-            var more = sizeBytes - _sizeBytes;
+            var more = CountedPartOf(sizeBytes) - CountedPartOf(_sizeBytes);
             var total = Interlocked.Add(ref owner._inFlightSizeBytes, more);
             var reserveBytes = sizeBytes <= MaxSmallBodySizeBytes ? (long)(owner._maxSizeBytes * SmallBodyReserveFraction) : 0;
-            if (total > owner._maxSizeBytes + reserveBytes)
+            if (more > 0 && total > owner._maxSizeBytes + reserveBytes)
             {
                 Interlocked.Add(ref owner._inFlightSizeBytes, -more);
                 return false;
@@ -119,5 +138,7 @@ public sealed class RequestBodyReader(long? maxSizeBytes = null)
             _sizeBytes = sizeBytes;
             return true;
         }
+
+        private long CountedPartOf(long sizeBytes) => Math.Max(0, sizeBytes - _exemptSizeBytes);
     }
 }

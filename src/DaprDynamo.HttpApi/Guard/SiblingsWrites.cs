@@ -1,6 +1,5 @@
 using DaprDynamo.Contracts.PublicApi;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace DaprDynamo.HttpApi.Guard;
 
@@ -23,9 +22,6 @@ public static class SiblingsWrites
     public static void RaiseBodySizeLimit(HttpRequest request)
     {
         ArgumentNullException.ThrowIfNull(request);
-        if (request.HttpContext.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
-        {
-            limit.MaxRequestBodySize = KeyApi.MaxSiblingsBodySizeBytes;
-        }
+        RequestLimits.RaiseBodySizeLimit(request, KeyApi.MaxSiblingsBodySizeBytes);
     }
 }

@@ -29,6 +29,10 @@ public abstract record HttpProblem(int Status, string Type, string Detail)
     /// <summary>The message for a batch that exceeds the size limit.</summary>
     protected const string BatchTooLargeDetail = "The batch is too large: the limit is 4,194,304 bytes. Send fewer operations at once.";
 
+    /// <summary>The message for a request with <c>X-Dynamo-Limits: extended</c> that exceeds one of those limits.</summary>
+    protected const string ExtendedLimitsExceededDetail =
+        "The request is too large even for the extended limits: 4 MiB for a value, and 8 MiB for the body. Nothing was changed.";
+
     /// <summary>The message for a write of several siblings that exceeds the size limit.</summary>
     protected const string SiblingsTooLargeDetail = "The siblings are too large: the limit of the body is 26,214,400 bytes.";
 

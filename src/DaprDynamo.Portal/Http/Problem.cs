@@ -46,6 +46,8 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
 
     internal static Problem BatchTooLarge { get; } = new(413, ProblemTypes.TooLarge, BatchTooLargeDetail);
 
+    internal static Problem ExtendedLimitsExceeded { get; } = new(413, ProblemTypes.TooLarge, ExtendedLimitsExceededDetail);
+
     internal static Problem UnreadableRequestBody { get; } = new(400, ProblemTypes.BadRequest, BrokenBodyDetail);
 
     internal static Problem NotForwardable { get; } = new(

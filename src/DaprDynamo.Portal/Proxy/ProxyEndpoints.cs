@@ -201,8 +201,9 @@ internal sealed class ProxyEndpoints(
 
     private static (int MaxSizeBytes, Problem TooLarge) BodyLimitOf(HttpContext context) => context switch
     {
-        _ when IsMultiKeyRequest(context) => (KeyApi.MaxBatchSizeBytes, Problem.BatchTooLarge),
         _ when IsSiblingsWrite(context) => (KeyApi.MaxSiblingsBodySizeBytes, Problem.SiblingsTooLarge),
+        _ when RequestLimits.AreExtended(context.Request) => (KeyApi.MaxExtendedBodySizeBytes, Problem.ExtendedLimitsExceeded),
+        _ when IsMultiKeyRequest(context) => (KeyApi.MaxBatchSizeBytes, Problem.BatchTooLarge),
         _ => (KeyApi.MaxBodySizeBytes, Problem.ValueTooLarge),
     };
 

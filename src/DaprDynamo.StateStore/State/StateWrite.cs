@@ -12,6 +12,9 @@ namespace DaprDynamo.StateStore.State;
 /// </summary>
 internal sealed class StateWrite
 {
+    // A sidecar accepts a response of 4 MiB. That must also hold the key, the ETag and the expiry, or the value could not be read.
+    internal const int MaxValueSizeBytes = KeyApi.MaxExtendedValueSizeBytes - (2 * KeyApi.MaxKeySizeBytes);
+
     // Null for a delete.
     private readonly RawJson? _value;
     private readonly string? _etag;
@@ -38,10 +41,11 @@ internal sealed class StateWrite
     {
         var key = request.Key;
         StateKey.ThrowIfInvalid(key);
-        if (request.Value.Length > KeyApi.MaxValueSizeBytes)
+        if (request.Value.Length > MaxValueSizeBytes)
         {
             throw StateErrors.InvalidRequest(
-                $"A value can have at most {KeyApi.MaxValueSizeBytes} bytes (1 MiB). The value of '{key}' has {request.Value.Length}.");
+                $"A value can have at most {MaxValueSizeBytes} bytes, because Dapr reads at most 4 MiB from a component. "
+                + $"The value of '{key}' has {request.Value.Length}.");
         }
 
         var expiry = StateExpiry.Parse(request.Metadata);

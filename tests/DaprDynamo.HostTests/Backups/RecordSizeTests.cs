@@ -98,6 +98,25 @@ public sealed class RecordSizeTests
         Assert.Contains("too large for this server's memory", report.Rejections[0].Reason, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(DataFormat.JsonLines)]
+    [InlineData(DataFormat.Csv)]
+    public async Task Largest_value_of_a_Dapr_application_survives_a_restore_and_an_export(DataFormat format)
+    {
+        await using var node = await TestNode.StartAsync(configure: services => services.AddSingleton(new RequestBodyReader(MiB)));
+        var client = BackupRestoreTests.Clusters.ClientOf(node.Http, node.Address);
+        var large = Value($"\"data:;base64,{Convert.ToBase64String(new byte[KeyApi.MaxExtendedValueSizeBytes])}\"");
+        Entry[] entries = [EntryOf("a", large), EntryOf("b", Value("1")), EntryOf("c", large, Value("2"))];
+        using var export = new MemoryStream();
+
+        await new RestoreJob(client, new WriteOptions()).RunAsync(new MemoryStream(await FileOfAsync(entries)));
+        await ExportWriter.WriteAsync(entries.ToAsyncEnumerable(), export, format, []);
+
+        Assert.True(entries.Select(TextOf).SequenceEqual(await ReadClusterAsync(client, prefix: "")));
+        export.Position = 0;
+        Assert.True(entries.Select(TextOf).SequenceEqual((await ImportRun.OfAsync(export, new ImportOptions())).Entries.Select(TextOf)));
+    }
+
     /// <summary>Returns the most siblings that a restore writes, with the bytes that the default number of replicas can accept.</summary>
     internal static Entry LargestEntry(string key)
     {

@@ -73,6 +73,35 @@ public sealed class SlowBodyTests
     }
 
     [Fact]
+    public async Task Only_one_body_with_extended_limits_at_a_time_exceeds_the_buffer()
+    {
+        await using var node = await StartAsync([], services => services.AddSingleton(new RequestBodyReader(maxSizeBytes: 100)));
+        var first = new DefaultHttpContext { Request = { Body = new MemoryStream(new byte[1000]) } };
+        first.Request.Headers[KeyApi.LimitsHeader] = KeyApi.ExtendedLimits;
+        Assert.Equal([HttpStatusCode.OK, HttpStatusCode.OK], [await PutAsync(), await PutAsync()]);
+
+        var bodies = node.Host.Services.GetRequiredService<RequestBodyReader>();
+        await Poll.ForValueAsync(ReadFirstAsync, static body => body is not null, "The earlier request keeps its place.");
+
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, await PutAsync());
+
+        Task<byte[]?> ReadFirstAsync()
+        {
+            first.Request.Body = new MemoryStream(new byte[1000]);
+            return bodies.ReadAsync(first.Request).AsTask();
+        }
+
+        async Task<HttpStatusCode> PutAsync()
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Put, "/v1/cart?overwrite=true");
+            request.Headers.Add(KeyApi.LimitsHeader, KeyApi.ExtendedLimits);
+            request.Content = JsonContent.Create(new { value = new string('v', 1000) });
+            using var response = await node.Http.SendAsync(request);
+            return response.StatusCode;
+        }
+    }
+
+    [Fact]
     public async Task Small_write_succeeds_while_a_large_body_fills_the_buffer()
     {
         const int BudgetBytes = 20_000;

@@ -29,6 +29,9 @@ public sealed class ETagOnANode(NodeApi node, ITestOutputHelper output) : ETagCo
 public sealed class ConditionsOnANode(NodeApi node, ITestOutputHelper output) : ConditionsContract(node, output);
 
 [Collection(NodeApiCollection.Name)]
+public sealed class ExtendedLimitsOnANode(NodeApi node, ITestOutputHelper output) : ExtendedLimitsContract(node, output);
+
+[Collection(NodeApiCollection.Name)]
 public sealed class NotAfterOnANode(NodeApi node, ITestOutputHelper output) : NotAfterContract(node, output);
 
 [Collection(NodeApiCollection.Name)]

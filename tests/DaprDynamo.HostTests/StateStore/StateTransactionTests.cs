@@ -1,5 +1,5 @@
-using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.StateStore.Protocol;
+using DaprDynamo.StateStore.State;
 using Google.Protobuf;
 using Grpc.Core;
 using Xunit;
@@ -116,26 +116,25 @@ public sealed class StateTransactionTests(StateStoreFixture cluster)
     [Fact]
     public async Task Largest_values_fit_and_both_size_limits_are_named()
     {
-        await _sidecar.TransactAsync(Binary(_a), Binary(_b));
+        await _sidecar.TransactAsync(Binary(_a, extraBytes: -3_000_000), Binary(_b));
         Assert.Equal(Binary(_b).Value, (await _sidecar.GetAsync(_b)).Value);
 
-        await AssertFailsAsync(_sidecar.TransactAsync(Delete(_a), Binary(_c, extraBytes: 1)), 400, $"(1 MiB). The value of '{_c}'");
-        await AssertFailsAsync(_sidecar.TransactAsync(Binary(_a), Binary(_b), Binary(_c)), 400, "the limit is 4 MiB");
+        await AssertFailsAsync(_sidecar.TransactAsync(Delete(_a), Binary(_c, extraBytes: 1)), 400, $"The value of '{_c}'");
+        await AssertFailsAsync(_sidecar.TransactAsync(Binary(_a), Binary(_c)), 400, "the limit is 8 MiB");
         Assert.Null(await _sidecar.ReadAsync(_c));
 
         static SetRequest Binary(string key, int extraBytes = 0) =>
-            new() { Key = key, Value = ByteString.CopyFrom(new byte[KeyApi.MaxValueSizeBytes + extraBytes]) };
+            new() { Key = key, Value = ByteString.CopyFrom(new byte[StateWrite.MaxValueSizeBytes + extraBytes]) };
     }
 
     [Fact]
-    public async Task Reported_limit_leaves_room_for_an_outbox_marker_for_each_set()
+    public async Task Transaction_can_have_10000_operations()
     {
-        var limits = new TransactionalStoreMultiMaxSize.TransactionalStoreMultiMaxSizeClient(_sidecar.Channel);
-        var limit = await limits.MultiMaxSizeAsync(new());
-        var sets = Enumerable.Range(1, (int)limit.MaxOperations).ToList();
-
         // Few keys keep the test fast. The limit counts operations.
-        await _sidecar.TransactAsync(sets.SelectMany(number => new[] { Set(_a, $"{number}"), Set(_b, "\"0\"") }));
+        var sets = Enumerable.Range(1, 5000).SelectMany(number => new[] { Set(_a, $"{number}"), Set(_b, "\"0\"") }).ToList();
+
+        await AssertFailsAsync(_sidecar.TransactAsync([.. sets, Set(_c, "1")]), 400, "at most 10,000 operations");
+        await _sidecar.TransactAsync(sets);
 
         Assert.Equal(("5000", "\"0\"", null), await ReadAllAsync());
     }

@@ -3,6 +3,7 @@ using System.Text.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.StateStore.Protocol;
+using DaprDynamo.StateStore.State;
 using Google.Protobuf;
 using Xunit;
 using static DaprDynamo.HostTests.StateStore.FakeSidecar;
@@ -88,15 +89,17 @@ public sealed class StateValueTests(StateStoreFixture store)
     [Theory]
     [InlineData("\"")]
     [InlineData("x")]
-    public async Task Value_of_1_MiB_is_stored_and_a_larger_one_is_rejected(string delimiter)
+    public async Task Value_of_almost_4_MiB_is_stored_and_a_larger_one_is_rejected(string delimiter)
     {
-        var key = NewKey();
-        var largest = delimiter + new string('v', KeyApi.MaxValueSizeBytes - 2) + delimiter;
+        // The fake sidecar accepts as little as a real one, so its read shows that the longest key fits too.
+        var key = NewKey().PadRight(KeyApi.MaxKeySizeBytes, 'k');
+        var largest = delimiter + new string('v', StateWrite.MaxValueSizeBytes - 2) + delimiter;
 
         await _sidecar.SetAsync(key, largest);
-        await AssertFailsAsync(_sidecar.SetAsync(key, largest + " "), 400, "at most 1048576 bytes");
+        await AssertFailsAsync(_sidecar.SetAsync(key, largest + " "), 400, "at most 4192256 bytes");
 
         Assert.Equal(largest, await _sidecar.ReadAsync(key));
+        Assert.Equal(largest.Length, Assert.Single(await _sidecar.BulkGetAsync(key)).Value.Length);
     }
 
     [Fact]

@@ -118,6 +118,11 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
 
     internal static Problem BatchTooLarge { get; } = new(413, ProblemTypes.TooLarge, BatchTooLargeDetail);
 
+    internal static Problem ExtendedLimitsExceeded { get; } = new(413, ProblemTypes.TooLarge, ExtendedLimitsExceededDetail);
+
+    internal static Problem BadLimits { get; } =
+        BadRequest($"'{KeyApi.LimitsHeader}' must be '{KeyApi.ExtendedLimits}'. Nothing was changed.");
+
     internal static Problem ResponseSizeLimitReached { get; } = new(
         413,
         ProblemTypes.AnswerFull,

@@ -7,7 +7,7 @@ namespace DaprDynamo.Node.PublicApi.Requests;
 /// <summary>A request to <c>POST /v1</c> whose operations are parsed, but not validated yet.</summary>
 /// <param name="Items">The operations.</param>
 /// <param name="IsAtomic">Whether they form a transaction.</param>
-/// <param name="Defaults">The options in the query, and the time limit.</param>
+/// <param name="Defaults">The options in the query and the headers.</param>
 /// <param name="IdempotencyKey">The header; empty if it was not sent.</param>
 /// <param name="Rights">The caller's rights, against which each operation is checked.</param>
 internal sealed record BatchRequest(
@@ -32,6 +32,7 @@ internal sealed record BatchRequest(
             OverwritesAllSiblings = own.OverwritesAllSiblings ?? defaultOverwrite,
             TimeToLive = own.TimeToLive ?? defaultTtl,
             NotAfterMs = Defaults.NotAfterMs,
+            HasExtendedLimits = Defaults.HasExtendedLimits,
         };
     }
 }

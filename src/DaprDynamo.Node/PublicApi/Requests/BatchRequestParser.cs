@@ -47,6 +47,7 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
             return (null, Problem.BadNotAfter);
         }
 
+        defaults = defaults with { NotAfterMs = notAfterMs, HasExtendedLimits = RequestLimits.AreExtended(context.Request) };
         try
         {
             var (body, problem) = await BodyReader.ReadJsonAsync(context.Request, bodies);
@@ -58,11 +59,11 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
             var (items, isAtomic) = BatchBody.Parse(body);
             return notAfterMs != 0 && items.All(static item => HttpMethods.IsGet(item.Method))
                 ? (null, Problem.NotAfterWithoutLinearizableWrite)
-                : (new(items, isAtomic, defaults with { NotAfterMs = notAfterMs }, idempotencyKey, context.GetRights()), null);
+                : (new(items, isAtomic, defaults, idempotencyKey, context.GetRights()), null);
         }
         catch (BadHttpRequestException tooLarge) when (tooLarge.StatusCode == StatusCodes.Status413PayloadTooLarge)
         {
-            return (null, Problem.BatchTooLarge);
+            return (null, defaults.HasExtendedLimits ? Problem.ExtendedLimitsExceeded : Problem.BatchTooLarge);
         }
         catch (JsonException malformed)
         {

@@ -56,18 +56,22 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
             return await ReadSiblingsAsync(request, write, options);
         }
 
-        (var bytes, problem) = await BodyReader.ReadJsonAsync(request, bodies);
-        if (bytes is null)
-        {
-            return (null, problem);
-        }
-
         try
         {
+            (var bytes, problem) = await BodyReader.ReadJsonAsync(request, bodies);
+            if (bytes is null)
+            {
+                return (null, problem);
+            }
+
             var body = WriteBody.Parse(bytes, endpoint);
             return body.MisplacedOptionProblem is { } misplaced
                 ? (null, misplaced)
                 : rules.ApplyBodyAndOptionsToWrite(request.Method, write, options, body);
+        }
+        catch (BadHttpRequestException tooLarge) when (tooLarge.StatusCode == StatusCodes.Status413PayloadTooLarge)
+        {
+            return (null, options.HasExtendedLimits ? Problem.ExtendedLimitsExceeded : Problem.ValueTooLarge);
         }
         catch (JsonException malformed)
         {
@@ -168,7 +172,13 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
         }
 
         var idempotencyKey = request.Headers[KeyApi.IdempotencyKeyHeader];
-        options = options with { Conditions = conditions, IdempotencyKey = idempotencyKey, NotAfterMs = notAfterMs };
+        options = options with
+        {
+            Conditions = conditions,
+            IdempotencyKey = idempotencyKey,
+            NotAfterMs = notAfterMs,
+            HasExtendedLimits = RequestLimits.AreExtended(request),
+        };
         return true;
     }
 }

@@ -78,7 +78,7 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
             var problem = value switch
             {
                 null => Problem.MissingValue,
-                { } json when !ValueSize.IsWithinLimit(json.Span) => Problem.ValueTooLarge,
+                { } json when CheckSize(json, options) is { } tooLarge => tooLarge,
                 _ when clock is null && !isCreate && !write.IsLinearizable => Problem.MissingClock,
                 _ => null,
             };
@@ -129,9 +129,9 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
         var singleWrites = new List<WriteKey>(siblings.Count);
         foreach (var (value, ttl) in siblings)
         {
-            var (single, problem) = ValueSize.IsWithinLimit(value.Span)
-                ? ApplyTimeToLive(write with { Value = value }, options with { TimeToLive = ttl })
-                : (null, Problem.ValueTooLarge);
+            var (single, problem) = CheckSize(value, options) is { } tooLarge
+                ? (null, tooLarge)
+                : ApplyTimeToLive(write with { Value = value }, options with { TimeToLive = ttl });
             if (single is null)
             {
                 return (null, problem);
@@ -165,6 +165,12 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
             ? (new(operation, options.Conditions), null)
             : (null, problem);
     }
+
+    private static Problem? CheckSize(ReadOnlyMemory<byte> value, OperationOptions options) => options.HasExtendedLimits switch
+    {
+        true => ValueSize.IsWithinLimit(value.Span, KeyApi.MaxExtendedValueSizeBytes) ? null : Problem.ExtendedLimitsExceeded,
+        false => ValueSize.IsWithinLimit(value.Span) ? null : Problem.ValueTooLarge,
+    };
 
     /// <summary>Returns the condition that an HTTP method implies: POST needs an absent key, and DELETE an existing one.</summary>
     private static Condition ConditionImpliedBy(string method) => method switch

@@ -20,6 +20,11 @@ internal static class OptionValidator
     /// <returns>The problem; null if no query parameter or header is misplaced.</returns>
     internal static Problem? CheckQueryAndHeaders(HttpRequest request, KeyEndpoint endpoint)
     {
+        if (RequestLimits.IsHeaderInvalid(request))
+        {
+            return Problem.BadLimits;
+        }
+
         foreach (var (name, _) in request.Headers)
         {
             if (KeyApiOptions.Find(name) is { } option && !IsAcceptedAsHeader(option, name, endpoint))

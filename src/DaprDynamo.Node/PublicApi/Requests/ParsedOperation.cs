@@ -48,6 +48,9 @@ internal readonly record struct OperationOptions
     /// <summary>The client's idempotency key, by which a retry of a linearizable write is recognized; empty if none was sent.</summary>
     internal StringValues IdempotencyKey { get; init; }
 
+    /// <summary>Whether the request has <c>X-Dynamo-Limits: extended</c>.</summary>
+    internal bool HasExtendedLimits { get; init; }
+
     /// <summary>Whether <see cref="IdempotencyKey"/> belongs to the whole batch rather than to this operation.</summary>
     internal bool IsIdempotencyKeyBatchWide { get; init; }
 

@@ -30,6 +30,9 @@ public sealed class ETagOnThePortal(PortalApi portal, ITestOutputHelper output) 
 public sealed class ConditionsOnThePortal(PortalApi portal, ITestOutputHelper output) : ConditionsContract(portal, output);
 
 [Collection(PortalApiCollection.Name)]
+public sealed class ExtendedLimitsOnThePortal(PortalApi portal, ITestOutputHelper output) : ExtendedLimitsContract(portal, output);
+
+[Collection(PortalApiCollection.Name)]
 public sealed class NotAfterOnThePortal(PortalApi portal, ITestOutputHelper output) : NotAfterContract(portal, output);
 
 [Collection(PortalApiCollection.Name)]

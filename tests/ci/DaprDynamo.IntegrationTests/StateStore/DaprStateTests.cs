@@ -84,14 +84,15 @@ public sealed class DaprStateTests(DaprStateFixture dapr) : IClassFixture<DaprSt
     [Fact]
     public async Task Binary_values_come_back_unchanged_and_limits_are_named()
     {
-        var value = new byte[1024 * 1024];
+        var value = new byte[3 * 1024 * 1024];
         new Random(TestSeed.Value).NextBytes(value);
         await dapr.Dapr.SaveByteStateAsync(IStateApi.Store, _key, value);
 
         Assert.Equal(value, (await dapr.Dapr.GetByteStateAsync(IStateApi.Store, _key)).ToArray());
 
-        using var tooLarge = await dapr.Http.PostAsJsonAsync(StatePath, new[] { new { key = _key, value } });
-        await AssertErrorAsync(tooLarge, HttpStatusCode.BadRequest, "1 MiB");
+        var unreadable = new string('v', (4 * 1024 * 1024) - 1024);
+        using var tooLarge = await dapr.Http.PostAsJsonAsync(StatePath, new[] { new { key = _key, value = unreadable } });
+        await AssertErrorAsync(tooLarge, HttpStatusCode.BadRequest, "4 MiB");
         using var tooLong = await dapr.Http.GetAsync($"{StatePath}/{new string('k', 1024)}");
         await AssertErrorAsync(tooLong, HttpStatusCode.BadRequest, "1024 bytes");
         using var tooMany = await dapr.Http.PostAsJsonAsync($"{StatePath}/bulk", new { keys = Enumerable.Repeat(_key, 4) });
@@ -119,13 +120,13 @@ public sealed class DaprStateTests(DaprStateFixture dapr) : IClassFixture<DaprSt
     }
 
     [Fact]
-    public async Task Sidecar_rejects_a_transaction_beyond_the_reported_limit()
+    public async Task Transaction_with_too_many_operations_names_the_limit()
     {
-        var operations = Enumerable.Repeat(new { operation = "delete", request = new { key = _key } }, 5001);
+        var operations = Enumerable.Repeat(new { operation = "delete", request = new { key = _key } }, 10_001);
 
         using var response = await dapr.Http.PostAsJsonAsync($"{StatePath}/transaction", new { operations });
 
-        await AssertErrorAsync(response, HttpStatusCode.BadRequest, "5000");
+        await AssertErrorAsync(response, HttpStatusCode.InternalServerError, "10,000");
     }
 
     [Fact]
