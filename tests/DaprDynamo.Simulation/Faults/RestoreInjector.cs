@@ -121,6 +121,8 @@ internal sealed class RestoreInjector(Simulator simulator, SimulatedCluster clus
 
         if (haveAgreed)
         {
+            // A forced removal does not wait for replicas that a later fault takes down, and says so. The checkers still judge the data.
+            simulator.ExpectedErrorText = "because a member was removed by force";
             var node = random.Pick(cluster.Nodes);
             simulator.Schedule(TimeSpan.Zero, node.Process, () => _ = node.Engine?.Admin.RemoveAsync(revivedId!, isForced: true));
         }
