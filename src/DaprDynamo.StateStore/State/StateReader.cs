@@ -1,5 +1,6 @@
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.DaprState.Values;
 using DaprDynamo.StateStore.Protocol;
 using Google.Protobuf;
 using Grpc.Core;

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.DaprState.Values;
 using DaprDynamo.StateStore.Protocol;
 
 namespace DaprDynamo.StateStore.State;

@@ -39,7 +39,7 @@ public sealed class DaprApplication : IAsyncDisposable
     }
 
     /// <summary>Starts all processes, and waits until the sidecar is healthy.</summary>
-    /// <param name="command">The application's assembly, which must be in the output folder, and its arguments.</param>
+    /// <param name="command">The application's assembly in the output folder, or a script for Node.js, and its arguments.</param>
     /// <param name="socketsFolder">The folder in which the sidecar looks for pluggable components.</param>
     /// <param name="components">The text of each component file.</param>
     /// <param name="hasServices">False to run without placement and scheduler.</param>
@@ -129,7 +129,9 @@ public sealed class DaprApplication : IAsyncDisposable
             ["DAPR_HTTP_ENDPOINT"] = Sidecar.HttpAddress.GetLeftPart(UriPartial.Authority),
             ["DAPR_GRPC_ENDPOINT"] = Sidecar.GrpcAddress.GetLeftPart(UriPartial.Authority),
         };
-        _app = ChildProcess.Start("application", _command[0], _command.Skip(1), _folder.Path, variables);
+        _app = _command[0].EndsWith(".js", StringComparison.Ordinal)
+            ? ChildProcess.StartProgram("application", "node", _command, _folder.Path, variables)
+            : ChildProcess.Start("application", _command[0], _command.Skip(1), _folder.Path, variables);
         await Poll.UntilAsync(async () => await StatusOfAsync(Http.BaseAddress) is not null, Output);
         await Poll.UntilAsync(
             async () => await StatusOfAsync(new(Sidecar.HttpAddress, "/v1.0/healthz")) == HttpStatusCode.NoContent, Output);

@@ -70,6 +70,16 @@ public static class Needs
             : throw new InvalidOperationException($"{SkipEvenInCiMessagePrefix}There is no '{name}' beside daprd: run 'dapr init --slim'.");
     }
 
+    /// <summary>Skips the test, in CI too, if Node.js cannot find Dapr's JavaScript SDK.</summary>
+    public static void DaprJavaScriptSdk()
+    {
+        var folders = (Environment.GetEnvironmentVariable("NODE_PATH") ?? "").Split(Path.PathSeparator);
+        if (!folders.Any(folder => Directory.Exists(Path.Combine(folder, "@dapr", "dapr"))))
+        {
+            throw new InvalidOperationException(SkipEvenInCiMessagePrefix + "Set NODE_PATH to a node_modules folder with @dapr/dapr.");
+        }
+    }
+
     /// <summary>Skips the test, in CI too, if there is no Dapr CLI.</summary>
     public static void DaprCli()
     {

@@ -4,13 +4,13 @@ using System.Text.Json;
 using System.Text.Unicode;
 using DaprDynamo.Contracts.PublicApi;
 
-namespace DaprDynamo.StateStore.State;
+namespace DaprDynamo.DaprState.Values;
 
 /// <summary>
 /// Converts between an application's bytes and the stored JSON. The store removes white space from JSON, so only compact JSON is stored as
 /// it is. All other bytes are stored in an envelope: a JSON string that holds a base64 data URL with a reserved media type.
 /// </summary>
-internal static class StateValue
+public static class StateValue
 {
     private static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = KeyApi.MaxValueDepth };
 
@@ -18,7 +18,7 @@ internal static class StateValue
     private static ReadOnlySpan<byte> EnvelopeStart => "\"data:application/vnd.daprdynamo.state;base64,"u8;
 
     /// <summary>Returns the JSON to store for an application's value.</summary>
-    internal static RawJson Encode(ReadOnlyMemory<byte> value)
+    public static RawJson Encode(ReadOnlyMemory<byte> value)
     {
         // A value that looks like an envelope gets one too. Otherwise, reading it would return its contents.
         if (IsCompactJson(value.Span) && !TryFindBase64(value.Span, out _))
@@ -34,7 +34,7 @@ internal static class StateValue
     }
 
     /// <summary>Returns the application's value: the contents of an envelope, or else the stored JSON itself.</summary>
-    internal static ReadOnlyMemory<byte> Decode(RawJson stored)
+    public static ReadOnlyMemory<byte> Decode(RawJson stored)
     {
         if (!TryFindBase64(stored.Utf8.Span, out var base64))
         {
@@ -45,6 +45,9 @@ internal static class StateValue
         var status = Base64.DecodeFromUtf8(base64, value, out _, out var sizeBytes);
         return status == OperationStatus.Done ? value.AsMemory(0, sizeBytes) : stored.Utf8;
     }
+
+    /// <summary>Returns whether valid JSON is a string that starts like an envelope.</summary>
+    public static bool IsEnvelope(ReadOnlySpan<byte> json) => TryFindBase64(json, out _);
 
     /// <summary>
     /// Finds the contents of an envelope in valid JSON. Escape sequences are resolved, because a program that copies the value through the

@@ -1,0 +1,108 @@
+using DaprDynamo.DaprState.Events;
+using DaprDynamo.DaprState.Keys;
+
+namespace DaprDynamo.DaprState.Workflows;
+
+/// <summary>A workflow key's decoded value.</summary>
+/// <param name="ETag">Null if the key has no value.</param>
+/// <param name="SizeBytes">The size of the stored value.</param>
+internal sealed record WorkflowValue(string? ETag, int SizeBytes)
+{
+    internal static WorkflowValue Absent { get; } = new(ETag: null, SizeBytes: 0);
+
+    internal WorkflowEvent Event { get; init; } = new(WorkflowEventKind.Missing);
+
+    internal WorkflowLengths? Lengths { get; init; }
+
+    internal Payload? CustomStatus { get; init; }
+}
+
+/// <summary>
+/// Decides which keys to read for an instance's summary, without I/O. Dapr's transactions continue between the rounds of reads, and a busy
+/// workflow's metadata never stays the same for that long. But within one execution, the history only grows; and whatever begins another
+/// execution, or purges the instance, rewrites or deletes the first event. So the probe reads that event before the metadata and again at
+/// the end. If its ETag is the same, all events that the metadata counts were read as they were then. This needs linearizable reads.
+/// </summary>
+internal sealed class SummaryProbe(WorkflowId id)
+{
+    /// <summary>The most events that are read from the end of a history.</summary>
+    internal const int MaxTailLength = 128;
+
+    // The start is the second event, unless the workflow stalled or received events before it started.
+    private const int UsualStartIndex = 1;
+    private const int MaxHeadLength = 8;
+
+    // The tail is not extended once this much has been read.
+    private const int MaxSizeBytes = 4 * 1024 * 1024;
+
+    private readonly Dictionary<string, WorkflowValue> _values = new(StringComparer.Ordinal);
+    private long _sizeBytes;
+
+    /// <summary>The name of the key whose ETag identifies the execution.</summary>
+    internal static string ExecutionName { get; } = WorkflowKey.HistoryName(0);
+
+    internal WorkflowId Id => id;
+
+    /// <summary>The result; null if there is no such instance.</summary>
+    internal WorkflowSummary? Summary { get; private set; }
+
+    /// <summary>Whether the execution changed during the reads, so that <see cref="Summary"/> may mix two of them.</summary>
+    internal bool WasOvertaken { get; private set; }
+
+    internal void Receive(string name, WorkflowValue value)
+    {
+        _values[name] = value;
+        _sizeBytes += value.SizeBytes;
+    }
+
+    /// <summary>Yields the names to read in each round. Pass all of their values to <see cref="Receive"/> before continuing.</summary>
+    internal IEnumerable<IReadOnlyList<string>> Run()
+    {
+        yield return [ExecutionName];
+        var execution = _values[ExecutionName].ETag;
+
+        yield return [WorkflowKey.MetadataName, WorkflowKey.HistoryName(UsualStartIndex)];
+        var metadata = _values[WorkflowKey.MetadataName];
+        if (metadata.Lengths is not { } lengths)
+        {
+            Summary = metadata.ETag is null ? null : new(id, WorkflowStatus.Unreadable) { Start = FindStart(), Execution = execution };
+            yield break;
+        }
+
+        // Until the application has run the first turn, the start is in the inbox.
+        yield return FindStart() is null ? [.. HistoryNames(2, Math.Min(lengths.History, MaxHeadLength)), WorkflowKey.InboxName(0)] : [];
+
+        List<WorkflowEvent> tail = [];
+        var status = StatusRules.Decide(tail, isWholeHistory: lengths.History == 0);
+        while (status is null && tail.Count < MaxTailLength && (tail.Count == 0 || _sizeBytes < MaxSizeBytes))
+        {
+            var end = lengths.History - tail.Count;
+            var count = Math.Clamp(3 * tail.Count, 1, MaxTailLength - tail.Count);
+            var names = HistoryNames(Math.Max(0, end - count), end);
+            yield return names;
+            tail.AddRange(names.Select(name => _values[name].Event).Reverse());
+            status = StatusRules.Decide(tail, isWholeHistory: tail.Count == lengths.History);
+        }
+
+        yield return [ExecutionName];
+        WasOvertaken = _values[ExecutionName].ETag != execution;
+        Summary = new(id, status ?? WorkflowStatus.Unfinished)
+        {
+            Start = FindStart(),
+            End = tail.Find(entry => entry.Kind == WorkflowEventKind.Ended),
+            HasContinuedAsNew = _values[ExecutionName].Event.FollowsContinueAsNew,
+            HistoryLength = lengths.History,
+            InboxLength = lengths.Inbox,
+            Execution = execution,
+        };
+    }
+
+    private static string[] HistoryNames(int start, int end) =>
+        [.. Enumerable.Range(start, Math.Max(0, end - start)).Select(WorkflowKey.HistoryName)];
+
+    private WorkflowEvent? FindStart() => Enumerable.Range(0, MaxHeadLength)
+        .Select(WorkflowKey.HistoryName)
+        .Append(WorkflowKey.InboxName(0))
+        .Select(name => _values.GetValueOrDefault(name)?.Event)
+        .FirstOrDefault(entry => entry?.Kind == WorkflowEventKind.Started);
+}

@@ -1,0 +1,43 @@
+using DaprDynamo.DaprState.Events;
+using DaprDynamo.DaprState.Keys;
+
+namespace DaprDynamo.DaprState.Workflows;
+
+/// <summary>What the first and the last events say about an instance.</summary>
+public sealed record WorkflowSummary(WorkflowId Id, WorkflowStatus Status)
+{
+    /// <summary>The event with the name, input and parent; null if it is unreadable.</summary>
+    public WorkflowEvent? Start { get; init; }
+
+    /// <summary>The event with the output or failure; null until the workflow has ended.</summary>
+    public WorkflowEvent? End { get; init; }
+
+    /// <summary>Whether the workflow has continued as new. Its start and history are then those of the current execution.</summary>
+    public bool HasContinuedAsNew { get; init; }
+
+    public int HistoryLength { get; init; }
+
+    /// <summary>The number of events that the application has not processed yet.</summary>
+    public int InboxLength { get; init; }
+
+    /// <summary>Identifies the execution, within which the history only grows; null if the history is empty.</summary>
+    internal string? Execution { get; init; }
+
+    public string Name => Start?.Name ?? "";
+
+    public DateTimeOffset? StartedAt => Start?.At;
+
+    public WorkflowId? Parent => Start?.Related is { } parent ? Resolve(parent) : null;
+
+    public bool IsInProgress => End is null && Status != WorkflowStatus.Unreadable;
+
+    /// <summary>Returns the time from the start to the end, or to now while the workflow is in progress; null if it is unknown.</summary>
+    public TimeSpan? DurationAt(DateTimeOffset now) =>
+        (IsInProgress ? now : End?.At) - StartedAt is { } duration ? TimeSpan.FromTicks(Math.Max(0, duration.Ticks)) : null;
+
+    public WorkflowId Resolve(RelatedWorkflow related)
+    {
+        ArgumentNullException.ThrowIfNull(related);
+        return new(new(related.AppId ?? Id.App.AppId, related.Namespace ?? Id.App.Namespace), related.InstanceId);
+    }
+}

@@ -1,0 +1,156 @@
+using DaprDynamo.DaprState.Events;
+using Kind = DaprDynamo.DaprState.Events.WorkflowEventKind;
+
+namespace DaprDynamo.DaprState.Workflows;
+
+/// <summary>Pairs the events of one execution into steps, as they are added in order. It accepts any sequence of events.</summary>
+public sealed class WorkflowTimeline
+{
+    private readonly List<WorkflowStep> _steps = [];
+    private readonly Dictionary<int, int> _openStepByTaskId = [];
+
+    // The SDKs match event names in any case, and give an event to the oldest wait.
+    private readonly Dictionary<string, Queue<int>> _waitsByEventName = new(StringComparer.OrdinalIgnoreCase);
+
+    // Thousands of steps usually share a few names.
+    private readonly HashSet<string> _names = new(StringComparer.Ordinal);
+    private int? _openSuspension;
+
+    /// <summary>The steps in the order in which they began.</summary>
+    public IReadOnlyList<WorkflowStep> Steps => _steps;
+
+    public int EventCount { get; private set; }
+
+    internal bool IsSuspended => _openSuspension is not null;
+
+    internal void Add(WorkflowEvent next)
+    {
+        switch (next.Kind)
+        {
+            case Kind.ActivityScheduled:
+                _openStepByTaskId[next.TaskId] = Begin(StepKind.Activity, next);
+                break;
+            case Kind.ChildCreated:
+                _openStepByTaskId[next.TaskId] = Begin(StepKind.Child, next);
+                break;
+            case Kind.TimerCreated:
+                _openStepByTaskId[next.TaskId] = Begin(StepKind.Timer, next);
+                break;
+            case Kind.RetryScheduled:
+                _openStepByTaskId[next.TaskId] = Begin(StepKind.Retry, next);
+                break;
+            case Kind.EventAwaited:
+                BeginWait(next);
+                break;
+            case Kind.TaskCompleted or Kind.TaskFailed:
+                EndTask(next);
+                break;
+            case Kind.EventRaised:
+                EndWait(next);
+                break;
+            case Kind.Suspended:
+                _openSuspension ??= Begin(StepKind.Suspension, next);
+                break;
+            case Kind.Resumed when _openSuspension is { } suspension:
+                End(suspension, StepState.Completed, next.At);
+                _openSuspension = null;
+                break;
+            case Kind.Ended:
+                AbandonOpenSteps(next.At);
+                break;
+            default:
+                AddIfInstant(next);
+                break;
+        }
+
+        EventCount++;
+    }
+
+    private void AddIfInstant(WorkflowEvent next)
+    {
+        StepKind? kind = next.Kind switch
+        {
+            Kind.DetachedChildCreated => StepKind.Child,
+            Kind.EventRaised => StepKind.Event,
+            Kind.EventSent => StepKind.SentEvent,
+            Kind.Stalled => StepKind.Stall,
+            Kind.TerminationRequested => StepKind.Termination,
+            Kind.Unknown => StepKind.UnknownEvent,
+            Kind.Missing or Kind.Corrupt => StepKind.UnreadableEvent,
+            _ => null,
+        };
+        if (kind is { } known)
+        {
+            _steps.Add(
+                CreateStep(known, next) with { State = next.IsUnreadable ? StepState.Failed : StepState.Completed, EndedAt = next.At });
+        }
+    }
+
+    /// <returns>The step's index.</returns>
+    private int Begin(StepKind kind, WorkflowEvent first)
+    {
+        _steps.Add(CreateStep(kind, first));
+        return _steps.Count - 1;
+    }
+
+    private WorkflowStep CreateStep(StepKind kind, WorkflowEvent first)
+    {
+        _names.Add(first.Name);
+        _names.TryGetValue(first.Name, out var name);
+        return new(kind, name!, EventCount, first.At) { DueAt = first.DueAt, Child = first.Related };
+    }
+
+    private void BeginWait(WorkflowEvent first)
+    {
+        var step = Begin(StepKind.Event, first);
+        _openStepByTaskId[first.TaskId] = step;
+        _waitsByEventName.TryAdd(first.Name, []);
+        _waitsByEventName[first.Name].Enqueue(step);
+    }
+
+    private void EndWait(WorkflowEvent raised)
+    {
+        var waits = _waitsByEventName.GetValueOrDefault(raised.Name);
+        while (waits is { Count: > 0 })
+        {
+            var step = waits.Dequeue();
+            if (_steps[step].State == StepState.Open)
+            {
+                End(step, StepState.Completed, raised.At);
+                return;
+            }
+        }
+
+        AddIfInstant(raised);
+    }
+
+    private void EndTask(WorkflowEvent result)
+    {
+        // A result has no open step if its first event is unreadable, or if it is the timeout of an event that has arrived.
+        var isKnown = _openStepByTaskId.Remove(result.TaskId, out var step);
+        if (!isKnown || _steps[step].State != StepState.Open)
+        {
+            return;
+        }
+
+        var success = _steps[step].Kind == StepKind.Event ? StepState.TimedOut : StepState.Completed;
+
+        // Dapr stamps the event that fires a timer when it creates the timer.
+        End(step, result.Kind == Kind.TaskFailed ? StepState.Failed : success, result.DueAt ?? result.At);
+    }
+
+    private void End(int step, StepState state, DateTimeOffset? at) =>
+        _steps[step] = _steps[step] with { State = state, EndedAt = at, LastEvent = EventCount };
+
+    private void AbandonOpenSteps(DateTimeOffset? at)
+    {
+        var open = _openSuspension is { } suspension ? _openStepByTaskId.Values.Append(suspension) : _openStepByTaskId.Values;
+        foreach (var step in open.Where(step => _steps[step].State == StepState.Open))
+        {
+            _steps[step] = _steps[step] with { State = StepState.Abandoned, EndedAt = at };
+        }
+
+        _openStepByTaskId.Clear();
+        _openSuspension = null;
+    }
+}
