@@ -21,6 +21,12 @@ public static class EntryJson
     /// </summary>
     public const int MaxSizeBytes = ((16 * 8) + 1) * 1024 * 1024;
 
+    /// <summary>
+    /// The property that replaces <c>value</c> in an export for reading. Such a value is not the stored one, and under this name no release
+    /// imports it.
+    /// </summary>
+    internal const string DecodedValueName = "decodedValue";
+
     private static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = MaxDepth };
     private static readonly JsonWriterOptions WriterOptions = new() { Encoder = ApiJson.Encoder, SkipValidation = true };
 
@@ -28,12 +34,22 @@ public static class EntryJson
     public static void Write(Entry entry, IBufferWriter<byte> output)
     {
         ArgumentNullException.ThrowIfNull(entry);
+        Write(entry, "value", output);
+    }
+
+    internal static void WriteDecoded(Entry entry, Func<string, RawJson, RawJson> decode, IBufferWriter<byte> output) => Write(
+        entry with { Values = [.. entry.Values.Select(value => value with { Json = decode(entry.Key, value.Json) })] },
+        DecodedValueName,
+        output);
+
+    private static void Write(Entry entry, string valueName, IBufferWriter<byte> output)
+    {
         using var writer = new Utf8JsonWriter(output, WriterOptions);
         writer.WriteStartObject();
         writer.WriteString("key", entry.Key);
         if (entry.Values is [var only])
         {
-            WriteValue(writer, only);
+            WriteValue(writer, valueName, only);
         }
         else
         {
@@ -41,7 +57,7 @@ public static class EntryJson
             foreach (var sibling in entry.Values)
             {
                 writer.WriteStartObject();
-                WriteValue(writer, sibling);
+                WriteValue(writer, valueName, sibling);
                 writer.WriteEndObject();
             }
 
@@ -72,9 +88,9 @@ public static class EntryJson
         }
     }
 
-    private static void WriteValue(Utf8JsonWriter writer, EntryValue value)
+    private static void WriteValue(Utf8JsonWriter writer, string name, EntryValue value)
     {
-        writer.WritePropertyName("value");
+        writer.WritePropertyName(name);
         writer.WriteRawValue(value.Json.Utf8.Span, skipInputValidation: true);
         if (value.ExpiresAt is { } expiry)
         {

@@ -1,6 +1,7 @@
 using System.Buffers;
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Transfer;
+using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Backup.Formats;
 
@@ -32,7 +33,39 @@ public static class ExportWriter
         using var buffer = new MemoryStream();
         using IExportFormatter formatter = format.IsTable()
             ? new CsvFormatter(buffer, columns, isForSpreadsheet: format == DataFormat.Spreadsheet)
-            : new JsonFormatter(buffer, isArray: format == DataFormat.Json);
+            : new JsonFormatter(buffer, isArray: format == DataFormat.Json, EntryJson.Write);
+        return await WriteAsync(entries, formatter, buffer, output, onProgress, cancellationToken);
+    }
+
+    /// <summary>Writes an export for reading, as JSON Lines or a JSON array. An import rejects it; see <see cref="EntryJson"/>.</summary>
+    /// <param name="decode">Converts a key's stored value to the one to write.</param>
+    /// <exception cref="IOException">The destination could not be written.</exception>
+    public static async Task<ExportResult> WriteDecodedAsync(
+        IAsyncEnumerable<Entry> entries,
+        Stream output,
+        DataFormat format,
+        Func<string, RawJson, RawJson> decode,
+        Action<long>? onProgress = null,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(entries);
+        ArgumentNullException.ThrowIfNull(output);
+        ArgumentOutOfRangeException.ThrowIfEqual(format.IsTable(), true, nameof(format));
+        using var buffer = new MemoryStream();
+        using var formatter = new JsonFormatter(
+            buffer, isArray: format == DataFormat.Json, (entry, json) => EntryJson.WriteDecoded(entry, decode, json));
+        var result = await WriteAsync(entries, formatter, buffer, output, onProgress, cancellationToken);
+        return result with { OversizedKeys = [] };
+    }
+
+    private static async Task<ExportResult> WriteAsync(
+        IAsyncEnumerable<Entry> entries,
+        IExportFormatter formatter,
+        MemoryStream buffer,
+        Stream output,
+        Action<long>? onProgress,
+        CancellationToken cancellationToken)
+    {
         var keyCount = 0L;
         var oversized = new OversizedKeyCollector();
         await foreach (var entry in entries.WithCancellation(cancellationToken))
@@ -59,7 +92,7 @@ public static class ExportWriter
         }
     }
 
-    private sealed class JsonFormatter(MemoryStream buffer, bool isArray) : IExportFormatter
+    private sealed class JsonFormatter(MemoryStream buffer, bool isArray, Action<Entry, IBufferWriter<byte>> write) : IExportFormatter
     {
         private readonly ArrayBufferWriter<byte> _json = new();
         private bool _isEmpty = true;
@@ -67,7 +100,7 @@ public static class ExportWriter
         public void Write(Entry entry)
         {
             _json.ResetWrittenCount();
-            EntryJson.Write(entry, _json);
+            write(entry, _json);
             if (isArray)
             {
                 buffer.Write(_isEmpty ? "[\n"u8 : ",\n"u8);

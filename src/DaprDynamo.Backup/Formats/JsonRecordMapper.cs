@@ -1,4 +1,5 @@
 using System.Text.Json;
+using DaprDynamo.Backup.Entries;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Backup.Formats;
@@ -135,6 +136,12 @@ internal sealed class JsonRecordMapper(ImportOptions options, KnownFormat? forma
         }
 
         var names = JsonOutline.Of(json).ConvertAll(property => property.Name);
+        if (names.Contains("key") && names.Contains(EntryJson.DecodedValueName))
+        {
+            throw new ImportException(
+                position, "The file was exported with --decode, so it lacks the stored values. Export the keys again without that option.");
+        }
+
         if (!names.Contains("key") || !(names.Contains("value") || names.Contains("siblings")))
         {
             throw new ImportException(

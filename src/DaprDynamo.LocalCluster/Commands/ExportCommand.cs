@@ -2,6 +2,7 @@ using System.CommandLine;
 using DaprDynamo.Backup.Formats;
 using DaprDynamo.Backup.Text;
 using DaprDynamo.Backup.Transfer;
+using DaprDynamo.DaprState.Values;
 using DaprDynamo.LocalCluster.Keys;
 using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.LocalCluster.Transfers;
@@ -27,17 +28,24 @@ internal static class ExportCommand
         {
             Description = "Write CSV whose keys and values, such as 00123, survive opening and saving in a spreadsheet.",
         };
+        var decode = KeyArguments.CreateDecodeOption("The file cannot be imported.");
         var overwrite = new Option<bool>("--overwrite") { Description = "Replace the file if it exists, once the export has finished." };
         var transfer = new TransferArguments();
         var command = new Command("export", "Writes keys and values as JSON Lines, JSON or CSV.")
         {
-            file, prefix, format, spreadsheet, columns, overwrite, transfer.Rate, transfer.Timeout,
+            file, prefix, format, spreadsheet, columns, decode, overwrite, transfer.Rate, transfer.Timeout,
         };
         return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
             var path = DataFiles.NormalizeOutputPath(run.ValueOf(file));
             var chosenFormat = ChooseFormat(run.ValueOf(format) ?? FormatOf(path), run.ValueOf(spreadsheet));
             var chosenColumns = run.ValueOf(columns) ?? [];
+            var decodes = run.ValueOf(decode);
+            if (decodes && chosenFormat.IsTable())
+            {
+                throw new ToolException("--decode applies only to JSON and JSON Lines, not to CSV.", ExitCodes.BadArguments);
+            }
+
             if (FindMistake(run, path, chosenFormat, chosenColumns, run.ValueOf(overwrite)) is { } mistake)
             {
                 throw new ToolException(mistake, ExitCodes.BadArguments);
@@ -58,8 +66,10 @@ internal static class ExportCommand
                 var source = new EntrySource(cluster.Keys, transfer.ToSourceOptions(run, progress) with { Prefix = start });
                 try
                 {
-                    return await ExportWriter.WriteAsync(
-                        source.ReadAsync(run.Stopping), output, chosenFormat, chosenColumns, progress.Report, run.Stopping);
+                    var entries = source.ReadAsync(run.Stopping);
+                    return await (decodes
+                        ? ExportWriter.WriteDecodedAsync(entries, output, chosenFormat, StateDecoder.Decode, progress.Report, run.Stopping)
+                        : ExportWriter.WriteAsync(entries, output, chosenFormat, chosenColumns, progress.Report, run.Stopping));
                 }
                 catch (ExportException misfit)
                 {

@@ -32,7 +32,7 @@ internal sealed class HelpText(HelpAction defaultHelp) : SynchronousCommandLineA
             to.WriteLine($"\n{noted.Footer}");
         }
 
-        if (JsonResults.Describe(parseResult.CommandResult.Command.Name) is { } result)
+        if (JsonResults.Describe(ToolCommands.PathOf(parseResult.CommandResult).TrimEnd()) is { } result)
         {
             to.WriteLine($"\n{result}");
         }

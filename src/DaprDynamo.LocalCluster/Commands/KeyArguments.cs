@@ -35,6 +35,12 @@ internal static class KeyArguments
     /// <summary>Parses a key or a prefix, which may be quoted as <see cref="KeyText"/> prints it.</summary>
     internal static string ParseKey(ArgumentResult result) => result.Tokens is [var token] ? KeyText.Parse(token.Value) : "";
 
+    /// <param name="caution">The last sentence of the help text.</param>
+    internal static Option<bool> CreateDecodeOption(string caution) => new("--decode")
+    {
+        Description = $"Make Dapr state that is stored in base64 readable: JSON with spaces, text, and the events of workflows. {caution}",
+    };
+
     internal static Option<int?> CreateQuorumOption() =>
         new Option<int?>("--quorum") { Description = "Number of replicas that must respond. Default: the cluster's setting." }.InRange(1);
 

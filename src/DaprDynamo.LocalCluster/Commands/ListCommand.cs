@@ -86,7 +86,7 @@ internal static class ListCommand
     }
 
     /// <summary>Prints the entries as a JSON array while they arrive, because all of them together may not fit in memory.</summary>
-    private static async Task PrintArrayAsync<T>(Invocation run, IAsyncEnumerable<T> entries)
+    internal static async Task PrintArrayAsync<T>(Invocation run, IAsyncEnumerable<T> entries)
     {
         var separator = "[";
         await foreach (var entry in entries)

@@ -85,6 +85,7 @@ internal static class ToolCommands
             DeleteCommand.Create(set),
             ListCommand.Create(set),
             WatchCommand.Create(set),
+            WorkflowsCommand.Create(set),
             BackupCommand.Create(set),
             RestoreCommand.Create(set),
             VerifyCommand.Create(set),
@@ -149,6 +150,6 @@ internal static class ToolCommands
         message.Replace(":\n\t", ": ", StringComparison.Ordinal).Replace("\n\t", ", ", StringComparison.Ordinal);
 
     /// <summary>Returns the command's path with a trailing space, such as "config set "; empty for the root.</summary>
-    private static string PathOf(CommandResult result) =>
+    internal static string PathOf(CommandResult result) =>
         result.Parent is CommandResult parent ? $"{PathOf(parent)}{result.Command.Name} " : "";
 }

@@ -12,7 +12,7 @@ internal static class ExitCodes
     /// <summary>The arguments or settings are invalid.</summary>
     internal const int BadArguments = 2;
 
-    /// <summary>The key has no value, or there is no such node.</summary>
+    /// <summary>The key has no value, or there is no such node or workflow.</summary>
     internal const int NotFound = 3;
 
     /// <summary>A precondition failed or a write conflicted, and nothing was written.</summary>
@@ -42,7 +42,7 @@ internal static class ExitCodes
         (Success, "Success"),
         (Failed, "Failed for another reason"),
         (BadArguments, "Invalid arguments or settings"),
-        (NotFound, "The key has no value, or there is no such node"),
+        (NotFound, "The key has no value, or there is no such node or workflow"),
         (ConditionNotMet, "A precondition failed or a write conflicted; nothing was written"),
         (Unavailable, "The cluster is unavailable or overloaded; nothing was changed"),
         (OutcomeUnknown, "The outcome is unknown: a write may have taken effect"),

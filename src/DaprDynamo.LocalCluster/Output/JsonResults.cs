@@ -5,9 +5,12 @@ internal static class JsonResults
 {
     private const string KeyState = """{"key","values":[...],"clock","etag","expiresAt"}""";
 
+    private const string Workflow =
+        """{"app","namespace","id","name","status","startedAt","endedAt","durationMs","continuedAsNew","parent"}""";
+
     private const string Notes = "A property that is unknown or does not apply is null. Later releases may add properties.";
 
-    /// <param name="command">The command's name, without the name of its parent.</param>
+    /// <param name="command">The command's name, after that of its parent.</param>
     /// <returns>Null if the command has no <c>--json</c> option.</returns>
     internal static string? Describe(string command) =>
         ShapeOf(command) is { } shape ? $"Result with --json:\n  {shape.ReplaceLineEndings("\n  ")}\n  {Notes}" : null;
@@ -23,6 +26,16 @@ internal static class JsonResults
             With --delimiter: [{"name":"cart/","isFolder":true},...]
             """,
         "watch" => """One line per change: {"key","change","etag","position"}. 'change' is created, updated, deleted or expired.""",
+        "workflows list" => $"""
+            [{Workflow},...]
+            'status' is one of the values of --status, canceled, or unfinished if a list cannot tell running from suspended.
+            """,
+        "workflows show" => $$"""
+            {{Workflow}}, plus
+            {"input","output","customStatus","failure":{"type","message","stackTrace","cause"},"waitsFor":[{"text","until"}],"warning",
+            "events","steps":[{"kind","name","state","startedAt","endedAt","dueAt","child","error","firstEvent","lastEvent"}]}
+            'input', 'output' and 'customStatus' are strings, as in Dapr's API. 'parent' and 'child' are {"app","namespace","id"}.
+            """,
         "backup" => """{"file","keys","prefix","startedAt","degraded","warnings","oversizedKeys","clusterId","kept","pruned"}""",
         "verify" => """
             {"file","state","startedAt","clusterId","prefix","keys","warnings","damage"}
@@ -53,7 +66,7 @@ internal static class JsonResults
             {"seconds","connections","reads":{"count","failed","perSecond","p50Ms","p90Ms","p99Ms","p999Ms","maxMs"},"writes":{...},
             "firstFailure"}
             """,
-        "config" or "set" or "unset" => """{"file","address","hasApiToken","hasClusterToken"}""",
+        "config" or "config set" or "config unset" => """{"file","address","hasApiToken","hasClusterToken"}""",
         _ => null,
     };
 }

@@ -12,6 +12,7 @@ internal static partial class CommandSpecs
             ["--format"] = new(_ => "csv", t => File.ReadAllText(ExportFileOf(t)).Contains("key,", StringComparison.Ordinal)),
             ["--spreadsheet"] = Flag(t => File.ReadAllText(ExportFileOf(t)).StartsWith("'key,", StringComparison.Ordinal)),
             ["--columns"] = new(_ => "name", t => File.ReadAllText(ExportFileOf(t)) == "key,name\r\n"),
+            ["--decode"] = Flag(t => File.ReadAllText(ExportFileOf(t)).Contains("decodedValue", StringComparison.Ordinal)),
             ["--overwrite"] = Flag(t => File.ReadAllText(ExportFileOf(t)) != Trial.FileValue),
             ["--rate"] = new(_ => "500", t => t.SentQuery("limit=50")),
             ["--timeout"] = FaultFlag with { Value = _ => "5m" },
@@ -25,7 +26,9 @@ internal static partial class CommandSpecs
         [
             ["--rate", "--address", "--api-token", "--json"], ["--format", "--timeout", "--port", "--no-color"],
             ["--format", "--columns", "--overwrite"], ["--format", "--spreadsheet"], ["--address", "--port"],
+            ["--decode"], ["--decode", "--format"],
         ],
+        Exclusive = [["--decode", "--format"]],
     };
 
     /// <summary>Returns a file that exists if the command may overwrite it, and otherwise a new one.</summary>

@@ -31,6 +31,8 @@ internal static partial class CommandSpecs
         ["delete"] = Delete(),
         ["list"] = List(),
         ["watch"] = Watch(),
+        ["workflows list"] = ListWorkflows(),
+        ["workflows show"] = ShowWorkflow(),
         ["backup"] = Backup(),
         ["restore"] = Restore(),
         ["verify"] = Verify(),
@@ -81,6 +83,7 @@ internal static partial class CommandSpecs
         ForKeys(new()
         {
             ["--text"] = Flag(t => t.Result.Output.TrimEnd() == "old"),
+            ["--decode"] = Flag(t => !t.Prints("base64")),
             ["--strong"] = Flag(t => t.SentQuery("consistency=strong")),
             ["--quorum"] = Quorum,
         }),
@@ -147,6 +150,26 @@ internal static partial class CommandSpecs
     {
         Exclusive = [["--delimiter", "--values"]],
     };
+
+    // Each filter excludes the instance that is listed first, and keeps the second.
+    private static CommandSpec ListWorkflows() => new(
+        ForKeys(new()
+        {
+            ["--app"] = new(_ => "two", t => !t.Prints("early")),
+            ["--id"] = new(_ => "la", t => !t.Prints("early")),
+            ["--name"] = new(_ => "sec", t => !t.Prints("early")),
+            ["--status"] = new(_ => "failed", t => !t.Prints("early")),
+            ["--limit"] = new(_ => "1", t => t.Prints("early") != t.Prints("late")),
+        }),
+        new CommandForm(_ => [], t => t.Prints("late") || t.Has("--limit")));
+
+    private static CommandSpec ShowWorkflow() => new(
+        ForKeys(new()
+        {
+            ["--app"] = new(_ => "two", t => !t.Requests.Any(request => request.Query.Any(part => part.Contains("one||")))),
+            ["--namespace"] = new(_ => "default", t => t.Prints("default")),
+        }),
+        new CommandForm(_ => ["late"], t => t.Prints("Second")));
 
     private static CommandSpec Watch() => new(
         ForKeys(new()

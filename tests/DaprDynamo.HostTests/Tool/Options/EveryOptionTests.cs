@@ -16,7 +16,8 @@ public sealed class EveryOptionTests(RecordingNode node) : IClassFixture<Recordi
 
     private static readonly Dictionary<string, Command> Tree = Walk("", ToolRun.CreateCommandTree()).ToDictionary(StringComparer.Ordinal);
 
-    public static TheoryData<string> Commands => [.. Tree.Keys.Except(Hosts, StringComparer.Ordinal)];
+    public static TheoryData<string> Commands =>
+        [.. Tree.Keys.Where(path => Tree[path].Action is not null).Except(Hosts, StringComparer.Ordinal)];
 
     private static IEnumerable<string> AllOptions => Tree
         .Where(command => !Hosts.Contains(command.Key, StringComparer.Ordinal))
@@ -101,9 +102,10 @@ public sealed class EveryOptionTests(RecordingNode node) : IClassFixture<Recordi
                 await ShouldRejectAsync(trial, [.. valid, name, ""], $"{name} cannot be empty");
             }
 
-            // Check that the tool rejects a value with a line break and a quote. Skip the options that take part of a key, a folder or a
-            // zone, because those may contain such characters.
-            if (name is not ("--after" or "--prefix" or "--exclude" or "--delimiter" or "--data" or "--zone"))
+            // Check that the tool rejects a value with a line break and a quote. Skip the options that take part of a key, a folder, a
+            // zone or a workflow's name, because those may contain such characters.
+            if (name is not ("--after" or "--prefix" or "--exclude" or "--delimiter" or "--data" or "--zone"
+                or "--app" or "--namespace" or "--id" or "--name"))
             {
                 await ShouldRejectAsync(trial, [.. valid, name, "é\n\""], name.TrimStart('-'));
             }

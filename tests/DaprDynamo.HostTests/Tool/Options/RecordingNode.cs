@@ -5,6 +5,7 @@ using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.LocalCluster.Control;
 using DaprDynamo.LocalCluster.Nodes;
 using DaprDynamo.TestKit.InProcess;
+using DaprDynamo.TestKit.Workflows;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -50,6 +51,11 @@ public sealed class RecordingNode : IAsyncLifetime, IStartupFilter
         _node = await TestNode.StartAsync(configure: services => services.AddSingleton<IStartupFilter>(this));
         _node.Http.DefaultRequestHeaders.Add(TestHeader, "true");
         Client = new DaprDynamoClient(_node.Http, LongTimeouts.Client with { BaseAddress = Address });
+        TestWorkflow[] workflows = [new("early", "First", "one"), new("late", "Second", "two", events: TestWorkflow.End(hasFailed: true))];
+        foreach (var (key, value) in workflows.SelectMany(workflow => workflow.Save()))
+        {
+            await Client.CreateAsync(key, value!.Value);
+        }
     }
 
     public async Task DisposeAsync() => await _node.DisposeAsync();

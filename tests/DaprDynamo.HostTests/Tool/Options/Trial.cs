@@ -19,6 +19,8 @@ internal sealed class Trial(RecordingNode node) : IDisposable
 
     public static readonly SavedSettings OldSettings = new(ApiToken: "saved");
 
+    private const string OldValueInEnvelope = "\"data:application/vnd.daprdynamo.state;base64,b2xk\"";
+
     private byte[] _backup = [];
 
     public ToolRun Tool { get; } = new() { IsOutTerminal = true };
@@ -72,7 +74,7 @@ internal sealed class Trial(RecordingNode node) : IDisposable
         Position = Has("--from") ? await node.Client.GetWatchPositionAsync() : null;
         foreach (var name in Has("--create") ? "bc" : "abc")
         {
-            await node.Client.CreateAsync(Prefix + name, JsonElement.Parse(OldValue));
+            await node.Client.CreateAsync(Prefix + name, JsonElement.Parse(Has("--decode") ? OldValueInEnvelope : OldValue));
         }
 
         Before = await node.Client.GetAsync<JsonElement>(Key);

@@ -1,0 +1,137 @@
+using System.CommandLine;
+using DaprDynamo.Backup.Text;
+using DaprDynamo.DaprState.Keys;
+using DaprDynamo.DaprState.Reading;
+using DaprDynamo.DaprState.Workflows;
+using DaprDynamo.LocalCluster.Keys;
+using DaprDynamo.LocalCluster.Output;
+using DaprDynamo.LocalCluster.Workflows;
+
+namespace DaprDynamo.LocalCluster.Commands;
+
+/// <summary>The <c>workflows</c> commands: list Dapr's workflow instances, and show one. They only read, and need no sidecar.</summary>
+internal static class WorkflowsCommand
+{
+    internal static Command Create(CommandSet set) =>
+        new("workflows", "Lists and shows Dapr workflows.") { CreateList(set), CreateShow(set) };
+
+    private static Option<string?> CreateAppOption() =>
+        CreateKeyPartOption("--app", "app-id", "The Dapr app ID. Default: all applications.");
+
+    private static Option<string?> CreateKeyPartOption(string name, string helpName, string description) =>
+        new(name) { Description = description, HelpName = helpName, CustomParser = KeyArguments.ParseKey };
+
+    private static Command CreateList(CommandSet set)
+    {
+        var app = CreateAppOption();
+        var id = CreateKeyPartOption("--id", "prefix", "List only the instances whose ID starts with this text.");
+        var name = new Option<string?>("--name") { Description = "List only workflows whose name contains this text.", HelpName = "text" };
+        string[] statuses = [.. WorkflowFilter.Statuses.Select(WorkflowJson.NameOf)];
+        var status = new Option<string?>("--status") { Description = "List only the instances with this status." }.Require(
+            text => WorkflowFilter.ParseStatus(text) is not null,
+            text => $"--status must be one of {string.Join(", ", statuses)}, not '{text}'.");
+        status.CompletionSources.Add(statuses);
+        var limit = new Option<int?>("--limit") { Description = "Maximum number of instances. Default: no limit." }.InRange(1);
+        var command = new Command("list", "Lists workflow instances, by application and ID.") { app, id, name, status, limit };
+        return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
+        {
+            using var cluster = await run.ConnectAsync();
+            var filter = new WorkflowFilter
+            {
+                AppId = run.ValueOf(app),
+                IdPrefix = run.ValueOf(id) ?? "",
+                Name = run.ValueOf(name) ?? "",
+                Status = WorkflowFilter.ParseStatus(run.ValueOf(status)),
+            };
+            var steps = new WorkflowScanner(new ClientStateSource(cluster.Keys)).ScanAsync(filter, after: "", run.Stopping);
+            await PrintListAsync(run, ShowProgressAsync(run.Terminal, steps).Take(run.ValueOf(limit) ?? int.MaxValue));
+            return ExitCodes.Success;
+        });
+    }
+
+    /// <summary>Returns the matches of a scan. Progress appears only between them, so that it never shares their lines.</summary>
+    private static async IAsyncEnumerable<WorkflowSummary> ShowProgressAsync(Terminal terminal, IAsyncEnumerable<ScanStep> scan)
+    {
+        await using var steps = scan.GetAsyncEnumerator();
+        var examinedCount = 0L;
+        while (await terminal.ShowProgressAsync("Searching", FindMatchesAsync) is { } matches)
+        {
+            foreach (var match in matches)
+            {
+                yield return match;
+            }
+        }
+
+        async Task<IReadOnlyList<WorkflowSummary>?> FindMatchesAsync(Action<string> report)
+        {
+            while (await steps.MoveNextAsync())
+            {
+                examinedCount += steps.Current.ExaminedCount;
+                if (steps.Current.Matches.Count > 0)
+                {
+                    return steps.Current.Matches;
+                }
+
+                report($"Searched {CountText.Of(examinedCount, "instance")}, up to {KeyText.Format(steps.Current.Position)}");
+            }
+
+            return null;
+        }
+    }
+
+    private static async Task PrintListAsync(Invocation run, IAsyncEnumerable<WorkflowSummary> summaries)
+    {
+        var now = TimeProvider.System.GetUtcNow();
+        if (run.IsJson)
+        {
+            await ListCommand.PrintArrayAsync(run, summaries.Select(summary => new WorkflowJson(summary, now)));
+            return;
+        }
+
+        var isEmpty = true;
+        await foreach (var summary in summaries)
+        {
+            await run.Terminal.Out.WriteLineAsync((isEmpty ? $"{WorkflowText.ListHeader}\n" : "") + WorkflowText.ToListLine(summary, now));
+            isEmpty = false;
+        }
+
+        if (isEmpty)
+        {
+            await run.Terminal.WriteMessageAsync("No workflow instance was found.");
+        }
+    }
+
+    private static Command CreateShow(CommandSet set)
+    {
+        var id = new Argument<string>("id") { Description = "The instance's ID.", CustomParser = KeyArguments.ParseKey };
+        var app = CreateAppOption();
+        var ns = CreateKeyPartOption("--namespace", "name", "The application's namespace. Default: any.");
+        var command = new Command("show", "Shows an instance's input, result and steps, and what it waits for.") { id, app, ns };
+        return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
+        {
+            using var cluster = await run.ConnectAsync();
+            var source = new ClientStateSource(cluster.Keys);
+            var report = await run.Terminal.ShowProgressAsync("Reading", async progress =>
+            {
+                var found = await new WorkflowScanner(source).FindAsync(run.ValueOf(id), run.ValueOf(app), run.ValueOf(ns), run.Stopping);
+                return SingleOrNull(found) is { } only ? await WorkflowReport.ReadAsync(new(source), only, progress, run.Stopping) : null;
+            }) ?? throw new ToolException($"No workflow instance has the ID {KeyText.Format(run.ValueOf(id))}.", ExitCodes.NotFound);
+            var now = TimeProvider.System.GetUtcNow();
+            await run.Terminal.Out.WriteLineAsync(
+                run.IsJson ? JsonOutput.ToSingleLineJson(new WorkflowDetailsJson(report, now)) : WorkflowText.Describe(report, now));
+            if (report.Instance.Warning is { } warning)
+            {
+                await run.Terminal.WriteMessageAsync($"Warning: {warning}");
+            }
+
+            return ExitCodes.Success;
+        });
+    }
+
+    private static WorkflowId? SingleOrNull(IReadOnlyList<WorkflowId> found) => found.Count <= 1
+        ? found.SingleOrDefault()
+        : throw new ToolException(
+            "Several applications have an instance with this ID. Add one of: "
+            + string.Join("; ", found.Select(id => $"--app {id.App.AppId} --namespace {id.App.Namespace}")),
+            ExitCodes.BadArguments);
+}
