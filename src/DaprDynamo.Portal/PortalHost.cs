@@ -1,6 +1,7 @@
 using System.Reflection;
 using DaprDynamo.Contracts.Hub;
 using DaprDynamo.Dapr;
+using DaprDynamo.DaprState.Reading;
 using DaprDynamo.HttpApi;
 using DaprDynamo.HttpApi.Docs;
 using DaprDynamo.HttpApi.Guard;
@@ -163,6 +164,7 @@ public static class PortalHost
         services.AddSingleton<KeyPageReader>();
         services.AddSingleton<KeyEventReader>();
         services.AddSingleton<KeyWatchHub>();
+        services.AddSingleton<IStateSource>(provider => new ClientStateSource(provider.GetRequiredService<KeyService>().Client));
         services.AddScoped<AuditedKeyWriter>();
         services.AddScoped<KeyScript>();
         services.AddSingleton<DownloadRegistry>();

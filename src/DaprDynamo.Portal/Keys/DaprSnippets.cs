@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using DaprDynamo.DaprState.Keys;
 
 namespace DaprDynamo.Portal.Keys;
 
@@ -10,23 +11,17 @@ namespace DaprDynamo.Portal.Keys;
 /// </summary>
 internal static class DaprSnippets
 {
-    /// <summary>The text with which Dapr joins an app ID, an actor's type and ID, and a state's name.</summary>
-    internal const string Delimiter = "||";
-
     private const string Sidecar = "http://localhost:3500/v1.0";
 
     /// <summary>Generates the snippets for a key; null if the key does not have one of Dapr's forms.</summary>
-    internal static IReadOnlyList<KeySnippet>? Of(string key) => key.Split(Delimiter) switch
+    internal static IReadOnlyList<KeySnippet>? Of(string key) => DaprKey.Parse(key) switch
     {
-        var parts when parts.Contains("") => null,
-        [var app, var name] => [new("curl", StateCurl(app, name)), new("C#", StateCSharp(name)), new("Python", StatePython(name))],
-        [var app, var type, var id, _] when IsWorkflow(type) => [new("curl", WorkflowCurl(app, id))],
-        [var app, var type, var id, var name] => [new("curl", ActorCurl(app, type, id, name)), new("C#", ActorCSharp(name))],
+        ApplicationKey(var app, var name) =>
+            [new("curl", StateCurl(app, name)), new("C#", StateCSharp(name)), new("Python", StatePython(name))],
+        WorkflowKey workflow => [new("curl", WorkflowCurl(workflow.AppId, workflow.Instance.InstanceId))],
+        ActorKey(var app, var type, var id, var name) => [new("curl", ActorCurl(app, type, id, name)), new("C#", ActorCSharp(name))],
         _ => null,
     };
-
-    private static bool IsWorkflow(string actorType) =>
-        actorType.StartsWith("dapr.internal.", StringComparison.Ordinal) && actorType.EndsWith(".workflow", StringComparison.Ordinal);
 
     private static string StateCurl(string app, string name)
     {

@@ -1,41 +1,25 @@
+using System.Runtime.InteropServices;
 using System.Text.Json;
-using System.Text.Unicode;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.DaprState.Values;
 
 namespace DaprDynamo.Portal.Keys;
 
 /// <summary>
-/// Reveals JSON that the Dapr state store has stored in its base64 envelope, as it does to preserve white space. An edit is saved as plain
-/// JSON, which the state store returns to applications unchanged.
+/// Reveals what the Dapr state store has stored in its base64 envelope. An edit of JSON is saved as plain JSON, which the state store
+/// returns to applications unchanged.
 /// </summary>
 internal static class DaprValue
 {
-    private const string EnvelopeMediaType = "application/vnd.daprdynamo.state";
-
     /// <summary>Returns the JSON in an envelope; null if the value is not an envelope, or holds other bytes.</summary>
-    internal static JsonElement? Unwrap(JsonElement stored)
-    {
-        if (ContentsOf(stored) is not { } contents || !Utf8.IsValid(contents.Span))
-        {
-            return null;
-        }
+    internal static JsonElement? Unwrap(JsonElement stored) =>
+        stored.ValueKind == JsonValueKind.String && StateDecoder.UnwrapJson(RawOf(stored)) is { } json
+            ? JsonElement.Parse(json.Utf8.Span, ApiJson.DocumentOptions)
+            : null;
 
-        try
-        {
-            // A value that itself looks like an envelope must keep its own, or saving it would change what the application reads.
-            var json = JsonElement.Parse(contents.Span, new JsonDocumentOptions { MaxDepth = KeyApi.MaxValueDepth });
+    /// <summary>Returns a workflow's protobuf as JSON, for reading only; null for any other value.</summary>
+    internal static string? DescribeWorkflowValue(string key, JsonElement stored) =>
+        stored.ValueKind == JsonValueKind.String ? StateDecoder.DecodeWorkflowValue(key, RawOf(stored))?.ToString() : null;
 
-            // Throws for JSON that the store does not accept as such, like half of a surrogate pair.
-            _ = CompactJson.Of(json);
-            return ContentsOf(json) is null ? json : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
-
-    private static ReadOnlyMemory<byte>? ContentsOf(JsonElement value) => value.ValueKind == JsonValueKind.String
-        ? BinaryValue.FindIn(value).FirstOrDefault(binary => binary.DeclaredType == EnvelopeMediaType)?.Bytes
-        : null;
+    private static RawJson RawOf(JsonElement stored) => new(JsonMarshal.GetRawUtf8Value(stored).ToArray());
 }

@@ -1,7 +1,9 @@
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Backup.Formats;
+using DaprDynamo.DaprState.Keys;
 using DaprDynamo.Portal.Audit;
+using DaprDynamo.Portal.Keys;
 
 namespace DaprDynamo.Portal.Transfers;
 
@@ -13,6 +15,9 @@ namespace DaprDynamo.Portal.Transfers;
 public sealed record ImportPlan(
     string Action, ImportCheck Check, BackupInfo? Backup, Func<CancellationToken, IAsyncEnumerable<Entry>> ReadEntries)
 {
+    /// <summary>The file's keys that belong to actors, workflows or locks.</summary>
+    public OwnedKeys Owned { get; } = new();
+
     /// <summary>Reads and checks a file.</summary>
     /// <exception cref="ImportException">The data file cannot be read with these options.</exception>
     /// <exception cref="BackupFileException">The backup is truncated or corrupt.</exception>
@@ -21,11 +26,21 @@ public sealed record ImportPlan(
         UploadedFile file, ImportForm form, string temporaryDirectory, CancellationToken cancellationToken)
     {
         file.Content.Position = 0;
-        if (file.IsBackup)
+        var plan = await (file.IsBackup
+            ? CreateForBackupAsync(file, form.RestoredPrefix, cancellationToken)
+            : CreateForDataAsync(file, form, temporaryDirectory, cancellationToken));
+        await foreach (var (key, values) in plan.ReadEntries(cancellationToken))
         {
-            return await CreateForBackupAsync(file, form.RestoredPrefix, cancellationToken);
+            // The file's value may be a lock, or replace one.
+            plan.Owned.Add(KeyOwners.Of(key) ?? KeyOwners.Of(key, values[^1].Json.Utf8.Span, expires: values[^1].ExpiresAt is not null));
         }
 
+        return plan;
+    }
+
+    private static async Task<ImportPlan> CreateForDataAsync(
+        UploadedFile file, ImportForm form, string temporaryDirectory, CancellationToken cancellationToken)
+    {
         // The checked file needs no disposal, because it makes no copy of a stream that can seek.
         var data = await ImportFile.CheckAsync(file.Content, form.ToOptions(file.Name, temporaryDirectory), null, cancellationToken);
         return new ImportPlan(Describe("import", file, form.Prefix), data.Check, null, data.ReadEntriesAsync);

@@ -1,5 +1,6 @@
 using Bunit;
 using DaprDynamo.Client;
+using DaprDynamo.DaprState.Reading;
 using DaprDynamo.Portal.Audit;
 using DaprDynamo.Portal.Components.Layout;
 using DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
@@ -16,6 +17,7 @@ using DaprDynamo.Portal.Nodes;
 using DaprDynamo.Portal.Proxy;
 using DaprDynamo.Portal.Tests.Live;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Workflows;
 using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -70,6 +72,7 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
         Services.AddSingleton<KeyPageReader>();
         Services.AddSingleton<KeyEventReader>();
         Services.AddSingleton<KeyWatchHub>();
+        Services.AddSingleton<IStateSource>(State);
         Services.AddScoped<AuditedKeyWriter>();
         Services.AddScoped<KeyScript>();
         Services.AddSingleton(provider => new PortalHistory(
@@ -85,6 +88,8 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
     private protected SnapshotPublisher Publisher { get; }
 
     private protected FakeNodes Nodes { get; } = new();
+
+    private protected FakeStateSource State { get; } = new();
 
     private protected INodeStarter? Starter { get; set; }
 

@@ -35,6 +35,7 @@ public partial class LayerTests
             RootFolder, "Caching", "Admin", "Hosting",
         ],
         ["DaprDynamo.Backup"] = ["Text", "Entries", "Transfer", "Files", "Formats"],
+        ["DaprDynamo.DaprState"] = ["Keys", "Events", "Values", "Workflows", "Reading"],
         ["DaprDynamo.ServiceDefaults"] = ["Options", "Credentials", "Startup", "Health", "Telemetry", "Logging", "Guard", "Refusals"],
         ["DaprDynamo.HttpApi"] = ["Guard", "Problems", "Watches", "Requests", "Docs"],
         ["DaprDynamo.Node"] =
@@ -45,13 +46,13 @@ public partial class LayerTests
         ["DaprDynamo.Portal"] =
         [
             "Configuration", "Http", "Nodes", "Polling", "Live", "History", "Audit", "Access", "Proxy", "Keys", "Transfers", "Restarts",
-            "Hubs", "Components.Shared", "Components.Charts", "Components.Pages", "Components.Layout", "Components",
+            "Workflows", "Hubs", "Components.Shared", "Components.Charts", "Components.Pages", "Components.Layout", "Components",
         ],
         ["DaprDynamo.StateStore"] = ["Protocol", "Configuration", "Sockets", "State", "Components"],
         ["DaprDynamo.LocalCluster"] =
         [
             "Configuration", "Nodes", "Output", "Control", "Portal", "Settings", "Clients", "Changes", "Keys", "Load", "Transfers",
-            "Backups", "Commands",
+            "Backups", "Workflows", "Commands",
         ],
     };
 

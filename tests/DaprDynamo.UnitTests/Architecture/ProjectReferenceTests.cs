@@ -13,6 +13,7 @@ public class ProjectReferenceTests
         ["DaprDynamo.HttpApi"] = ["DaprDynamo.Contracts", "DaprDynamo.ServiceDefaults"],
         ["DaprDynamo.Client"] = ["DaprDynamo.Contracts"],
         ["DaprDynamo.Backup"] = ["DaprDynamo.Contracts", "DaprDynamo.Client"],
+        ["DaprDynamo.DaprState"] = ["DaprDynamo.Contracts", "DaprDynamo.Client"],
         ["DaprDynamo.Dapr"] = ["DaprDynamo.Contracts"],
         ["DaprDynamo.Cluster"] = ["DaprDynamo.Core"],
         ["DaprDynamo.Storage"] = ["DaprDynamo.Core", "DaprDynamo.Cluster"],
@@ -25,16 +26,16 @@ public class ProjectReferenceTests
         ["DaprDynamo.Portal"] =
         [
             "DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.Backup", "DaprDynamo.ServiceDefaults", "DaprDynamo.Dapr",
-            "DaprDynamo.HttpApi",
+            "DaprDynamo.HttpApi", "DaprDynamo.DaprState",
             // The portal needs Core to locate keys on the ring and to parse the node addresses in its settings.
             "DaprDynamo.Core",
         ],
-        ["DaprDynamo.StateStore"] = ["DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.ServiceDefaults"],
+        ["DaprDynamo.StateStore"] = ["DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.ServiceDefaults", "DaprDynamo.DaprState"],
         ["DaprDynamo.LocalCluster"] =
         [
             // The tool hosts nodes and the portal, but talks to them through their public APIs, never to the engine directly.
             "DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.ServiceDefaults", "DaprDynamo.Node", "DaprDynamo.Portal",
-            "DaprDynamo.Backup", "DaprDynamo.StateStore", "DaprDynamo.HttpApi",
+            "DaprDynamo.Backup", "DaprDynamo.StateStore", "DaprDynamo.HttpApi", "DaprDynamo.DaprState",
         ],
     };
 

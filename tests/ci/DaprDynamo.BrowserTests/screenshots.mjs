@@ -5,6 +5,7 @@
 //   node tests/ci/DaprDynamo.BrowserTests/screenshots.mjs [port] [seconds of traffic]
 //
 // Set CHROMIUM_PATH if Chromium is not at /usr/bin/chromium.
+import { readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
@@ -49,6 +50,12 @@ async function createSiblings(key) {
     await send("PUT", key, { value: { customer: "Ada", delivery: "express", items: ["milk", "eggs"] }, clock });
 }
 
+// The keys that a real sidecar has stored, so that the picture needs no Dapr.
+async function createWorkflows() {
+    const { keys } = JSON.parse(await readFile(new URL("../../DaprDynamo.TestKit/Workflows/dotnet.json", import.meta.url)));
+    for (const [key, value] of Object.entries(keys)) await send("PUT", `${encodeURIComponent(key)}?overwrite=true`, { value });
+}
+
 const browser = await chromium.launch({
     executablePath: process.env.CHROMIUM_PATH ?? "/usr/bin/chromium",
     args: ["--no-sandbox", "--disable-background-networking", "--disable-component-update", "--no-proxy-server"],
@@ -84,6 +91,8 @@ try {
     await createSiblings("cart/ada");
     await take("conflict", "/keys?prefix=cart/&key=cart/ada");
     await send("DELETE", "cart/ada");
+    await createWorkflows();
+    await take("workflows", "/workflows/instance?app=shop&id=dotnet-failed", () => page.locator(".span").last().click());
 } finally {
     stop.abort();
     await browser.close();

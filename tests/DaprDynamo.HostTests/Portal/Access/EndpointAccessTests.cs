@@ -47,14 +47,16 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
                 POST /api, POST /charts, POST /cluster, POST /cluster/actions/restart
                 POST /cluster/{NodeId}, POST /events, POST /hubs/cluster/negotiate, POST /keys
                 POST /keys/import-export, POST /metrics, POST /sign-out, POST /traces
-                POST /traces/{TraceId}, socket /_blazor, socket /hubs/cluster
+                POST /traces/{TraceId}, POST /workflows, POST /workflows/instance, socket /_blazor
+                socket /hubs/cluster
             viewer, operator, other page
                 GET /, GET /_blazor/disconnect, GET /_blazor/initializers, GET /_blazor/negotiate
                 GET /_framework/opaque-redirect, GET /api, GET /audit.csv, GET /charts
                 GET /cluster, GET /cluster/actions/restart, GET /cluster/{NodeId}, GET /docs/{documentName?}
                 GET /downloads/{id}, GET /events, GET /hubs/cluster/negotiate, GET /keys
                 GET /keys/import-export, GET /metrics, GET /openapi/{documentName}.json, GET /traces
-                GET /traces/{TraceId}, GET /v1, GET /v1/{key}
+                GET /traces/{TraceId}, GET /v1, GET /v1/{key}, GET /workflows
+                GET /workflows/instance
             """,
             await probe.ReadTableAsync(
                 portal.Host,
@@ -104,9 +106,10 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
                 GET /_framework/opaque-redirect, GET /api, GET /audit.csv, GET /cluster/actions/restart
                 GET /docs/{documentName?}, GET /downloads/{id}, GET /keys, GET /keys/import-export
                 GET /metrics, GET /openapi/{documentName}.json, GET /traces, GET /traces/{TraceId}
-                GET /v1, GET /v1/{key}, POST /api, POST /cluster/actions/restart
-                POST /keys, POST /keys/import-export, POST /metrics, POST /traces
-                POST /traces/{TraceId}
+                GET /v1, GET /v1/{key}, GET /workflows, GET /workflows/instance
+                POST /api, POST /cluster/actions/restart, POST /keys, POST /keys/import-export
+                POST /metrics, POST /traces, POST /traces/{TraceId}, POST /workflows
+                POST /workflows/instance
             """,
             await probe.ReadTableAsync(portal.Host, callers));
     }
@@ -128,15 +131,15 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
                 POST /cluster/{NodeId}, POST /connection-check, POST /events, POST /hubs/cluster/negotiate
                 POST /keys, POST /keys/import-export, POST /metrics, POST /not-found
                 POST /sign-in, POST /sign-out, POST /traces, POST /traces/{TraceId}
-                socket /_blazor, socket /hubs/cluster
+                POST /workflows, POST /workflows/instance, socket /_blazor, socket /hubs/cluster
             user, other page
                 GET /, GET /_blazor/disconnect, GET /_blazor/initializers, GET /_blazor/negotiate
                 GET /_framework/opaque-redirect, GET /admin/tokens, GET /api, GET /audit.csv
                 GET /charts, GET /cluster, GET /cluster/actions/restart, GET /cluster/{NodeId}
                 GET /downloads/{id}, GET /events, GET /hubs/cluster/negotiate, GET /keys
                 GET /keys/import-export, GET /metrics, GET /not-found, GET /sign-in
-                GET /traces, GET /traces/{TraceId}, GET /{**path:file}, HEAD /{**path:file}
-                files
+                GET /traces, GET /traces/{TraceId}, GET /workflows, GET /workflows/instance
+                GET /{**path:file}, HEAD /{**path:file}, files
             user, other page, other name, sidecar
                 GET /healthz/live, GET /healthz/ready, POST /healthz/live, POST /healthz/ready
             user, other page, sidecar

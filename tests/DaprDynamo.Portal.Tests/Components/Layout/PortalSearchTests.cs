@@ -37,7 +37,8 @@ public sealed class PortalSearchTests : PortalTestContext
         var routes = typeof(PortalSearch).Assembly.GetTypes().SelectMany(type => type.GetCustomAttributes<RouteAttribute>())
             .Select(route => route.Template[1..]).Where(route => !route.Contains('{', StringComparison.Ordinal));
 
-        Assert.Equal(["not-found", "sign-in"], routes.Except((await FindAsync("")).Select(found => found.Href)).Order());
+        Assert.Equal(
+            ["not-found", "sign-in", "workflows/instance"], routes.Except((await FindAsync("")).Select(found => found.Href)).Order());
     }
 
     [Fact]

@@ -20,6 +20,7 @@ public sealed class ShellTests(PortalFixture portal)
     {
         { "/", "Overview" },
         { "/keys", "Keys" },
+        { "/workflows", "Workflows" },
         { "/traces", "Traces" },
         { "/charts", "Metrics" },
         { "/cluster", "Cluster" },

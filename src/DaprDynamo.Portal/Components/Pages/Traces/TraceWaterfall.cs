@@ -66,20 +66,6 @@ public sealed class TraceWaterfall
         return waterfall;
     }
 
-    /// <summary>Returns the start of a row's bar as a fraction of the axis, from 0 to 1.</summary>
-    public double StartFractionOf(WaterfallRow row)
-    {
-        ArgumentNullException.ThrowIfNull(row);
-        return Scale.PositionOf(row.StartMs);
-    }
-
-    /// <summary>Returns the width of a row's bar as a fraction of the axis, from 0 to 1.</summary>
-    public double WidthFractionOf(WaterfallRow row)
-    {
-        ArgumentNullException.ThrowIfNull(row);
-        return Scale.PositionOf(row.EndMs ?? double.MaxValue) - Scale.PositionOf(row.StartMs);
-    }
-
     /// <summary>Returns whether a row's bar extends beyond the axis, or its call is still pending.</summary>
     public bool ExtendsBeyondAxis(WaterfallRow row)
     {

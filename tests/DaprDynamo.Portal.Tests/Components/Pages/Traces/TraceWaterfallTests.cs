@@ -22,8 +22,8 @@ public sealed class TraceWaterfallTests
         // The axis extends slightly beyond the last bar.
         var share = waterfall.Scale.PositionOf(10);
         Assert.InRange(share, 0.9, 1);
-        Assert.Equal(share * 0.4, waterfall.WidthFractionOf(waterfall.Rows[1]), 9);
-        Assert.Equal(share * 0.1, waterfall.StartFractionOf(waterfall.Rows[1]), 9);
+        Assert.Equal(share * 0.4, WidthFractionOf(waterfall, waterfall.Rows[1]), 9);
+        Assert.Equal(share * 0.1, StartFractionOf(waterfall, waterfall.Rows[1]), 9);
     }
 
     [Fact]
@@ -83,7 +83,7 @@ public sealed class TraceWaterfallTests
         Assert.Null(open.EndMs);
         Assert.True(open.EndedAfterResponse);
         Assert.True(waterfall.ExtendsBeyondAxis(open));
-        Assert.Equal(1, waterfall.StartFractionOf(open) + waterfall.WidthFractionOf(open), 9);
+        Assert.Equal(1, StartFractionOf(waterfall, open) + WidthFractionOf(waterfall, open), 9);
         Assert.Equal("no response yet", RequestLabels.OfOutcome(open.Call!).Label);
     }
 
@@ -97,14 +97,14 @@ public sealed class TraceWaterfallTests
         Assert.InRange(cut.Scale.PositionOf(2), 0.6, 0.8);
         Assert.True(cut.ExtendsBeyondAxis(cut.Rows[2]));
         Assert.False(cut.ExtendsBeyondAxis(cut.Rows[1]));
-        Assert.Equal(1, cut.WidthFractionOf(cut.Rows[2]), 9);
+        Assert.Equal(1, WidthFractionOf(cut, cut.Rows[2]), 9);
     }
 
     [Fact]
     public void Request_with_zero_duration_has_a_bar_of_zero_width()
     {
         var waterfall = TraceWaterfall.Of(Trace(("node-1", Put(0))));
-        Assert.Equal(0, waterfall.WidthFractionOf(Assert.Single(waterfall.Rows)));
+        Assert.Equal(0, WidthFractionOf(waterfall, Assert.Single(waterfall.Rows)));
     }
 
     [Fact]
@@ -114,4 +114,9 @@ public sealed class TraceWaterfallTests
             ("node-2", Put(4, Call("node-3", RequestCallKind.Write, 1, 2)) with { Coordinator = "node-2", IsForwarded = true }));
         Assert.Equal([0, 1], TraceWaterfall.Of(half).Rows.Select(row => row.NestingLevel));
     }
+
+    private static double StartFractionOf(TraceWaterfall waterfall, WaterfallRow row) => waterfall.Scale.PositionOf(row.StartMs);
+
+    private static double WidthFractionOf(TraceWaterfall waterfall, WaterfallRow row) =>
+        waterfall.Scale.PositionOf(row.EndMs ?? double.MaxValue) - StartFractionOf(waterfall, row);
 }

@@ -1,0 +1,232 @@
+using System.Text.Json;
+using Dapr.DurableTask.Protobuf;
+using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.DaprState.Events;
+using DaprDynamo.DaprState.Keys;
+using DaprDynamo.DaprState.Reading;
+using DaprDynamo.DaprState.Values;
+using DaprDynamo.DaprState.Workflows;
+using DaprDynamo.LocalCluster.Output;
+using DaprDynamo.LocalCluster.Workflows;
+using DaprDynamo.TestKit;
+using DaprDynamo.TestKit.Workflows;
+using Xunit;
+using static DaprDynamo.TestKit.Workflows.TestWorkflow;
+
+namespace DaprDynamo.UnitTests.DaprState;
+
+public sealed class WorkflowReaderTests
+{
+    private readonly FakeStateSource _source = new();
+
+    [Fact]
+    public async Task Status_from_the_end_of_a_history_is_that_of_a_replay()
+    {
+        var random = new Random(TestSeed.Value);
+        var seen = new HashSet<WorkflowStatus>();
+        for (var run = 0; run < 300; run++)
+        {
+            var workflow = new TestWorkflow($"w{run}");
+            var expected = WorkflowStatus.Running;
+            var follower = new WorkflowFollower(new(_source), workflow.Id, 0);
+            for (var turn = 0; turn < 8 && expected != WorkflowStatus.Completed; turn++)
+            {
+                expected = AddRandomTurn(workflow, expected, random);
+                _source.Apply(workflow.Save());
+
+                var listed = (await ReadSummaryAsync(workflow.Id))!.Status;
+                await follower.RefreshAsync(onProgress: null, default);
+
+                Assert.True(
+                    listed == expected || (listed == WorkflowStatus.Unfinished && expected != WorkflowStatus.Completed), $"Run {run}");
+                Assert.Equal(expected, follower.Summary!.Status);
+                seen.Add(listed);
+            }
+        }
+
+        Assert.Equal(4, seen.Count);
+    }
+
+    [Fact]
+    public async Task Transactions_between_any_two_reads_never_show_a_false_status_or_an_error()
+    {
+        var random = new Random(TestSeed.Value);
+        for (var run = 0; run < 1500; run++)
+        {
+            // Only an execution that is named "held" is ever suspended, so a mixture of two executions shows.
+            var source = new FakeStateSource();
+            var workflow = new TestWorkflow("w", "free");
+            source.Apply(workflow.Save());
+            var odds = random.Next(2, 30);
+            source.BeforeKey = () =>
+            {
+                var choice = random.Next(odds);
+                var events = Enumerable.Range(0, random.Next(6)).Select(_ => Raise("e"));
+                if (choice < 2)
+                {
+                    var isHeld = random.Next(2) == 0;
+                    _ = choice == 0
+                        ? workflow.Turn(events)
+                        : workflow.ContinueAsNew(isHeld ? "held" : "free", isHeld ? [Suspend()] : events);
+                    source.Apply(workflow.Save());
+                }
+            };
+
+            var follower = new WorkflowFollower(new(source), workflow.Id, 0);
+            await follower.RefreshAsync(onProgress: null, default);
+            var listed = Assert.Single(await new WorkflowReader(source).ReadSummariesAsync([workflow.Id], 0, default));
+
+            Assert.DoesNotContain(follower.Timeline.Steps, step => step.Kind == StepKind.UnreadableEvent);
+            Assert.All([listed, follower.Summary!], summary =>
+            {
+                var isExact = summary is { Name: "held", HistoryLength: > 0 };
+                Assert.Equal(isExact ? WorkflowStatus.Suspended : WorkflowStatus.Running, summary.Status);
+            });
+        }
+    }
+
+    [Fact]
+    public async Task Purge_at_any_moment_shows_the_instance_whole_or_not_at_all()
+    {
+        for (var purgeAt = 1; purgeAt < 25; purgeAt++)
+        {
+            var source = new FakeStateSource();
+            var workflow = new TestWorkflow("w", events: Schedule(0)).Turn(Complete(0), End());
+            var keys = workflow.Save();
+            source.Apply(keys);
+            source.BeforeKey = () => source.Apply(source.ReadCount == purgeAt ? keys.ToDictionary(it => it.Key, _ => (RawJson?)null) : []);
+
+            var follower = new WorkflowFollower(new(source), workflow.Id, 0);
+            await follower.RefreshAsync(onProgress: null, default);
+
+            Assert.True(
+                follower is { Summary: null } or { Summary.Status: WorkflowStatus.Completed, Timeline.Steps.Count: 1 }, $"{purgeAt}");
+            Assert.Null(follower.Warning);
+        }
+    }
+
+    [Fact]
+    public async Task Damaged_values_never_break_the_reader_the_decoder_or_the_tool()
+    {
+        var random = new Random(TestSeed.Value);
+        var warningCount = 0;
+        for (var run = 0; run < 1500; run++)
+        {
+            var (id, keys) = DamagedWorkflows.Create(random);
+            var source = new FakeStateSource();
+            source.Apply(keys);
+
+            var report = (await WorkflowReport.ReadAsync(new(source), id, _ => { }, default))!;
+
+            warningCount += report.Instance.Warning is null ? 0 : 1;
+            Assert.DoesNotContain(WorkflowText.Describe(report, DateTimeOffset.UtcNow), letter => letter != '\n' && char.IsControl(letter));
+            var json = JsonElement.Parse(JsonOutput.ToSingleLineJson(new WorkflowDetailsJson(report, DateTimeOffset.UtcNow)));
+            Assert.Equal(id.InstanceId, json.GetProperty("id").GetString());
+            Assert.All(
+                keys.Where(it => it.Value is not null), it => JsonElement.Parse(StateDecoder.Decode(it.Key, it.Value!.Value).Utf8.Span));
+        }
+
+        Assert.InRange(warningCount, 500, 1499);
+    }
+
+    [Fact]
+    public async Task Missing_event_is_named_and_an_unknown_one_changes_nothing()
+    {
+        var workflow = new TestWorkflow("w", events: Schedule(0)).Turn(new HistoryEvent());
+        var follower = await FollowAsync(workflow);
+        Assert.Equal([StepKind.Activity, StepKind.UnknownEvent], follower.Timeline.Steps.Select(step => step.Kind));
+        Assert.Equal((WorkflowStatus.Running, null), (follower.Summary!.Status, follower.Warning));
+
+        _source.Set(workflow.KeyOf(2), null);
+        follower = await FollowAsync(workflow);
+        Assert.Equal(WorkflowStatus.Unreadable, follower.Summary!.Status);
+        Assert.Contains("history-000002", follower.Warning, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Pending_instance_gets_its_name_from_the_inbox()
+    {
+        var workflow = new TestWorkflow("w");
+        _source.Set(workflow.Id.MetadataKey, ToStored(new BackendWorkflowStateMetadata { Generation = 1, InboxLength = 1 }));
+        _source.Set(workflow.Id.KeyPrefix + WorkflowKey.InboxName(0), ToStored(workflow.History[1]));
+
+        Assert.True(await ReadSummaryAsync(workflow.Id) is { Status: WorkflowStatus.Pending, Name: "Order", StartedAt: not null });
+    }
+
+    [Fact]
+    public async Task Row_of_a_long_history_reads_few_events_and_a_refresh_only_the_new_ones()
+    {
+        const int Width = 20_000;
+        var workflow = new TestWorkflow("w", events: Enumerable.Range(0, Width).Select(task => Schedule(task)))
+            .Turn(Enumerable.Range(2, Width - 2).Select(task => Complete(task)));
+        _source.Apply(workflow.Save());
+
+        Assert.Equal(WorkflowStatus.Unfinished, (await ReadSummaryAsync(workflow.Id))!.Status);
+        Assert.InRange(_source.ReadCount, 1, SummaryProbe.MaxTailLength + 4);
+
+        var follower = await FollowAsync(workflow);
+        Assert.Equal("activity Work (2 times)", Assert.Single(follower.Waits).Text);
+
+        _source.Apply(workflow.Turn(Complete(0), Complete(1), End()).Save());
+        var readsBefore = _source.ReadCount;
+        await follower.RefreshAsync(onProgress: null, default);
+        Assert.Equal((WorkflowStatus.Completed, Width), (follower.Summary!.Status, follower.Timeline.Steps.Count));
+        Assert.InRange(_source.ReadCount - readsBefore, 1, 12);
+    }
+
+    [Fact]
+    public async Task Huge_events_are_truncated_and_end_the_reads_at_the_limits()
+    {
+        var large = new string('x', 2 * 1024 * 1024);
+        var workflow = new TestWorkflow("w", input: large).Turn(Enumerable.Range(0, 100).Select(task => Complete(task)));
+        _source.Apply(workflow.Save());
+        var stored = ToStored(Complete(0, large));
+        _source.Apply(Enumerable.Range(3, 100).Select(index => KeyValuePair.Create(workflow.KeyOf(index), (RawJson?)stored)));
+
+        await ReadSummaryAsync(workflow.Id);
+        Assert.InRange(_source.ReadCount, 1, 8);
+
+        var follower = await FollowAsync(workflow);
+        Assert.Equal(new Payload("xxxxxxxxxx", large.Length), follower.Summary!.Start!.Payload);
+        Assert.InRange(follower.Timeline.EventCount, 32, 45);
+        Assert.NotNull(follower.Warning);
+        Assert.Empty(follower.Waits);
+    }
+
+    /// <summary>Adds a turn as Dapr does: first the incoming events, then the actions, of which a suspended workflow takes none.</summary>
+    private static WorkflowStatus AddRandomTurn(TestWorkflow workflow, WorkflowStatus status, Random random)
+    {
+        var mayAct = status == WorkflowStatus.Running;
+        List<HistoryEvent> events = [];
+        for (var count = random.Next(1, 4); count > 0; count--)
+        {
+            var choice = random.Next(12);
+            events.AddRange(choice switch
+            {
+                0 or 1 => [Suspend()],
+                2 or 3 => [Resume()],
+                4 => Enumerable.Range(0, 150).Select(_ => Raise("e")),
+                _ => [Complete(random.Next(5))],
+            });
+            status = choice switch { 0 or 1 => WorkflowStatus.Suspended, 2 or 3 => WorkflowStatus.Running, _ => status };
+            mayAct |= status == WorkflowStatus.Running;
+        }
+
+        var ends = mayAct && random.Next(10) == 0;
+        var actions = Enumerable.Range(0, mayAct ? random.Next(3) : 0).Select(task => Schedule(task)).ToList();
+        actions.InsertRange(random.Next(actions.Count + 1), ends ? [End()] : []);
+        workflow.Turn([.. events, .. actions]);
+        return ends ? WorkflowStatus.Completed : status;
+    }
+
+    private async Task<WorkflowSummary?> ReadSummaryAsync(WorkflowId id) =>
+        (await new WorkflowReader(_source).ReadSummariesAsync([id], 0, default)).SingleOrDefault();
+
+    private async Task<WorkflowFollower> FollowAsync(TestWorkflow workflow)
+    {
+        _source.Apply(workflow.Save());
+        var follower = new WorkflowFollower(new(_source), workflow.Id, maxTextLength: 10);
+        await follower.RefreshAsync(onProgress: null, default);
+        return follower;
+    }
+}
