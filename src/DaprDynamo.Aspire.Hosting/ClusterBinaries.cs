@@ -3,7 +3,7 @@ using Aspire.Hosting;
 
 namespace DaprDynamo.Aspire.Hosting;
 
-/// <summary>Locates the node and portal binaries in the package, and builds their command lines.</summary>
+/// <summary>Locates the binaries of the node, the portal and the state store in the package, and builds their command lines.</summary>
 /// <param name="folder">The directory of the binaries.</param>
 internal sealed class ClusterBinaries(string folder)
 {
@@ -16,6 +16,8 @@ internal sealed class ClusterBinaries(string folder)
     internal string[] NodeArguments => DotnetArgumentsFor("DaprDynamo.Node");
 
     internal string[] PortalArguments => DotnetArgumentsFor("DaprDynamo.Portal");
+
+    internal string[] StateStoreArguments => DotnetArgumentsFor("DaprDynamo.StateStore");
 
     /// <summary>Locates the binaries through the app host's assembly metadata.</summary>
     /// <exception cref="DistributedApplicationException">
@@ -34,7 +36,7 @@ internal sealed class ClusterBinaries(string folder)
                 $"The DaprDynamo binaries were not found in {folder}. Restore and build the app host again.");
     }
 
-    // Builds the "dotnet exec" arguments for the node or the portal. The two are published together, so they share one deps.json file.
+    // Builds the "dotnet exec" arguments for one of the hosts. They are published together, so they share one deps.json file.
     private string[] DotnetArgumentsFor(string host) =>
     [
         "exec", "--depsfile", Path.Combine(folder, "DaprDynamo.LocalCluster.deps.json"),

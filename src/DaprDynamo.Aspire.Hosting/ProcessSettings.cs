@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace DaprDynamo.Aspire.Hosting;
 
-/// <summary>Sets the environment variables of the nodes and the portal.</summary>
+/// <summary>Sets the environment variables of the nodes, the portal and the state store.</summary>
 internal static class ProcessSettings
 {
     internal static async Task ApplyToNodeAsync(DaprDynamoResource cluster, EnvironmentCallbackContext context)
@@ -49,12 +49,23 @@ internal static class ProcessSettings
         AddAuthTokenVariables(cluster, "Portal", variables);
     }
 
+    internal static void ApplyToStateStore(DaprDynamoStateStoreResource stateStore, EnvironmentCallbackContext context)
+    {
+        AddRuntimeVariables(context.EnvironmentVariables);
+        context.EnvironmentVariables["StateStore__SocketsFolder"] = stateStore.SocketsFolder;
+    }
+
     private static void AddCommonVariables(ExecutableResource process, Dictionary<string, object> variables)
+    {
+        AddRuntimeVariables(variables);
+        var port = DaprDynamoResource.AddressOf(process).Property(EndpointProperty.TargetPort);
+        variables["ASPNETCORE_URLS"] = ReferenceExpression.Create($"http://localhost:{port}");
+    }
+
+    private static void AddRuntimeVariables(Dictionary<string, object> variables)
     {
         // Allow the binaries to run on a newer major version of .NET than the one that they target.
         variables["DOTNET_ROLL_FORWARD"] = "Major";
-        var port = DaprDynamoResource.AddressOf(process).Property(EndpointProperty.TargetPort);
-        variables["ASPNETCORE_URLS"] = ReferenceExpression.Create($"http://localhost:{port}");
         // Makes the dashboard show formatted log messages instead of their templates.
         variables["Logging__OpenTelemetry__IncludeFormattedMessage"] = "true";
     }

@@ -1,7 +1,8 @@
 namespace DaprDynamo.Aspire.Hosting;
 
 /// <summary>
-/// A directory for the portal data of in-memory clusters, deleted when the app host stops. The first portal to write creates it.
+/// A directory that is deleted when the app host stops, for component files or the portal data of in-memory clusters. The first writer
+/// creates it.
 /// </summary>
 internal sealed class TemporaryFolder : IDisposable
 {

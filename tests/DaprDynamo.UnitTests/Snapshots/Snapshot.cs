@@ -11,7 +11,8 @@ internal static class Snapshot
     /// <summary>Compares a file with its expected content. If <c>DYNAMO_ACCEPT</c> is 1, overwrites the file instead.</summary>
     /// <param name="path">The file's path, relative to the repository root.</param>
     /// <param name="expected">The content generated from the current code.</param>
-    internal static void AssertUpToDate(string path, string expected)
+    /// <param name="tests">The arguments of <c>dotnet test</c> that run the caller.</param>
+    internal static void AssertUpToDate(string path, string expected, string tests = "tests/DaprDynamo.UnitTests --filter Snapshots")
     {
         var file = Path.Combine(Programs.RepositoryRoot, path);
         if (Environment.GetEnvironmentVariable(AcceptVariable) == "1")
@@ -26,7 +27,7 @@ internal static class Snapshot
             Assert.Fail(
                 $"{path} is out of date.\n{Difference(actual, expected)}\n"
                 + "If the change is intended, regenerate the file and commit it:\n"
-                + $"  {AcceptVariable}=1 dotnet test tests/DaprDynamo.UnitTests --filter Snapshots");
+                + $"  {AcceptVariable}=1 dotnet test {tests}");
         }
     }
 

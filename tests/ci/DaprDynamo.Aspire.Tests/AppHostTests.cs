@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Json;
 using System.Reflection;
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
@@ -57,8 +58,65 @@ public sealed class AppHostTests : IDisposable
         Assert.Equal(["store-1", "store-2", "store-3"], nodeFolders.Order());
     }
 
+    [Fact]
+    public async Task State_store_becomes_healthy_with_a_private_component_file_that_is_deleted_at_exit()
+    {
+        var resourcesPath = await WithStateStoreAsync(static (cluster, state) =>
+        {
+            var component = YamlText(state);
+            Assert.Contains($"\"{Assert.Single(cluster.Nodes).GetEndpoint("http").Url}\"", component, StringComparison.Ordinal);
+            Assert.Contains("a: #secret", component, StringComparison.Ordinal);
+            Assert.True(File.Exists(Path.Combine(state.SocketsFolder, "daprdynamo.sock")));
+            Assert.True(OperatingSystem.IsWindows() || !File.GetUnixFileMode(state.ResourcesPath).HasFlag(UnixFileMode.OtherExecute));
+            return Task.CompletedTask;
+        });
+
+        Assert.False(Directory.Exists(resourcesPath));
+    }
+
+    [Fact]
+    public async Task Sidecar_saves_state_with_the_generated_component_file()
+    {
+        Needs.Daprd();
+        await WithStateStoreAsync(static async (_, state) =>
+        {
+            await using var sidecar = await StateSidecar.StartAsync(state.SocketsFolder, [YamlText(state)]);
+            using var http = new HttpClient { BaseAddress = sidecar.HttpAddress, Timeout = TestTimeout.Max };
+
+            using var saved = await http.PostAsJsonAsync("/v1.0/state/carts", new[] { new { key = "bob", value = 7 } });
+
+            Assert.Equal(HttpStatusCode.NoContent, saved.StatusCode);
+            Assert.Equal("7", await http.GetStringAsync("/v1.0/state/carts/bob"));
+        });
+    }
+
     /// <inheritdoc/>
     public void Dispose() => _folder.Dispose();
+
+    private static string YamlText(DaprDynamoStateStoreResource state) =>
+        File.ReadAllText(Assert.Single(Directory.GetFiles(state.ResourcesPath)));
+
+    /// <summary>Runs a check while one node and a healthy state store run, and then stops the app host.</summary>
+    /// <returns>The folder of the component file.</returns>
+    private async Task<string> WithStateStoreAsync(Func<DaprDynamoResource, DaprDynamoStateStoreResource, Task> checkAsync)
+    {
+        Needs.Unix("Dapr's pluggable components use Unix sockets");
+        RequireOrchestrator();
+        await using var builder = DistributedApplicationTestingBuilder.Create();
+        builder.Configuration["DcpPublisher:DashboardPath"] = "none";
+        var store = builder.AddDaprDynamo("store");
+        var state = store.AddStateStore("carts", _folder.Path).Resource;
+
+        // These calls come last, because the component file must not depend on the order.
+        store.WithNodes(1).WithApiToken(builder.AddParameter("api-token", "a: #secret", secret: true));
+        await using var app = await builder.BuildAsync();
+        using var timeout = new CancellationTokenSource(TestTimeout.LongWork);
+        await app.StartAsync(timeout.Token);
+        await app.ResourceNotifications.WaitForResourceHealthyAsync(state.Name, timeout.Token);
+
+        await checkAsync(store.Resource, state);
+        return state.ResourcesPath;
+    }
 
     private static void RequireOrchestrator()
     {

@@ -58,6 +58,21 @@ public sealed class ReadmeExampleTests
         Assert.Equal(5080, Assert.Single(resource.Annotations.OfType<EndpointAnnotation>()).Port);
     }
 
+    [Fact]
+    public void State_store_example_makes_the_sidecar_wait_and_publishes_no_state_store()
+    {
+        var builder = DistributedApplication.CreateBuilder(["--publisher", "manifest", "--output-path", "unused"]);
+
+        var state = builder.AddDaprDynamo("store").AddStateStore("statestore");
+
+        builder.AddExecutable("shop", "dapr", "../Shop")
+            .WithArgs("run", "--app-id", "shop", "--resources-path", state.Resource.ResourcesPath, "--", "dotnet", "run")
+            .WaitFor(state);
+
+        var shop = Assert.Single(builder.Resources.OfType<ExecutableResource>());
+        Assert.Same(state.Resource, Assert.Single(shop.Annotations.OfType<WaitAnnotation>()).Resource);
+    }
+
     /// <summary>Imitates the class that Aspire's SDK generates for an app host's project references.</summary>
     private static class Projects
     {
