@@ -1,5 +1,7 @@
+using System.Runtime.CompilerServices;
 using Bunit;
 using DaprDynamo.Portal.Components.Pages.Api;
+using DaprDynamo.Portal.Configuration;
 using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
@@ -9,6 +11,16 @@ namespace DaprDynamo.Portal.Tests.Components.Pages.Api;
 public sealed class ApiPageTests : PortalTestContext
 {
     private static readonly Uri Address = new("https://portal.example/dynamo/");
+
+    private readonly StrongBox<PortalOptions> _options;
+
+    public ApiPageTests()
+        : this(new(new()))
+    {
+    }
+
+    private ApiPageTests(StrongBox<PortalOptions> options)
+        : base(services => services.AddTransient(_ => options.Value!)) => _options = options;
 
     [Fact]
     public void Examples_use_a_token_variable_and_never_the_token()
@@ -32,6 +44,35 @@ public sealed class ApiPageTests : PortalTestContext
     }
 
     [Fact]
+    public void Component_file_names_the_nodes_of_this_cluster()
+    {
+        var nodes = Cluster.Current.Nodes.Values.Select(node => node.Address.Uri.GetLeftPart(UriPartial.Authority));
+
+        var text = RenderStateStoreTab(new());
+
+        Assert.Contains($"value: {string.Join(',', nodes)}\n", text, StringComparison.Ordinal);
+        Assert.DoesNotContain("apiToken", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Component_file_refers_to_a_secret_instead_of_the_token()
+    {
+        var text = RenderStateStoreTab(new() { ApiToken = "hush-hush" });
+
+        Assert.Contains("secretKeyRef: {name: DAPRDYNAMO_TOKEN}", text, StringComparison.Ordinal);
+        Assert.DoesNotContain("hush-hush", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Component_file_names_the_portal_if_the_nodes_have_only_app_IDs()
+    {
+        var text = RenderStateStoreTab(new() { Transport = TransportKind.Dapr, ApiToken = "for the nodes only" });
+
+        Assert.Contains("value: http://localhost\n", text, StringComparison.Ordinal);
+        Assert.DoesNotContain("apiToken", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Selected_language_is_stored_in_the_URL()
     {
         Services.GetRequiredService<NavigationManager>().NavigateTo("api?in=dapr");
@@ -39,5 +80,12 @@ public sealed class ApiPageTests : PortalTestContext
         Assert.Contains("/v1.0/invoke/node-1/method/v1/demo/hello", page.Markup, StringComparison.Ordinal);
         page.FindAll("[role=tab]")[1].Click();
         Assert.EndsWith("/api?in=csharp", Services.GetRequiredService<NavigationManager>().Uri, StringComparison.Ordinal);
+    }
+
+    private string RenderStateStoreTab(PortalOptions options)
+    {
+        _options.Value = options;
+        Services.GetRequiredService<NavigationManager>().NavigateTo("api?in=state-store");
+        return Render<ApiPage>().Find(".api").TextContent;
     }
 }
