@@ -3,14 +3,13 @@ version: 1
 common:
   # The sidecar API is unauthenticated here, so accept calls only from this machine.
   apiListenAddresses: 127.0.0.1
-  # A single space disables these services, which only the checkout needs. To try it, delete the next two lines and set CHECKOUT below.
-  placementHostAddress: " "
-  schedulerHostAddress: " "
   configFilePath: config.mdns.yaml
 apps:
-  # "dapr run" gives every app a sidecar, but the cluster does not use its own.
+  # "dapr run" gives every app a sidecar, but the cluster does not use its own. A single space disables a service for that sidecar.
   - appID: cluster
     appDirPath: ..
+    placementHostAddress: " "
+    schedulerHostAddress: " "
     resourcesPaths:
       - components
     daprHTTPPort: 3511
@@ -33,5 +32,16 @@ apps:
     metricsPort: 9110
     env:
       ASPNETCORE_URLS: http://127.0.0.1:5070
-      CHECKOUT: "false"
     command: ["dotnet", "run", "--project", "src/DaprDynamo.CartSample"]
+  # The sample's workflow and actor need Dapr's placement and scheduler services, which "dapr init --slim" does not start.
+  - appID: services
+    appDirPath: ..
+    placementHostAddress: " "
+    schedulerHostAddress: " "
+    resourcesPaths:
+      - components
+    daprHTTPPort: 3512
+    daprGRPCPort: 14012
+    daprInternalGRPCPort: 14112
+    metricsPort: 9112
+    command: ["sh", "dapr/start-services.sh"]

@@ -31,6 +31,8 @@ internal static class Checkout
 
         var order = await workflows.ScheduleNewWorkflowAsync(nameof(CheckoutWorkflow), input: new Cart(id, etag, items));
         var state = await workflows.WaitForWorkflowCompletionAsync(order, cancellation: aborted);
-        return state.RuntimeStatus == WorkflowRuntimeStatus.Completed ? Results.Ok(new { order, items }) : Results.Problem();
+        return state.RuntimeStatus == WorkflowRuntimeStatus.Completed
+            ? Results.Ok(new { order, items })
+            : Results.Conflict(new { order, error = state.FailureDetails?.ErrorMessage });
     }
 }

@@ -11,19 +11,10 @@ var expiresInOneWeek = new Dictionary<string, string> { ["ttlInSeconds"] = "6048
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddDaprClient();
-
-// The checkout needs Dapr's placement and scheduler services. Without them, the SDK would log an error every five seconds.
-var hasCheckout = builder.Configuration.GetValue<bool>("Checkout");
-if (hasCheckout)
-{
-    builder.Services.AddCheckout();
-}
+builder.Services.AddCheckout();
 
 var app = builder.Build();
-if (hasCheckout)
-{
-    app.MapCheckout();
-}
+app.MapCheckout();
 
 app.MapGet("/carts/{id}", async (string id, DaprClient dapr) => await dapr.GetStateAsync<string[]?>(Store, id) ?? []);
 

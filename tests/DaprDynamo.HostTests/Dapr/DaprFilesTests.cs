@@ -49,7 +49,7 @@ public class DaprFilesTests
     private static readonly string[] RunKeys =
     [
         "version", "common.resourcesPaths[]", "common.apiListenAddresses", "common.configFilePath", "common.env.*",
-        "common.placementHostAddress", "common.schedulerHostAddress",
+        "common.placementHostAddress", "common.schedulerHostAddress", "apps[].placementHostAddress", "apps[].schedulerHostAddress",
         "apps[].appID", "apps[].appDirPath", "apps[].configFilePath", "apps[].appPort", "apps[].appProtocol", "apps[].daprHTTPPort",
         "apps[].daprGRPCPort", "apps[].daprInternalGRPCPort",
         "apps[].metricsPort", "apps[].enableAppHealthCheck", "apps[].appHealthCheckPath", "apps[].maxBodySize", "apps[].readBufferSize",

@@ -14,7 +14,6 @@ public class DaprRunTests
     [Theory]
     [InlineData("dapr/dapr.yaml")]
     [InlineData("dapr/dapr.consul.yaml")]
-    [InlineData("dapr/dapr.cart.yaml")]
     public void Run_file_disables_scheduler_and_placement(string path)
     {
         var run = YamlFile.Read(path);

@@ -81,11 +81,15 @@ public sealed partial class CurlExampleTests(ExampleServers servers)
         Assert.Contains("curl: (7)", failure.Message, StringComparison.Ordinal);
     }
 
-    private static bool HasExamples(string path) => MarkdownPage.At(path).Blocks.Any(block => ShellCommand.MentionsCurl(block.Code));
+    private static bool HasExamples(string path) => BlocksOf(path).Any(block => ShellCommand.MentionsCurl(block.Code));
+
+    // Calls to the cart sample need Dapr. CartRunFileTests sends them.
+    private static IEnumerable<CodeBlock> BlocksOf(string path) =>
+        MarkdownPage.At(path).Blocks.Where(block => !block.Code.Contains(":5070/", StringComparison.Ordinal));
 
     private static List<ShellCommand> CommandsOf(string path) =>
     [
-        .. MarkdownPage.At(path).Blocks
+        .. BlocksOf(path)
             .Where(block => ShellCommand.MentionsCurl(block.Code) || (block.Language == "sh" && OnlyAssignments().IsMatch(block.Code)))
             .SelectMany(ShellCommand.Parse),
     ];

@@ -24,7 +24,7 @@ public sealed class DaprCartTests(DaprStateFixture dapr) : IClassFixture<DaprSta
     public async Task Checkout_counts_the_sales_of_each_item_and_deletes_the_cart()
     {
         DaprApplication.CheckPrerequisites();
-        await using var sample = await dapr.StartApplicationAsync([Sample, "--Checkout=true"]);
+        await using var sample = await dapr.StartApplicationAsync([Sample]);
 
         await PostAsync(sample, "/carts/bob/milk", "/carts/bob/bread", "/carts/bob/milk", "/checkout/bob");
         await PostAsync(sample, "/carts/bob/milk", "/checkout/bob");
@@ -34,6 +34,21 @@ public sealed class DaprCartTests(DaprStateFixture dapr) : IClassFixture<DaprSta
         Assert.Equal("[]", await sample.Http.GetStringAsync("/carts/bob"));
         using var repeated = await sample.Http.PostAsync("/checkout/bob", null);
         Assert.Equal(HttpStatusCode.NotFound, repeated.StatusCode);
+    }
+
+    [Fact]
+    public async Task Checkout_of_a_sold_out_item_fails_before_any_sale_and_keeps_the_cart()
+    {
+        DaprApplication.CheckPrerequisites();
+        await using var sample = await dapr.StartApplicationAsync([Sample]);
+        await PostAsync(sample, "/carts/eve/toast", "/carts/eve/caviar");
+
+        using var checkout = await sample.Http.PostAsync("/checkout/eve", null);
+
+        Assert.Equal(HttpStatusCode.Conflict, checkout.StatusCode);
+        Assert.Contains("caviar", await checkout.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Equal(0, await sample.Http.GetFromJsonAsync<int>("/sales/toast"));
+        Assert.Equal("""["toast","caviar"]""", await sample.Http.GetStringAsync("/carts/eve"));
     }
 
     private static async Task PostAsync(DaprApplication sample, params string[] paths)
