@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace DaprDynamo.ServiceDefaults;
@@ -35,12 +36,13 @@ public static class ServiceDefaultsExtensions
 
         var options = new ServiceDefaultsOptions();
         configure?.Invoke(options);
+        options.CollectsTelemetry &= options.ServesMetrics || OtlpSignal.IsAnyExported(builder.Configuration);
 
         builder.Services.AddSingleton(identity);
         builder.AddSerilogLogging(identity, options);
         if (options.CollectsTelemetry)
         {
-            builder.AddTelemetry(identity);
+            builder.AddTelemetry(identity, options);
         }
 
         builder.Services.AddReadinessChecks();
@@ -58,6 +60,9 @@ public static class ServiceDefaultsExtensions
         });
         return builder;
     }
+
+    /// <summary>Returns whether the settings name an OTLP endpoint for traces.</summary>
+    public static bool ExportsTraces(this IConfiguration configuration) => OtlpSignal.Traces(configuration).IsExported;
 
     /// <summary>Maps <c>/healthz/live</c> and <c>/healthz/ready</c>, and <c>/metrics</c> where the host collects them.</summary>
     /// <param name="app">The host.</param>

@@ -1,6 +1,7 @@
 using System.Runtime.Versioning;
 using DaprDynamo.Client;
 using DaprDynamo.StateStore.Components;
+using DaprDynamo.StateStore.Protocol;
 using DaprDynamo.StateStore.Sockets;
 using DaprDynamo.StateStore.State;
 using Grpc.Core;
@@ -12,13 +13,10 @@ namespace DaprDynamo.StateStore;
 [UnsupportedOSPlatform("windows")]
 internal static class SidecarCall
 {
-    private const string ComponentHeader = "x-component-instance";
-
     extension(ServerCallContext context)
     {
-        internal string ComponentName => context.GetHttpContext().Request.Headers[ComponentHeader] is [{ Length: > 0 } name, ..]
-            ? name
-            : throw StateErrors.InvalidRequest($"The header '{ComponentHeader}' must contain the component's name.");
+        internal string ComponentName => ComponentHeader.Read(context)
+            ?? throw StateErrors.InvalidRequest($"The header '{ComponentHeader.Name}' must contain the component's name.");
 
         internal SidecarConnection Connection => context.GetHttpContext().Features.GetRequiredFeature<SidecarConnection>();
     }

@@ -7,6 +7,7 @@ using DaprDynamo.StateStore.Components;
 using DaprDynamo.StateStore.Configuration;
 using DaprDynamo.StateStore.Sockets;
 using DaprDynamo.StateStore.State;
+using DaprDynamo.StateStore.Telemetry;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Options;
@@ -31,7 +32,7 @@ public static class StateStoreHost
 
     /// <summary>Builds the host. Starting it creates the socket, and stopping it deletes the socket.</summary>
     /// <param name="args">Settings such as <c>--StateStore:SocketGroup=dapr</c>. They override environment variables.</param>
-    /// <param name="configureDefaults">Changes the logging options.</param>
+    /// <param name="configureDefaults">Changes the logging and telemetry options.</param>
     /// <param name="configureServices">Adds or replaces services.</param>
     /// <exception cref="StartupFailureException">The operating system is Windows.</exception>
     /// <exception cref="OptionsValidationException">A setting is unknown or invalid.</exception>
@@ -49,7 +50,8 @@ public static class StateStoreHost
         builder.WebHost.UseKestrelCore();
         builder.AddServiceDefaults(new ServiceIdentity("daprdynamo-state-store", "state-store", Version), defaults =>
         {
-            defaults.CollectsTelemetry = false;
+            defaults.ServesMetrics = false;
+            defaults.TelemetryInstanceId = Environment.MachineName;
             configureDefaults?.Invoke(defaults);
         });
         AddOptions(builder.Services);
@@ -117,7 +119,7 @@ public static class StateStoreHost
     [UnsupportedOSPlatform("windows")]
     private static void AddComponents(IServiceCollection services)
     {
-        services.AddSingleton(static _ => ClusterConnector.CreateHandler());
+        services.AddSingleton(static provider => ClusterConnector.CreateHandler(provider.GetRequiredService<IConfiguration>()));
         services.AddSingleton<ClusterConnector>();
         services.AddSingleton(static provider => new ComponentsFile(provider.GetRequiredService<ComponentSocket>().Folder));
         services.AddSingleton(static _ => new AbandonedWrites(TimeProvider.System));
@@ -125,7 +127,13 @@ public static class StateStoreHost
         services.AddHostedService(static provider => provider.GetRequiredService<ComponentRegistry>());
         services.AddSingleton<StateStoreService>();
         services.AddSingleton<TransactionService>();
-        services.AddGrpc(static grpc => grpc.MaxReceiveMessageSize = MaxRequestSizeBytes);
+        services.AddSingleton(TimeProvider.System);
+        services.AddSingleton<CallReporter>();
+        services.AddGrpc(static grpc =>
+        {
+            grpc.MaxReceiveMessageSize = MaxRequestSizeBytes;
+            grpc.Interceptors.Add<CallReporter>();
+        });
         services.AddGrpcReflection();
     }
 

@@ -9,7 +9,7 @@ internal sealed partial class ClientLog(ILogger logger, TimeProvider time)
 {
     private static readonly TimeSpan MinLogInterval = TimeSpan.FromMinutes(5);
 
-    private readonly Dictionary<string, long> _lastLoggedAtByWarning = [];
+    private readonly LogRateLimiter<string> _limiter = new(MinLogInterval, time);
 
     internal void WarnDiscoveryRejected(NodeAddress node, int status, string reason) =>
         LogRateLimited(nameof(WarnDiscoveryRejected), () => LogDiscoveryRefused(logger, node.Name, status, reason));
@@ -30,17 +30,11 @@ internal sealed partial class ClientLog(ILogger logger, TimeProvider time)
 
     private void LogRateLimited(string warning, Action log)
     {
-        lock (_lastLoggedAtByWarning)
+        var omitted = _limiter.Admit(warning);
+        if (omitted is not null)
         {
-            if (_lastLoggedAtByWarning.TryGetValue(warning, out var loggedAt) && time.GetElapsedTime(loggedAt) < MinLogInterval)
-            {
-                return;
-            }
-
-            _lastLoggedAtByWarning[warning] = time.GetTimestamp();
+            log();
         }
-
-        log();
     }
 
     [LoggerMessage(1, LogLevel.Warning,

@@ -31,7 +31,13 @@ internal sealed class LocalStateStore : IAsyncDisposable
         {
             host = StateStoreHost.Build(
                 [],
-                defaults => defaults.MinimumLogLevel = LogEventLevel.Warning,
+                defaults =>
+                {
+                    defaults.MinimumLogLevel = LogEventLevel.Warning;
+
+                    // The portal's host collects the telemetry of the whole process.
+                    defaults.CollectsTelemetry = false;
+                },
                 services => services.AddSingleton<IHostLifetime, PassiveHostLifetime>());
             await host.StartAsync(cancellationToken);
             return new(host, isEphemeral);

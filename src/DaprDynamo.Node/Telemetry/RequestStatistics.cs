@@ -5,6 +5,7 @@ using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.HttpApi.Requests;
+using DaprDynamo.ServiceDefaults.Telemetry;
 
 namespace DaprDynamo.Node.Telemetry;
 
@@ -21,12 +22,6 @@ internal sealed class RequestStatistics
     /// <summary>The number of portals whose errors are retained. Each restart of a portal, and any client, can add an ID.</summary>
     internal const int MaxPortals = 32;
 
-    // In seconds, from the latency of a cached read to the request timeout. The default boundaries assume milliseconds.
-    private static readonly InstrumentAdvice<double> DurationBuckets = new()
-    {
-        HistogramBucketBoundaries = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],
-    };
-
     private readonly string _processRunId = Guid.NewGuid().ToString("N");
     private readonly Histogram<double> _durations;
     private readonly ConcurrentDictionary<RequestSeries, LatencyHistogram> _series = new();
@@ -40,7 +35,8 @@ internal sealed class RequestStatistics
     internal RequestStatistics(Meter meter)
     {
         _durations = meter.CreateHistogram(
-            "dynamo.request.duration", "s", "Duration of single-key operations, including those in batches.", tags: null, DurationBuckets);
+            "dynamo.request.duration", "s", "Duration of single-key operations, including those in batches.",
+            tags: null, DurationBuckets.OfRequests);
         meter.CreateObservableCounter("dynamo.requests", MeasureRequests, "{request}", "Requests to the key API, and whether they failed.");
     }
 

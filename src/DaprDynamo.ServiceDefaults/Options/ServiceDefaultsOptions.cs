@@ -17,4 +17,10 @@ public sealed class ServiceDefaultsOptions
     /// them should enable this.
     /// </summary>
     public bool CollectsTelemetry { get; set; } = true;
+
+    /// <summary>Whether the host serves <c>/metrics</c>. If not, it collects only the signals that have an OTLP endpoint.</summary>
+    public bool ServesMetrics { get; set; } = true;
+
+    /// <summary>The instance ID in exported telemetry, for a host whose identity is the same everywhere; null for the identity's.</summary>
+    public string? TelemetryInstanceId { get; set; }
 }

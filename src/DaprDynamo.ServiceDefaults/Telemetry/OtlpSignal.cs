@@ -16,6 +16,15 @@ internal sealed class OtlpSignal(IConfiguration configuration, string name)
     internal bool IsExported =>
         ReadVariable("ENDPOINT") is not null || !string.IsNullOrWhiteSpace(configuration[HostSettings.OtlpEndpoint]);
 
+    internal static OtlpSignal Traces(IConfiguration configuration) => new(configuration, "TRACES");
+
+    internal static OtlpSignal Metrics(IConfiguration configuration) => new(configuration, "METRICS");
+
+    internal static OtlpSignal Logs(IConfiguration configuration) => new(configuration, "LOGS");
+
+    internal static bool IsAnyExported(IConfiguration configuration) =>
+        Traces(configuration).IsExported || Metrics(configuration).IsExported || Logs(configuration).IsExported;
+
     /// <summary>Applies the signal-specific variables to the exporter's options.</summary>
     /// <exception cref="StartupFailureException">A variable has an invalid value.</exception>
     internal void Configure(OtlpExporterOptions options)

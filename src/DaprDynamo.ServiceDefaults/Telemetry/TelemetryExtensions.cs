@@ -18,27 +18,37 @@ internal static class TelemetryExtensions
     // The cardinality limit per metric. The SDK preallocates all series, and the default limit would waste about 10 MiB.
     private const int MaxSeriesPerMetric = 500;
 
-    internal static void AddTelemetry(this WebApplicationBuilder builder, ServiceIdentity identity)
+    internal static void AddTelemetry(this WebApplicationBuilder builder, ServiceIdentity identity, ServiceDefaultsOptions options)
     {
+        var instanceId = options.TelemetryInstanceId ?? identity.InstanceId;
         var telemetry = builder.Services.AddOpenTelemetry()
             // The environment detector comes last, so OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES take precedence.
             .ConfigureResource(resource => resource
-                .AddService(identity.ServiceName, serviceVersion: identity.Version, serviceInstanceId: identity.InstanceId)
-                .AddEnvironmentVariableDetector())
-            .WithMetrics(metrics => metrics
+                .AddService(identity.ServiceName, serviceVersion: identity.Version, serviceInstanceId: instanceId)
+                .AddEnvironmentVariableDetector());
+        var toMetrics = OtlpSignal.Metrics(builder.Configuration);
+        if (options.ServesMetrics || toMetrics.IsExported)
+        {
+            telemetry.WithMetrics(metrics => metrics
                 .AddMeter("Microsoft.AspNetCore.Hosting", "Microsoft.AspNetCore.Server.Kestrel")
                 .AddHttpClientInstrumentation()
                 .AddRuntimeInstrumentation()
                 .AddMeter(ProductSourcePattern)
-                .AddView(static _ => new MetricStreamConfiguration { CardinalityLimit = MaxSeriesPerMetric })
-                .AddPrometheusExporter());
-        if (new OtlpSignal(builder.Configuration, "METRICS") is { IsExported: true } toMetrics)
+                .AddView(static _ => new MetricStreamConfiguration { CardinalityLimit = MaxSeriesPerMetric }));
+        }
+
+        if (options.ServesMetrics)
+        {
+            telemetry.WithMetrics(metrics => metrics.AddPrometheusExporter());
+        }
+
+        if (toMetrics.IsExported)
         {
             telemetry.WithMetrics(metrics => metrics.AddOtlpExporter(toMetrics.Configure));
             builder.Services.AddHostedService<ExporterShutdown>();
         }
 
-        if (new OtlpSignal(builder.Configuration, "TRACES") is { IsExported: true } toTraces)
+        if (OtlpSignal.Traces(builder.Configuration) is { IsExported: true } toTraces)
         {
             telemetry.WithTracing(traces => traces
                 .AddProcessor<KeyFreeSpans>()
@@ -51,7 +61,7 @@ internal static class TelemetryExtensions
             builder.Services.AddHostedService<ExporterShutdown>();
         }
 
-        if (new OtlpSignal(builder.Configuration, "LOGS") is { IsExported: true } toLogs)
+        if (OtlpSignal.Logs(builder.Configuration) is { IsExported: true } toLogs)
         {
             telemetry.WithLogging(logs => logs.AddOtlpExporter(toLogs.Configure));
             builder.Services.AddHostedService<ExporterShutdown>();

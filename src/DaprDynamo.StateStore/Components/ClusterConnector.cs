@@ -1,7 +1,9 @@
+using System.Diagnostics;
 using DaprDynamo.Client;
 using DaprDynamo.Client.Keys;
 using DaprDynamo.Client.Routing;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.ServiceDefaults;
 using DaprDynamo.StateStore.Configuration;
 
 namespace DaprDynamo.StateStore.Components;
@@ -31,7 +33,7 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
     /// <summary>The timeout of a component's requests.</summary>
     internal int RequestTimeoutMs { get; init; } = new DaprDynamoClientOptions().TimeoutMs;
 
-    internal static HttpMessageHandler CreateHandler() => new SocketsHttpHandler
+    internal static HttpMessageHandler CreateHandler(IConfiguration configuration) => new SocketsHttpHandler
     {
         // A host that is down never refuses a connection, so a short timeout leaves time to fail over.
         ConnectTimeout = TimeSpan.FromSeconds(2),
@@ -40,8 +42,8 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
         PooledConnectionLifetime = TimeSpan.FromMinutes(2),
         UseCookies = false,
 
-        // A sidecar sends no trace context to a component, so there is none to propagate.
-        ActivityHeadersPropagator = null,
+        // Without a propagator, a request gets neither a span nor a header, which would be wasted unless traces are exported.
+        ActivityHeadersPropagator = configuration.ExportsTraces() ? DistributedContextPropagator.Current : null,
     };
 
     /// <summary>Checks a component's addresses and token, and asks every listed node for its cluster's members.</summary>

@@ -5,6 +5,7 @@ using DaprDynamo.StateStore.State;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -40,8 +41,16 @@ internal sealed class TestStateStore : IAsyncDisposable
     /// <param name="handler">Sends the requests to the nodes; null for the product's own handler.</param>
     /// <param name="abandoned">Sets the limit of a write's attempts, and the clock by which it passes.</param>
     /// <param name="settings">More command-line arguments.</param>
+    internal static Task<TestStateStore> StartAsync(
+        string folder, HttpMessageHandler? handler, AbandonedWrites abandoned, params string[] settings) =>
+        StartAsync(folder, handler, services => services.AddSingleton(abandoned), settings);
+
+    /// <param name="folder">The sockets folder.</param>
+    /// <param name="handler">Sends the requests to the nodes; null for the product's own handler.</param>
+    /// <param name="replaceServices">Replaces services of the product.</param>
+    /// <param name="settings">More command-line arguments.</param>
     internal static async Task<TestStateStore> StartAsync(
-        string folder, HttpMessageHandler? handler, AbandonedWrites abandoned, params string[] settings)
+        string folder, HttpMessageHandler? handler, Action<IServiceCollection> replaceServices, params string[] settings)
     {
         Needs.Unix("Dapr's pluggable components use Unix sockets");
         var log = new CapturedLog();
@@ -50,8 +59,8 @@ internal sealed class TestStateStore : IAsyncDisposable
             defaults => defaults.LogSink = log,
             services =>
             {
-                services.AddSingleton(_ => handler ?? ClusterConnector.CreateHandler());
-                services.AddSingleton(abandoned);
+                services.AddSingleton(provider => handler ?? ClusterConnector.CreateHandler(provider.GetRequiredService<IConfiguration>()));
+                replaceServices(services);
 
                 // The product's timeouts are shorter than a request can take on an overloaded machine.
                 services.AddSingleton(provider => new ClusterConnector(

@@ -48,7 +48,7 @@ public partial class LayerTests
             "Configuration", "Http", "Nodes", "Polling", "Live", "History", "Audit", "Access", "Proxy", "Keys", "Transfers", "Restarts",
             "Workflows", "Hubs", "Components.Shared", "Components.Charts", "Components.Pages", "Components.Layout", "Components",
         ],
-        ["DaprDynamo.StateStore"] = ["Protocol", "Configuration", "Sockets", "State", "Components"],
+        ["DaprDynamo.StateStore"] = ["Protocol", "Configuration", "Sockets", "State", "Components", "Telemetry"],
         ["DaprDynamo.LocalCluster"] =
         [
             "Configuration", "Nodes", "Output", "Control", "Portal", "Settings", "Clients", "Changes", "Keys", "Load", "Transfers",
