@@ -696,9 +696,9 @@ internal sealed class KeyProposer
         }
 
         // After a failure, write nothing while the cause lasts: check for a majority with a read, and repeat the ballot if possible.
-        // An unfinished proposal shows a failure even if the key's state was evicted.
+        // The register shows a failure even if the key's state was evicted.
         var unused = State.UnusedBallot;
-        if ((unused is not null || stored.Accepted is not null) && !Batch.HasReadFromMajority)
+        if ((unused is not null || stored.HasUnfinishedBallot) && !Batch.HasReadFromMajority)
         {
             return StartRead();
         }

@@ -28,6 +28,7 @@ internal sealed class ProposalRecovery(
     /// </summary>
     private static readonly TimeSpan MaxProposerSilence = AcceptorRound.VoteTimeout * 2;
 
+    private readonly HashSet<ulong> _endedAttemptIds = [];
     private Dictionary<Key, PendingProposal> _pending = [];
 
     internal async Task RunAsync(CancellationToken stopping)
@@ -70,20 +71,24 @@ internal sealed class ProposalRecovery(
         static long LockedAtOf(PendingProposal pending) => pending.AttemptSeenAt;
     }
 
-    /// <summary>Asks once for each attempt, because a large transaction has thousands of intents that are due while it runs.</summary>
+    /// <summary>
+    /// Asks once for each attempt, because a large transaction has thousands of intents that are due while it runs. An end is remembered,
+    /// because the anchor may have to write to prove it, and an intent without a majority stays due.
+    /// </summary>
     private async Task RemoveKeysOfActiveAttemptsAsync(List<Key> due, CancellationToken stopping)
     {
-        var samples = due.Select(key => _pending[key].Progress.Role).OfType<Intent>().DistinctBy(static intent => intent.AttemptId);
-        var activeIds = new HashSet<ulong>();
+        var samples = due.Select(key => _pending[key].Progress.Role).OfType<Intent>().DistinctBy(static each => each.AttemptId).ToList();
+        _endedAttemptIds.IntersectWith(samples.Select(static intent => intent.AttemptId));
+        samples.RemoveAll(intent => _endedAttemptIds.Contains(intent.AttemptId));
         foreach (var intents in samples.Chunk(node.Options.Paxos.MaxConcurrentRecoveries))
         {
             stopping.ThrowIfCancellationRequested();
             var deadline = Deadline.After(RecoveryTimeout, node.Time);
             var haveEnded = await Task.WhenAll(intents.Select(intent => steps.HasEndedAsync(intent, deadline)));
-            activeIds.UnionWith(intents.Where((_, index) => !haveEnded[index]).Select(static intent => intent.AttemptId));
+            _endedAttemptIds.UnionWith(intents.Where((_, index) => haveEnded[index]).Select(static intent => intent.AttemptId));
         }
 
-        due.RemoveAll(key => _pending[key].Progress.Role is Intent intent && activeIds.Contains(intent.AttemptId));
+        due.RemoveAll(key => _pending[key].Progress.Role is Intent intent && !_endedAttemptIds.Contains(intent.AttemptId));
     }
 
     private bool IsDue(PendingProposal pending, int rank)

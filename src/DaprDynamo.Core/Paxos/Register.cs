@@ -30,6 +30,10 @@ public sealed record Register
     /// </summary>
     public ImmutableArray<Receipt> Receipts { get; init; } = [];
 
+    /// <summary>Whether a proposer has accepted or prepared something here that it has not committed.</summary>
+    public bool HasUnfinishedBallot =>
+        Accepted is not null || (PromisedBallot > LastCommittedProposalId.Ballot && !PromisedBallot.HasMaxProposerId);
+
     /// <summary>
     /// Returns the Paxos acceptor state (register) to assume for a key that has none on disk. This node may have deleted an earlier
     /// register of the key, so the result rejects every ballot up to the highest one that any deleted register had promised.

@@ -91,6 +91,24 @@ public sealed class TransactionProgressTests
     }
 
     [Fact]
+    public void Abandoned_intents_that_wait_for_a_lost_majority_leave_the_disks_idle_although_proposers_are_evicted()
+    {
+        using var scenario = Scenario.Start(Engine with { Paxos = Engine.Paxos with { MaxIdleQueues = 1 } }, nodes: 5);
+        var victims = scenario.ReplicasOf(Scenario.SomeKey)[..2];
+        var hasMajority = KeysOf(100).ToLookup(key => !victims.All(scenario.ReplicasOf(key).Contains));
+        var pairs = hasMajority[true].Zip(hasMajority[false]).Take(12);
+        foreach (var (anchor, locked) in pairs.Select((pair, index) => index % 2 == 0 ? pair : (pair.Second, pair.First)))
+        {
+            scenario.Lock(locked, "new", anchor, attemptId: locked.RingPosition);
+        }
+
+        Array.ForEach(victims, node => node.Crash());
+        scenario.Run(TimeSpan.FromSeconds(15));
+
+        Assert.Equal(0, scenario.CountRegisterChanges(() => scenario.Run(TimeSpan.FromSeconds(10))));
+    }
+
+    [Fact]
     public void Quorum_read_of_a_locked_key_works_while_the_anchor_has_no_majority()
     {
         using var scenario = Scenario.Start(Engine, nodes: 5);
