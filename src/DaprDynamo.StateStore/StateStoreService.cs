@@ -34,10 +34,11 @@ internal sealed class StateStoreService(ComponentRegistry components, AbandonedW
 
     public override Task<Empty> Ping(Empty request, ServerCallContext context) => Task.FromResult(new Empty());
 
-    public override Task<GetResponse> Get(GetRequest request, ServerCallContext context)
+    public override async Task<GetResponse> Get(GetRequest request, ServerCallContext context)
     {
         var (client, outbox) = components.Of(context);
-        return StateReader.GetAsync(client, outbox.Move(request), context.CancellationToken);
+        var read = await StateReader.GetAsync(client, outbox.Move(request), context.CancellationToken);
+        return await WorkflowCleanup.FinishPurgeAsync(client, request.Key, read);
     }
 
     public override Task<BulkGetResponse> BulkGet(BulkGetRequest request, ServerCallContext context) =>

@@ -14,12 +14,16 @@ internal sealed class TransactionService(ComponentRegistry components, Abandoned
     public override async Task<Empty> Transact(TransactRequest request, ServerCallContext context)
     {
         var (client, outbox) = components.Of(context);
-        List<StateWrite> writes = [.. outbox.Move(request).Operations.Select(StateWrite.From)];
+        var (atomic, cleanup) = WorkflowCleanup.Split(outbox.Move(request).Operations);
+        List<StateWrite> writes = [.. atomic.Select(StateWrite.From)];
         await abandoned.RunAsync(
             writes,
             context.Deadline,
             (limit, stop) => StateTransaction.ExecuteAsync(client, writes, limit, stop),
             context.CancellationToken);
+
+        // The cleanup continues if the caller gives up, because Dapr never repeats the deletes of a workflow that has restarted.
+        await (cleanup?.RunAsync(client).WaitAsync(context.CancellationToken) ?? Task.CompletedTask);
         return new();
     }
 }

@@ -40,15 +40,16 @@ internal static class StateErrors
     internal static RpcException Unavailable(string message) =>
         ForApplication(Code.Unavailable, HttpStatusCode.ServiceUnavailable, "UNAVAILABLE", message);
 
+    /// <summary>The request has failed, but may have changed something.</summary>
+    internal static RpcException OutcomeUnknown(string message) =>
+        ForApplication(Code.DeadlineExceeded, HttpStatusCode.GatewayTimeout, "OUTCOME_UNKNOWN", message);
+
     /// <summary>Converts the failure of a request to the cluster.</summary>
     /// <param name="failure">The client's exception.</param>
     /// <param name="context">Sentences to put before the message, with a trailing space; empty for none.</param>
     internal static RpcException From(DaprDynamoException failure, string context = "") => failure switch
     {
-        { Outcome: OperationOutcome.Unknown } => ForApplication(
-            Code.DeadlineExceeded,
-            HttpStatusCode.GatewayTimeout,
-            "OUTCOME_UNKNOWN",
+        { Outcome: OperationOutcome.Unknown } => OutcomeUnknown(
             $"{context}The write may have taken effect, or may still do so. Read the key before you retry. {CauseOf(failure)}"),
         { ProblemType: ProblemTypes.MissingRight } =>
             ForApplication(Code.PermissionDenied, HttpStatusCode.Forbidden, "MISSING_RIGHT", context + failure.Message),
