@@ -54,6 +54,22 @@ public sealed class WorkflowCommandTests(RunningStore store) : IClassFixture<Run
     }
 
     [Fact]
+    public async Task Events_that_each_exceed_a_batch_response_are_read_whole()
+    {
+        var text = new string('x', 4_000_000);
+        var workflow = new TestWorkflow("large", appId: "heavy", input: text);
+        await WriteAsync(KeysOf(workflow));
+        workflow.Turn(TestWorkflow.Schedule(0, input: text));
+        await WriteAsync(KeysOf(workflow));
+        await WriteAsync(KeysOf(workflow.Turn(TestWorkflow.Complete(0, text), TestWorkflow.End())));
+
+        var shown = (await _tool.RunAsync("workflows", "show", "large", "--app", "heavy", "--json")).ShouldSucceed().Json;
+
+        Assert.Equal(("completed", text.Length), (TextOf(shown, "status"), TextOf(shown, "input")!.Length));
+        Assert.Equal("completed", TextOf(Assert.Single(shown.GetProperty("steps").EnumerateArray()), "state"));
+    }
+
+    [Fact]
     public async Task Show_rejects_an_ambiguous_ID_and_reports_an_unknown_one()
     {
         await WriteAsync([.. KeysOf(new TestWorkflow("twin", appId: "left")), .. KeysOf(new TestWorkflow("twin", appId: "right"))]);
@@ -93,7 +109,7 @@ public sealed class WorkflowCommandTests(RunningStore store) : IClassFixture<Run
 
     private async Task WriteAsync(IEnumerable<KeyValuePair<string, RawJson>> keys)
     {
-        var transaction = new KeyTransaction();
+        var transaction = new KeyTransaction { MayExtendLimits = true };
         foreach (var (key, value) in keys)
         {
             transaction.Overwrite(key, value);
