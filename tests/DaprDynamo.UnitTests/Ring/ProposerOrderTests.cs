@@ -49,7 +49,7 @@ public class ProposerOrderTests
         var response = new NodesResponse
         {
             Formation = "f",
-            Nodes = ids.ConvertAll(id => new NodeResponse { NodeId = id, Address = $"http://{id}" }),
+            Nodes = ids.ConvertAll(id => new NodeResponse(id, $"http://{id}")),
             Replicas = [.. Enumerable.Range(0, Space.Count).Select(IndexesOfReplicas)],
         };
         var map = ClusterMap.From(tag: null, response, (_, address) => new Uri(address));
