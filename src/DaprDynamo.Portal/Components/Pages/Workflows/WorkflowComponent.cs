@@ -29,7 +29,8 @@ public abstract class WorkflowComponent : WatchingComponent
     /// <summary>The instances whose durations are displayed.</summary>
     protected abstract IEnumerable<WorkflowSummary> Shown { get; }
 
-    private protected override TimeSpan FollowInterval => TimeSpan.FromSeconds(1);
+    // The first read waits for the watch to open, and must not also wait for this interval.
+    private protected override TimeSpan FollowInterval => _readCount == 0 ? TimeSpan.Zero : TimeSpan.FromSeconds(1);
 
     /// <inheritdoc/>
     protected override object? SelectState(PortalSnapshot snapshot) => (_readCount, WatchStatus);
