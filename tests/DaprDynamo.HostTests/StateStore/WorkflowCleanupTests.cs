@@ -36,9 +36,11 @@ public sealed class WorkflowCleanupTests(StateStoreFixture cluster)
         using var sidecar = store.Connect();
         await sidecar.InitAsync(cluster.NodeAddress);
         var nested = KeyOf("nested||history-000000");
-        await sidecar.TransactAsync(Set(History(0), "1"), Set(History(LongHistory - 1), "2"), Set(nested, "3"), Set(KeyOf("metadata"), "4"));
+        await sidecar.TransactAsync(
+            Set(History(0), "1"), Set(History(LongHistory - 1), "2"), Set(nested, "3"), Set(KeyOf("metadata"), "4"));
 
-        await AssertFailsAsync(sidecar.TransactAsync([.. DeleteHistory(0, LongHistory), Delete(_workflow.MetadataKey)]), 504, "took effect");
+        await AssertFailsAsync(
+            sidecar.TransactAsync([.. DeleteHistory(0, LongHistory), Delete(_workflow.MetadataKey)]), 504, "took effect");
         await AssertFailsAsync(sidecar.GetAsync(_workflow.MetadataKey), 503, "is purged");
         isInterrupting = false;
 

@@ -81,7 +81,8 @@ public class LinearizableFailoverTests
         var conditions = scenario.Cluster.Network.Conditions;
         conditions.Isolate(new HashSet<string> { router.NodeId });
         scenario.RunUntil(
-            () => scenario.PreferenceList.Take(3).All(replica => router.Engine!.Admin.IsSuspect(replica.NodeId)), "all replicas are suspect");
+            () => scenario.PreferenceList.Take(3).All(replica => router.Engine!.Admin.IsSuspect(replica.NodeId)),
+            "all replicas are suspect");
         conditions.Isolate(isHealed ? null : new HashSet<string> { router.NodeId });
 
         var result = Write(scenario, router, "value", Condition.NoValue);
