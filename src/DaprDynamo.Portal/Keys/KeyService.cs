@@ -1,5 +1,6 @@
 using System.Text.Json;
 using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Proxy;
 
 namespace DaprDynamo.Portal.Keys;
@@ -11,8 +12,13 @@ namespace DaprDynamo.Portal.Keys;
 /// <param name="nodes">Sends requests to the nodes. It is shared, so this class does not dispose it.</param>
 internal sealed class KeyService(FailoverHandler nodes)
 {
+    // Renames and restores copy stored values, which may exceed the default limits. The editor and imports check those limits themselves.
     private readonly DaprDynamoClient _client = new(
-        new HttpClient(nodes, disposeHandler: false) { Timeout = Timeout.InfiniteTimeSpan },
+        new HttpClient(nodes, disposeHandler: false)
+        {
+            Timeout = Timeout.InfiniteTimeSpan,
+            DefaultRequestHeaders = { { KeyApi.LimitsHeader, KeyApi.ExtendedLimits } },
+        },
         new DaprDynamoClientOptions
         {
             BaseAddress = FailoverHandler.PlaceholderBaseAddress,

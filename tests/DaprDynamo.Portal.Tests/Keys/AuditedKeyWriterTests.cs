@@ -45,6 +45,19 @@ public sealed class AuditedKeyWriterTests : PortalTestContext
     }
 
     [Fact]
+    public async Task Value_above_the_default_limit_is_restored()
+    {
+        Nodes.Respond = request => Task.FromResult(request.Headers.Contains(KeyApi.LimitsHeader)
+            ? FakeNodes.Json(new { message = "ok", clock = "c" }, HttpStatusCode.Created)
+            : FakeNodes.Json(new { type = ProblemTypes.TooLarge }, HttpStatusCode.RequestEntityTooLarge));
+        var deleted = new Versioned<JsonElement>([JsonSerializer.SerializeToElement(new string('x', KeyApi.MaxValueSizeBytes))], "c", null);
+
+        await Services.GetRequiredService<AuditedKeyWriter>().RestoreAsync("history", new(deleted, []));
+
+        Assert.Equal("done", Assert.Single(await Audit.ReadLatestAsync(10)).Outcome);
+    }
+
+    [Fact]
     public async Task Value_whose_expiry_has_passed_is_not_restored()
     {
         var deleted = new Versioned<JsonElement>([JsonElement.Parse("1")], "c", null) { ExpiresAt = DateTimeOffset.UnixEpoch };
