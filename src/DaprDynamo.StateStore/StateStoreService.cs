@@ -38,7 +38,7 @@ internal sealed class StateStoreService(ComponentRegistry components, AbandonedW
     {
         var (client, outbox) = components.Of(context);
         var read = await StateReader.GetAsync(client, outbox.Move(request), context.CancellationToken);
-        return await WorkflowCleanup.FinishPurgeAsync(client, request.Key, read);
+        return await WorkflowCleanup.ResumeAsync(client, request.Key, read);
     }
 
     public override Task<BulkGetResponse> BulkGet(BulkGetRequest request, ServerCallContext context) =>

@@ -14,7 +14,7 @@ internal sealed class TransactionService(ComponentRegistry components, Abandoned
     public override async Task<Empty> Transact(TransactRequest request, ServerCallContext context)
     {
         var (client, outbox) = components.Of(context);
-        var (atomic, cleanup) = WorkflowCleanup.Split(outbox.Move(request).Operations);
+        var (atomic, workflow) = WorkflowCleanup.Split(outbox.Move(request).Operations);
         List<StateWrite> writes = [.. atomic.Select(StateWrite.From)];
         await abandoned.RunAsync(
             writes,
@@ -22,8 +22,12 @@ internal sealed class TransactionService(ComponentRegistry components, Abandoned
             (limit, stop) => StateTransaction.ExecuteAsync(client, writes, limit, stop),
             context.CancellationToken);
 
-        // The cleanup continues if the caller gives up, because Dapr never repeats the deletes of a workflow that has restarted.
-        await (cleanup?.RunAsync(client).WaitAsync(context.CancellationToken) ?? Task.CompletedTask);
+        if (workflow is not null)
+        {
+            // The cleanup continues if the caller gives up, because a caller may never repeat its purge.
+            await WorkflowCleanup.RunAsync(client, workflow).WaitAsync(context.CancellationToken);
+        }
+
         return new();
     }
 }

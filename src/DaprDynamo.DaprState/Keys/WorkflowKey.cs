@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace DaprDynamo.DaprState.Keys;
 
 /// <summary>
@@ -17,18 +15,13 @@ public sealed record WorkflowKey(WorkflowId Instance, string Name) : DaprKey(Ins
     public bool IsEvent =>
         Name.StartsWith(HistoryPrefix, StringComparison.Ordinal) || Name.StartsWith(InboxPrefix, StringComparison.Ordinal);
 
-    /// <summary>Whether the key is an entry of a list whose length the metadata holds: an event, a signature or a certificate.</summary>
-    public bool IsNumbered => Name.LastIndexOf('-') is > 0 and var dash
-        && Name[..(dash + 1)] is HistoryPrefix or InboxPrefix or "signature-" or "sigcert-" or "ext-sigcert-"
-        && int.TryParse(Name.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out _);
-
     /// <summary>Returns the instance whose metadata a key holds; null for every other key.</summary>
     public static WorkflowId? InstanceOfMetadata(string key) =>
         Parse(key) is WorkflowKey { Name: MetadataName } found ? found.Instance : null;
 
-    public static string HistoryName(int index) => HistoryPrefix + index.ToString("D6", CultureInfo.InvariantCulture);
+    public static string HistoryName(int index) => new WorkflowEntry(HistoryPrefix, index).ToString();
 
-    public static string InboxName(int index) => InboxPrefix + index.ToString("D6", CultureInfo.InvariantCulture);
+    public static string InboxName(int index) => new WorkflowEntry(InboxPrefix, index).ToString();
 }
 
 /// <summary>Identifies a workflow instance.</summary>

@@ -76,6 +76,8 @@ public sealed class WorkflowReader(IStateSource source)
         var value = new WorkflowValue(read.ETag ?? "", bytes.Length);
         return key[(key.LastIndexOf('|') + 1)..] switch
         {
+            // The state store leaves the metadata empty while it purges a long history, and Dapr takes that for absent.
+            WorkflowKey.MetadataName when bytes.IsEmpty => WorkflowValue.Absent,
             WorkflowKey.MetadataName => value with { Lengths = WorkflowCodec.ToLengths(bytes) },
             WorkflowKey.CustomStatusName => value with { CustomStatus = WorkflowCodec.ToCustomStatus(bytes, maxTextLength) },
             _ => value with { Event = WorkflowCodec.ToEvent(bytes, maxTextLength) },

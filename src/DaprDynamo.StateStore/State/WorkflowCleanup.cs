@@ -1,9 +1,7 @@
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.DaprState.Keys;
-using DaprDynamo.DaprState.Values;
 using DaprDynamo.StateStore.Protocol;
-using Google.Protobuf;
 using Grpc.Core;
 
 namespace DaprDynamo.StateStore.State;
@@ -12,15 +10,13 @@ namespace DaprDynamo.StateStore.State;
 /// Deletes a long workflow history in parts, because Dapr purges or restarts a workflow in one transaction, which no node could hold. Dapr
 /// reads only as many numbered entries as the workflow's metadata counts, so the transaction still appears atomic:
 /// <list type="number">
-/// <item>The transaction commits without its deletes of entries. A purge leaves the metadata empty, which Dapr takes for absent.</item>
+/// <item>The transaction commits without its deletes of entries, and leaves a <see cref="CleanupMark"/> in the metadata.</item>
 /// <item>Further transactions delete the entries. Each checks that the metadata is unchanged, so a late one deletes nothing new.</item>
-/// <item>A purge deletes the metadata last. If it is interrupted, the next read of the empty metadata finishes it.</item>
+/// <item>A purge deletes the metadata last.</item>
 /// </list>
+/// Every read of marked metadata repeats the last two steps. Dapr reads it again after a failure, so an interrupted cleanup resumes.
 /// </summary>
-/// <param name="Instance">The workflow.</param>
-/// <param name="Metadata">The metadata that counts none of the entries; empty after a purge.</param>
-/// <param name="EntryKeys">The entries to delete.</param>
-internal sealed record WorkflowCleanup(WorkflowId Instance, ByteString Metadata, IReadOnlyList<string> EntryKeys)
+internal static class WorkflowCleanup
 {
     /// <summary>The most operations that a workflow's transaction has without being divided.</summary>
     internal const int MaxOperations = KeyApi.MaxTransactionOperations / 2;
@@ -29,65 +25,61 @@ internal sealed record WorkflowCleanup(WorkflowId Instance, ByteString Metadata,
     private const int DeletesPerPart = 1000;
 
     /// <summary>Takes the deletes of entries out of a workflow's large transaction.</summary>
-    /// <returns>The operations that must be atomic, and the cleanup that follows them; null if there is none.</returns>
-    internal static (IReadOnlyList<TransactOperation> Atomic, WorkflowCleanup? Cleanup) Split(IReadOnlyList<TransactOperation> operations)
+    /// <returns>The operations that must be atomic, and the workflow to pass to <see cref="RunAsync"/>; null if there is none.</returns>
+    internal static (IReadOnlyList<TransactOperation> Atomic, WorkflowId? Instance) Split(IReadOnlyList<TransactOperation> operations)
     {
         if (operations.Count <= MaxOperations || FindWorkflowOf(operations) is not { } instance)
         {
             return (operations, null);
         }
 
-        var isEntryDelete = operations.ToLookup(operation => operation.Delete is { Etag: null } delete && IsEntry(instance, delete.Key));
+        var isEntryDelete = operations.ToLookup(each => each.Delete is { Etag: null } delete && EntryOf(instance, delete.Key) is not null);
         if (!isEntryDelete[true].Any())
         {
             return (operations, null);
         }
 
         var ofMetadata = operations.Single(operation => KeyOf(operation) == instance.MetadataKey);
-        var set = ofMetadata.Set ?? new() { Key = instance.MetadataKey, Etag = ofMetadata.Delete.Etag };
-        return (
-            [.. isEntryDelete[false].Select(operation => ReferenceEquals(operation, ofMetadata) ? new() { Set = set } : operation)],
-            new(instance, set.Value, [.. isEntryDelete[true].Select(KeyOf)]));
+        var set = ofMetadata.Set?.Clone() ?? new() { Key = instance.MetadataKey, Etag = ofMetadata.Delete.Etag };
+        set.Value = CleanupMark.Write(set.Value, isEntryDelete[true].Select(delete => EntryOf(instance, KeyOf(delete))!));
+        return ([.. isEntryDelete[false].Select(each => ReferenceEquals(each, ofMetadata) ? new() { Set = set } : each)], instance);
     }
 
-    /// <summary>Finishes an interrupted purge, if a read has found one.</summary>
-    /// <returns>What the read returns.</returns>
-    /// <exception cref="RpcException">The purge has failed again.</exception>
-    internal static async Task<GetResponse> FinishPurgeAsync(DaprDynamoClient client, string key, GetResponse read)
+    /// <summary>Deletes the entries, after the rest of their transaction has committed.</summary>
+    /// <exception cref="RpcException">Some entries remain.</exception>
+    internal static async Task RunAsync(DaprDynamoClient client, WorkflowId instance)
     {
-        if (read is not { Etag: not null, Value.IsEmpty: true } || WorkflowKey.InstanceOfMetadata(key) is not { } instance)
+        try
+        {
+            var read = await StateReader.GetAsync(client, new GetRequest { Key = instance.MetadataKey }, CancellationToken.None);
+            await ResumeAsync(client, instance.MetadataKey, read);
+        }
+        catch (RpcException failure)
+        {
+            throw StateErrors.OutcomeUnknown($"The transaction took effect. {failure.Status.Detail}");
+        }
+    }
+
+    /// <summary>Finishes a cleanup, if a read has found its mark.</summary>
+    /// <returns>What the read returns to Dapr.</returns>
+    /// <exception cref="RpcException">Some entries remain.</exception>
+    internal static async Task<GetResponse> ResumeAsync(DaprDynamoClient client, string key, GetResponse read)
+    {
+        if (read.Etag is null || CleanupMark.Read(read.Value) is not { } mark || WorkflowKey.InstanceOfMetadata(key) is not { } instance)
         {
             return read;
         }
 
         try
         {
-            var entryKeys = await client.ListAsync(instance.KeyPrefix).Where(each => IsEntry(instance, each)).ToListAsync();
-            await new WorkflowCleanup(instance, ByteString.Empty, entryKeys).DeleteAsync(client, StateETag.ToHttp(read.Etag)!);
-            return new();
+            await DeleteAsync(client, instance, mark, StateETag.ToHttp(read.Etag)!);
         }
         catch (DaprDynamoException failure)
         {
-            throw StateErrors.Unavailable($"The workflow is purged, but its history is not yet deleted. {failure.Message}");
+            throw StateErrors.Unavailable($"The workflow's old history is not yet deleted. {failure.Message}");
         }
-    }
 
-    /// <summary>Deletes the entries, after the rest of their transaction has committed.</summary>
-    /// <exception cref="RpcException">Some entries remain.</exception>
-    internal async Task RunAsync(DaprDynamoClient client)
-    {
-        try
-        {
-            var stored = await client.GetAsync<RawJson>(Instance.MetadataKey, ReadConsistency.Strong);
-            if (stored is { Siblings: [var value], ETag: { } etag } && StateValue.Decode(value).Span.SequenceEqual(Metadata.Span))
-            {
-                await DeleteAsync(client, etag);
-            }
-        }
-        catch (DaprDynamoException failure)
-        {
-            throw StateErrors.OutcomeUnknown($"The transaction took effect, but the old history is not yet deleted. {failure.Message}");
-        }
+        return mark.IsPurge ? new() : new(read) { Value = mark.Metadata };
     }
 
     /// <returns>Null unless the operations write one workflow's metadata, and no key twice, as those of Dapr's engine do.</returns>
@@ -100,15 +92,16 @@ internal sealed record WorkflowCleanup(WorkflowId Instance, ByteString Metadata,
 
     private static string KeyOf(TransactOperation operation) => operation.Set?.Key ?? operation.Delete?.Key ?? "";
 
-    private static bool IsEntry(WorkflowId instance, string key) =>
-        DaprKey.Parse(key) is WorkflowKey { IsNumbered: true } entry && entry.Instance == instance;
+    private static WorkflowEntry? EntryOf(WorkflowId instance, string key) =>
+        DaprKey.Parse(key) is WorkflowKey parsed && parsed.Instance == instance ? WorkflowEntry.Parse(parsed.Name) : null;
 
-    private async Task DeleteAsync(DaprDynamoClient client, string metadataETag)
+    private static async Task DeleteAsync(DaprDynamoClient client, WorkflowId instance, CleanupMark mark, string metadataETag)
     {
-        foreach (var keys in EntryKeys.Chunk(DeletesPerPart))
+        var staleKeys = client.ListAsync(instance.KeyPrefix).Where(key => EntryOf(instance, key) is { } entry && mark.IsStale(entry));
+        await foreach (var keys in staleKeys.Chunk(DeletesPerPart))
         {
             var transaction = new KeyTransaction();
-            transaction.Check(Instance.MetadataKey, metadataETag);
+            transaction.Check(instance.MetadataKey, metadataETag);
             Array.ForEach(keys, key => transaction.Delete(key));
             var result = await client.TransactAsync(transaction);
             if (!result.Committed)
@@ -117,9 +110,9 @@ internal sealed record WorkflowCleanup(WorkflowId Instance, ByteString Metadata,
             }
         }
 
-        if (Metadata.IsEmpty)
+        if (mark.IsPurge)
         {
-            await client.TryDeleteAsync(Instance.MetadataKey, metadataETag);
+            await client.TryDeleteAsync(instance.MetadataKey, metadataETag);
         }
     }
 }

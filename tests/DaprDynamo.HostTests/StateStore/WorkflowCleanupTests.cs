@@ -23,8 +23,10 @@ public sealed class WorkflowCleanupTests(StateStoreFixture cluster)
 
     private DaprDynamoClient Client => cluster.ClientOfNode(1);
 
-    [Fact]
-    public async Task Interrupted_purge_hides_the_workflow_and_the_next_read_finishes_it()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Next_read_finishes_an_interrupted_purge_or_restart(bool isPurge)
     {
         var isInterrupting = true;
         using var folder = new TempFolder();
@@ -39,13 +41,16 @@ public sealed class WorkflowCleanupTests(StateStoreFixture cluster)
         await sidecar.TransactAsync(
             Set(History(0), "1"), Set(History(LongHistory - 1), "2"), Set(nested, "3"), Set(KeyOf("metadata"), "4"));
 
-        await AssertFailsAsync(
-            sidecar.TransactAsync([.. DeleteHistory(0, LongHistory), Delete(_workflow.MetadataKey)]), 504, "took effect");
-        await AssertFailsAsync(sidecar.GetAsync(_workflow.MetadataKey), 503, "is purged");
+        var transaction = isPurge
+            ? sidecar.TransactAsync([.. DeleteHistory(0, LongHistory), Delete(_workflow.MetadataKey)])
+            : sidecar.TransactAsync([Set(History(0), "5"), .. DeleteHistory(1, LongHistory - 1), Set(_workflow.MetadataKey, "6")]);
+        await AssertFailsAsync(transaction, 504, "took effect");
+        await AssertFailsAsync(sidecar.GetAsync(_workflow.MetadataKey), 503, "not yet deleted");
         isInterrupting = false;
 
-        Assert.Null(await sidecar.ReadAsync(_workflow.MetadataKey));
-        Assert.Equal([nested], await Client.ListAsync(_workflow.KeyPrefix).ToListAsync());
+        Assert.Equal(isPurge ? null : "6", await sidecar.ReadAsync(_workflow.MetadataKey));
+        string[] remaining = isPurge ? [nested] : [History(0), _workflow.MetadataKey, nested];
+        Assert.Equal(remaining, await Client.ListAsync(_workflow.KeyPrefix).ToListAsync());
     }
 
     [Fact]
@@ -72,10 +77,24 @@ public sealed class WorkflowCleanupTests(StateStoreFixture cluster)
         await cluster.Sidecar.TransactAsync(Set(History(0), "1"), Set(_workflow.MetadataKey, "2"));
         var staleRead = new GetResponse { Etag = new() { Text = "stale" } };
 
-        await new WorkflowCleanup(_workflow, ByteString.Empty, [History(0)]).RunAsync(Client);
-        await WorkflowCleanup.FinishPurgeAsync(Client, _workflow.MetadataKey, staleRead);
+        await WorkflowCleanup.RunAsync(Client, _workflow);
+        await WorkflowCleanup.ResumeAsync(Client, _workflow.MetadataKey, staleRead);
 
         Assert.Equal(2, await Client.ListAsync(_workflow.KeyPrefix).CountAsync());
+    }
+
+    [Fact]
+    public void Mark_of_all_lists_is_an_unknown_protobuf_field_that_leaves_the_rest_readable()
+    {
+        var message = new GetRequest { Key = "metadata" };
+        string[] lists = ["history-", "inbox-", "signature-", "sigcert-", "ext-sigcert-"];
+        WorkflowEntry[] stale = [.. lists.Select(static list => new WorkflowEntry(list, int.MaxValue))];
+
+        var marked = CleanupMark.Write(message.ToByteString(), stale);
+
+        Assert.Equal(message.Key, GetRequest.Parser.ParseFrom(marked).Key);
+        Assert.Equal(stale, CleanupMark.Read(marked)!.FirstStale);
+        Assert.Equal(message.ToByteString(), CleanupMark.Read(marked)!.Metadata);
     }
 
     [Theory]

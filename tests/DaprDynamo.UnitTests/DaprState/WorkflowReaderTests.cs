@@ -144,6 +144,16 @@ public sealed class WorkflowReaderTests
     }
 
     [Fact]
+    public async Task Instance_whose_purge_is_unfinished_is_absent()
+    {
+        var workflow = new TestWorkflow("w");
+        _source.Set(workflow.Id.MetadataKey, ToStored(new BackendWorkflowStateMetadata()));
+        _source.Set(workflow.KeyOf(1), ToStored(workflow.History[1]));
+
+        Assert.Empty(await new WorkflowReader(_source).ReadSummariesAsync([workflow.Id], 0, default));
+    }
+
+    [Fact]
     public async Task Pending_instance_gets_its_name_from_the_inbox()
     {
         var workflow = new TestWorkflow("w");
