@@ -35,7 +35,7 @@ public sealed class StateTelemetryTests(StateStoreFixture cluster) : IClassFixtu
     private volatile Func<HttpResponseMessage>? _respond;
 
     [Fact]
-    public async Task Repeated_failure_is_logged_once_per_interval_with_its_cause_and_the_omitted_count()
+    public async Task Repeated_failure_is_logged_once_per_interval_with_its_cause_and_count()
     {
         var lines = await ReadFailureLogAsync(async sidecar =>
         {

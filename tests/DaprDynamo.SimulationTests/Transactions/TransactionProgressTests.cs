@@ -91,7 +91,7 @@ public sealed class TransactionProgressTests
     }
 
     [Fact]
-    public void Abandoned_intents_that_wait_for_a_lost_majority_leave_the_disks_idle_although_proposers_are_evicted()
+    public void Intents_that_wait_for_a_lost_majority_leave_the_disks_idle_despite_evictions()
     {
         using var scenario = Scenario.Start(Engine with { Paxos = Engine.Paxos with { MaxIdleQueues = 1 } }, nodes: 5);
         var victims = scenario.ReplicasOf(Scenario.SomeKey)[..2];

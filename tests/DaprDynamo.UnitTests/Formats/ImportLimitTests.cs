@@ -29,14 +29,16 @@ public sealed class ImportLimitTests
         Assert.InRange(input.Position, 0, 17 * MiB);
     }
 
-    [Fact]
-    public async Task Keys_and_values_are_checked_against_the_limits_of_the_store()
+    [Theory]
+    [InlineData("key", "value", KeyApi.MaxValueSizeBytes)]
+    [InlineData(null, null, KeyApi.MaxExtendedValueSizeBytes)]
+    public async Task Keys_and_values_are_checked_against_the_limits_of_the_store(string? keyField, string? valueField, int maxSizeBytes)
     {
-        var largest = new string('v', KeyApi.MaxValueSizeBytes - 2);
+        var largest = new string('v', maxSizeBytes - 2);
         var longest = new string('k', KeyApi.MaxKeySizeBytes - 2);
         var text = $"key,value\n{longest},{largest}\n{longest}k,a\nb,{largest}v\n";
 
-        var run = await ImportRun.OfAsync(text, new ImportOptions { Prefix = "p/" });
+        var run = await ImportRun.OfAsync(text, new ImportOptions { Prefix = "p/", KeyField = keyField, ValueField = valueField });
 
         Assert.Equal($"p/{longest}", Assert.Single(run.Entries).Key);
         Assert.Equal([3, 4], run.Check.Problems.Select(problem => problem.Line));

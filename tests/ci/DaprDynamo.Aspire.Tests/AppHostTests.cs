@@ -59,7 +59,7 @@ public sealed class AppHostTests : IDisposable
     }
 
     [Fact]
-    public async Task State_store_becomes_healthy_with_a_private_component_file_that_is_deleted_at_exit()
+    public async Task State_store_is_healthy_with_a_private_component_file_that_is_deleted_at_exit()
     {
         var resourcesPath = await WithStateStoreAsync(static (cluster, state) =>
         {
