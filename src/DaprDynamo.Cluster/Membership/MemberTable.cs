@@ -19,6 +19,7 @@ internal sealed class MemberTable : IMembership
     private readonly AsyncSerializer _updateLock = new();
     private volatile ClusterView _current;
     private volatile ClusterView _persistedView;
+    private ulong _minEpoch;
     private bool _hasPublishedSettings;
     private bool _hasReportedPendingZone;
     private ClusterView? _viewCheckedForOwnZone;
@@ -266,7 +267,9 @@ internal sealed class MemberTable : IMembership
     {
         var isChanged = await _updateLock.RunAsync(async () =>
         {
-            var view = EnsureEpochAdvances(_current.With(change(_current).Select(record => record.WithFingerprint())));
+            var changed = _current.With(change(_current).Select(record => record.WithFingerprint()));
+            var minEpoch = MinEpochOf(changed);
+            var view = RaiseEpoch(changed, minEpoch);
             if (ReferenceEquals(view, _current) && (clusterId is null || clusterId == ClusterId))
             {
                 return false;
@@ -285,6 +288,7 @@ internal sealed class MemberTable : IMembership
 
             Recovery.Apply(state => state.WithMembers(view.Members.Values.Where(member => member.NodeId != SelfId)));
             ClusterId = effectiveClusterId;
+            _minEpoch = minEpoch;
             _current = view;
             return true;
         });
@@ -310,19 +314,26 @@ internal sealed class MemberTable : IMembership
     private bool HasFinalUpgrade(ClusterView view) => view.Members.GetValueOrDefault(SelfId)?.NewestSupportedFeature >= Feature.Release5;
 
     /// <summary>
-    /// Ensures that the ring epoch never decreases, and that it increases whenever the ring changes, because requests and transfers detect
-    /// a ring change by the epoch alone. The epoch is derived from counters of ring change steps in the membership entries. If both sides
-    /// of a network partition changed the same entry, gossip may replace it with a version whose counter is lower. This node then
-    /// compensates by adding the difference to its own entry.
+    /// Returns the lowest epoch that a changed view may have. The ring epoch must never decrease, and must increase whenever the ring
+    /// changes, because requests, fences and transfers detect a ring change by the epoch alone. The epoch is derived from counters of ring
+    /// change steps in the membership entries. After a network partition or a restore, gossip may replace an entry with a version whose
+    /// counter is lower.
     /// </summary>
-    private ClusterView EnsureEpochAdvances(ClusterView view)
+    private ulong MinEpochOf(ClusterView view)
     {
         var isLater = view.RingEpoch > _current.RingEpoch || (view.RingEpoch == _current.RingEpoch && view.HasSameRingAs(_current));
-        return isLater || !Recovery.State.HasCompletedCheck
-            || view.Members.GetValueOrDefault(SelfId) is not { IsInCluster: true, IsRemoved: false } own
+        return isLater ? _minEpoch : Math.Max(_minEpoch, _current.RingEpoch + 1);
+    }
+
+    /// <summary>
+    /// Adds the missing steps to this node's own entry. That entry must not change during the startup check, so the first update after the
+    /// check adds them.
+    /// </summary>
+    private ClusterView RaiseEpoch(ClusterView view, ulong minEpoch) =>
+        view.RingEpoch >= minEpoch || !Recovery.State.HasCompletedCheck
+        || view.Members.GetValueOrDefault(SelfId) is not { IsInCluster: true, IsRemoved: false } own
             ? view
             : view.With(
-                [(own.WithNextVersion() with { RingChangeStepCount = own.RingChangeStepCount + _current.RingEpoch - view.RingEpoch + 1 })
+                [(own.WithNextVersion() with { RingChangeStepCount = own.RingChangeStepCount + minEpoch - view.RingEpoch })
                     .WithFingerprint()]);
-    }
 }
