@@ -129,7 +129,8 @@ public sealed class ClusterView
     /// <summary>Returns whether a member has reported that it uses this view's ring, and that no request of it uses an older one.</summary>
     /// <param name="status">Null if the member has not responded yet.</param>
     internal bool IsConfirmedBy(MemberStatus? status) =>
-        status?.OldestActiveEpoch >= RingEpoch && (status.RingDigest == 0 || status.RingDigest == RingDigest);
+        status?.OldestActiveEpoch >= RingEpoch
+        && (status.RingDigest == 0 ? status.ViewDigest == MembershipDigest : status.RingDigest == RingDigest);
 
     /// <summary>Returns whether both views route all reads and writes to the same members.</summary>
     internal bool HasSameRingAs(ClusterView other) => ReferenceEquals(Ring, other.Ring)

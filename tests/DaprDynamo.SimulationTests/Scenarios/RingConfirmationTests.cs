@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
+using DaprDynamo.SimulationTests.Cluster;
 using Xunit;
 
 namespace DaprDynamo.SimulationTests.Scenarios;
@@ -32,6 +33,16 @@ public class RingConfirmationTests
         releaseGossip();
         releaseOther();
         scenario.RunUntil(() => member.Engine!.Membership.Current.ReadPlacement.Members.Length == 5, "both nodes have joined");
+    }
+
+    [Fact]
+    public async Task Member_of_the_previous_release_confirms_only_with_the_same_member_records()
+    {
+        var view = (await IdleNode.CreateAsync()).Members.Current;
+        var status = new MemberStatus(view.MembershipDigest, view.RingEpoch, 0, view.RingEpoch, TransferProgress.None);
+
+        Assert.True(view.IsConfirmedBy(status));
+        Assert.False(view.IsConfirmedBy(status with { ViewDigest = ~view.MembershipDigest }));
     }
 
     private static ulong EpochOf(SimulatedNode node) => node.Engine!.Membership.Current.RingEpoch;
