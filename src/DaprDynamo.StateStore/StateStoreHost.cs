@@ -129,10 +129,12 @@ public static class StateStoreHost
         services.AddSingleton<TransactionService>();
         services.AddSingleton(TimeProvider.System);
         services.AddSingleton<CallReporter>();
+        services.AddSingleton(static _ => new LargeCallGate(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes));
         services.AddGrpc(static grpc =>
         {
             grpc.MaxReceiveMessageSize = MaxRequestSizeBytes;
             grpc.Interceptors.Add<CallReporter>();
+            grpc.Interceptors.Add<LargeCallGate>();
         });
         services.AddGrpcReflection();
     }
