@@ -13,7 +13,10 @@ public sealed partial class DaprDynamoClient
     /// the write is linearizable and is retried safely. Every node must run release 0.3.0 or later.
     /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
-    /// <param name="siblings">From 1 to 1,024 values, up to 25 MiB in all. Expiries work as in <see cref="ValueExpiry.At"/>.</param>
+    /// <param name="siblings">
+    /// From 1 to 1,024 values, up to 25 MiB in all. Each can have 4 MiB, or 1 MiB with nodes before release 0.5.0. Expiries work as in
+    /// <see cref="ValueExpiry.At"/>.
+    /// </param>
     /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
     public async Task<CreateResult<T>> TryCreateSiblingsAsync<T>(
         string key, IReadOnlyList<SiblingValue<T>> siblings, CancellationToken cancellationToken = default)
@@ -30,7 +33,10 @@ public sealed partial class DaprDynamoClient
     /// the write is linearizable and is retried safely. Every node must run release 0.3.0 or later.
     /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
-    /// <param name="siblings">From 1 to 1,024 values, up to 25 MiB in all. Expiries work as in <see cref="ValueExpiry.At"/>.</param>
+    /// <param name="siblings">
+    /// From 1 to 1,024 values, up to 25 MiB in all. Each can have 4 MiB, or 1 MiB with nodes before release 0.5.0. Expiries work as in
+    /// <see cref="ValueExpiry.At"/>.
+    /// </param>
     /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
     public async Task<Versioned<T>> OverwriteSiblingsAsync<T>(
         string key, IReadOnlyList<SiblingValue<T>> siblings, CancellationToken cancellationToken = default)
