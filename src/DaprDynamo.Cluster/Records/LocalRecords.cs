@@ -310,7 +310,7 @@ internal sealed class LocalRecords(
             return;
         }
 
-        if (failure is StoreBusyException)
+        if (failure is StoreBusyException or StoreFullException)
         {
             return;
         }
