@@ -32,11 +32,11 @@ internal sealed partial class CellConverter(ImportOptions options, char delimite
     internal string? Write(Utf8JsonWriter json, long line, string column, string cell, CellType type)
     {
         // Escaping can make text six times as large, so text that cannot fit a value even as base64 is not converted.
-        if (type == CellType.Text && cell.Length > 2 * KeyApi.MaxValueSizeBytes)
+        if (type == CellType.Text && cell.Length > options.MaxValueSizeBytes * 3 / 2)
         {
             json.WriteNullValue();
             return $"Column {ImportMessage.Quote(column)} has {cell.Length:N0} characters, "
-                + $"but a value can have at most {KeyApi.MaxValueSizeBytes:N0} bytes.";
+                + $"but a value can have at most {options.MaxValueSizeBytes:N0} bytes.";
         }
 
         if (type == CellType.Text)

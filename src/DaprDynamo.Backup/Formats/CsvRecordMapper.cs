@@ -142,7 +142,7 @@ internal sealed partial class CsvRecordMapper
 
         return _header.SiblingsIndex is { } siblings && row.OversizedCells.Contains(siblings)
             ? $"The row has more than {RecordSizeLimit.ForSiblingsCell} in '{ExportColumns.SiblingsJson}'. One write cannot set that much."
-            : $"The row is larger than {RecordSizeLimit.ForRecords}, but a value can have at most {KeyApi.MaxValueSizeBytes:N0} bytes.";
+            : $"The row is larger than {RecordSizeLimit.ForRecords}, but a value can have at most {_options.MaxValueSizeBytes:N0} bytes.";
     }
 
     private string? FindRowWithoutData(CsvRow row, bool isLast)

@@ -1,4 +1,5 @@
 using System.Text;
+using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Backup.Formats;
 
@@ -92,6 +93,9 @@ public sealed record ImportOptions
 
     /// <summary>The directory for temporary files, which hold the keys and a copy of piped input.</summary>
     public string TemporaryDirectory { get; init; } = Path.GetTempPath();
+
+    // An export can hold a Dapr application's large values. Those of other files must stay writable with the default limits.
+    internal int MaxValueSizeBytes => KeyField is null ? KeyApi.MaxExtendedValueSizeBytes : KeyApi.MaxValueSizeBytes;
 }
 
 /// <summary>The names that a user interface gives to the <see cref="ImportOptions"/>. The defaults are those of the command line.</summary>

@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using DaprDynamo.Backup.Transfer;
-using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Backup.Formats;
 
@@ -151,10 +150,7 @@ internal sealed class RecordReader(Stream input, ImportOptions options, FileEvid
         }
 
         entry = entry with { Key = options.Prefix + entry.Key, Line = record.Position.Line };
-
-        // An export can hold a Dapr application's large values. Those of other files must stay writable with the default limits.
-        var maxValueSizeBytes = options.KeyField is null ? KeyApi.MaxExtendedValueSizeBytes : KeyApi.MaxValueSizeBytes;
-        var error = EntryRules.FindError(entry, maxValueSizeBytes) ?? EntryRules.FindExpiryError(entry, now);
+        var error = EntryRules.FindError(entry, options.MaxValueSizeBytes) ?? EntryRules.FindExpiryError(entry, now);
         return error is null ? record with { Entry = entry } : ParsedRecord.Invalid(record.Position, error);
     }
 }

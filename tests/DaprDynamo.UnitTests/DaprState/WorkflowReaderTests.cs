@@ -116,7 +116,13 @@ public sealed class WorkflowReaderTests
             var source = new FakeStateSource();
             source.Apply(keys);
 
-            var report = (await WorkflowReport.ReadAsync(new(source), id, _ => { }, default))!;
+            var report = await WorkflowReport.ReadAsync(new(source), id, _ => { }, default);
+
+            Assert.Equal(StateValue.Decode(keys[id.MetadataKey]!.Value).IsEmpty, report is null);
+            if (report is null)
+            {
+                continue;
+            }
 
             warningCount += report.Instance.Warning is null ? 0 : 1;
             Assert.DoesNotContain(WorkflowText.Describe(report, DateTimeOffset.UtcNow), letter => letter != '\n' && char.IsControl(letter));
