@@ -55,7 +55,10 @@ internal sealed record Probe(ProbeKind Kind, Key Key, ulong RequestId)
     /// <returns>Why it failed; null if the response was definite.</returns>
     internal async Task<string?> SendAsync(StorageNode node, TimeProvider clock)
     {
-        var quorum = Majority.Of(node.Membership.Current.PreferenceListOf(Key).ReplicaIds.Length);
+        // An explicit quorum applies to both rings of a change, and the larger ring's majority can be all replicas of the smaller one.
+        var view = node.Membership.Current;
+        var quorum = new[] { view.Ring.OldRing, view.Ring.NewRing }
+            .Min(ring => Majority.Of(ring.PreferenceListOf(view.Settings.Space.PartitionOf(Key)).ReplicaIds.Length));
         var deadline = Deadline.After(RequestTimeout, clock);
         var needsTime = Kind == ProbeKind.Renewal || TimeToLive is not null;
         if (needsTime && node.ClusterTimeMs is null)
