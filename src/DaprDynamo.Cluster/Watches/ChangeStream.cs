@@ -55,7 +55,7 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
         await WaitForUnknownMembersAsync(from, cancellationToken);
         var writeQuorum = node.Members.Current.Settings.Quorum.WriteQuorum;
         var feeds = hub.TakeBufferedChanges(_watch).Feeds;
-        var cursor = new StreamCursor(from, feeds, writeQuorum, ContainsAllReplicasOfAnyPartition, node.Time.GetTimestamp());
+        var cursor = new StreamCursor(from, feeds, writeQuorum, () => node.Members.Current.ReadPlacement, node.Time.GetTimestamp());
         Deadline? keepAlive = null;
         while (!hub.IsDisconnectedFromCluster && !_hasUnreadableKey)
         {
@@ -99,9 +99,6 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
         bool IsNew(string nodeId) =>
             !hub.Feeds.ContainsKey(nodeId) && node.Members.Current.Members.GetValueOrDefault(nodeId) is not { State: MemberState.Left };
     }
-
-    private bool ContainsAllReplicasOfAnyPartition(IReadOnlyCollection<string> nodeIds) => Enumerable.Range(0, node.Space.Count)
-        .Any(partition => node.Members.Current.ReadPlacement.PreferenceListOf(partition).ReplicaIds.All(nodeIds.Contains));
 
     /// <summary>
     /// Queues the changed keys that the <see cref="WatchHub"/> has buffered for this stream. Also reads one page directly from each

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Watches;
 
@@ -21,11 +22,11 @@ internal sealed class StreamCursor
 {
     private readonly SortedDictionary<string, Member> _members = new(StringComparer.Ordinal);
     private readonly int _writeQuorum;
-    private readonly Func<IReadOnlyCollection<string>, bool> _containsWholeReplicaSet;
+    private readonly Func<Placement> _readPlacement;
 
-    // The number of cluster members as of the last time that the watch stream had no missed change log entries. The check for missed writes
-    // uses this number instead of the write quorum W if it is lower, because such a small cluster acknowledges writes with fewer than W
-    // replicas.
+    // The number of members in the ring as of the last time that the watch stream had no missed change log entries. The check for missed
+    // writes uses this number instead of the write quorum W if it is lower, because such a small ring acknowledges writes with fewer than W
+    // replicas. Members that have yet to join have logs, but do not count.
     private int _clusterSize;
     private long _lastMissedEntriesAt;
     private IReadOnlyDictionary<string, FeedState>? _lastFeedStateByMember;
@@ -34,10 +35,9 @@ internal sealed class StreamCursor
     /// <param name="feeds">How far this node had read each member's change log when the stream subscribed. The stream receives all later
     /// entries.</param>
     /// <param name="writeQuorum">The write quorum W.</param>
-    /// <param name="containsWholeReplicaSet">Returns whether a set of members contains all replicas of some partition.</param>
+    /// <param name="readPlacement">Returns the ring that reads currently use.</param>
     internal StreamCursor(
-        ChangePosition? from, IReadOnlyDictionary<string, FeedState> feeds, int writeQuorum,
-        Func<IReadOnlyCollection<string>, bool> containsWholeReplicaSet, long now)
+        ChangePosition? from, IReadOnlyDictionary<string, FeedState> feeds, int writeQuorum, Func<Placement> readPlacement, long now)
     {
         foreach (var (nodeId, marked) in from?.FeedPositionsByNode
             ?? feeds.Select(static feed => KeyValuePair.Create(feed.Key, feed.Value.Position)))
@@ -49,8 +49,8 @@ internal sealed class StreamCursor
         }
 
         _writeQuorum = writeQuorum;
-        _containsWholeReplicaSet = containsWholeReplicaSet;
-        _clusterSize = Math.Max(1, _members.Count);
+        _readPlacement = readPlacement;
+        _clusterSize = CountRingMembers();
         _lastMissedEntriesAt = now;
         UpdatePositionAndGapState();
     }
@@ -171,7 +171,7 @@ internal sealed class StreamCursor
 
         var areAllAtBeginning =
             lost.TrueForAll(static member => member.Value is { HasLeft: false, ChangeLogLoss: ChangeLogLoss.AtBeginning });
-        return !areAllAtBeginning || _containsWholeReplicaSet(lost.ConvertAll(static member => member.Key));
+        return !areAllAtBeginning || ContainsWholeReplicaSet(lost.ConvertAll(static member => member.Key));
     }
 
     /// <summary>
@@ -184,7 +184,7 @@ internal sealed class StreamCursor
     {
         var unknown =
             _members.Where(static member => member.Value.Position.FeedId == 0 || member.Value.ChangeLogLoss == ChangeLogLoss.AtBeginning);
-        return _containsWholeReplicaSet([.. unknown.Select(static member => member.Key)])
+        return ContainsWholeReplicaSet([.. unknown.Select(static member => member.Key)])
             ? default
             : ChangeLogServer.StartOfCurrentProcessRun;
     }
@@ -214,7 +214,16 @@ internal sealed class StreamCursor
             }
         }
 
-        _clusterSize = _members.Count;
+        _clusterSize = CountRingMembers();
+    }
+
+    private int CountRingMembers() => Math.Max(1, Math.Min(_members.Count, _readPlacement().Members.Length));
+
+    private bool ContainsWholeReplicaSet(IReadOnlyCollection<string> nodeIds)
+    {
+        var ring = _readPlacement();
+        return Enumerable.Range(0, ring.PartitionSpace.Count)
+            .Any(partition => ring.PreferenceListOf(partition).ReplicaIds.All(nodeIds.Contains));
     }
 
     private sealed class Member
