@@ -32,11 +32,11 @@ internal sealed partial class CellConverter(ImportOptions options, char delimite
     internal string? Write(Utf8JsonWriter json, long line, string column, string cell, CellType type)
     {
         // Escaping can make text six times as large, so text that cannot fit a value even as base64 is not converted.
-        if (type == CellType.Text && cell.Length > options.MaxValueSizeBytes * 3 / 2)
+        if (type == CellType.Text && MinJsonSizeOf(cell) > options.MaxValueSizeBytes * 3 / 2)
         {
             json.WriteNullValue();
             return $"Column {ImportMessage.Quote(column)} has {cell.Length:N0} characters, "
-                + $"but a value can have at most {options.MaxValueSizeBytes:N0} bytes.";
+                + $"but a value can have at most {options.MaxValueSizeBytes:N0} bytes as JSON.";
         }
 
         if (type == CellType.Text)
@@ -58,6 +58,10 @@ internal sealed partial class CellConverter(ImportOptions options, char delimite
         json.WriteRawValue(Encoding.UTF8.GetBytes(converted ?? "null"), skipInputValidation: true);
         return problem is null ? null : $"{ImportMessage.Quote(cell)} in column {ImportMessage.Quote(column)} {problem}";
     }
+
+    // The control characters from backspace to carriage return mostly have shorter escapes, so they count as one byte.
+    private static long MinJsonSizeOf(string text) =>
+        text.Length + (5L * text.Count(static letter => letter is < '\b' or (> '\r' and < ' ')));
 
     private static (string? Json, string? Problem) ConvertBoolean(string text) => text.ToUpperInvariant() switch
     {
