@@ -53,6 +53,8 @@ public sealed class AccessibilityTests(PortalFixture portal)
             Assert.Null(await tab.Page.EvaluateAsync<string?>(FindInvisibleFocusScript));
         }
 
+        // On a short page, the focus can wrap around to the skip link, which covers the app bar for as long as it has the focus.
+        await tab.Page.EvaluateAsync("() => document.activeElement.blur()");
         await AssertAccessibleAsync(tab);
         tab.AssertNoErrors();
     }
@@ -84,7 +86,14 @@ public sealed class AccessibilityTests(PortalFixture portal)
         var found = await tab.Page.RunAxe(options);
         Assert.True(
             found.Violations.Length == 0,
-            $"{scenario}: " + string.Join(
-                '\n', found.Violations.Select(violation => $"{violation.Id}: {violation.Help}: {violation.Nodes[0].Html}")));
+            $"{scenario}: " + string.Join('\n', found.Violations.Select(Describe)));
+    }
+
+    /// <summary>Includes the related elements, because a target can be too small only since another element covers it.</summary>
+    private static string Describe(AxeResultItem violation)
+    {
+        var node = violation.Nodes[0];
+        var related = node.Any.SelectMany(static check => check.RelatedNodes).Select(static each => each.Html);
+        return $"{violation.Id}: {violation.Help}: {string.Join(", near ", related.Prepend(node.Html))}";
     }
 }
