@@ -42,10 +42,17 @@ public sealed partial class DaprDynamoClient
     /// </summary>
     internal void EnableCoalescing() => _keyConnection.EnableCoalescing();
 
+    /// <summary>Lets this client write every value that a key can hold. It is for callers that store or copy Dapr's state.</summary>
+    /// <returns>This client.</returns>
+    internal DaprDynamoClient ExtendLimits()
+    {
+        _keyConnection.ExtendsLimits = true;
+        return this;
+    }
+
     private BatchSender CreateSender(KeyBatch batch) => new(_keyConnection, Json, _time)
     {
         RetriesRejectedOperations = batch.RetriesRejectedOperations,
         Limit = batch.Limit,
-        MayExtendLimits = batch.MayExtendLimits,
     };
 }

@@ -55,7 +55,6 @@ public sealed partial class DaprDynamoClient
             TimeToLive = ValueExpiry.At(sibling.ExpiresAt).TtlParameter,
         });
 
-        // These writes copy a key, so they must accept every value that a key can hold.
-        return new(HttpMethod.Put, key, Quorum: null) { Siblings = new() { Siblings = [.. items] }, MayExtendLimits = true };
+        return new(HttpMethod.Put, key, Quorum: null) { Siblings = new() { Siblings = [.. items] } };
     }
 }

@@ -29,11 +29,7 @@ public sealed partial class DaprDynamoClient
     public Task<TransactionResult> TransactAsync(KeyTransaction transaction, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(transaction);
-        var sender = new TransactionSender(_keyConnection, Json, _time)
-        {
-            Limit = transaction.Limit,
-            MayExtendLimits = transaction.MayExtendLimits,
-        };
+        var sender = new TransactionSender(_keyConnection, Json, _time) { Limit = transaction.Limit };
         return sender.SendAsync([.. transaction.Operations], transaction.Quorum, cancellationToken);
     }
 

@@ -28,9 +28,6 @@ public sealed partial class KeyBatch
     /// <inheritdoc cref="KeyRequest.Limit"/>
     internal WriteLimit? Limit { get; init; }
 
-    /// <inheritdoc cref="KeyRequest.MayExtendLimits"/>
-    internal bool MayExtendLimits { get; init; }
-
     /// <summary>Adds a read. See <see cref="DaprDynamoClient.GetAsync{T}(string, ReadConsistency, int?, CancellationToken)"/>.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="consistency">The consistency level. <see cref="ReadConsistency.Strong"/> makes the read linearizable.</param>

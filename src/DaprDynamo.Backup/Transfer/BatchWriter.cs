@@ -129,7 +129,7 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
             return;
         }
 
-        var batch = new KeyBatch { RetriesRejectedOperations = true, MayExtendLimits = true };
+        var batch = new KeyBatch { RetriesRejectedOperations = true };
         var operations = entries.ConvertAll(each => AddOperation(batch, each));
         DaprDynamoException? batchFailure = null;
         try

@@ -30,9 +30,6 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
     /// <inheritdoc cref="KeyRequest.Limit"/>
     internal WriteLimit? Limit { get; init; }
 
-    /// <inheritdoc cref="KeyRequest.MayExtendLimits"/>
-    internal bool MayExtendLimits { get; init; }
-
     /// <summary>Sends reads and linearizable writes as single requests, and stops soon after a failure.</summary>
     internal Task SendIndividuallyAsync(IReadOnlyList<BatchOperation> operations, CancellationToken cancellationToken) =>
         SendIndividuallyAsync([.. operations.Select(operation => (operation, CreateRequest(operation)))], cancellationToken);
@@ -211,9 +208,8 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
         return prepared;
     }
 
-    private KeyRequest CreateRequest(BatchOperation operation) => Limit is null && !MayExtendLimits
-        ? operation.CreateRequest(json)
-        : operation.CreateRequest(json) with { Limit = Limit, MayExtendLimits = MayExtendLimits };
+    private KeyRequest CreateRequest(BatchOperation operation) =>
+        Limit is null ? operation.CreateRequest(json) : operation.CreateRequest(json) with { Limit = Limit };
 
     private async Task<IReadOnlyList<KeyResponse>> SendChunkAsync(
         IReadOnlyList<PendingOperation> chunk, CancellationToken cancellationToken)
@@ -225,7 +221,6 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
             IdempotencyKey = chunk is [{ IsSentAsBatchOfOne: true } alone] ? alone.Request.IdempotencyKey : _idempotencyKey,
             IsReadOnlyDespiteMethod = chunk.All(static pending => pending.Request.IsReadOnly),
             Limit = Limit,
-            MayExtendLimits = MayExtendLimits,
         };
         var isIdempotent = chunk.All(static pending => pending.Request.IsLinearizableWrite || pending.Request.Method == HttpMethod.Get);
         try

@@ -31,6 +31,9 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
     /// <summary>Adds headers to the message of each attempt, after requests have been coalesced; null to add none.</summary>
     internal Action<HttpRequestMessage, KeyRequest>? AddHeaders { get; set; }
 
+    /// <summary>Whether a request that may exceed the default limits is sent with <see cref="KeyApi.LimitsHeader"/>.</summary>
+    internal bool ExtendsLimits { get; set; }
+
     /// <summary>Starts to combine concurrent requests into batches. See <see cref="RequestCoalescer"/>.</summary>
     internal void EnableCoalescing() => _coalescer = new(cluster, new(SendToNodeAsync, time), time);
 
@@ -300,7 +303,7 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
 
     private async Task<HttpResponseMessage> SendMessageAsync(KeyRequest request, NodeAddress node, CancellationToken cancellationToken)
     {
-        using var message = request.ToHttpRequestMessage(node.Uri, options.BearerToken);
+        using var message = request.ToHttpRequestMessage(node.Uri, options.BearerToken, ExtendsLimits);
         AddHeaders?.Invoke(message, request);
         var sentAt = time.GetTimestamp();
         try

@@ -72,9 +72,6 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     /// <summary>The value of <see cref="KeyApi.NotAfterHeader"/> in one attempt; null to omit the header.</summary>
     internal long? NotAfterMs { get; init; }
 
-    /// <summary>Whether a request that may exceed the default limits is sent with <see cref="KeyApi.LimitsHeader"/>.</summary>
-    internal bool MayExtendLimits { get; init; }
-
     /// <summary>Whether the response should contain <see cref="KeyApi.ClusterTimeHeader"/>.</summary>
     internal bool AsksForClusterTime { get; init; }
 
@@ -171,7 +168,8 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     /// <summary>Creates the HTTP message for one attempt.</summary>
     /// <param name="store">The address of the node or the portal.</param>
     /// <param name="bearerToken">The token to send; null to send none.</param>
-    internal HttpRequestMessage ToHttpRequestMessage(Uri store, string? bearerToken)
+    /// <param name="extendsLimits">See <see cref="KeyConnection.ExtendsLimits"/>.</param>
+    internal HttpRequestMessage ToHttpRequestMessage(Uri store, string? bearerToken, bool extendsLimits)
     {
         var message =
             new HttpRequestMessage(Method, store.AppendPath(MultiKeyPathAndQuery ?? CreateKeyAddress())) { Content = CreateContent() };
@@ -201,7 +199,8 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
             message.Headers.TryAddWithoutValidation(KeyApi.ClusterTimeHeader, KeyApi.ClusterTimeQuery);
         }
 
-        if (MayExtendLimits && MayExceedDefaultLimits(message.Content))
+        // A write of siblings copies a key, so every client accepts all values that a key can hold.
+        if ((extendsLimits || Siblings is not null) && MayExceedDefaultLimits(message.Content))
         {
             message.Headers.TryAddWithoutValidation(KeyApi.LimitsHeader, KeyApi.ExtendedLimits);
 

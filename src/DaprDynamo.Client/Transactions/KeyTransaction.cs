@@ -30,9 +30,6 @@ public sealed class KeyTransaction
     /// <inheritdoc cref="KeyRequest.Limit"/>
     internal WriteLimit? Limit { get; init; }
 
-    /// <inheritdoc cref="KeyRequest.MayExtendLimits"/>
-    internal bool MayExtendLimits { get; init; }
-
     /// <summary>Adds a read. All reads of a transaction see the keys as of one moment.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     public BatchOperation<Versioned<T>> Get<T>(string key) =>

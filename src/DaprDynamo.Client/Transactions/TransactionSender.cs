@@ -14,9 +14,6 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
     /// <inheritdoc cref="KeyRequest.Limit"/>
     internal WriteLimit? Limit { get; init; }
 
-    /// <inheritdoc cref="KeyRequest.MayExtendLimits"/>
-    internal bool MayExtendLimits { get; init; }
-
     internal async Task<TransactionResult> SendAsync(
         IReadOnlyList<BatchOperation> operations, int? quorum, CancellationToken cancellationToken)
     {
@@ -120,7 +117,6 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
             BatchJson = JsonSerializer.SerializeToUtf8Bytes(batch, ApiJson.Context.KeyBatchRequest),
             IsReadOnlyDespiteMethod = requests.TrueForAll(static request => request.IsReadOnly),
             Limit = Limit,
-            MayExtendLimits = MayExtendLimits,
         };
     }
 
@@ -131,7 +127,7 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
     /// <summary>A node closes the connection during an oversized upload, which would leave the outcome unknown.</summary>
     private void ThrowIfTooLarge(int sizeBytes)
     {
-        var maxSizeBytes = MayExtendLimits ? KeyApi.MaxExtendedBodySizeBytes : KeyApi.MaxBatchSizeBytes;
+        var maxSizeBytes = store.ExtendsLimits ? KeyApi.MaxExtendedBodySizeBytes : KeyApi.MaxBatchSizeBytes;
         if (sizeBytes > maxSizeBytes)
         {
             throw new DaprDynamoRequestException(

@@ -50,7 +50,7 @@ internal static class ImportCommand
             {
                 progress.Begin(activity, check.ValidCount);
                 var options = transfer.ToWriteOptions(run, progress) with { Overwrites = run.ValueOf(overwrite), IsDryRun = isDryRun };
-                return WriteAsync(new EntryWriter(cluster.Keys, options), data, isDryRun, run.Stopping);
+                return WriteAsync(new EntryWriter(cluster.Keys.ExtendLimits(), options), data, isDryRun, run.Stopping);
             }, run.Stopping);
             await PrintResultAsync(run, check, report, isDryRun);
             return report.Rejected == 0 ? ExitCodes.Success : ExitCodes.Failed;

@@ -44,7 +44,7 @@ internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, D
                 IsDryRun = isDryRun,
                 CreatesUnconditionally = IsFast,
             };
-            var job = new RestoreJob(client, options)
+            var job = new RestoreJob(client.ExtendLimits(), options)
             {
                 Prefix = filter.Prefix,
                 ExcludedPrefixes = filter.ExcludedPrefixes,

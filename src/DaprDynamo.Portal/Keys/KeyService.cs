@@ -1,6 +1,5 @@
 using System.Text.Json;
 using DaprDynamo.Client;
-using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Proxy;
 
 namespace DaprDynamo.Portal.Keys;
@@ -13,17 +12,13 @@ namespace DaprDynamo.Portal.Keys;
 internal sealed class KeyService(FailoverHandler nodes)
 {
     // Renames and restores copy stored values, which may exceed the default limits. The editor and imports check those limits themselves.
-    private readonly DaprDynamoClient _client = new(
-        new HttpClient(nodes, disposeHandler: false)
-        {
-            Timeout = Timeout.InfiniteTimeSpan,
-            DefaultRequestHeaders = { { KeyApi.LimitsHeader, KeyApi.ExtendedLimits } },
-        },
+    private readonly DaprDynamoClient _client = new DaprDynamoClient(
+        new HttpClient(nodes, disposeHandler: false) { Timeout = Timeout.InfiniteTimeSpan },
         new DaprDynamoClientOptions
         {
             BaseAddress = FailoverHandler.PlaceholderBaseAddress,
             TimeoutMs = (int)nodes.Timeout.TotalMilliseconds,
-        });
+        }).ExtendLimits();
 
     /// <summary>The client itself, for imports and exports. Unlike this class, it reports an invalid key as an argument error.</summary>
     public IDaprDynamoClient Client => _client;

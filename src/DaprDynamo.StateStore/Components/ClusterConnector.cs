@@ -71,7 +71,7 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
             router.SetFallbackMembers(members.ClusterId, members.Nodes);
         }
 
-        var client = new DaprDynamoClient(_http, options, router, TimeProvider.System);
+        var client = new DaprDynamoClient(_http, options, router, TimeProvider.System).ExtendLimits();
         client.EnableCoalescing();
         client.KeyConnection.EnableWriteLimits();
         client.KeyConnection.AddHeaders = CallerName.AddTo;

@@ -26,7 +26,7 @@ internal static class StateTransaction
             return;
         }
 
-        var transaction = new KeyTransaction { Limit = limit, MayExtendLimits = true };
+        var transaction = new KeyTransaction { Limit = limit };
         writes.ForEach(write => write.AddTo(transaction));
         TransactionResult result;
         try

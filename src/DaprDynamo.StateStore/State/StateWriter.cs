@@ -64,7 +64,7 @@ internal static class StateWriter
     private static async Task<WriteResult[]> SendAsync(
         DaprDynamoClient client, StateWrite[] writes, WriteLimit limit, CancellationToken cancellationToken)
     {
-        var batch = new KeyBatch { RetriesRejectedOperations = true, Limit = limit, MayExtendLimits = true };
+        var batch = new KeyBatch { RetriesRejectedOperations = true, Limit = limit };
         var results = Array.ConvertAll(writes, write => new WriteResult(write, write.AddTo(batch)));
         try
         {

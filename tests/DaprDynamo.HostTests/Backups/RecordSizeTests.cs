@@ -104,7 +104,7 @@ public sealed class RecordSizeTests
     public async Task Largest_value_of_a_Dapr_application_survives_a_restore_and_an_export(DataFormat format)
     {
         await using var node = await TestNode.StartAsync(configure: services => services.AddSingleton(new RequestBodyReader(MiB)));
-        var client = BackupRestoreTests.Clusters.ClientOf(node.Http, node.Address);
+        var client = BackupRestoreTests.Clusters.ClientOf(node.Http, node.Address).ExtendLimits();
         var large = Value($"\"data:;base64,{Convert.ToBase64String(new byte[KeyApi.MaxExtendedValueSizeBytes])}\"");
         Entry[] entries = [EntryOf("a", large), EntryOf("b", Value("1")), EntryOf("c", large, Value("2"))];
         using var export = new MemoryStream();

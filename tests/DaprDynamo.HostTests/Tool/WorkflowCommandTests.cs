@@ -109,12 +109,12 @@ public sealed class WorkflowCommandTests(RunningStore store) : IClassFixture<Run
 
     private async Task WriteAsync(IEnumerable<KeyValuePair<string, RawJson>> keys)
     {
-        var transaction = new KeyTransaction { MayExtendLimits = true };
+        var transaction = new KeyTransaction();
         foreach (var (key, value) in keys)
         {
             transaction.Overwrite(key, value);
         }
 
-        await store.Client().TransactAsync(transaction);
+        await store.Client().ExtendLimits().TransactAsync(transaction);
     }
 }
