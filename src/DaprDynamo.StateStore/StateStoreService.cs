@@ -13,18 +13,17 @@ internal sealed class StateStoreService(ComponentRegistry components, AbandonedW
 {
     public override async Task<Empty> Init(InitRequest request, ServerCallContext context)
     {
-        ClusterSettings settings;
-        TimeSpan initWait;
+        ComponentEntries entries;
         try
         {
-            (settings, initWait) = ClusterSettings.Parse(request.Metadata?.Entries ?? []);
+            entries = ClusterSettings.Parse(request.Metadata?.Entries ?? []);
         }
         catch (FormatException invalid)
         {
             throw new RpcException(new(StatusCode.InvalidArgument, invalid.Message));
         }
 
-        await components.InitAsync(context.ComponentName, settings, initWait, context.Connection, context.CancellationToken);
+        await components.InitAsync(context.ComponentName, entries, context.Connection, context.CancellationToken);
         return new();
     }
 

@@ -99,11 +99,15 @@ internal sealed partial class ComponentRegistry(
         return (component.Client.Keys, new(component.Saved.Settings.OutboxKeyPrefix));
     }
 
+    internal bool IsActorStore(string name) => _components.GetValueOrDefault(name)?.Saved.IsActorStore ?? false;
+
     /// <summary>Checks a component's settings against its cluster, persists them, and starts to use them.</summary>
     /// <exception cref="RpcException">The settings are wrong, or conflict with those in use. Nothing was changed.</exception>
     internal async Task InitAsync(
-        string name, ClusterSettings settings, TimeSpan maxWait, SidecarConnection connection, CancellationToken cancellationToken)
+        string name, ComponentEntries entries, SidecarConnection connection, CancellationToken cancellationToken)
     {
+        var (settings, maxWait, isActorStore) = entries;
+
         // Probe outside the lock, so that an unreachable cluster does not delay the sidecars of other clusters.
         var probes = await WaitForClusterAsync(name, settings, maxWait, cancellationToken);
         var sidecar = connection.FindProcess();
@@ -121,7 +125,11 @@ internal sealed partial class ComponentRegistry(
             var (chosen, client) = current is null
                 ? (settings, CreateClient(settings, probes.New.Members))
                 : await ChooseSettingsAsync(current, settings, probes, otherSidecars, connection, cancellationToken);
-            Save(new Component(new(name, chosen, sidecar is null ? otherSidecars : [.. otherSidecars, sidecar]), client));
+            var saved = new SavedComponent(name, chosen, sidecar is null ? otherSidecars : [.. otherSidecars, sidecar])
+            {
+                IsActorStore = isActorStore || IsActorStore(name),
+            };
+            Save(new Component(saved, client));
             connection.RecordUse(name);
             LogInitialized(name, chosen.Nodes);
         }
@@ -188,7 +196,7 @@ internal sealed partial class ComponentRegistry(
         SidecarConnection connection,
         CancellationToken cancellationToken)
     {
-        var (name, currentSettings, _, _) = current.Saved;
+        var (name, currentSettings) = (current.Saved.Name, current.Saved.Settings);
         var members = probes.New.Members;
         if (currentSettings == settings)
         {

@@ -11,5 +11,10 @@ namespace DaprDynamo.StateStore.Components;
 /// a restarted state store until its next request. Open connections alone therefore do not show whether a component is in use.
 /// </param>
 /// <param name="Members">The nodes to fail over to after a restart; null if they are unknown, as in a file of release 0.3.0.</param>
+/// <param name="IsActorStore">Whether any sidecar has initialized the component for actors and workflows.</param>
 internal sealed record SavedComponent(
-    string Name, ClusterSettings Settings, IReadOnlyList<SidecarProcess> Sidecars, ClusterMembers? Members = null);
+    string Name,
+    ClusterSettings Settings,
+    IReadOnlyList<SidecarProcess> Sidecars,
+    ClusterMembers? Members = null,
+    bool IsActorStore = false);

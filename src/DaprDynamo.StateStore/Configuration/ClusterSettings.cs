@@ -2,6 +2,10 @@ using System.Globalization;
 
 namespace DaprDynamo.StateStore.Configuration;
 
+/// <summary>The entries of a component file. Only the settings must be the same for all sidecars that use its name.</summary>
+/// <param name="InitWait">How long Init may wait for a node.</param>
+internal sealed record ComponentEntries(ClusterSettings Settings, TimeSpan InitWait, bool IsActorStore);
+
 /// <summary>The cluster that a component file names. Two files with equal settings can share one client.</summary>
 /// <param name="Nodes">The nodes' URLs, normalized, sorted and separated by commas.</param>
 /// <param name="ApiToken">The token for the key API; null to send none.</param>
@@ -12,12 +16,15 @@ internal sealed record ClusterSettings(string Nodes, string? ApiToken, string Ou
     private const string NodesName = "nodes";
     private const string ApiTokenName = "apiToken";
     private const string InitWaitName = "initWaitSeconds";
+    private const string ActorStoreName = "actorStateStore";
     private const int MaxInitWaitSeconds = 3600;
+
+    private static readonly string[] DaprSpellingsOfTrue = ["true", "t", "yes", "y", "on", "1"];
 
     // The sidecar applies these entries itself, but passes them to the component too.
     private static readonly string[] SidecarNames =
     [
-        "keyPrefix", "primaryEncryptionKey", "secondaryEncryptionKey", "actorStateStore",
+        "keyPrefix", "primaryEncryptionKey", "secondaryEncryptionKey", ActorStoreName,
         "outboxPublishPubsub", "outboxPublishTopic", "outboxPubsub", "outboxDiscardWhenMissingState",
     ];
 
@@ -27,11 +34,8 @@ internal sealed record ClusterSettings(string Nodes, string? ApiToken, string Ou
     internal string[] Urls => Nodes.Split(',');
 
     /// <summary>Parses the <c>spec.metadata</c> entries of a component file.</summary>
-    /// <returns>
-    /// The settings, and how long Init may wait for a node. The wait is separate, because it may differ between the sidecars of one name.
-    /// </returns>
     /// <exception cref="FormatException">An entry is unknown, invalid or missing. The message never contains the token.</exception>
-    internal static (ClusterSettings Settings, TimeSpan InitWait) Parse(IEnumerable<KeyValuePair<string, string>> metadata)
+    internal static ComponentEntries Parse(IEnumerable<KeyValuePair<string, string>> metadata)
     {
         var entries = new Dictionary<string, string>(NameComparer);
         foreach (var (name, value) in metadata)
@@ -47,7 +51,8 @@ internal sealed record ClusterSettings(string Nodes, string? ApiToken, string Ou
         var nodes = ParseNodes(entries.GetValueOrDefault(NodesName, ""));
         var token = ParseToken(entries.GetValueOrDefault(ApiTokenName, ""));
         var outboxKeyPrefix = entries.GetValueOrDefault(OutboxKeyPrefixName, "");
-        return (new(nodes, token, outboxKeyPrefix), ParseInitWait(entries.GetValueOrDefault(InitWaitName, "0")));
+        var isActorStore = DaprSpellingsOfTrue.Contains(entries.GetValueOrDefault(ActorStoreName, ""), NameComparer);
+        return new(new(nodes, token, outboxKeyPrefix), ParseInitWait(entries.GetValueOrDefault(InitWaitName, "0")), isActorStore);
     }
 
     /// <summary>Returns the nodes only, so that the token cannot end up in a log.</summary>

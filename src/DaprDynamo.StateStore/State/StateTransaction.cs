@@ -12,6 +12,9 @@ namespace DaprDynamo.StateStore.State;
 /// </summary>
 internal static class StateTransaction
 {
+    /// <summary>The most operations that fit into a transaction even if the outbox adds a marker for each.</summary>
+    internal const int MaxOperations = KeyApi.MaxTransactionOperations / 2;
+
     private const string OutboxAdvice =
         $"The outbox's keys have no prefix: set '{ClusterSettings.OutboxKeyPrefixName}' to a prefix that the token may write. ";
 

@@ -1,5 +1,4 @@
 using DaprDynamo.Client;
-using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.DaprState.Keys;
 using DaprDynamo.StateStore.Protocol;
 using Grpc.Core;
@@ -18,9 +17,6 @@ namespace DaprDynamo.StateStore.State;
 /// </summary>
 internal static class WorkflowCleanup
 {
-    /// <summary>The most operations that a workflow's transaction has without being divided.</summary>
-    internal const int MaxOperations = KeyApi.MaxTransactionOperations / 2;
-
     // Each part locks the metadata, and so delays status queries.
     private const int DeletesPerPart = 1000;
 
@@ -28,7 +24,7 @@ internal static class WorkflowCleanup
     /// <returns>The operations that must be atomic, and the workflow to pass to <see cref="RunAsync"/>; null if there is none.</returns>
     internal static (IReadOnlyList<TransactOperation> Atomic, WorkflowId? Instance) Split(IReadOnlyList<TransactOperation> operations)
     {
-        if (operations.Count <= MaxOperations || FindWorkflowOf(operations) is not { } instance)
+        if (operations.Count <= StateTransaction.MaxOperations || FindWorkflowOf(operations) is not { } instance)
         {
             return (operations, null);
         }

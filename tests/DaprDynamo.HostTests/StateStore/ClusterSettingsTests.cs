@@ -49,7 +49,7 @@ public sealed class ClusterSettingsTests
         var waiting = ClusterSettings.Parse([new("nodes", "http://a"), new("initWaitSeconds", "60")]);
 
         Assert.Equal(TimeSpan.Zero, plain.InitWait);
-        Assert.Equal((plain.Settings, TimeSpan.FromMinutes(1)), waiting);
+        Assert.Equal(plain with { InitWait = TimeSpan.FromMinutes(1) }, waiting);
     }
 
     [Theory]
@@ -74,7 +74,7 @@ public sealed class ClusterSettingsTests
         var apps = run.Items("apps");
         var component = YamlFile.Read($"{apps[1]["resourcesPaths[0]"]}/statestore.yaml");
 
-        var (settings, _) = ClusterSettings.Parse(
+        var (settings, _, _) = ClusterSettings.Parse(
             component.Items("spec.metadata").Select(item => KeyValuePair.Create(item["name"], item["value"])));
 
         Assert.Equal(("state.daprdynamo", "http://127.0.0.1:5081,http://127.0.0.1:5082"), (component["spec.type"], settings.Nodes));

@@ -124,6 +124,28 @@ public sealed class ComponentClusterTests(StateStoreFixture cluster) : IDisposab
         await SetAfterFailoverAsync(sidecar);
     }
 
+    [Theory]
+    [InlineData("false", 5000)]
+    [InlineData("Yes", 0)]
+    public async Task Sidecars_limit_transactions_unless_one_of_them_stores_workflows(string actorStateStore, int expected)
+    {
+        await using (var earlier = await StartStoreAsync())
+        {
+            using var first = earlier.Connect();
+            await first.Grpc.InitAsync(new()
+            {
+                Metadata = new() { Entries = { ["nodes"] = $"{cluster.NodeAddress}", ["actorStateStore"] = actorStateStore } },
+            });
+            using var second = earlier.Connect();
+            await second.InitAsync(cluster.NodeAddress);
+        }
+
+        await using var store = await StartStoreAsync();
+        using var sidecar = store.Connect();
+
+        Assert.Equal(expected, (await sidecar.Limits.MultiMaxSizeAsync(new())).MaxOperations);
+    }
+
     [Fact]
     public async Task Restarted_state_store_fails_over_while_the_listed_node_is_down()
     {

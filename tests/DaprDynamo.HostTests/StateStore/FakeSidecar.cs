@@ -32,12 +32,15 @@ internal sealed class FakeSidecar : IDisposable
             "http://localhost", new() { HttpHandler = handler, DisposeHttpClient = true, MaxReceiveMessageSize = 4 * 1024 * 1024 });
         var invoker = Channel.Intercept(_ => new Metadata { { "x-component-instance", component } });
         Grpc = new(invoker);
+        Limits = new(invoker);
         _transactions = new(invoker);
     }
 
     internal GrpcChannel Channel { get; }
 
     internal StateStoreClient Grpc { get; }
+
+    internal TransactionalStoreMultiMaxSize.TransactionalStoreMultiMaxSizeClient Limits { get; }
 
     internal static string NewKey() => $"shop||{Guid.NewGuid():N}";
 

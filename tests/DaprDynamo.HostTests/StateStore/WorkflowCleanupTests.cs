@@ -56,7 +56,7 @@ public sealed class WorkflowCleanupTests(StateStoreFixture cluster)
     [Fact]
     public async Task Restart_of_a_long_workflow_keeps_only_the_new_history_unless_its_ETag_is_stale()
     {
-        const int Length = WorkflowCleanup.MaxOperations;
+        const int Length = StateTransaction.MaxOperations;
         var sidecar = cluster.Sidecar;
         await sidecar.TransactAsync(Set(History(0), "1"), Set(History(1), "2"), Set(History(Length - 1), "3"), Set(KeyOf("metadata"), "4"));
 
