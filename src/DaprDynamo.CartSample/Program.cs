@@ -11,10 +11,19 @@ var expiresInOneWeek = new Dictionary<string, string> { ["ttlInSeconds"] = "6048
 
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddDaprClient();
-builder.Services.AddCheckout();
+
+// Set CHECKOUT to false where Dapr's placement and scheduler services do not run. The SDK would log an error every five seconds.
+var hasCheckout = builder.Configuration.GetValue("Checkout", defaultValue: true);
+if (hasCheckout)
+{
+    builder.Services.AddCheckout();
+}
 
 var app = builder.Build();
-app.MapCheckout();
+if (hasCheckout)
+{
+    app.MapCheckout();
+}
 
 app.MapGet("/carts/{id}", async (string id, DaprClient dapr) => await dapr.GetStateAsync<string[]?>(Store, id) ?? []);
 
