@@ -23,8 +23,11 @@ internal readonly record struct RecordSizeLimit(int SizeBytes)
     internal static RecordSizeLimit For(ImportOptions options) => options.KeyField is null ? ForExports : ForRecords;
 
     /// <param name="advice">Sentences that start with a space; may be empty.</param>
-    internal ImportException Exceeded(RecordPosition position, string advice) =>
-        new(position, $"The record is longer than {this}, but a value can have at most {KeyApi.MaxValueSizeBytes / MiB} MiB.{advice}");
+    internal ImportException Exceeded(RecordPosition position, string advice)
+    {
+        var maxValueSizeBytes = this == ForRecords ? KeyApi.MaxValueSizeBytes : KeyApi.MaxExtendedValueSizeBytes;
+        return new(position, $"The record is longer than {this}, but a value can have at most {maxValueSizeBytes / MiB} MiB.{advice}");
+    }
 
     public override string ToString() => $"{SizeBytes / MiB} MiB";
 }

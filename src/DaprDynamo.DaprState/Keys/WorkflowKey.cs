@@ -12,8 +12,7 @@ public sealed record WorkflowKey(WorkflowId Instance, string Name) : DaprKey(Ins
     internal const string HistoryPrefix = "history-";
     internal const string InboxPrefix = "inbox-";
 
-    public bool IsEvent =>
-        Name.StartsWith(HistoryPrefix, StringComparison.Ordinal) || Name.StartsWith(InboxPrefix, StringComparison.Ordinal);
+    public bool IsEvent => WorkflowEntry.Parse(Name) is { List: HistoryPrefix or InboxPrefix };
 
     /// <summary>Returns the instance whose metadata a key holds; null for every other key.</summary>
     public static WorkflowId? InstanceOfMetadata(string key) =>

@@ -126,7 +126,7 @@ public sealed class WorkflowFollower(WorkflowReader reader, WorkflowId id, int m
             _ when unreadable is not null =>
                 $"The key {WorkflowKey.HistoryName(unreadable.FirstEvent)} is missing or corrupt, so Dapr cannot load this instance.",
             { Status: WorkflowStatus.Unreadable, End: null } => "The key metadata is corrupt, or the latest events are.",
-            _ when !isWhole => WorkflowWording.Invariant(
+            _ when !isWhole => FormattableString.Invariant(
                 $"The timeline has the first {Timeline.EventCount:N0} of {summary.HistoryLength:N0} events. The history is too large."),
             _ => null,
         };

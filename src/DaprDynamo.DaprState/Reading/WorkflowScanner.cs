@@ -87,8 +87,8 @@ public sealed class WorkflowScanner(IStateSource source)
             .Where(app => ns is null || app.Namespace == ns)
             .Select(app => new WorkflowId(app, instanceId))
             .ToListAsync(cancellationToken);
-        var exists = await source.ReadAsync(candidates.ConvertAll(id => id.MetadataKey), (_, read) => read.Exists, cancellationToken);
-        return [.. candidates.Where((_, index) => exists[index])];
+        var summaries = await _reader.ReadSummariesAsync(candidates, maxTextLength: 0, cancellationToken);
+        return [.. summaries.Select(summary => summary.Id)];
     }
 
     private static string Max(string first, string second) => Order.Compare(first, second) >= 0 ? first : second;

@@ -1,4 +1,5 @@
 using DaprDynamo.DaprState.Events;
+using static System.FormattableString;
 
 namespace DaprDynamo.DaprState.Workflows;
 
@@ -33,13 +34,13 @@ internal static class WaitRules
         var waits = groups.Take(MaxGroups).Select(group => Describe([.. group])).ToList();
         if (groups.Count > MaxGroups)
         {
-            waits.Add(new(WorkflowWording.Invariant($"{groups.Skip(MaxGroups).Sum(group => group.Count()):N0} more")));
+            waits.Add(new(Invariant($"{groups.Skip(MaxGroups).Sum(group => group.Count()):N0} more")));
         }
 
         if (inboxLength > 0)
         {
             waits.Add(new(
-                WorkflowWording.Invariant($"its application to process {inboxLength:N0} new event{(inboxLength == 1 ? "" : "s")}")));
+                Invariant($"its application to process {inboxLength:N0} new event{(inboxLength == 1 ? "" : "s")}")));
         }
 
         // A wait for an event can leave no trace: the .NET SDK records only one with a timeout, and the JavaScript SDK none.
@@ -49,6 +50,6 @@ internal static class WaitRules
     private static WorkflowWait Describe(List<WorkflowStep> alike)
     {
         var text = $"{WorkflowWording.Of(alike[0].Kind)} {alike[0].Name}".TrimEnd();
-        return new(alike.Count == 1 ? text : WorkflowWording.Invariant($"{text} ({alike.Count:N0} times)"), alike.Min(step => step.DueAt));
+        return new(alike.Count == 1 ? text : Invariant($"{text} ({alike.Count:N0} times)"), alike.Min(step => step.DueAt));
     }
 }

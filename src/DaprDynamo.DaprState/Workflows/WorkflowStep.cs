@@ -49,4 +49,7 @@ public sealed record WorkflowStep(StepKind Kind, string Name, int FirstEvent, Da
     public DateTimeOffset? DueAt { get; init; }
 
     public RelatedWorkflow? Child { get; init; }
+
+    /// <summary>Returns up to when the step has lasted so far; null if that is unknown.</summary>
+    public DateTimeOffset? LastsUntil(DateTimeOffset now) => State == StepState.Open ? now : EndedAt;
 }

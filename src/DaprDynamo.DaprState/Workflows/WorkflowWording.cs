@@ -1,5 +1,5 @@
-using System.Globalization;
 using DaprDynamo.DaprState.Events;
+using static System.FormattableString;
 
 namespace DaprDynamo.DaprState.Workflows;
 
@@ -47,8 +47,6 @@ public static class WorkflowWording
         { TotalDays: < 1 } => InUnits(duration.Hours, "h", duration.Minutes, "min"),
         _ => InUnits(duration.Days, "d", duration.Hours, "h"),
     };
-
-    internal static string Invariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 
     private static string InUnits(int major, string majorUnit, int minor, string minorUnit) =>
         minor == 0 ? Invariant($"{major} {majorUnit}") : Invariant($"{major} {majorUnit} {minor} {minorUnit}");

@@ -65,7 +65,7 @@ internal static class WorkflowText
         return ToStepLine(
             WorkflowWording.Of(step.State),
             Format(step.StartedAt),
-            Format((step.State == StepState.Open ? now : step.EndedAt) - step.StartedAt),
+            Format(step.LastsUntil(now) - step.StartedAt),
             string.Join(' ', words.Where(word => !string.IsNullOrEmpty(word))));
     }
 

@@ -157,6 +157,7 @@ public sealed class WorkflowReaderTests
         _source.Set(workflow.KeyOf(1), ToStored(workflow.History[1]));
 
         Assert.Empty(await new WorkflowReader(_source).ReadSummariesAsync([workflow.Id], 0, default));
+        Assert.Empty(await new WorkflowScanner(_source).FindAsync("w", workflow.Id.App.AppId, ns: null, default));
     }
 
     [Fact]

@@ -16,7 +16,7 @@ internal sealed record StepAxis(DateTimeOffset Origin, TimeSpan Unit, ChartScale
     /// <param name="isWholeTimeline">Whether the axis spans the whole execution, instead of only these steps.</param>
     internal static StepAxis Of(WorkflowSummary summary, IEnumerable<WorkflowStep> steps, bool isWholeTimeline, DateTimeOffset now)
     {
-        var times = steps.SelectMany(step => new[] { step.StartedAt, step.State == StepState.Open ? now : step.EndedAt })
+        var times = steps.SelectMany(step => new[] { step.StartedAt, step.LastsUntil(now) })
             .Concat(isWholeTimeline ? [summary.StartedAt, summary.End?.At] : [])
             .ToList();
         var origin = times.Min() ?? now;
