@@ -10,6 +10,9 @@ internal enum PeerStore
 
     /// <summary>One process with an fsync for every write.</summary>
     Redis,
+
+    /// <summary>One node of this build, which shows what a request costs before any replication.</summary>
+    OneNode,
 }
 
 /// <summary>
@@ -37,10 +40,14 @@ internal sealed class ActorStore : IAsyncDisposable
     /// <summary>Starts three durable nodes and a state store.</summary>
     /// <param name="baselineFolder">The folder of another build, with the subfolders <c>node</c> and <c>state-store</c>; or null.</param>
     public static Task<ActorStore> StartDynamoAsync(string? baselineFolder) =>
-        StartAsync(baselineFolder is null ? "DaprDynamo" : "DaprDynamo, baseline", store => store.StartNodesAsync(baselineFolder));
+        StartAsync(baselineFolder is null ? "DaprDynamo" : "DaprDynamo, baseline", store => store.StartNodesAsync(3, baselineFolder));
 
-    public static Task<ActorStore> StartAsync(PeerStore peer) =>
-        StartAsync($"{peer}", store => peer == PeerStore.Redis ? store.StartRedisAsync() : store.StartPostgresAsync());
+    public static Task<ActorStore> StartAsync(PeerStore peer) => StartAsync($"{peer}", store => peer switch
+    {
+        PeerStore.Redis => store.StartRedisAsync(),
+        PeerStore.PostgreSql => store.StartPostgresAsync(),
+        _ => store.StartNodesAsync(1, baselineFolder: null),
+    });
 
     public async ValueTask DisposeAsync()
     {
@@ -73,11 +80,11 @@ internal sealed class ActorStore : IAsyncDisposable
     private static string Component(string type, string entry, string value, string version = "v1") => StateSidecar.Component(
         "statestore", type, $"{{name: {entry}, value: '{value}'}}, {DaprApplication.ActorStateStoreEntry}", version);
 
-    private async Task<string> StartNodesAsync(string? baselineFolder)
+    private async Task<string> StartNodesAsync(int count, string? baselineFolder)
     {
         string? Published(string name) => baselineFolder is null ? null : Path.GetFullPath(Path.Combine(baselineFolder, name));
         var node = Path.Combine(Published("node") ?? "", NodeClusterOptions.CurrentNodeProgram[0]);
-        var cluster = Own(await NodeCluster.StartAsync(new() { Program = [node] }));
+        var cluster = Own(await NodeCluster.StartAsync(new() { Nodes = count, Program = [node] }));
         var component = Own(await StateStoreProcess.StartAsync(_folder.Path, publishedFolder: Published("state-store")));
         _readProcessorTime = () => cluster.Nodes.Aggregate(component.Usage.ProcessorTime, static (sum, each) => sum + each.ProcessorTime);
         return Component("state.daprdynamo", "nodes", $"{cluster.Nodes[0].Address}");
