@@ -42,21 +42,7 @@ public abstract record PeerResponse
                 IsCorrupt = f.Flag(3, m?.IsCorrupt),
                 IsRegisterCorrupt = f.Flag(4, m?.IsRegisterCorrupt),
             })
-        ?? VariantField(ref f, 5, m as Pong, (ref f, m) => new(f.PeerClockReading(1, m?.Clock), MemberStatusFields(ref f, m?.Status))
-        {
-            WallClockUnixMs = f.Number(14, m?.WallClockUnixMs),
-            Health = f.LengthDelimitedField(15, m?.Health, NodeHealthFields) ?? NodeHealth.NotReady,
-            Remembered = f.LengthDelimitedField(20, m?.Remembered, CoreTypeCodecs.Remembered) ?? RememberedWatermarks.None,
-            StorageGeneration = f.Fixed64(21, m?.StorageGeneration),
-            HasUnsettledWrites = f.Flag(22, m?.HasUnsettledWrites),
-            UrgentWatermark = f.Number(23, m?.UrgentWatermark),
-            DiskHistoryId = f.Fixed64(24, m?.DiskHistoryId),
-            MayBeRolledBack = f.Flag(25, m?.MayBeRolledBack),
-            BlocksRequesterRecords = f.Flag(26, m?.BlocksRequesterRecords),
-            IsUpgraded = f.Flag(27, m?.IsUpgraded),
-            HoldsUpgrade = f.Flag(28, m?.HoldsUpgrade),
-            HighestDroppedBallotNumber = f.Number(40, m?.HighestDroppedBallotNumber),
-        })
+        ?? VariantField(ref f, 5, m as Pong, PongFields)
         ?? VariantField(ref f, 6, m as RootsCompared, (ref f, m) =>
             new(f.List(1, m?.Different, PartitionLeavesFields), f.PackedIntegers(2, m?.NotReady)))
         ?? VariantField(ref f, 7, m as KeysCompared, (ref f, m) =>
@@ -143,6 +129,28 @@ public abstract record PeerResponse
     internal static KeyValuePair<Key, Register> KeyedRegisterFields(ref FieldCodec f, KeyValuePair<Key, Register> m) =>
         new(f.Key(1, m.Key), f.Register(2, m.Value));
 
+    private static Pong PongFields(ref FieldCodec f, Pong? m)
+    {
+        var pong = new Pong(f.PeerClockReading(1, m?.Clock), MemberStatusFields(ref f, m?.Status))
+        {
+            WallClockUnixMs = f.Number(14, m?.WallClockUnixMs),
+            Health = f.LengthDelimitedField(15, m?.Health, NodeHealthFields) ?? NodeHealth.NotReady,
+            Remembered = f.LengthDelimitedField(20, m?.Remembered, CoreTypeCodecs.Remembered) ?? RememberedWatermarks.None,
+            StorageGeneration = f.Fixed64(21, m?.StorageGeneration),
+            HasUnsettledWrites = f.Flag(22, m?.HasUnsettledWrites),
+            UrgentWatermark = f.Number(23, m?.UrgentWatermark),
+            DiskHistoryId = f.Fixed64(24, m?.DiskHistoryId),
+            MayBeRolledBack = f.Flag(25, m?.MayBeRolledBack),
+            BlocksRequesterRecords = f.Flag(26, m?.BlocksRequesterRecords),
+            IsUpgraded = f.Flag(27, m?.IsUpgraded),
+            HoldsUpgrade = f.Flag(28, m?.HoldsUpgrade),
+            HighestDroppedBallotNumber = f.Number(40, m?.HighestDroppedBallotNumber),
+        };
+        var ringDigest = f.Fixed64(41, m?.Status.RingDigest);
+        return m ?? pong with { Status = pong.Status with { RingDigest = ringDigest } };
+    }
+
+    // These share their numbers with the other fields of a Pong, which begin at 14, so a new one belongs at the end of PongFields.
     // Field 11 is retired: it repeated a watermark of Pong.Remembered.
     private static MemberStatus MemberStatusFields(ref FieldCodec f, MemberStatus? m) => new(
         ViewDigest: f.Fixed64(2, m?.ViewDigest),
@@ -158,7 +166,6 @@ public abstract record PeerResponse
         DiskWatermark = f.Number(10, m?.DiskWatermark),
         IncompletePartitionCount = f.Number(12, m?.IncompletePartitionCount),
         PreviousOwnersToCopyFrom = f.List(13, m?.PreviousOwnersToCopyFrom, CoreTypeCodecs.Text),
-        RingDigest = f.Fixed64(14, m?.RingDigest),
     };
 
     private static NodeHealth NodeHealthFields(ref FieldCodec f, NodeHealth? m) => new(

@@ -25,6 +25,17 @@ public class RecordedMessageTests
         Enumerable.Repeat(false, SeedCount),
         Recorded.Where(IsPong).Select(line => Assert.IsType<Pong>(PeerResponse.Decode(BytesOf(line))).IsUpgraded));
 
+    [Fact]
+    public void Heartbeat_response_keeps_the_wall_clock_in_the_field_of_release_0_4_0()
+    {
+        // A clock reading in field 1, and the wall-clock time 7 in field 14.
+        var ofRelease = Assert.IsType<Pong>(PeerResponse.Decode(Convert.FromHexString("2A060A0210027007")));
+        var withDigest = ofRelease with { Status = ofRelease.Status with { RingDigest = 9 } };
+
+        Assert.Equal((7, 0UL), (ofRelease.WallClockUnixMs, ofRelease.Status.RingDigest));
+        Assert.StartsWith("0A0210027007", Convert.ToHexString(withDigest.Encode().ToArray().AsSpan(2)), StringComparison.Ordinal);
+    }
+
     /// <summary>In the layout of release 0.4.0, this overwrite has the request ID 7, and the ID 9 for receipts of 0.2.0.</summary>
     [Fact]
     public void Forwarded_write_of_release_0_4_0_keeps_its_request_ID()
