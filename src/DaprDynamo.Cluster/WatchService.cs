@@ -78,13 +78,17 @@ public sealed class WatchService
 
     /// <summary>
     /// Returns the current end of each member's change log. A client that takes this position, lists the keys, and then streams from the
-    /// position misses no change. For an unreachable member, the last known position is used, or else the beginning of its log.
+    /// position misses no change. For an unreachable member, the last known position is used, or else the beginning of its log. While
+    /// the ring has fewer than W members, the position names only those; see <see cref="StreamCursor"/>.
     /// </summary>
     public async Task<ChangePosition> ReadChangePositionAsync(CancellationToken cancellationToken)
     {
+        var ring = _node.Members.Current.ReadPlacement.Members;
         var tails = await _changeLogClient.ReadTailsAsync(cancellationToken);
         var followed = _hub.Feeds;
-        return ChangePosition.Of(_node.Members.Current.MemberIds.Select(nodeId => KeyValuePair.Create(nodeId, PositionOf(nodeId))));
+        var view = _node.Members.Current;
+        var namedIds = ring.Length < view.Settings.Quorum.WriteQuorum ? ring.Select(static member => member.NodeId) : view.MemberIds;
+        return ChangePosition.Of(namedIds.Select(nodeId => KeyValuePair.Create(nodeId, PositionOf(nodeId))));
 
         FeedPosition PositionOf(string nodeId)
         {

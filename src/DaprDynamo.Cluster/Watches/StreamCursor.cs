@@ -28,6 +28,11 @@ internal sealed class StreamCursor
     // writes uses this number instead of the write quorum W if it is lower, because such a small ring acknowledges writes with fewer than W
     // replicas. Members that have yet to join have logs, but do not count.
     private int _clusterSize;
+
+    // While the cluster size is below W, the position names only these members. A resumed stream infers that size from its position,
+    // because the ring may have grown since.
+    private HashSet<string> _smallRingIds;
+    private int _lastRingSize;
     private long _lastMissedEntriesAt;
     private IReadOnlyDictionary<string, FeedState>? _lastFeedStateByMember;
 
@@ -50,7 +55,10 @@ internal sealed class StreamCursor
 
         _writeQuorum = writeQuorum;
         _readPlacement = readPlacement;
-        _clusterSize = CountRingMembers();
+        var ring = readPlacement();
+        _clusterSize = CountMembersOf(ring);
+        _smallRingIds = from is null ? IdsOf(ring) : [.. _members.Keys];
+        _lastRingSize = ring.Members.Length;
         _lastMissedEntriesAt = now;
         UpdatePositionAndGapState();
     }
@@ -114,10 +122,20 @@ internal sealed class StreamCursor
             }
         }
 
+        var ring = _readPlacement();
+        if (_clusterSize < _writeQuorum && ring.Members.Length > _lastRingSize)
+        {
+            // The smaller ring's writes are in fewer than W logs, so its size counts until those have been read past this moment.
+            _lastMissedEntriesAt = now;
+        }
+
+        _lastRingSize = ring.Members.Length;
         var areOthersRead = _members.All(member => member.Value.HasLeft || HasReadPastMissedEntries(member.Value, feeds[member.Key]));
         if (areOthersRead && !LossesCauseGap())
         {
             ClearMissedEntryFlags();
+            _clusterSize = CountMembersOf(ring);
+            _smallRingIds = _clusterSize < _writeQuorum ? IdsOf(ring) : _smallRingIds;
         }
 
         UpdatePositionAndGapState();
@@ -144,8 +162,9 @@ internal sealed class StreamCursor
     [MemberNotNull(nameof(Position))]
     private void UpdatePositionAndGapState()
     {
+        var named = _members.Where(member => _clusterSize >= _writeQuorum || _smallRingIds.Contains(member.Key));
         Position = ChangePosition.Of(
-            _members.Select(
+            named.Select(
                 static member => KeyValuePair.Create(member.Key, LossMark.EncodeLoss(member.Value.Position, member.Value.ChangeLogLoss))));
         IsCaughtUpWithoutLoss =
             _members.Values.All(static member => !member.HasUnreadLogEntries && member.ChangeLogLoss == ChangeLogLoss.None);
@@ -213,11 +232,11 @@ internal sealed class StreamCursor
                 _members.Remove(nodeId);
             }
         }
-
-        _clusterSize = CountRingMembers();
     }
 
-    private int CountRingMembers() => Math.Max(1, Math.Min(_members.Count, _readPlacement().Members.Length));
+    private static HashSet<string> IdsOf(Placement ring) => [.. ring.Members.Select(static member => member.NodeId)];
+
+    private int CountMembersOf(Placement ring) => Math.Max(1, Math.Min(_members.Count, ring.Members.Length));
 
     private bool ContainsWholeReplicaSet(IReadOnlyCollection<string> nodeIds)
     {
