@@ -67,6 +67,12 @@ internal sealed class TombstoneReaper(
         {
             var view = node.Members.Current;
             Advance(view);
+            if (view.Ring.IsChanging)
+            {
+                // No sweep updates the counts during a ring change, which can take hours. They must not keep naming a member that is back.
+                var outdated = _delayedInLastSweep.Keys.Where(delay => !detector.IsSuspect(delay.MemberId));
+                _delayedInLastSweep = _delayedInLastSweep.RemoveRange(outdated);
+            }
 
             // Sweep when a pause ends, to catch up, and when it begins, to count what it delays.
             var round = PrepareRound(view);

@@ -44,6 +44,29 @@ public class ExpiredValueTests
     }
 
     [Fact]
+    public void Member_that_returns_during_a_join_is_no_longer_named_as_holding_up_keys()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var (down, running) = (scenario.Cluster.Nodes[0], scenario.Cluster.Nodes.Skip(1).ToList());
+        down.Crash();
+        scenario.WriteAll(running[0], Keys, ttlSeconds: TtlSeconds);
+        scenario.RunSeconds(SecondsUntilDropped);
+        scenario.Cluster.Network.Conditions.Block((_, _, request) => request is PullRecords);
+        scenario.Join();
+        scenario.RunUntil(() => running.TrueForAll(node => node.Engine!.Membership.Current.Ring.IsChanging), "the join has begun");
+        scenario.RunSeconds(5);
+        Assert.Equal(Keys.Count, CountHeldUp());
+
+        down.Start();
+        scenario.RunSeconds(60);
+
+        Assert.True(running[0].Engine!.Membership.Current.Ring.IsChanging);
+        Assert.Equal(0, CountHeldUp());
+
+        int CountHeldUp() => running.Sum(node => node.Engine!.Admin.CountTombstonesHeldUpBy(down.NodeId));
+    }
+
+    [Fact]
     public void Corrupt_hint_does_not_keep_the_bytes_of_the_others()
     {
         using var scenario = Scenario.Start(Engine, nodes: 4);
