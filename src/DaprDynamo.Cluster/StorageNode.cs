@@ -56,7 +56,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var reapingGate = new ReapingGate(node.Time, TimeSpan.FromMilliseconds(node.Options.Capacity.MaxReapingWaitMs));
         var recovery = new NodeRecovery(node, local, peers, reapingGate, forGossip);
         var bootstrapper = new ClusterBootstrapper(node, local.Records, peers.Statuses, transport, forGossip);
-        var sync = new MemberSync(node, replicas, recovery.Rollbacks);
+        var sync = new MemberSync(node, replicas, peers.Statuses, recovery.Rollbacks);
         _gossip = new MemberGossip(
             node, peers.Detector, peers.Statuses, transport, bootstrapper, sync, recovery.Rollbacks, recovery.Generations,
             recovery.Watermarks, forGossip);

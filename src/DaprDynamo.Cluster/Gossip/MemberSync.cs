@@ -13,7 +13,7 @@ namespace DaprDynamo.Cluster.Gossip;
 /// Synchronizes member records with one peer (push-pull gossip). The initiator sends the versions that it has. The peer responds with its
 /// newer records and the IDs of those that it needs, which the initiator then sends. Also tracks the peers with which a sync has completed.
 /// </summary>
-internal sealed class MemberSync(NodeContext node, ReplicaClient replicas, RollbackHandler rollbacks)
+internal sealed class MemberSync(NodeContext node, ReplicaClient replicas, PeerStatusTable statuses, RollbackHandler rollbacks)
 {
     private static readonly TimeSpan SyncTimeout = TimeSpan.FromSeconds(2);
 
@@ -89,6 +89,7 @@ internal sealed class MemberSync(NodeContext node, ReplicaClient replicas, Rollb
     internal async Task SyncAsync(string nodeId, bool isSeed, Func<PeerRequest, Deadline, Task<PeerResponse>> send)
     {
         var advertised = node.Members.Current;
+        var statusBefore = statuses[nodeId];
         var response =
             await send(new SyncMembers(node.Members.ClusterId!, VersionsIn(advertised), []), Deadline.After(SyncTimeout, node.Time));
         if (response is not MembersSynced theirs)
@@ -96,6 +97,11 @@ internal sealed class MemberSync(NodeContext node, ReplicaClient replicas, Rollb
             if (response is PeerFailure { Kind: PeerFailureKind.Refused, IsLogged: false } rejection)
             {
                 node.Alerts.Warn($"refusal of {nodeId}", $"{nodeId} rejected this node. {rejection.Detail}");
+            }
+
+            if (response is PeerFailure { Kind: PeerFailureKind.Refused } && statusBefore is not null)
+            {
+                statuses.RecordRejectedSync(nodeId, statusBefore);
             }
 
             return;

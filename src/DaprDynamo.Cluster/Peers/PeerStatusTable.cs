@@ -7,6 +7,7 @@ namespace DaprDynamo.Cluster.Peers;
 internal sealed class PeerStatusTable(TimeProvider time)
 {
     private readonly ConcurrentDictionary<string, Report> _latestHeartbeatResponses = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, ulong> _viewDigestsAtRejection = new(StringComparer.Ordinal);
 
     /// <summary>The peer's latest status; null if it has not responded yet.</summary>
     internal MemberStatus? this[string nodeId] => LatestOf(nodeId)?.Status;
@@ -25,6 +26,15 @@ internal sealed class PeerStatusTable(TimeProvider time)
     internal TimeSpan? TimeSinceResponse(string nodeId) => _latestHeartbeatResponses.TryGetValue(nodeId, out var report)
         ? time.GetElapsedTime(report.ReceivedAt)
         : null;
+
+    /// <summary>
+    /// Returns whether a peer responds to heartbeats, but is outside this node's cluster. That ends when its member records change.
+    /// </summary>
+    internal bool HasRejectedSync(string nodeId) =>
+        _viewDigestsAtRejection.TryGetValue(nodeId, out var digest) && this[nodeId]?.ViewDigest == digest;
+
+    /// <summary>Records that a peer has refused to exchange member records. The status is from before the request.</summary>
+    internal void RecordRejectedSync(string nodeId, MemberStatus statusBefore) => _viewDigestsAtRejection[nodeId] = statusBefore.ViewDigest;
 
     /// <summary>Records a response, unless one to a later heartbeat has already arrived.</summary>
     /// <param name="nodeId">The peer.</param>

@@ -128,12 +128,13 @@ internal sealed class CatchUpTracker(NodeContext node, PeerStatusTable peers, Ex
 
     /// <summary>
     /// Returns whether this node should wait for a peer while it catches up on missed writes. It waits only for a peer that has responded
-    /// recently and has a working disk, because any other peer might never deliver its hints or complete an anti-entropy comparison.
+    /// recently, has a working disk and is in this cluster, because any other peer might never deliver its hints or complete an
+    /// anti-entropy comparison.
     /// </summary>
     private bool IsPeerHealthy(string nodeId, Attempt attempt)
     {
         var timeSinceResponse = peers.TimeSinceResponse(nodeId) ?? node.Time.GetElapsedTime(attempt.StartedAt);
-        return timeSinceResponse < _peerTimeout && peers.HealthOf(nodeId) is not { IsDiskFaulty: true };
+        return timeSinceResponse < _peerTimeout && peers.HealthOf(nodeId) is not { IsDiskFaulty: true } && !peers.HasRejectedSync(nodeId);
     }
 
     /// <summary>

@@ -47,6 +47,26 @@ public class ClusterBootstrapTests
         RunUntilOneCluster(scenario);
     }
 
+    /// <summary>A load balancer would otherwise send all requests to the empty node.</summary>
+    [Fact]
+    public void Members_become_ready_beside_a_wiped_first_seed_that_created_a_second_cluster()
+    {
+        using var scenario = Scenario.CreateWithoutBootstrap(
+            Engine, [.. Enumerable.Range(1, 3).Select(static number => ParseSeedList("node-1 node-2 node-3", $"node-{number}"))]);
+        StartAll(scenario);
+        RunUntilOneCluster(scenario);
+        var (wiped, members) = (scenario.Cluster.Nodes[0], scenario.Cluster.Nodes.Skip(1).ToList());
+        members.ForEach(static member => member.Crash());
+        wiped.LoseDisk();
+        wiped.Start();
+        scenario.RunUntil(() => wiped.Engine is { NotReadyReason: null }, "the wiped node has created a cluster");
+
+        members.ForEach(static member => member.Start());
+        scenario.Run(TimeSpan.FromSeconds(90));
+
+        Assert.All(members, static member => Assert.Null(member.Engine!.NotReadyReason));
+    }
+
     [Theory]
     [InlineData("node-2", "node-1")]
     [InlineData("node-2 node-1", "node-1 node-2")]
