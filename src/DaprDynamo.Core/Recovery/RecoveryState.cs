@@ -75,8 +75,8 @@ public enum RecordAccess
 /// The check may time out, so a witness leads to Purging from any stage. The comparison is made with each peer separately, whenever that
 /// peer first responds. Until then, the node exchanges no records with the peer, and reports only the old watermark to it. Neither time,
 /// writes nor further restarts can therefore hide a rollback from a member that the directory knows. One that joined after the copy is a
-/// witness only until the next restart. Peers cannot reveal a rollback of less than a heartbeat interval; read repair and anti-entropy then
-/// restore the missing writes.
+/// witness for as long as any of those is. Peers cannot reveal a rollback of less than a heartbeat interval; read repair and anti-entropy
+/// then restore the missing writes.
 /// </para>
 /// </summary>
 public sealed record RecoveryState
@@ -135,6 +135,9 @@ public sealed record RecoveryState
     public bool HasLostData => IsRollbackPending || Transfer.IsRefill;
 
     private bool IsRollbackPending => IsDeclaredRestorePending || !Witnesses.IsEmpty;
+
+    /// <summary>The restore point for members that the directory does not know. Later writes must not hide a rollback from them.</summary>
+    private RestorePoint EarliestStartInDoubt => Watermarks.Unconfirmed.Values.MinBy(static point => point.Version.Watermark) ?? ThisStart;
 
     private bool IsDeclaredRestorePending { get; init; }
 
@@ -236,7 +239,7 @@ public sealed record RecoveryState
     {
         var point = DurableWatermarks.Unconfirmed.GetValueOrDefault(peerId) ?? Watermarks.Unconfirmed.GetValueOrDefault(peerId);
         var current = new DiskVersion(DurableWatermarks.HistoryId, DurableWatermarks.OwnWatermark(self));
-        return point?.Version ?? (IsUnknownMember(peerId) ? ThisStart.Version : current);
+        return point?.Version ?? (IsUnknownMember(peerId) ? EarliestStartInDoubt.Version : current);
     }
 
     /// <summary>Applies the operator's declaration that the directory was restored. Only a node with a check can need a purge.</summary>
@@ -256,7 +259,7 @@ public sealed record RecoveryState
     {
         var learned = peers.Where(peer => peer.IsInCluster && IsUnknownMember(peer.NodeId)).ToList();
         var points = learned.Where(static peer => peer.State != MemberState.New)
-            .Select(peer => KeyValuePair.Create(peer.NodeId, ThisStart));
+            .Select(peer => KeyValuePair.Create(peer.NodeId, EarliestStartInDoubt));
         return learned.Count == 0 ? this : this with
         {
             KnownIds = KnownIds!.Union(learned.Select(static peer => peer.NodeId)),

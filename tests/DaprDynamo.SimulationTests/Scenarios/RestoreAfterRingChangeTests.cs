@@ -32,6 +32,40 @@ public sealed class RestoreAfterRingChangeTests : RestoreScenarioTests
         AssertStaysDeleted();
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Writes_and_a_restart_hide_no_rollback_from_a_member_that_joined_later(bool isDeclared)
+    {
+        Put(Nodes[0], Deleted, quorum: 3);
+        var copies = Snapshot(count: 3);
+        var joined = Sim.Join();
+        Sim.RunUntil(() => Sim.Cluster.IsRingStable, "the fourth node has joined");
+        var restored = Sim.PreferenceList.First(node => node != joined);
+        DeleteAndReap();
+        Nodes.ForEach(node => node.Crash());
+        restored.RestoreDisk(copies[Nodes.IndexOf(restored)], isDeclared);
+        restored.Start();
+        Sim.Run(LongerThanAnyTimeout);
+        for (var second = 0; second < 90; second++)
+        {
+            Sim.Execute(restored, WriteKey.Put(Kept, 1, "1"u8.ToArray(), Sim.Execute(restored, new ReadKey(Kept, 1)).CausalContext));
+            Sim.Run(TimeSpan.FromSeconds(1));
+        }
+
+        restored.Crash();
+        restored.Start();
+        Sim.Run(LongerThanAnyTimeout);
+        joined.Start();
+        Sim.Run(LongerThanAnyTimeout);
+
+        Assert.NotEqual(OperationStatus.Found, Sim.Get(joined).Status);
+
+        StartSlowly(string.Concat(Enumerable.Range(0, 3).Where(index => Nodes[index] != restored)));
+        Sim.Run(LongerThanAnyTimeout);
+        Assert.Equal(OperationStatus.NotFound, Sim.Get(joined, 3).Status);
+    }
+
     [Fact]
     public void Member_that_joined_after_the_copies_proves_a_delete_to_both_restored_replicas()
     {
