@@ -134,7 +134,6 @@ public static class StateStoreHost
         {
             grpc.MaxReceiveMessageSize = MaxRequestSizeBytes;
             grpc.Interceptors.Add<CallReporter>();
-            grpc.Interceptors.Add<LargeCallGate>();
         });
         services.AddGrpcReflection();
     }

@@ -3,13 +3,15 @@ using DaprDynamo.StateStore.Components;
 using DaprDynamo.StateStore.Configuration;
 using DaprDynamo.StateStore.Protocol;
 using DaprDynamo.StateStore.State;
+using Google.Protobuf;
 using Grpc.Core;
 
 namespace DaprDynamo.StateStore;
 
 /// <summary>The gRPC service that Dapr sidecars call for the component type <c>state.daprdynamo</c>.</summary>
 [UnsupportedOSPlatform("windows")]
-internal sealed class StateStoreService(ComponentRegistry components, AbandonedWrites abandoned) : Protocol.StateStore.StateStoreBase
+internal sealed class StateStoreService(ComponentRegistry components, AbandonedWrites abandoned, LargeCallGate gate)
+    : Protocol.StateStore.StateStoreBase
 {
     public override async Task<Empty> Init(InitRequest request, ServerCallContext context)
     {
@@ -43,23 +45,34 @@ internal sealed class StateStoreService(ComponentRegistry components, AbandonedW
     public override Task<BulkGetResponse> BulkGet(BulkGetRequest request, ServerCallContext context) =>
         StateReader.GetAsync(components.Of(context).Client, request, context.CancellationToken);
 
-    public override Task<Empty> Set(SetRequest request, ServerCallContext context) => WriteAsync([StateWrite.From(request)], context);
+    public override Task<Empty> Set(SetRequest request, ServerCallContext context) =>
+        WriteAsync(request, () => [StateWrite.From(request)], context);
 
-    public override Task<Empty> Delete(DeleteRequest request, ServerCallContext context) =>
-        WriteAsync([StateWrite.From(components.Of(context).Outbox.Move(request))], context);
+    public override Task<Empty> Delete(DeleteRequest request, ServerCallContext context)
+    {
+        var moved = components.Of(context).Outbox.Move(request);
+        return WriteAsync(moved, () => [StateWrite.From(moved)], context);
+    }
 
     // All items are validated before the first is written, so an invalid request changes nothing.
     public override Task<Empty> BulkSet(BulkSetRequest request, ServerCallContext context) =>
-        WriteAsync([.. request.Items.Select(StateWrite.From)], context);
+        WriteAsync(request, () => [.. request.Items.Select(StateWrite.From)], context);
 
     public override Task<Empty> BulkDelete(BulkDeleteRequest request, ServerCallContext context) =>
-        WriteAsync([.. request.Items.Select(StateWrite.From)], context);
+        WriteAsync(request, () => [.. request.Items.Select(StateWrite.From)], context);
 
-    private async Task<Empty> WriteAsync(IReadOnlyList<StateWrite> writes, ServerCallContext context)
+    /// <param name="convert">Runs in the request's turn, because it copies the values.</param>
+    private async Task<Empty> WriteAsync(IMessage request, Func<IReadOnlyList<StateWrite>> convert, ServerCallContext context)
     {
         var client = components.Of(context).Client;
-        await abandoned.RunAsync(
-            writes, context.Deadline, (limit, stop) => StateWriter.WriteAsync(client, writes, limit, stop), context.CancellationToken);
+        var (deadline, cancelled) = (context.Deadline, context.CancellationToken);
+        await gate.RunAsync(request.CalculateSize(), SendAsync, cancelled);
         return new();
+
+        Task SendAsync()
+        {
+            var writes = convert();
+            return abandoned.RunAsync(writes, deadline, (limit, stop) => StateWriter.WriteAsync(client, writes, limit, stop), cancelled);
+        }
     }
 }

@@ -60,6 +60,7 @@ internal sealed class AbandonedWrites(TimeProvider time)
     /// <param name="deadline">The call's deadline in UTC; <see cref="DateTime.MaxValue"/> if it has none.</param>
     /// <param name="send">Continues after the call is cancelled, to receive the responses of the attempts in flight.</param>
     /// <param name="callCancelled">Is cancelled when the caller gives up.</param>
+    /// <returns>A task that ends when the writes are settled, even if the call is cancelled.</returns>
     /// <exception cref="RpcException">A write failed, or too many writes are unsettled.</exception>
     internal async Task RunAsync(IReadOnlyList<StateWrite> writes, DateTime deadline, Sender send, CancellationToken callCancelled)
     {
@@ -69,9 +70,7 @@ internal sealed class AbandonedWrites(TimeProvider time)
         // One wait is enough: a write that is abandoned from now on is concurrent with this call, so either may come last.
         await FindEarlierWrites(writes).WaitAsync(callCancelled);
         callCancelled.ThrowIfCancellationRequested();
-
-        // A cancelled call returns first, because Kestrel counts a running handler against the sidecar's limit of streams.
-        await SendAndSettleAsync(writes, send, limit, callCancelled).WaitAsync(callCancelled);
+        await SendAndSettleAsync(writes, send, limit, callCancelled);
     }
 
     private void SaveIfLong(TimeSpan timeAllowed)

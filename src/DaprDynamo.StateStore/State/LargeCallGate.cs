@@ -1,7 +1,5 @@
 using System.Threading.RateLimiting;
-using Google.Protobuf;
 using Grpc.Core;
-using Grpc.Core.Interceptors;
 
 namespace DaprDynamo.StateStore.State;
 
@@ -10,7 +8,7 @@ namespace DaprDynamo.StateStore.State;
 /// and HTTP; a waiting one needs only its message.
 /// </summary>
 /// <param name="memoryBytes">The memory that the process may use.</param>
-internal sealed class LargeCallGate(long memoryBytes) : Interceptor, IDisposable
+internal sealed class LargeCallGate(long memoryBytes) : IDisposable
 {
     private const int UnitSizeBytes = 256 * 1024;
     private const int MemoryPerActiveUnit = 32 * UnitSizeBytes;
@@ -24,25 +22,28 @@ internal sealed class LargeCallGate(long memoryBytes) : Interceptor, IDisposable
         QueueLimit = UnitsIn(memoryBytes, MemoryPerWaitingUnit),
     });
 
-    public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
-        TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
-    {
-        var sizeBytes = ((IMessage)request).CalculateSize();
-        return sizeBytes < UnitSizeBytes
-            ? continuation(request, context)
-            : RunAsync(sizeBytes, () => continuation(request, context), context.CancellationToken);
-    }
-
     public void Dispose() => _limiter.Dispose();
 
-    /// <summary>Runs a call in its turn. One that exceeds the whole budget runs alone.</summary>
+    /// <summary>Runs a write in its turn. One that exceeds the whole budget runs alone.</summary>
+    /// <param name="write">Keeps the turn until it ends, because it needs its memory even after the caller has given up.</param>
     /// <exception cref="RpcException">Too many large calls are waiting.</exception>
-    internal async Task<T> RunAsync<T>(int sizeBytes, Func<Task<T>> call, CancellationToken cancellationToken)
+    internal Task RunAsync(int sizeBytes, Func<Task> write, CancellationToken callCancelled)
     {
-        using var turn = await _limiter.AcquireAsync(Math.Min(sizeBytes / UnitSizeBytes, _maxActiveUnits), cancellationToken);
-        return turn.IsAcquired
-            ? await call()
-            : throw StateErrors.Unavailable("The state store has too little memory for more large writes. Nothing was changed.");
+        var writing = sizeBytes < UnitSizeBytes ? write() : RunInTurnAsync(sizeBytes, write, callCancelled);
+
+        // A cancelled call returns first, because Kestrel counts a running handler against the sidecar's limit of streams.
+        return writing.WaitAsync(callCancelled);
+    }
+
+    private async Task RunInTurnAsync(int sizeBytes, Func<Task> write, CancellationToken callCancelled)
+    {
+        using var turn = await _limiter.AcquireAsync(Math.Min(sizeBytes / UnitSizeBytes, _maxActiveUnits), callCancelled);
+        if (!turn.IsAcquired)
+        {
+            throw StateErrors.Unavailable("The state store has too little memory for more large writes. Nothing was changed.");
+        }
+
+        await write();
     }
 
     private static int UnitsIn(long memoryBytes, int memoryPerUnit) => (int)Math.Clamp(memoryBytes / memoryPerUnit, 1, int.MaxValue);
