@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.TestKit.Processes;
+using Google.Protobuf;
 using Xunit;
 
 namespace DaprDynamo.UnitTests.Transport;
@@ -34,6 +35,46 @@ public class RecordedMessageTests
 
         Assert.Equal((7, 0UL), (ofRelease.WallClockUnixMs, ofRelease.Status.RingDigest));
         Assert.StartsWith("0A0210027007", Convert.ToHexString(withDigest.Encode().ToArray().AsSpan(2)), StringComparison.Ordinal);
+    }
+
+    /// <summary>A round trip hides a shared number, because a release reads two fields in the order in which it wrote them.</summary>
+    [Fact]
+    public void No_two_fields_of_a_message_share_a_number()
+    {
+        var later = Enumerable.Range(0, 50).SelectMany(static seed => new MessageGenerator((ulong)seed).LaterMessages());
+
+        // A ReplicaRead holds a record instead of fields.
+        foreach (var message in GenerateMessages().Concat(later).Where(static message => message is not ReplicaRead))
+        {
+            var untraced = message is PeerRequest request ? request with { TraceParent = "" } : message;
+            var variant = FieldsOf(BytesOf(Line(untraced))).Find(static field => field.Content is not null);
+            var fields = FieldsOf(variant.Content ?? []);
+
+            // Only a list repeats its number.
+            Assert.All(
+                fields.Zip(fields.Skip(1)),
+                pair => Assert.True(
+                    pair.First.Number < pair.Second.Number || pair is ({ Content: not null }, { Content: not null }),
+                    $"{message.GetType().Name} has field {pair.Second.Number} after {pair.First.Number}."));
+        }
+
+        static List<(int Number, byte[]? Content)> FieldsOf(byte[] bytes)
+        {
+            using var input = new CodedInputStream(bytes);
+            List<(int Number, byte[]? Content)> fields = [];
+            while (!input.IsAtEnd)
+            {
+                var tag = input.ReadTag();
+                var content = WireFormat.GetTagWireType(tag) == WireFormat.WireType.LengthDelimited ? input.ReadBytes() : null;
+                fields.Add((WireFormat.GetTagFieldNumber(tag), content?.ToByteArray()));
+                if (content is null)
+                {
+                    input.SkipLastField();
+                }
+            }
+
+            return fields;
+        }
     }
 
     /// <summary>In the layout of release 0.4.0, this overwrite has the request ID 7, and the ID 9 for receipts of 0.2.0.</summary>
