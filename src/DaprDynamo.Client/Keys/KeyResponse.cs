@@ -62,6 +62,9 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
     internal int? RejectedOperationIndex =>
         Status is HttpStatusCode.Conflict or HttpStatusCode.PreconditionFailed ? (error?.Problem as ProblemResponse)?.Operation : null;
 
+    /// <summary>The number of keys that a delete by prefix had deleted before it failed; 0 for any other response.</summary>
+    internal long CountBeforeFailure => (error?.Problem as ProblemResponse)?.Count ?? 0;
+
     /// <summary>The value of <see cref="KeyApi.ClientHeader"/>; null if it is absent.</summary>
     internal string? ClientName => response.Headers.TryGetValues(KeyApi.ClientHeader, out var values) ? values.FirstOrDefault() : null;
 

@@ -98,7 +98,11 @@ internal sealed class PrefixOperations(KeyConnection store)
 
     /// <summary>Deletes the keys with a prefix or, in a dry run, only counts them.</summary>
     /// <returns>The number of keys.</returns>
-    internal async Task<long> DeleteAsync(string prefix, bool isDryRun, CancellationToken cancellationToken)
+    internal Task<long> DeleteAsync(string prefix, bool isDryRun, CancellationToken cancellationToken) =>
+        DeleteAsync(prefix, isDryRun, request => store.SendAtMostOnceAsync(request, cancellationToken));
+
+    /// <summary>Deletes or counts the keys with a prefix, and lets the caller send the request for each page.</summary>
+    internal static async Task<long> DeleteAsync(string prefix, bool isDryRun, Func<KeyRequest, Task<KeyResponse>> send)
     {
         var count = 0L;
         for (string? next = ""; next is not null;)
@@ -110,8 +114,7 @@ internal sealed class PrefixOperations(KeyConnection store)
                 (KeyApi.DryRunParameter, isDryRun ? "true" : ""));
             try
             {
-                using var response = await store.SendAtMostOnceAsync(request with { IsReadOnlyDespiteMethod = isDryRun }, cancellationToken)
-                    .ConfigureAwait(false);
+                using var response = await send(request with { IsReadOnlyDespiteMethod = isDryRun }).ConfigureAwait(false);
                 var page = response.ReadBody(ApiJson.Context.PrefixDeleteResponse);
                 count += page.Count;
                 next = page.Next;

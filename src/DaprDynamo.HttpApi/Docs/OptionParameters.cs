@@ -56,6 +56,8 @@ internal static class OptionParameters
             + "all replicas. Not valid on a watch",
         KeyApi.ConsistencyParameter when endpoint.HasFlag(KeyEndpoint.List) =>
             "Lists only: 'strong' to see every completed conditional write and overwrite. The list is still not a snapshot",
+        KeyApi.ConsistencyParameter when endpoint == KeyEndpoint.DeletePrefix =>
+            "'strong' makes the delete of each key linearizable. The keys are still deleted one by one",
         KeyApi.QuorumParameter => "Number of nodes that must respond, 1 or more. A value above the number of replicas means all replicas",
         KeyApi.EncodingParameter => "'base64url' if the key in the path is base64url-encoded",
         KeyApi.ConsistencyParameter => "'strong' for a linearizable read, which sees every completed conditional write and overwrite",

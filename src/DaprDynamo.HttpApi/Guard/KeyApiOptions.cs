@@ -38,7 +38,10 @@ public static class KeyApiOptions
         {
             EndpointsAcceptingInQuery = SingleKey, EndpointsIgnoringInQuery = List | Batch, SharesNameWithUnrelatedHeader = true,
         },
-        new(KeyApi.ConsistencyParameter) { EndpointsAcceptingInQuery = Get | List | Batch, EndpointsAcceptingInJson = BatchGet },
+        new(KeyApi.ConsistencyParameter)
+        {
+            EndpointsAcceptingInQuery = Get | List | DeletePrefix | Batch, EndpointsAcceptingInJson = BatchGet,
+        },
         new(KeyApi.OverwriteParameter) { EndpointsAcceptingInQuery = Put | Batch, EndpointsAcceptingInJson = BatchPut, IsFlag = true },
         new(KeyApi.TimeToLiveParameter)
         {

@@ -11,6 +11,12 @@ namespace DaprDynamo.LocalCluster.Commands;
 /// <summary>The <c>delete</c> command: deletes one key, or all keys with a prefix.</summary>
 internal static class DeleteCommand
 {
+    private const string HelpFooter =
+        """
+        Each key's delete is linearizable, so no concurrent transaction can override it. It is unconditional instead, and prints a warning,
+        with --clock or --quorum, or if the key has no majority. A delete with --if-match is always linearizable.
+        """;
+
     internal static Command Create(CommandSet set)
     {
         var key = KeyArguments.CreateKeyArgument();
@@ -25,7 +31,10 @@ internal static class DeleteCommand
         };
         var dryRun = new Option<bool>("--dry-run") { Description = "Report what would be deleted, and change nothing." };
         var yes = Confirmation.CreateYesOption();
-        var command = new Command("delete", "Deletes a key, or all keys with a prefix.") { key, match, clock, quorum, prefix, dryRun, yes };
+        var command = new CommandWithHelpFooter("delete", "Deletes a key, or all keys with a prefix.", HelpFooter)
+        {
+            key, match, clock, quorum, prefix, dryRun, yes,
+        };
         command.Validators.Add(result =>
         {
             if (result.WasSpecified(key) == result.WasSpecified(prefix))
@@ -59,7 +68,7 @@ internal static class DeleteCommand
         Invocation run, ClusterClients cluster, string key, string? match, string? clock, int? quorum)
     {
         var isDeleted = match is null
-            ? await cluster.Keys.DeleteAsync(key, clock, quorum, run.Stopping)
+            ? await run.Terminal.RunWritesAsync(cluster.Keys, writes => writes.DeleteAsync(key, clock, quorum, run.Stopping))
             : await cluster.Keys.TryDeleteAsync(key, match, quorum, run.Stopping);
         if (run.IsJson)
         {
@@ -123,8 +132,8 @@ internal static class DeleteCommand
             await run.Terminal.ConfirmAsync($"Delete {matches}?");
         }
 
-        var count = await run.Terminal.ShowProgressAsync(
-            "Deleting", _ => cluster.Keys.DeleteAllAsync(prefix, isDryRun: false, run.Stopping));
+        var count = await run.Terminal.RunWritesAsync(
+            cluster.Keys, writes => run.Terminal.ShowProgressAsync("Deleting", _ => writes.DeleteAllAsync(prefix, run.Stopping)));
         await run.PrintAsync(new { prefix, count, deleted = true }, $"{CountText.OfKeys(count)} deleted.");
         return ExitCodes.Success;
     }

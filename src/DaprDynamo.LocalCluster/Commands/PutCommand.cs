@@ -15,7 +15,7 @@ internal static class PutCommand
         """
         By default, 'put' uses compare-and-swap to create the key or replace its value. If another client writes the key at the same time,
         or the key has concurrent values (siblings), nothing is written and the exit code is 4. Inspect the values with 'get'. Then use
-        --if-match to replace exactly those values, or --overwrite to replace all values.
+        --if-match to replace exactly those values, or --overwrite to replace all values. All forms are linearizable, except --clock.
         """;
 
     internal static Command Create(CommandSet set)
@@ -76,7 +76,8 @@ internal static class PutCommand
                 _ when run.ValueOf(create) => write.CreateAsync(cluster.Keys, run.Stopping),
                 _ when run.ValueOf(match) is { } etag => write.ReplaceAsync(cluster.Keys, etag, run.Stopping),
                 _ when run.ValueOf(overwrite) => write.OverwriteAsync(cluster.Keys, run.Stopping),
-                _ when run.ValueOf(clock) is { } seen => write.PutWithClockAsync(cluster.Keys, seen.Trim(), run.Stopping),
+                _ when run.ValueOf(clock) is { } seen =>
+                    run.Terminal.RunWritesAsync(cluster.Keys, writes => write.PutWithClockAsync(writes, seen.Trim(), run.Stopping)),
                 _ => write.PutAsync(cluster.Keys, run.Stopping),
             });
             return await PrintOutcomeAsync(run, write.Key, outcome);

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using DaprDynamo.Backup.Edits;
 using DaprDynamo.Client;
 using DaprDynamo.LocalCluster.Output;
 
@@ -58,9 +59,9 @@ internal sealed record KeyWrite(string Key, JsonElement Value, int? Quorum, Valu
     /// Writes the value with the vector clock from an earlier read. It replaces the values that this read returned, and any values written
     /// since then remain as siblings.
     /// </summary>
-    internal async Task<WriteOutcome> PutWithClockAsync(DaprDynamoClient keys, string clock, CancellationToken cancellationToken)
+    internal async Task<WriteOutcome> PutWithClockAsync(OperatorWrites writes, string clock, CancellationToken cancellationToken)
     {
-        var after = await keys.PutAsync(Key, Value, clock, Expiry ?? ValueExpiry.Never, Quorum, cancellationToken);
+        var after = await writes.PutAsync(Key, Value, clock, Expiry ?? ValueExpiry.Never, Quorum, cancellationToken);
         return new(true, new([Value], after, Coordinator: null));
     }
 }

@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Text.Json;
+using DaprDynamo.Backup.Edits;
 using DaprDynamo.Client;
+using DaprDynamo.Client.Http;
 using DaprDynamo.Portal.Access;
 using DaprDynamo.Portal.Audit;
 using Microsoft.AspNetCore.Authorization;
@@ -27,6 +29,7 @@ internal sealed class AuditedKeyWriter(
     TimeProvider time)
 {
     private const int MaxConcurrentDeletes = 8;
+    private const int MaxRenameTries = 25;
 
     /// <summary>Whether the user may change keys.</summary>
     public async Task<bool> CanWriteAsync() =>
@@ -85,17 +88,21 @@ internal sealed class AuditedKeyWriter(
     }
 
     /// <summary>Undoes a delete by writing the key's previous values again, each with its expiry.</summary>
+    /// <param name="onWarning">Receives <see cref="OperatorWrites.Warning"/> at the end, if there is one.</param>
     /// <returns>The number of values that were left out, because they have expired since the delete.</returns>
-    public async Task<int> RestoreAsync(string key, KeyState deleted)
+    public async Task<int> RestoreAsync(string key, KeyState deleted, Action<string>? onWarning = null)
     {
         // The store keeps only the last of several equal values that are written with one clock, so the latest expiry is written last.
         var now = time.GetUtcNow();
         var read = deleted.Current;
-        var unexpired = read.Siblings.Select((value, index) => (Value: value, Expiry: deleted.ExpiryOf(index)))
-            .Where(sibling => sibling.Expiry is null || sibling.Expiry > now)
-            .OrderBy(sibling => SiblingExpiries.SortKeyOf(sibling.Expiry))
+        var unexpired = read.Siblings.Select((value, index) => new SiblingValue<JsonElement>(value, deleted.ExpiryOf(index)))
+            .Where(sibling => sibling.ExpiresAt is null || sibling.ExpiresAt > now)
+            .OrderBy(sibling => SiblingExpiries.SortKeyOf(sibling.ExpiresAt))
             .ToList();
-        await RunAuditedAsync($"restore key {AuditLog.TruncateKey(key)}", async () =>
+        await RunOperatorWritesAsync($"restore key {AuditLog.TruncateKey(key)}", WriteAsync, onWarning);
+        return read.Siblings.Count - unexpired.Count;
+
+        async Task WriteAsync(OperatorWrites writes)
         {
             if (unexpired.Count == 0)
             {
@@ -115,62 +122,93 @@ internal sealed class AuditedKeyWriter(
                 throw AlreadyExists(key, current);
             }
 
-            // Write every deleted sibling with the same vector clock, read before the delete. The writes are then concurrent, so all values
-            // become siblings again.
-            foreach (var sibling in unexpired)
+            if (current.Exists)
             {
-                await keys.PutAsync(key, sibling.Value, read.Clock!, ValueExpiry.At(sibling.Expiry));
+                await writes.PutSiblingsAsync(key, unexpired, read.Clock!, CancellationToken.None);
+                return;
             }
-        });
-        return read.Siblings.Count - unexpired.Count;
+
+            var isRestored = await writes.TryRestoreSiblingsAsync(key, unexpired, read.Clock!, CancellationToken.None);
+            if (!isRestored)
+            {
+                throw new DaprDynamoException(DescribeExisting(key));
+            }
+        }
     }
 
     /// <summary>
-    /// Copies a key's current value and expiry to a new key, and then deletes that value from the old key. A value that another client
-    /// concurrently writes to the old key remains there.
+    /// Moves a key's current value and expiry to a new key, in one transaction. It has no fallback without a majority, because a copy
+    /// followed by a delete can duplicate the value.
     /// </summary>
     public Task RenameAsync(string key, string newKey) =>
         RunAuditedAsync($"rename key {AuditLog.TruncateKey(key)} to {AuditLog.TruncateKey(newKey)}", async () =>
         {
-            var read = await keys.GetAsync(key, quorum: null, CancellationToken.None);
-            if (read.Siblings.Count != 1)
+            for (var tries = 1; tries <= MaxRenameTries; tries++)
             {
-                throw new DaprDynamoException(read.Exists
-                    ? "The key was not renamed, because it now has several values. Resolve the conflict first."
-                    : "The key was not renamed, because it has been deleted or has expired.");
+                var result = await TryRenameAsync(key, newKey);
+                if (result.Committed)
+                {
+                    return;
+                }
+
+                if (result.RejectedKey == newKey)
+                {
+                    throw new DaprDynamoException(DescribeExisting(newKey));
+                }
+
+                await Task.Delay(Backoff.DelayAfterAttempts(tries), time);
             }
 
-            await WriteWithExpiryAsync(read.ExpiresAt, expiry => CreateOrThrowAsync(newKey, read.Value, expiry));
-            try
-            {
-                await keys.DeleteAsync(key, read.Clock, quorum: null);
-            }
-            catch (DaprDynamoException failure)
-            {
-                throw new DaprDynamoException(
-                    $"The value was copied to the new key, but the old key may still exist. {failure.Message}", cause: failure);
-            }
+            throw new DaprDynamoException("The key was not renamed, because other clients keep changing it.");
         });
 
-    /// <summary>Deletes a list of keys unconditionally.</summary>
+    /// <summary>Deletes a list of keys, whatever values they have.</summary>
     /// <param name="prefix">The keys' common prefix, for the audit entry.</param>
     /// <param name="names">The keys.</param>
     /// <param name="onDeleted">Called after each key is deleted, possibly from several threads.</param>
+    /// <param name="onWarning">Receives <see cref="OperatorWrites.Warning"/> at the end, if there is one.</param>
     /// <param name="cancellationToken">Cancels the remaining deletes. Deleted keys are not restored.</param>
-    public async Task DeleteAllAsync(
-        string prefix, IReadOnlyCollection<string> names, Action onDeleted, CancellationToken cancellationToken)
+    public Task DeleteAllAsync(
+        string prefix, IReadOnlyCollection<string> names, Action onDeleted, Action<string> onWarning, CancellationToken cancellationToken)
     {
         var deleted = 0;
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentDeletes, CancellationToken = cancellationToken };
-        await RunAuditedAsync(
+        return RunOperatorWritesAsync(
             $"delete keys with prefix {AuditLog.TruncateKey(prefix)}",
-            () => Parallel.ForEachAsync(names, parallel, async (key, _) =>
+            writes => Parallel.ForEachAsync(names, parallel, async (key, _) =>
             {
-                await keys.DeleteAsync(key, clock: null, quorum: null);
+                await writes.DeleteAsync(key, clock: null, quorum: null, CancellationToken.None);
                 Interlocked.Increment(ref deleted);
                 onDeleted();
             }),
+            onWarning,
             outcome => string.Create(CultureInfo.InvariantCulture, $"{outcome}: {deleted} of {names.Count} keys"));
+    }
+
+    private async Task<TransactionResult> TryRenameAsync(string key, string newKey)
+    {
+        var read = await keys.GetStrongAsync(key);
+        if (read.Siblings.Count != 1)
+        {
+            throw new DaprDynamoException(read.Exists
+                ? "The key was not renamed, because it now has several values. Resolve the conflict first."
+                : "The key was not renamed, because it has been deleted or has expired.");
+        }
+
+        if (read.ExpiresAt <= time.GetUtcNow())
+        {
+            throw ExpiryHasPassed();
+        }
+
+        try
+        {
+            return await keys.TryMoveAsync(key, read, newKey);
+        }
+        catch (DaprDynamoException failure) when (failure is { Outcome: OperationOutcome.Unknown, InnerException: not ArgumentException })
+        {
+            throw new DaprDynamoException(
+                $"It is unknown whether the key was renamed. Its value is under one of the two names. {failure.Message}", cause: failure);
+        }
     }
 
     /// <summary>Writes a copy of a value, so that the copy expires when the original does.</summary>
@@ -205,8 +243,34 @@ internal sealed class AuditedKeyWriter(
 
     private static DaprDynamoException ExpiryHasPassed() => new("Nothing was written, because the value's expiry has passed.");
 
-    private static KeyChangedException AlreadyExists(string key, Versioned<JsonElement> current) =>
-        new($"The key {AuditLog.TruncateKey(key)} already has a value.", current);
+    private static KeyChangedException AlreadyExists(string key, Versioned<JsonElement> current) => new(DescribeExisting(key), current);
+
+    private static string DescribeExisting(string key) => $"The key {AuditLog.TruncateKey(key)} already has a value.";
+
+    private Task RunOperatorWritesAsync(
+        string action, Func<OperatorWrites, Task> change, Action<string>? onWarning, Func<string, string>? describeOutcome = null)
+    {
+        var writes = keys.BeginWrites();
+        return RunAuditedAsync(action, ChangeAsync, Describe);
+
+        async Task ChangeAsync()
+        {
+            try
+            {
+                await change(writes);
+            }
+            finally
+            {
+                if (writes.Warning is { } warning)
+                {
+                    onWarning?.Invoke(warning);
+                }
+            }
+        }
+
+        string Describe(string outcome) =>
+            (describeOutcome?.Invoke(outcome) ?? outcome) + (writes.Warning is null ? "" : " (not linearizable)");
+    }
 
     private async Task RunAuditedAsync(string action, Func<Task> change, Func<string, string>? describeOutcome = null)
     {

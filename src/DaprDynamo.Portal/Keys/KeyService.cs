@@ -1,4 +1,5 @@
 using System.Text.Json;
+using DaprDynamo.Backup.Edits;
 using DaprDynamo.Client;
 using DaprDynamo.Portal.Proxy;
 
@@ -38,16 +39,22 @@ internal sealed class KeyService(FailoverHandler nodes)
     public Task PutAsync(string key, JsonElement value, string clock, int? quorum) =>
         WrapArgumentErrorsAsync(() => _client.PutAsync(key, value, clock, quorum, CancellationToken.None));
 
-    /// <summary>
-    /// Deletes the values that the causal context <paramref name="clock"/> covers, or all values if it is null. Returns false if the key
-    /// had no value.
-    /// </summary>
-    public Task<bool> DeleteAsync(string key, string? clock, int? quorum) =>
-        WrapArgumentErrorsAsync(() => _client.DeleteAsync(key, clock, quorum, CancellationToken.None));
+    /// <summary>Starts an action whose writes have no condition.</summary>
+    public OperatorWrites BeginWrites() => new(_client);
 
-    /// <summary>Replaces the values that the clock identifies with a value that has the given expiry.</summary>
-    public Task PutAsync(string key, JsonElement value, string clock, ValueExpiry expiry) =>
-        WrapArgumentErrorsAsync(() => _client.PutAsync(key, value, clock, expiry));
+    /// <summary>Reads a key linearizably.</summary>
+    public Task<Versioned<JsonElement>> GetStrongAsync(string key) =>
+        WrapArgumentErrorsAsync(() => _client.GetAsync<JsonElement>(key, ReadConsistency.Strong));
+
+    /// <summary>Moves a key's only value and its expiry to a new key, in one transaction.</summary>
+    /// <returns>A rejection names the old key if that has changed since it was read, or the new key if that has a value.</returns>
+    public Task<TransactionResult> TryMoveAsync(string key, Versioned<JsonElement> read, string newKey) => WrapArgumentErrorsAsync(() =>
+    {
+        var move = new KeyTransaction();
+        move.Delete(key, ETagOf(read));
+        move.Create(newKey, read.Value, ValueExpiry.At(read.ExpiresAt));
+        return _client.TransactAsync(move);
+    });
 
     /// <summary>Creates a key atomically: of several concurrent callers, at most one succeeds.</summary>
     public Task<CreateResult<JsonElement>> TryCreateAsync(string key, JsonElement value, ValueExpiry expiry) =>

@@ -152,7 +152,8 @@ public abstract class ListingContract(IApiUnderTest target, ITestOutputHelper ou
     [InlineData("?prefix=", "Missing parameter 'prefix'. Specify the prefix of the keys to delete.")]
     [InlineData("?prefix=kept&dryRun=1", "'dryRun' must be 'true' or 'false'.")]
     [InlineData("?prefix=kept&dry_run=true",
-        "Unknown parameter 'dry_run'. Nothing was deleted. The valid parameters are 'prefix', 'after', 'dryRun' and 'quorum'.")]
+        "Unknown parameter 'dry_run'. Nothing was deleted. "
+        + "The valid parameters are 'prefix', 'after', 'dryRun', 'quorum' and 'consistency'.")]
     [InlineData("?prefix=kept&prefix=kept", "'prefix' must not be specified more than once.")]
     public async Task Prefix_delete_with_bad_input_returns_400_and_deletes_nothing(string query, string detail)
     {

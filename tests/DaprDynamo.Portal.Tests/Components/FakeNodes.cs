@@ -24,6 +24,13 @@ internal sealed class FakeNodes : HttpMessageHandler
             Content = new StringContent(JsonSerializer.Serialize(body, JsonSerializerOptions.Web), Encoding.UTF8, "application/json"),
         };
 
+    /// <summary>Responds with success to the read and the transaction of a rename, and to the creation of a key.</summary>
+    internal static HttpResponseMessage RespondToRename(HttpRequestMessage request) => request.RequestUri!.AbsolutePath == "/v1"
+        ? Json(new { results = new object[] { new { status = 200 }, new { status = 201, clock = "c" } } })
+        : Json(
+            new { message = "ok", value = new[] { 1 }, clock = "c", etag = "\"t\"" },
+            request.Method == HttpMethod.Post ? HttpStatusCode.Created : HttpStatusCode.OK);
+
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         _requests.Enqueue($"{request.Method} {request.RequestUri!.PathAndQuery}");

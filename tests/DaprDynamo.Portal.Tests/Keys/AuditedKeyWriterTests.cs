@@ -22,16 +22,34 @@ public sealed class AuditedKeyWriterTests : PortalTestContext
     }
 
     [Fact]
-    public async Task Rename_that_cannot_delete_the_old_key_says_that_the_copy_exists()
+    public async Task Rename_with_an_unknown_outcome_says_so_and_sends_nothing_else()
     {
-        Nodes.Respond = request => Task.FromResult(request.Method == HttpMethod.Delete
-            ? FakeNodes.Json(new { type = ProblemTypes.QuorumNotReached, detail = "Too few." }, HttpStatusCode.GatewayTimeout)
-            : FakeNodes.Json(
-                new { message = "ok", value = new[] { 1 }, clock = "c" },
-                request.Method == HttpMethod.Post ? HttpStatusCode.Created : HttpStatusCode.OK));
+        Nodes.Respond = request =>
+        {
+            var timeout = FakeNodes.Json(new { type = ProblemTypes.QuorumNotReached, detail = "Too few." }, HttpStatusCode.GatewayTimeout);
+            timeout.Headers.RetryAfter = new(TimeSpan.Zero);
+            return Task.FromResult(request.Method == HttpMethod.Get ? FakeNodes.RespondToRename(request) : timeout);
+        };
+
         var failure = await Assert.ThrowsAsync<DaprDynamoException>(
             () => Services.GetRequiredService<AuditedKeyWriter>().RenameAsync("old", "new"));
-        Assert.StartsWith("The value was copied to the new key", failure.Message, StringComparison.Ordinal);
+
+        Assert.StartsWith("It is unknown whether the key was renamed", failure.Message, StringComparison.Ordinal);
+        Assert.Equal(["GET /v1/old?consistency=strong", "POST /v1"], Nodes.Requests.Distinct());
+    }
+
+    [Fact]
+    public async Task Delete_by_prefix_without_a_majority_warns_and_is_audited_as_such()
+    {
+        Nodes.Respond = request => Task.FromResult(request.Method == HttpMethod.Get
+            ? FakeNodes.Json(new { type = ProblemTypes.NoMajority }, HttpStatusCode.ServiceUnavailable)
+            : FakeNodes.Json(new { message = "ok" }));
+        List<string> warnings = [];
+
+        await Services.GetRequiredService<AuditedKeyWriter>().DeleteAllAsync("a", ["a1", "a2"], () => { }, warnings.Add, default);
+
+        Assert.Single(warnings);
+        Assert.Equal(["operator: delete keys with prefix a: done: 2 of 2 keys (not linearizable)"], await ReadAuditAsync());
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Problems;
@@ -27,6 +28,12 @@ internal sealed class PrefixDeleter(KeyPageReader pages, RunningNode running, Au
 
     /// <summary>The number of concurrent deletes. It is low, so that a delete by prefix barely slows down other clients.</summary>
     private const int MaxConcurrentDeletes = 16;
+
+    private static readonly Problem NoMajority = new(
+        503, ProblemTypes.NoMajority, "A majority of some keys' replicas could not be reached, or a transaction kept a key locked.")
+    {
+        RetryAfterSeconds = 1,
+    };
 
     internal async Task<PrefixDeleteResult> RunAsync(
         ListRequest request, AdmissionScope scope, string caller, CancellationToken cancellationToken)
@@ -73,7 +80,10 @@ internal sealed class PrefixDeleter(KeyPageReader pages, RunningNode running, Au
             var (page, problem) = await pages.ReadAsync(request with { After = next }, PageSize, effort, deadline, cancellationToken);
             if (page is null)
             {
-                return Stopped(count, next, problem!);
+                // The page's keys are untouched, so a client may safely delete them in another way.
+                var lacksMajority = request is { Consistency.IsStrong: true, IsDryRun: false }
+                    && problem!.Type == ProblemTypes.QuorumNotReached;
+                return Stopped(count, next, lacksMajority ? NoMajority : problem!);
             }
 
             var (keys, after, _, _) = page;
@@ -113,7 +123,8 @@ internal sealed class PrefixDeleter(KeyPageReader pages, RunningNode running, Au
         var hasFailed = false;
         await Task.WhenAll(Enumerable.Range(0, Math.Min(MaxConcurrentDeletes, keys.Count)).Select(_ => RunWorkerAsync()));
         var deleted = results.LongCount(static result => result is { Status: OperationStatus.Deleted });
-        return (deleted, Array.FindIndex(results, IsFailure), FailureToReport(results) is { } failure ? ProblemOf(failure) : null);
+        var problem = FailureToReport(results) is { } failure ? ProblemOf(failure, consistency) : null;
+        return (deleted, Array.FindIndex(results, IsFailure), problem);
 
         async Task RunWorkerAsync()
         {
@@ -125,7 +136,7 @@ internal sealed class PrefixDeleter(KeyPageReader pages, RunningNode running, Au
                     return;
                 }
 
-                var result = await running.Node.Keys.DeleteListedKeyAsync(keys[i].Key, consistency, deadline, cancellationToken);
+                var result = await DeleteKeyAsync(keys[i].Key, consistency, deadline, cancellationToken);
                 results[i] = result;
                 if (result.Status == OperationStatus.Deleted)
                 {
@@ -140,19 +151,34 @@ internal sealed class PrefixDeleter(KeyPageReader pages, RunningNode running, Au
         }
     }
 
+    private Task<OperationResult> DeleteKeyAsync(
+        Key key, ListConsistency consistency, Deadline deadline, CancellationToken cancellationToken)
+    {
+        if (!consistency.IsStrong)
+        {
+            return running.Node.Keys.DeleteListedKeyAsync(key, consistency, deadline, cancellationToken);
+        }
+
+        var delete = WriteKey.Linearizable(key, consistency.Quorum, value: null, Condition.AnyValue);
+        return running.Node.Keys.ExecuteAsync(delete, deadline, cancellationToken);
+    }
+
     /// <summary>
-    /// Selects which failed delete to report to the client. Failures that map to 503 are chosen last, because a 503 tells the client that
-    /// nothing was changed, which may be untrue for the other failures.
+    /// Selects which failed delete to report to the client. One that may still take effect comes first, and overload and a node that is not
+    /// serving come last, because a 503 tells the client that the failed deletes have changed nothing.
     /// </summary>
     /// <returns>The failure; null if there is none.</returns>
     internal static OperationResult? FailureToReport(IEnumerable<OperationResult?> results) => results.Where(IsFailure)
-        .OrderBy(static result => result!.Status is OperationStatus.Overloaded or OperationStatus.NotServing).FirstOrDefault();
+        .OrderBy(static result => result!.Status is OperationStatus.Overloaded or OperationStatus.NotServing)
+        .ThenBy(static result => result!.Effect == OperationEffect.None)
+        .FirstOrDefault();
 
     private static bool IsFailure(OperationResult? result) =>
-        result is { Status: not (OperationStatus.Deleted or OperationStatus.NotFound) };
+        result is { Status: not (OperationStatus.Deleted or OperationStatus.NotFound or OperationStatus.ConditionFailed) };
 
-    private Problem ProblemOf(OperationResult result) => result.Status switch
+    private Problem ProblemOf(OperationResult result, ListConsistency consistency) => result.Status switch
     {
+        OperationStatus.QuorumNotReached when consistency.IsStrong && result.Effect == OperationEffect.None => NoMajority,
         OperationStatus.Overloaded => Problem.Overloaded with { Detail = "The node is overloaded." },
         OperationStatus.NotServing when result.IsClusterTimeUnknown =>
             Problem.ClusterTimeUnknown with { Detail = Problem.ClusterTimeUnknownReason },

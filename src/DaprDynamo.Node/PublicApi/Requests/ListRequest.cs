@@ -151,7 +151,7 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
             _ when endpoint == KeyEndpoint.Watch => UnknownWatchParameter,
             var name => Problem.BadRequest(
                 $"Unknown parameter {OptionProblems.Quote(name)}. Nothing was deleted. "
-                + "The valid parameters are 'prefix', 'after', 'dryRun' and 'quorum'."),
+                + "The valid parameters are 'prefix', 'after', 'dryRun', 'quorum' and 'consistency'."),
         };
     }
 

@@ -43,7 +43,10 @@ public sealed class OptionTests(ContractNodes nodes)
         "?encoding If-None-Match Idempotency-Key .delimiter " + ExpiryAnywhere)]
     [InlineData(
         KeyEndpoint.Watch, "?prefix ?from Last-Event-ID", "If-None-Match Idempotency-Key .delimiter " + ExpiryHeadersAndProperties)]
-    [InlineData(KeyEndpoint.DeletePrefix, "?quorum ?prefix ?after ?dryRun", "Idempotency-Key .delimiter " + ExpiryHeadersAndProperties)]
+    [InlineData(
+        KeyEndpoint.DeletePrefix,
+        "?quorum ?consistency ?prefix ?after ?dryRun",
+        "Idempotency-Key .delimiter " + ExpiryHeadersAndProperties)]
     [InlineData(
         KeyEndpoint.Batch, "?quorum ?consistency ?overwrite ?ttl Idempotency-Key .atomic X-Dynamo-Not-After", "?encoding ?delimiter")]
     [InlineData(KeyEndpoint.BatchGet, ".quorum .consistency .ttl .ifMatch .ifNoneMatch", ".clock")]

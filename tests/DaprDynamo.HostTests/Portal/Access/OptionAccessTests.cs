@@ -34,7 +34,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
             putKey: key, quorum, encoding, overwrite, ttl, If-Match, If-None-Match, Idempotency-Key
             putKey: X-Dynamo-Not-After
             deleteKey: key, quorum, encoding, clock, If-Match, If-None-Match, Idempotency-Key, X-Dynamo-Not-After
-            deleteKeys: prefix, after, quorum
+            deleteKeys: prefix, after, quorum, consistency
             sendBatch: X-Dynamo-Not-After, create, put, delete
         reads: everyone
             getKey: key, quorum, encoding, consistency, wait, If-None-Match, If-Match

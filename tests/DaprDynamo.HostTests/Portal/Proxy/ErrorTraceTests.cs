@@ -45,7 +45,7 @@ public sealed class ErrorTraceTests
         var keys = portal.Host.Services.GetRequiredService<KeyService>();
         var traces = portal.Host.Services.GetRequiredService<TraceLog>();
 
-        var failure = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => keys.DeleteAsync("cart/7", clock: null, quorum: null));
+        var failure = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => keys.Client.DeleteAsync("cart/7"));
 
         var trace = Assert.Single(traces.Find(failure.TraceId!));
         Assert.Equal(("delete", "cart/7", "portal", 503), (trace.Operation, trace.Request.Key, trace.Caller, trace.Request.HttpStatus));
@@ -62,7 +62,7 @@ public sealed class ErrorTraceTests
         var keys = portal.Host.Services.GetRequiredService<KeyService>();
         var traces = portal.Host.Services.GetRequiredService<TraceLog>();
 
-        var failure = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => keys.DeleteAsync("cart", clock: null, quorum: null));
+        var failure = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => keys.Client.DeleteAsync("cart"));
 
         await Poll.UntilAsync(() => traces.Current.Count > 0, () => portal.Output(30));
         Assert.Equal(507, Assert.Single(traces.Find(failure.TraceId!)).Request.HttpStatus);

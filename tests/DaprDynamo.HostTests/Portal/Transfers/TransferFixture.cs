@@ -66,6 +66,9 @@ public sealed class TransferFixture : IAsyncLifetime
         ActivatorUtilities.CreateInstance<AuditedImporter>(Portal.Host.Services, new FixedUser(user)),
         TimeProvider.System);
 
+    internal AuditedKeyWriter CreateWriter(ClaimsPrincipal user) =>
+        ActivatorUtilities.CreateInstance<AuditedKeyWriter>(Portal.Host.Services, new FixedUser(user));
+
     private sealed class FixedUser(ClaimsPrincipal user) : AuthenticationStateProvider
     {
         public override Task<AuthenticationState> GetAuthenticationStateAsync() => Task.FromResult(new AuthenticationState(user));

@@ -111,7 +111,7 @@ public sealed class LatencyTests(PortalFixture portal) : IAsyncLifetime, IAsyncD
 
         await Expect(tab.Field("New key")).ToBeFocusedAsync();
         await AppendAsync(tab.Field("New key"), "-re", "named");
-        await tab.Button("Copy and delete").ClickAsync();
+        await tab.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Rename" }).ClickAsync();
         await tab.ExpectUrlAsync(@"/keys\?.*-renamed");
         Assert.Equal("1234", await ReadAsync($"{_key}-new-key-renamed"));
 

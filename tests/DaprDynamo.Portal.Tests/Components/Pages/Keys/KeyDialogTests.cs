@@ -1,4 +1,3 @@
-using System.Net;
 using System.Text.Json;
 using Bunit;
 using DaprDynamo.Client;
@@ -84,8 +83,7 @@ public sealed class KeyDialogTests : PortalTestContext
         Nodes.Respond = async request =>
         {
             await gate.Task;
-            var status = request.Method == HttpMethod.Post ? HttpStatusCode.Created : HttpStatusCode.OK;
-            return FakeNodes.Json(new { message = "ok", value = new[] { 1 }, clock = "c" }, status);
+            return FakeNodes.RespondToRename(request);
         };
         await (isRename ? ShowAsync(new DialogParameters<RenameKeyDialog> { { it => it.Key, "old" } }) : ShowAsync<CreateKeyDialog>([]));
         await _dialogs.InvokeAsync(() => _dialogs.Find(".key-field input").Change("sent"));
@@ -116,8 +114,7 @@ public sealed class KeyDialogTests : PortalTestContext
         Nodes.Respond = async request =>
         {
             await gate.Task;
-            var status = request.Method == HttpMethod.Post ? HttpStatusCode.Created : HttpStatusCode.OK;
-            return FakeNodes.Json(new { message = "ok", value = new[] { 1 }, clock = "c" }, status);
+            return FakeNodes.RespondToRename(request);
         };
         var navigation = Services.GetRequiredService<NavigationManager>();
         var read = new Versioned<JsonElement>([JsonElement.Parse("1")], "c", null);
