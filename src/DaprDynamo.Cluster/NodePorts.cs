@@ -17,4 +17,8 @@ namespace DaprDynamo.Cluster;
 /// <param name="Observer">Is notified of every client operation; null to disable tracing.</param>
 public sealed record NodePorts(
     IRecordStore Store, IReplicaTransport Transport, TimeProvider Time, Random Random, ILogger<StorageNode> Logger,
-    IOperationObserver? Observer = null);
+    IOperationObserver? Observer = null)
+{
+    /// <summary>Is notified of contended keys; null to report none.</summary>
+    public IContentionObserver? Contention { get; init; }
+}

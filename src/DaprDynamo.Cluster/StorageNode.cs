@@ -192,7 +192,10 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         // Mix the storage generation (the random ID of the data directory) into this process's session ID, so that two nodes get different
         // session IDs even if they were given the same random seed.
         var node = new NodeContext(
-            members, options, time, clusterTime, session: (ulong)ports.Random.NextInt64() ^ store.StorageGeneration, disk, ports.Logger);
+            members, options, time, clusterTime, session: (ulong)ports.Random.NextInt64() ^ store.StorageGeneration, disk, ports.Logger)
+        {
+            Contention = ports.Contention,
+        };
         var retention = new ReceiptRetention(store.Receipts, options.Paxos, time, ports.Logger);
         var registers = await RegisterStore.OpenAsync(store, records, retention, cancellationToken);
         var hints = new HintStore(store, options.MaxHints, options.Capacity.MaxCorruptHintsDeletedPerRead, records, ports.Logger);

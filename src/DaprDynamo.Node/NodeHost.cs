@@ -176,6 +176,7 @@ public static class NodeHost
         services.AddSingleton(provider => new RequestStatistics(RequestMeterOf(provider)));
         services.AddSingleton(provider => new ClientUsage(RequestMeterOf(provider)));
         services.AddSingleton<HotSpots>();
+        services.AddSingleton<IContentionObserver>(provider => provider.GetRequiredService<HotSpots>());
         services.AddSingleton<IKeyRequestObserver, RequestReporter>();
         services.AddHostedService<ActivitySummary>();
         services.AddSingleton<AuditEvents>();

@@ -84,12 +84,12 @@ public sealed class TracedCalls
     }
 
     /// <summary>Records a step of a transaction after it has ended, because only its result names the proposer.</summary>
-    internal void AddStep(string nodeId, TransactionPhase phase, long startedAt, PeerFailureKind? failure)
+    internal void AddStep(string nodeId, TransactionPhase phase, long startedAt, long endedAt, PeerFailureKind? failure)
     {
         var call = new TracedCall(nodeId, CallKind.Write, FallbackForId: null, IsHedge: false, _time.GetElapsedTime(_startedAt, startedAt))
         {
             Step = phase,
-            Duration = _time.GetElapsedTime(startedAt),
+            Duration = _time.GetElapsedTime(startedAt, endedAt),
             HasResponse = true,
             Failure = failure,
         };

@@ -51,6 +51,8 @@ internal sealed class NodeContext(
 
     internal TransactionStatistics Transactions { get; } = new(time);
 
+    internal IContentionObserver? Contention { get; init; }
+
     /// <summary>Logs persistent problems without repeating the message on every retry.</summary>
     internal AlertLog Alerts { get; } = new(time, logger);
 

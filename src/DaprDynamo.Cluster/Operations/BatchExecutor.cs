@@ -16,10 +16,10 @@ internal sealed class BatchExecutor(
 {
     internal async Task<IReadOnlyList<OperationResult>> ExecuteAsync(
         IReadOnlyList<KeyOperation> operations, long maxSizeBytes, MemoryLease? response, Deadline deadline,
-        CancellationToken cancellationToken)
+        CancellationToken cancellationToken, Action<int>? onEnded = null)
     {
         var groupSize = node.Options.Capacity.ConcurrentBatchOperations;
-        var results = new BatchResults(operations, maxSizeBytes, response, deadline);
+        var results = new BatchResults(operations, maxSizeBytes, response, deadline) { OnEnded = onEnded };
         await ReadInBulkAsync(results, deadline);
         var running = new List<Task>(Math.Min(operations.Count, groupSize));
         for (var first = 0; first < operations.Count; first += groupSize)

@@ -29,6 +29,9 @@ internal sealed class BatchResults(IReadOnlyList<KeyOperation> operations, long 
 
     internal IReadOnlyList<KeyOperation> Operations => operations;
 
+    /// <summary>Receives the index of each operation that gets its result.</summary>
+    internal Action<int>? OnEnded { get; init; }
+
     internal bool Has(int index) => Volatile.Read(ref _results[index]) is not null;
 
     /// <summary>Whether an operation is a read whose result would be dropped, because earlier ones already fill the response.</summary>
@@ -77,6 +80,7 @@ internal sealed class BatchResults(IReadOnlyList<KeyOperation> operations, long 
             }
         }
 
+        OnEnded?.Invoke(index);
         awaited?.SetResult();
     }
 

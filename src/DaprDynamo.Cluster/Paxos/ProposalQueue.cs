@@ -131,6 +131,12 @@ internal sealed class ProposalQueue(NodeContext node, ProposerState state)
         var inquiryDueAt = Deadline.After(HeldProposal.InquiryDelay, node.Time);
         foreach (var queued in _operations)
         {
+            // A lone operation is no sign of contention, because it usually waits for the commit of its own client's last transaction.
+            if (queued.InquiryDueAt is null && _operations.Count > 1)
+            {
+                node.Contention?.OnContended(queued.Operation.Key);
+            }
+
             queued.LendMemory();
             queued.HasWaited = true;
             queued.InquiryDueAt ??= inquiryDueAt;

@@ -26,7 +26,7 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
     {
         var startedAt = node.Time.GetTimestamp();
         var result = await router.ExecuteAsync(step, response, deadline, CancellationToken.None);
-        trace?.AddStep(result.Coordinator, PhaseOf(step), startedAt, FailureOf(result));
+        trace?.AddStep(result.Coordinator, PhaseOf(step), startedAt, node.Time.GetTimestamp(), FailureOf(result));
         return result;
     }
 
@@ -42,15 +42,15 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
         var unsent = Enumerable.Range(0, all.Count).ToList();
         for (var stalledRounds = 0; ;)
         {
-            var startedAt = node.Time.GetTimestamp();
+            var timer = trace is null ? null : new RoundTimer(node.Time, unsent.Count);
             var round = await batches.ExecuteAsync(
-                unsent.ConvertAll(index => all[index]), maxSizeBytes, response, deadline, CancellationToken.None);
+                unsent.ConvertAll(index => all[index]), maxSizeBytes, response, deadline, CancellationToken.None, timer?.OnEnded);
             foreach (var (index, result) in unsent.Zip(round))
             {
                 results[index] = result;
             }
 
-            TraceRound(all, round, startedAt);
+            TraceRound(all, round, timer);
             var endedCount = unsent.RemoveAll(index => results[index] is not { Status: OperationStatus.Overloaded, IsQueued: false });
             stalledRounds = endedCount == 0 ? stalledRounds + 1 : 0;
             if (unsent.Count == 0 || stalledRounds == MaxStalledRounds || deadline.Remaining(node.Time) <= BusyRetryDelay)
@@ -139,17 +139,35 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
         _ => PeerFailureKind.Failed,
     };
 
-    /// <summary>Records one call for each proposer, however many keys it has handled.</summary>
-    private void TraceRound(List<TransactionStep> steps, IReadOnlyList<OperationResult> results, long startedAt)
+    /// <summary>Records one call for each proposer, which lasts until the last of its keys has a result.</summary>
+    private void TraceRound(List<TransactionStep> steps, IReadOnlyList<OperationResult> results, RoundTimer? timer)
     {
-        if (trace is null)
+        if (trace is null || timer is null)
         {
             return;
         }
 
-        foreach (var ofProposer in results.GroupBy(static result => result.Coordinator, StringComparer.Ordinal))
+        foreach (var ofProposer in results.Index().GroupBy(static each => each.Item.Coordinator, StringComparer.Ordinal))
         {
-            trace.AddStep(ofProposer.Key, PhaseOf(steps[0]), startedAt, ofProposer.Max(FailureOf));
+            var endedAt = ofProposer.Max(each => timer.EndedAt[each.Index]);
+            trace.AddStep(ofProposer.Key, PhaseOf(steps[0]), timer.StartedAt, endedAt, ofProposer.Max(static each => FailureOf(each.Item)));
         }
+    }
+
+    /// <summary>Holds the timestamps of a traced round's start, and of each step's result.</summary>
+    private sealed class RoundTimer
+    {
+        internal RoundTimer(TimeProvider time, int stepCount)
+        {
+            StartedAt = time.GetTimestamp();
+            EndedAt = new long[stepCount];
+            OnEnded = index => EndedAt[index] = time.GetTimestamp();
+        }
+
+        internal long StartedAt { get; }
+
+        internal long[] EndedAt { get; }
+
+        internal Action<int> OnEnded { get; }
     }
 }

@@ -5,7 +5,14 @@ namespace DaprDynamo.Contracts.Admin;
 /// <param name="Keys">The most used keys. Each operation of a batch counts for its key.</param>
 /// <param name="Prefixes">The most used prefixes. A key counts for its prefixes up to its first and its second separator.</param>
 /// <param name="Callers">The callers with the most requests. A batch counts as one request.</param>
-public sealed record HotStatsResponse(double WindowSeconds, HotListResponse Keys, HotListResponse Prefixes, HotListResponse Callers);
+public sealed record HotStatsResponse(double WindowSeconds, HotListResponse Keys, HotListResponse Prefixes, HotListResponse Callers)
+{
+    /// <summary>
+    /// The most contended keys; null before release 0.5.0. A key counts when a condition on it fails, and when an operation queues with
+    /// others behind a transaction's lock on it. The list's total is the number of these events.
+    /// </summary>
+    public HotListResponse? Contended { get; init; }
+}
 
 /// <summary>The most frequent names of one kind. The node counts in bounded memory, so each count has an error bound.</summary>
 /// <param name="Total">The exact number of key operations, or for callers the number of requests.</param>

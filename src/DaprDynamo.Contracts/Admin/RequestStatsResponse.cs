@@ -26,7 +26,20 @@ public sealed record RequestStatsResponse
 
     /// <summary>The number of streams and long polls that are open now.</summary>
     public long OpenWatches { get; init; }
+
+    /// <summary>The transactions, which the other properties count as <c>batch</c>; null before release 0.5.0.</summary>
+    public TransactionStatsResponse? Transactions { get; init; }
 }
+
+/// <summary>Statistics of the transactions that a node has received.</summary>
+/// <param name="Requests">Their part of the operation <c>batch</c>. A failed condition is not an error.</param>
+/// <param name="Errors">Their part of that operation's errors.</param>
+/// <param name="Aborts">
+/// The number of attempts that ended without effect, by reason: <c>condition</c>, <c>conflict</c> (which the node retries) or
+/// <c>failure</c>. Later releases may add reasons.
+/// </param>
+public sealed record TransactionStatsResponse(
+    RequestCountsResponse Requests, IReadOnlyList<ErrorCountResponse> Errors, IReadOnlyDictionary<string, long> Aborts);
 
 /// <summary>Statistics of the requests for one operation.</summary>
 /// <param name="CountWithoutErrors">The number of requests that neither failed nor were rejected.</param>

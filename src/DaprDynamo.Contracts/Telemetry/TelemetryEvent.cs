@@ -48,6 +48,13 @@ public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsTransaction { get; init; }
 
+    /// <summary>
+    /// The keys of a transaction; null for any other request, without <c>requests=true</c>, and from nodes before 0.5.0. Unlike
+    /// <c>isTransaction</c>, it is also set if the transaction ran as a single write, or was not executed.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public TransactionDetails? Transaction { get; init; }
+
     /// <summary>The key, or the prefix of a request for a range of keys; empty if the request has neither.</summary>
     public required string Key { get; init; }
 

@@ -39,6 +39,9 @@ public static class KeyOperationNames
     /// <summary>A batch as a whole.</summary>
     public const string Batch = "batch";
 
+    /// <summary>An atomic batch. Only its body identifies it, so descriptions and the nodes' reports call it <see cref="Batch"/>.</summary>
+    public const string Transaction = "transaction";
+
     /// <summary>A request with an HTTP method that the key API does not support.</summary>
     public const string Other = "other";
 }

@@ -10,6 +10,7 @@ namespace DaprDynamo.HttpApi.Requests;
 public static class HttpRequestEvents
 {
     private const int MaxErrorLength = 400;
+    private const int KeyCharactersPerWeight = 1024;
 
     /// <summary>Creates the event of a completed request. It has no calls, and its status is unknown apart from the HTTP status.</summary>
     /// <param name="hostId">The ID of the node or portal that responded.</param>
@@ -40,6 +41,14 @@ public static class HttpRequestEvents
             Siblings = 0,
             Calls = [],
         };
+    }
+
+    /// <summary>Returns an event's share of a bounded list. A row or a long list of keys takes as much memory as an event.</summary>
+    public static int WeightOf(RequestEvent request)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        var keyCharacters = request.Transaction?.Keys.Sum(static listed => listed.Key.Length) ?? 0;
+        return 1 + (request.Rows?.Count ?? 0) + (keyCharacters / KeyCharactersPerWeight);
     }
 
     private static string Truncate(string text) =>

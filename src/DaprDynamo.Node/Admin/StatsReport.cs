@@ -22,6 +22,7 @@ internal sealed class StatsReport(
         var node = running.Node;
         var store = await running.Store.ReadStatisticsAsync(cancellationToken);
         var totals = requests.ReadTotals();
+        var aborts = ReplicationMetrics.CountAbortsByReason(node.Admin.Transactions);
         return new StatsResponse
         {
             NodeId = options.NodeId,
@@ -33,7 +34,7 @@ internal sealed class StatsReport(
             },
             Operations = RequestVerbs.All.ToDictionary(
                 verb => verb, verb => BuildOperationStats(totals.Where(series => series.Verb == verb)), StringComparer.Ordinal),
-            Requests = requests.ReadResponses() with { OpenWatches = watches.OpenWatchCount },
+            Requests = requests.ReadResponses(aborts) with { OpenWatches = watches.OpenWatchCount },
             Hot = hotSpots.Read(),
             ReadsWithSiblings = node.Admin.Statistics.ReadsWithSiblings,
             Replication = BuildReplicationStats(node),

@@ -24,6 +24,7 @@ internal sealed class RunningNode(
     BoundAddress bound,
     IReplicaTransport peers,
     IOperationObserver observer,
+    IContentionObserver contention,
     TimeProvider time,
     ILoggerFactory loggers) : IHostedLifecycleService, IPeerRequestHandler, IAsyncDisposable
 {
@@ -90,7 +91,7 @@ internal sealed class RunningNode(
         StorageGeneration = _store.StorageGeneration;
         // The engine's only source of randomness. A cryptographic seed keeps nodes that start simultaneously from sharing a sequence.
         var random = new Random(RandomNumberGenerator.GetInt32(int.MaxValue));
-        var ports = new NodePorts(_store, peers, time, random, loggers.CreateLogger<StorageNode>(), observer);
+        var ports = new NodePorts(_store, peers, time, random, loggers.CreateLogger<StorageNode>(), observer) { Contention = contention };
         _node = await StorageNode.StartAsync(EngineOptions.From(options), membership, ports, cancellationToken);
         _logger.LogInformation(
             "{NodeId} of cluster {Cluster} opened its {Storage} store in {TookMs:0} ms",

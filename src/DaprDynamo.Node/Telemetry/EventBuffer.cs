@@ -6,7 +6,7 @@ namespace DaprDynamo.Node.Telemetry;
 /// <summary>
 /// A bounded buffer of the node's latest telemetry events, which readers long-poll by sequence number. When the buffer is full, it evicts
 /// the oldest event of an ordinary (neither failed nor slow) request. Events of failed or slow requests and cluster events are evicted only
-/// if they fill more than half of the buffer. The rows of an event count towards the capacity.
+/// if they fill more than half of the buffer. The rows and keys of an event count towards the capacity.
 /// </summary>
 internal sealed class EventBuffer(int capacity)
 {
@@ -115,6 +115,7 @@ internal sealed class EventBuffer(int capacity)
             }
         }
 
-        private static int WeightOf(TelemetryEvent telemetryEvent) => 1 + ((telemetryEvent as RequestEvent)?.Rows?.Count ?? 0);
+        private static int WeightOf(TelemetryEvent telemetryEvent) =>
+            telemetryEvent is RequestEvent request ? HttpRequestEvents.WeightOf(request) : 1;
     }
 }

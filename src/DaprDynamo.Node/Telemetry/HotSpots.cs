@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.ServiceDefaults.Credentials;
@@ -7,10 +8,10 @@ using DaprDynamo.ServiceDefaults.Credentials;
 namespace DaprDynamo.Node.Telemetry;
 
 /// <summary>
-/// Finds the keys, key prefixes and callers with the most requests. It counts in periods of 30 seconds and reports the current period
-/// together with the previous one. The result contains keys, so it must not reach logs or metrics. Thread-safe.
+/// Finds the keys, key prefixes and callers with the most requests, and the most contended keys. It counts in periods of 30 seconds and
+/// reports the current period together with the previous one. The result contains keys, so it must not reach logs or metrics. Thread-safe.
 /// </summary>
-internal sealed class HotSpots : IDisposable
+internal sealed class HotSpots : IContentionObserver, IDisposable
 {
     /// <summary>The length of one counting period.</summary>
     internal static readonly TimeSpan PeriodDuration = TimeSpan.FromSeconds(30);
@@ -64,6 +65,8 @@ internal sealed class HotSpots : IDisposable
         }
     }
 
+    public void OnContended(Key key) => _periods.Current.Contended.Add(key.Utf8.Span);
+
     internal HotStatsResponse Read()
     {
         var (previous, current) = _periods;
@@ -74,7 +77,10 @@ internal sealed class HotSpots : IDisposable
         // A key counts for several prefixes or for none, so a prefix's share must refer to the number of key operations.
         var prefixes = Merge(before.Prefixes, now.Prefixes) with { Total = keys.Total };
         var callers = Merge(before.Callers, now.Callers);
-        return new(_time.GetElapsedTime(previous.StartedAt).TotalSeconds, keys, prefixes, callers);
+        return new(_time.GetElapsedTime(previous.StartedAt).TotalSeconds, keys, prefixes, callers)
+        {
+            Contended = Merge(before.Contended, now.Contended),
+        };
     }
 
     /// <summary>Returns the length of a key's first segment, including the separators that end it.</summary>
@@ -109,7 +115,7 @@ internal sealed class HotSpots : IDisposable
 
     private sealed record Periods(Period Previous, Period Current);
 
-    private sealed record PeriodCounts(HotListResponse Keys, HotListResponse Prefixes, HotListResponse Callers);
+    private sealed record PeriodCounts(HotListResponse Keys, HotListResponse Prefixes, HotListResponse Callers, HotListResponse Contended);
 
     private sealed class Period(long startedAt)
     {
@@ -123,9 +129,11 @@ internal sealed class HotSpots : IDisposable
 
         internal HeavyHitterSketch Callers { get; } = new();
 
+        internal HeavyHitterSketch Contended { get; } = new();
+
         /// <summary>The counts of a period that has ended. They are cached, because a portal asks for them every two seconds.</summary>
         internal PeriodCounts FinalCounts => _finalCounts ??= ReadCounts();
 
-        internal PeriodCounts ReadCounts() => new(Keys.Read(), Prefixes.Read(), Callers.Read());
+        internal PeriodCounts ReadCounts() => new(Keys.Read(), Prefixes.Read(), Callers.Read(), Contended.Read());
     }
 }

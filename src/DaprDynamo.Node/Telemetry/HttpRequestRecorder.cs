@@ -30,7 +30,7 @@ internal sealed class HttpRequestRecorder(NodeOptions options, RequestRecorder r
         return next(context);
     }
 
-    internal void Record(in CompletedKeyRequest request, int invalidOperationCount)
+    internal void Record(in CompletedKeyRequest request, int invalidOperationCount, ReceivedTransaction? transaction = null)
     {
         var operations = RequestOperations.Current;
         var isSlow = !request.IsWatch && request.Duration >= RequestRecorder.SlowThreshold;
@@ -45,6 +45,7 @@ internal sealed class HttpRequestRecorder(NodeOptions options, RequestRecorder r
         var http = HttpRequestEvents.Of(request, options.NodeId, time.GetUtcNow(), operations?.FirstKey) with
         {
             InvalidOperations = invalidOperationCount,
+            Transaction = transaction?.Describe(),
         };
         var recorded = operations?.Complete(http) ?? new RecordedRequest(http, [], OmittedCount: 0);
         var hasError = request.IsError || recorded.Operations.Any(static operation => operation.Event.IsFailure);

@@ -28,6 +28,9 @@ internal sealed class PublicRequest
     /// <summary>The key operations and their outcomes; null if no handler has completed any.</summary>
     internal RequestExecution? Execution { get; set; }
 
+    /// <summary>Null unless the request's body has been read, and is a transaction.</summary>
+    internal ReceivedTransaction? Transaction { get; set; }
+
     /// <summary>Returns the state of a request. A request that was rejected before or by authentication gets one without rights.</summary>
     internal static PublicRequest Of(HttpContext context) => context.Features.Get<PublicRequest>() ?? Attach(context, rights: null);
 

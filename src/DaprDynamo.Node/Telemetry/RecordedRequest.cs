@@ -28,6 +28,7 @@ internal sealed record RecordedRequest(RequestEvent Http, IReadOnlyList<Recorded
             return only.ToEvent() with
             {
                 Operation = Http.Operation,
+                Transaction = Http.Transaction,
                 Caller = Http.Caller,
                 HttpStatus = Http.HttpStatus,
                 Error = Http.Error,

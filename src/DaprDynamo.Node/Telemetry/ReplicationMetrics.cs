@@ -75,6 +75,10 @@ internal sealed class ReplicationMetrics : IDisposable
 
     public void Dispose() => _meter.Dispose();
 
+    /// <summary>Returns the number of aborted attempts, by the reasons' names in the public API.</summary>
+    internal static Dictionary<string, long> CountAbortsByReason(TransactionStatistics transactions) => Enum.GetValues<AbortReason>()
+        .ToDictionary(static reason => JsonNamingPolicy.CamelCase.ConvertName(reason.ToString()), transactions.AbortsOf);
+
     /// <summary>
     /// Returns how many tombstones cannot be purged yet, grouped by the reason. The keys are the reasons' names in the public API.
     /// </summary>
@@ -123,8 +127,8 @@ internal sealed class ReplicationMetrics : IDisposable
         _running.IsRunning ? [new(read(_running.Node.Admin.Transactions))] : [];
 
     private IEnumerable<Measurement<long>> MeasureAbortsByReason() => _running.IsRunning
-        ? Enum.GetValues<AbortReason>().Select(reason => new Measurement<long>(
-            _running.Node.Admin.Transactions.AbortsOf(reason), Tag("reason", JsonNamingPolicy.CamelCase.ConvertName(reason.ToString()))))
+        ? CountAbortsByReason(_running.Node.Admin.Transactions)
+            .Select(count => new Measurement<long>(count.Value, Tag("reason", count.Key)))
         : [];
 
     private long CountUnacknowledgedLosses() => _running.IsRunning ? _running.Node.Admin.LostRecords.Unacknowledged : 0;

@@ -51,7 +51,7 @@ internal sealed class RequestReporter : IKeyRequestObserver, IDisposable
             execution = null;
         }
 
-        _statistics.Add(request, execution);
+        _statistics.Add(request, execution, isTransaction: state.Transaction is not null);
         _clients.Add(request);
         _hotSpots.RecordCaller(state.CallerLabel);
         if (state.Client is { } client && ObservedSpan.Current is { } span)
@@ -61,6 +61,7 @@ internal sealed class RequestReporter : IKeyRequestObserver, IDisposable
 
         if (execution is not null)
         {
+            CountFailedConditions(execution);
             LogOperations(execution);
             TagSpan(request, execution);
         }
@@ -69,7 +70,7 @@ internal sealed class RequestReporter : IKeyRequestObserver, IDisposable
             ReportOverload(request);
         }
 
-        _events.Record(request, invalidOperationCount: execution?.RejectedStatuses.Length ?? 0);
+        _events.Record(request, invalidOperationCount: execution?.RejectedStatuses.Length ?? 0, state.Transaction);
     }
 
     public void Dispose() => _overloadEndTimer.Dispose();
@@ -93,6 +94,17 @@ internal sealed class RequestReporter : IKeyRequestObserver, IDisposable
         if (only.IsLinearizable)
         {
             span.SetTag(RequestStatistics.LinearizableTag, true);
+        }
+    }
+
+    private void CountFailedConditions(RequestExecution execution)
+    {
+        foreach (var operation in execution.Operations)
+        {
+            if (operation.Outcome.Status == RequestStatus.ConditionFailed)
+            {
+                _hotSpots.OnContended(operation.Key);
+            }
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.ObjectModel;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using DaprDynamo.Cluster.Diagnostics;
@@ -22,6 +23,8 @@ internal sealed class RequestStatistics
     /// <summary>The number of portals whose errors are retained. Each restart of a portal, and any client, can add an ID.</summary>
     internal const int MaxPortals = 32;
 
+    private static readonly RequestCountsResponse NoRequests = new(CountWithoutErrors: 0, Latencies: []);
+
     private readonly string _processRunId = Guid.NewGuid().ToString("N");
     private readonly Histogram<double> _durations;
     private readonly ConcurrentDictionary<RequestSeries, LatencyHistogram> _series = new();
@@ -42,9 +45,9 @@ internal sealed class RequestStatistics
 
     /// <summary>Counts a request.</summary>
     /// <param name="execution">The key operations to count in its place; null to count it by its response.</param>
-    internal void Add(in CompletedKeyRequest request, RequestExecution? execution)
+    internal void Add(in CompletedKeyRequest request, RequestExecution? execution, bool isTransaction = false)
     {
-        AddResponse(request);
+        AddResponse(request, isTransaction ? KeyOperationNames.Transaction : request.Operation);
         if (execution is null)
         {
             var series = RequestSeries.Of(request);
@@ -91,20 +94,53 @@ internal sealed class RequestStatistics
     internal RequestTotals ReadTotals() =>
         new(from series in _series from bucket in series.Value.ReadBuckets() select (series.Key, bucket.UpToMs, bucket.Count));
 
-    internal RequestStatsResponse ReadResponses()
+    /// <summary>
+    /// Reads the counts of responses. Released programs expect transactions among the batches, so they are added to those. Each counter is
+    /// read once, so that a reader can subtract them again exactly.
+    /// </summary>
+    /// <param name="aborts">See <see cref="TransactionStatsResponse.Aborts"/>; null for none.</param>
+    internal RequestStatsResponse ReadResponses(IReadOnlyDictionary<string, long>? aborts = null)
     {
+        List<ErrorCountResponse> errors;
         lock (_errorLock)
         {
-            return new()
-            {
-                Session = _processRunId,
-                Operations = _responses.ToDictionary(static pair => pair.Key, static pair => pair.Value.Read(), StringComparer.Ordinal),
-                Errors = [.. _errors.Select(static error => error.Key with { Count = error.Value })],
-                BatchOperations = Interlocked.Read(ref _batchOperations),
-                FailedBatchOperations = Interlocked.Read(ref _failedBatchOperations),
-            };
+            errors = [.. _errors.Select(static error => error.Key with { Count = error.Value })];
         }
+
+        var operations = _responses.ToDictionary(static pair => pair.Key, static pair => pair.Value.Read(), StringComparer.Ordinal);
+        operations.Remove(KeyOperationNames.Transaction, out var transactions);
+        if (transactions is not null)
+        {
+            operations[KeyOperationNames.Batch] = Sum(transactions, operations.GetValueOrDefault(KeyOperationNames.Batch, NoRequests));
+        }
+
+        return new()
+        {
+            Session = _processRunId,
+            Operations = operations,
+            Errors =
+            [
+                .. errors.GroupBy(static error => AsBatch(error) with { Count = 0 })
+                    .Select(static same => same.Key with { Count = same.Sum(static error => error.Count) }),
+            ],
+            BatchOperations = Interlocked.Read(ref _batchOperations),
+            FailedBatchOperations = Interlocked.Read(ref _failedBatchOperations),
+            Transactions = new(
+                transactions ?? NoRequests,
+                errors.FindAll(static error => error.Operation == KeyOperationNames.Transaction),
+                aborts ?? ReadOnlyDictionary<string, long>.Empty),
+        };
     }
+
+    private static ErrorCountResponse AsBatch(ErrorCountResponse error) =>
+        error.Operation == KeyOperationNames.Transaction ? error with { Operation = KeyOperationNames.Batch } : error;
+
+    private static RequestCountsResponse Sum(RequestCountsResponse one, RequestCountsResponse other) => new(
+        one.CountWithoutErrors + other.CountWithoutErrors,
+        [
+            .. one.Latencies.Concat(other.Latencies).GroupBy(static bucket => bucket.UpToMs).OrderBy(static same => same.Key)
+                .Select(static same => new LatencyBucketResponse(same.Key, same.Sum(static bucket => bucket.Count))),
+        ]);
 
     private IEnumerable<Measurement<long>> MeasureRequests() =>
         from series in _series
@@ -115,7 +151,7 @@ internal sealed class RequestStatistics
             new("dynamo.outcome", counts.Key.Outcome),
             new("dynamo.failed", counts.Key.IsFailure ? "true" : "false"));
 
-    private void AddResponse(in CompletedKeyRequest request)
+    private void AddResponse(in CompletedKeyRequest request, string operation)
     {
         // A portal cancels the slower attempt of a hedged request, and an attempt that times out. Its client's request is counted where it
         // gets its response.
@@ -125,10 +161,10 @@ internal sealed class RequestStatistics
             return;
         }
 
-        var counter = _responses.GetOrAdd(request.Operation, static _ => new ResponseCounter());
+        var counter = _responses.GetOrAdd(operation, static _ => new ResponseCounter());
         if (request.IsError)
         {
-            AddError(request.Operation, request.Status, ForwardingPortal.IdOf(request.Context.Request));
+            AddError(operation, request.Status, ForwardingPortal.IdOf(request.Context.Request));
         }
         else
         {

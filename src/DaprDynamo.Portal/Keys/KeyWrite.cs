@@ -18,13 +18,20 @@ public sealed record KeyWrite(string Key, string NodeId, DateTimeOffset At, int 
 
         // Nodes report their traces in batches, so the newest writes are near the end of the list but not in order.
         const int MaxComparedWrites = 500;
-        var writes = Enumerable.Range(1, traces.Count).SelectMany(fromEnd => OperationsOf(traces[^fromEnd])).Select(Of).OfType<KeyWrite>();
+        var writes = Enumerable.Range(1, traces.Count).SelectMany(fromEnd => WritesOf(traces[^fromEnd]));
         return
         [
             .. writes.Take(MaxComparedWrites).OrderByDescending(write => write.At).DistinctBy(write => write.Key, StringComparer.Ordinal)
                 .Take(maxKeys),
         ];
     }
+
+    // A transaction's event names its anchor, which it may have deleted or only checked.
+    private static IEnumerable<KeyWrite> WritesOf(RequestTrace trace) =>
+        trace.Request is { IsTransaction: true, Status: RequestStatus.Written, Transaction.Keys: { } keys }
+            ? keys.Where(static listed => listed.Verb is "put" or "delete")
+                .Select(listed => new KeyWrite(listed.Key, trace.NodeId, trace.At, Siblings: listed.Verb == "put" ? 1 : 0))
+            : OperationsOf(trace).Select(Of).OfType<KeyWrite>();
 
     /// <summary>Returns the write that an operation made; null if it wrote nothing, or its outcome is unknown.</summary>
     private static KeyWrite? Of(RequestEvent operation) => operation.Status switch

@@ -22,6 +22,9 @@ public sealed record ActivityCounters
     /// <summary>The number of records sent to stale replicas, by repair mechanism.</summary>
     public ImmutableSortedDictionary<string, long> Repairs { get; init; } = NoCounts;
 
+    /// <summary>The number of transaction attempts that ended without effect, by reason.</summary>
+    public ImmutableSortedDictionary<string, long> Aborts { get; init; } = NoCounts;
+
     /// <summary>The number of hedged requests: extra requests sent because a replica was slow.</summary>
     public long Hedges { get; init; }
 
@@ -70,15 +73,10 @@ public sealed record ActivityCounters
     public static ActivityCounters Of(StatsResponse stats, string? ignoredPortalId = null)
     {
         ArgumentNullException.ThrowIfNull(stats);
-        var operations = stats.Requests is { } requests
-            ? requests.Operations.Select(operation => (operation.Key, OperationCounters.Of(operation.Value))).Concat(
-                from error in requests.Errors
-                where error.Portal is null || error.Portal != ignoredPortalId
-                select (error.Operation, OperationCounters.OfErrors(error.Status, error.Count)))
-            : [];
         return new ActivityCounters
         {
-            Operations = SumByOperation(operations),
+            Operations = stats.Requests is { } requests ? OperationsOf(requests, ignoredPortalId) : NoOperations,
+            Aborts = stats.Requests?.Transactions?.Aborts.ToImmutableSortedDictionary(StringComparer.Ordinal) ?? NoCounts,
             BatchOperations = stats.Requests?.BatchOperations ?? 0,
             FailedBatchOperations = stats.Requests?.FailedBatchOperations ?? 0,
             Repairs = stats.Replication.Repairs.ToImmutableSortedDictionary(StringComparer.Ordinal),
@@ -99,8 +97,8 @@ public sealed record ActivityCounters
             Operations = SumByOperation(parts.SelectMany(part => part.Operations).Select(operation => (operation.Key, operation.Value))),
             BatchOperations = parts.Sum(part => part.BatchOperations),
             FailedBatchOperations = parts.Sum(part => part.FailedBatchOperations),
-            Repairs = parts.SelectMany(part => part.Repairs).GroupBy(cause => cause.Key, cause => cause.Value, StringComparer.Ordinal)
-                .ToImmutableSortedDictionary(cause => cause.Key, cause => cause.Sum(), StringComparer.Ordinal),
+            Repairs = SumByCause(parts.SelectMany(part => part.Repairs)),
+            Aborts = SumByCause(parts.SelectMany(part => part.Aborts)),
             Hedges = parts.Sum(part => part.Hedges),
             Forwards = parts.Sum(part => part.Forwards),
             FallbackWrites = parts.Sum(part => part.FallbackWrites),
@@ -119,10 +117,8 @@ public sealed record ActivityCounters
                 operation => operation.Key,
                 operation => operation.Value.Since(earlier.Operations.GetValueOrDefault(operation.Key, OperationCounters.None)),
                 StringComparer.Ordinal),
-            Repairs = Repairs.ToImmutableSortedDictionary(
-                cause => cause.Key,
-                cause => Math.Max(0, cause.Value - earlier.Repairs.GetValueOrDefault(cause.Key)),
-                StringComparer.Ordinal),
+            Repairs = IncreaseByCause(Repairs, earlier.Repairs),
+            Aborts = IncreaseByCause(Aborts, earlier.Aborts),
             BatchOperations = Math.Max(0, BatchOperations - earlier.BatchOperations),
             FailedBatchOperations = Math.Max(0, FailedBatchOperations - earlier.FailedBatchOperations),
             Hedges = Math.Max(0, Hedges - earlier.Hedges),
@@ -152,6 +148,34 @@ public sealed record ActivityCounters
 
     /// <summary>Whether any counter is above zero.</summary>
     internal bool HasActivity => Requests + Repairs.Values.Sum() + Hedges + Forwards + FallbackWrites + HintsDelivered > 0;
+
+    /// <summary>Converts a node's requests, and separates the transactions from the batches among which the node reports them.</summary>
+    private static ImmutableSortedDictionary<string, OperationCounters> OperationsOf(RequestStatsResponse requests, string? ignoredPortalId)
+    {
+        var all = Count(requests.Operations.Select(operation => (operation.Key, operation.Value)), requests.Errors);
+        if (requests.Transactions is not { } stats || all.GetValueOrDefault(KeyOperationNames.Batch) is not { } batches)
+        {
+            return all;
+        }
+
+        var transactions = Count([(KeyOperationNames.Transaction, stats.Requests)], stats.Errors)[KeyOperationNames.Transaction];
+        return all.SetItem(KeyOperationNames.Batch, batches.Since(transactions)).SetItem(KeyOperationNames.Transaction, transactions);
+
+        ImmutableSortedDictionary<string, OperationCounters> Count(
+            IEnumerable<(string Name, RequestCountsResponse Counts)> operations, IEnumerable<ErrorCountResponse> errors) =>
+            SumByOperation(operations.Select(operation => (operation.Name, OperationCounters.Of(operation.Counts))).Concat(
+                from error in errors
+                where error.Portal is null || error.Portal != ignoredPortalId
+                select (error.Operation, OperationCounters.OfErrors(error.Status, error.Count))));
+    }
+
+    private static ImmutableSortedDictionary<string, long> SumByCause(IEnumerable<KeyValuePair<string, long>> counts) =>
+        counts.GroupBy(cause => cause.Key, cause => cause.Value, StringComparer.Ordinal)
+            .ToImmutableSortedDictionary(cause => cause.Key, cause => cause.Sum(), StringComparer.Ordinal);
+
+    private static ImmutableSortedDictionary<string, long> IncreaseByCause(
+        ImmutableSortedDictionary<string, long> now, ImmutableSortedDictionary<string, long> earlier) => now.ToImmutableSortedDictionary(
+        cause => cause.Key, cause => Math.Max(0, cause.Value - earlier.GetValueOrDefault(cause.Key)), StringComparer.Ordinal);
 }
 
 /// <summary>The gauges of one or more nodes at a point in time.</summary>

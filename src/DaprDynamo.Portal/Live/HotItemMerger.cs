@@ -10,10 +10,13 @@ internal static class HotItemMerger
     // A window of a few milliseconds, right after a node's start, would turn a single request into a huge rate.
     private const double MinWindowSeconds = 1;
 
+    private static readonly HotListResponse NotReported = new(Total: 0, Items: [], MaxUnlistedCount: 0);
+
     /// <summary>Merges the reports of the responsive nodes.</summary>
     internal static HotItems Merge(IEnumerable<HotStatsResponse> nodeReports)
     {
-        var reports = nodeReports.Where(static report => report.Keys.Total + report.Callers.Total > 0).ToList();
+        var reports = nodeReports.Where(static report => report.Keys.Total + report.Callers.Total > 0 || report.Contended?.Total > 0)
+            .ToList();
         if (reports.Count == 0)
         {
             return HotItems.None;
@@ -24,6 +27,7 @@ internal static class HotItemMerger
             MergeLists(reports, static report => report.Prefixes),
             MergeLists(reports, static report => report.Callers))
         {
+            Contended = MergeLists(reports, static report => report.Contended ?? NotReported),
             WindowSeconds = reports.Max(static report => report.WindowSeconds),
         };
     }

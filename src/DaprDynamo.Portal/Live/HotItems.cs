@@ -9,6 +9,9 @@ public sealed record HotItems(IReadOnlyList<HotItem> Keys, IReadOnlyList<HotItem
     /// <summary>An instance without any requests.</summary>
     public static HotItems None { get; } = new([], [], []);
 
+    /// <summary>The most contended keys, highest first. Their rates and shares refer to failed conditions and waits for locks.</summary>
+    public IReadOnlyList<HotItem> Contended { get; init; } = [];
+
     /// <summary>The length of the recent time that the rates cover, in seconds: up to 60.</summary>
     public double WindowSeconds { get; init; }
 

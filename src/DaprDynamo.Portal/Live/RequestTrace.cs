@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.HttpApi.Requests;
 
 namespace DaprDynamo.Portal.Live;
@@ -42,7 +43,26 @@ public sealed record RequestTrace
     public string? TraceId => Request.TraceId;
 
     /// <summary>The name of the operation, such as <c>list</c>; the verb if the node does not report operations.</summary>
-    public string Operation => Request.Operation ?? Request.Verb;
+    public string Operation => IsTransaction ? KeyOperationNames.Transaction : Request.Operation ?? Request.Verb;
+
+    /// <summary>Whether the request is a transaction. Nodes before 0.5.0 do not list its keys, and report some as batches.</summary>
+    public bool IsTransaction => Request.IsTransaction || Request.Transaction is not null;
+
+    /// <summary>Whether the request is a transaction that a condition has rejected.</summary>
+    public bool HasFailedCondition => Request is { Transaction.RejectedKey: not null }
+        or { IsTransaction: true, Status: RequestStatus.ConditionFailed };
+
+    /// <summary>Whether the request is a transaction that was rejected, has failed, or had to abort an attempt and start again.</summary>
+    public bool HasAborted =>
+        HasFailedCondition || (IsTransaction && (IsFailure || Request.Calls.Any(static call => call.Phase == "abort")));
+
+    /// <summary>The key or prefix that stands for the request, which is the rejected key if there is one; empty for none.</summary>
+    public string MainKey => Request switch
+    {
+        { Transaction.RejectedKey: { } rejected } => rejected,
+        { Key.Length: 0, Transaction.Keys: [var first, ..] } => first.Key,
+        _ => Request.Key,
+    };
 
     /// <summary>Who sent the request; null if the node does not report callers.</summary>
     public string? Caller => Request.Caller;
@@ -71,8 +91,8 @@ public sealed record RequestTrace
     public IReadOnlyList<RequestEvent> KeyOperations =>
         Request.Rows ?? (Request is { HttpStatus: not null, Status: RequestStatus.Unknown } ? [] : [Request]);
 
-    /// <summary>The trace's share of a bounded list: 1, plus 1 for each row, because a row takes as much memory as a trace.</summary>
-    internal int Weight => 1 + (Request.Rows?.Count ?? 0);
+    /// <summary>The trace's share of a bounded list.</summary>
+    internal int Weight => HttpRequestEvents.WeightOf(Request);
 
     /// <summary>The calls in all reports and rows.</summary>
     internal IEnumerable<RequestCall> AllCalls =>

@@ -1,3 +1,4 @@
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.HttpApi.Requests;
 using DaprDynamo.Portal.Live;
 
@@ -27,7 +28,8 @@ internal sealed class ProxyErrorRecorder(ActivityLog activity, TraceLog traces, 
 
         var now = time.GetUtcNow();
         var nodeId = request.Context.Features.Get<RelayedResponse>()?.NodeIdFor(request.Status);
-        activity.PortalErrors.Add(nodeId, request.Operation, request.Status);
+        var isTransaction = request.Context.Features.Get<RequestDescription>()?.Batch?.TransactionSize > 0;
+        activity.PortalErrors.Add(nodeId, isTransaction ? KeyOperationNames.Transaction : request.Operation, request.Status);
         var isWithinLimit = (nodeId is null ? _ownErrorLimit : _relayedErrorLimit).TryAcquire(request.Status);
         if (!isWithinLimit)
         {
@@ -41,7 +43,11 @@ internal sealed class ProxyErrorRecorder(ActivityLog activity, TraceLog traces, 
         }
 
         var sequence = Interlocked.Increment(ref _lastSequence);
-        var error = HttpRequestEvents.Of(request, nodeId ?? RequestTrace.PortalId, now) with { Sequence = sequence };
+        var error = HttpRequestEvents.Of(request, nodeId ?? RequestTrace.PortalId, now) with
+        {
+            Sequence = sequence,
+            Transaction = isTransaction ? new(Keys: [], OmittedKeys: 0) : null,
+        };
         if (nodeId is null)
         {
             traces.Add(RequestTrace.PortalId, [error]);

@@ -7,6 +7,7 @@ using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.History;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
+using DaprDynamo.Portal.Tests.Live;
 using DaprDynamo.TestKit.Traces;
 using Xunit;
 
@@ -56,8 +57,19 @@ public sealed class HistoryJsonTests
         var reports = TestRequests.Forwarded().NodeReports.ToArray();
         var row = reports[1].Request with { Status = RequestStatus.LeftOut, Key = "a\u202E\0<b>" };
         reports[0] = reports[0] with { Request = reports[0].Request with { Operation = "batch", Caller = "shop", Rows = [row] } };
+        reports[1] = reports[1] with { Request = WholeRequests.RejectedTransaction() };
 
         Assert.Equivalent(reports, HistoryJson.Decode<TracePart[]>(HistoryJson.Encode(reports)), strict: true);
+    }
+
+    [Fact]
+    public void Entries_from_before_the_details_of_transactions_have_none()
+    {
+        var step = JsonSerializer.Deserialize<NodeStep[]>(StoredActivity, HistoryJson.Options)![0];
+        var snapshot = JsonSerializer.Deserialize<PortalSnapshot>(StoredSnapshot, HistoryJson.Options)!;
+
+        Assert.Empty(ActivityCounters.Sum([step.Counters, step.Counters]).Aborts);
+        Assert.Empty(snapshot.Hot.Contended);
     }
 
     // A property without a public setter would be taken for a computed one, and would silently be missing from the history.

@@ -1,5 +1,6 @@
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Keys;
+using DaprDynamo.Portal.Tests.Live;
 using DaprDynamo.TestKit.Traces;
 using Xunit;
 
@@ -19,6 +20,11 @@ public sealed class KeyWriteTests
             written,
             KeyWrite.LatestOf([TestRequests.Trace(("node-1", TestRequests.Put(1) with { Status = status, Siblings = siblings }))], 1)
                 .SingleOrDefault()?.Siblings);
+
+    [Fact]
+    public void Transaction_yields_its_writes_and_not_its_checked_anchor() => Assert.Equal(
+        [("b", 1), ("c", 0)],
+        KeyWrite.LatestOf([TestRequests.Trace(("node-1", WholeRequests.Transaction()))], 5).Select(write => (write.Key, write.Siblings)));
 
     [Fact]
     public void LatestOf_returns_only_the_newest_traced_write_of_each_key()

@@ -21,6 +21,25 @@ internal static class WholeRequests
     /// <summary>Builds a batch that node-1 received. It forwarded the writes of the keys b and c to node-2.</summary>
     internal static RequestEvent Batch() => Of("batch") with { Rows = [Row("a", "node-1"), Row("b", "node-2"), Row("c", "node-2")] };
 
+    /// <summary>Builds a committed transaction that checks its anchor a, puts b and deletes c.</summary>
+    internal static RequestEvent Transaction() => TestRequests.Put(10) with
+    {
+        Operation = "batch",
+        Key = "a",
+        IsDecided = true,
+        IsTransaction = true,
+        HttpStatus = 200,
+        Transaction = new([new("a", "check"), new("b", "put"), new("c", "delete")], OmittedKeys: 0),
+    };
+
+    /// <summary>Builds a <see cref="Transaction"/> that the condition on c has rejected.</summary>
+    internal static RequestEvent RejectedTransaction() => Transaction() with
+    {
+        Status = RequestStatus.ConditionFailed,
+        HttpStatus = 412,
+        Transaction = Transaction().Transaction! with { RejectedKey = "c" },
+    };
+
     /// <summary>Builds node-2's report of one write of <see cref="Batch"/>.</summary>
     internal static RequestEvent Coordination(string key) => Row(key, "node-2") with { IsForwarded = true };
 

@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster;
+using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
@@ -50,6 +51,12 @@ internal sealed class SimulatedNode(
 
     /// <summary>The zone that the node is configured with from its next start on.</summary>
     internal string Zone { get; set; } = ZoneChangeGenerator.PickZone(options.Changes, streams.Open($"zone {nodeId}"));
+
+    /// <summary>Receives the traces from the node's next start on; null for none.</summary>
+    internal IOperationObserver? Observer { get; set; }
+
+    /// <summary>Receives the contended keys from the node's next start on; null for none.</summary>
+    internal IContentionObserver? Contention { get; set; }
 
     internal SimulatedDisk Disk => disk;
 
@@ -105,7 +112,7 @@ internal sealed class SimulatedNode(
         var engineRandom = streams.Open($"engine {NodeId} {_startCount}");
         _startCount++;
         var logger = new NodeLogger(simulator, NodeId);
-        var ports = new NodePorts(store, TransportOf(process, clock), clock, engineRandom, logger);
+        var ports = new NodePorts(store, TransportOf(process, clock), clock, engineRandom, logger, Observer) { Contention = Contention };
         Process = process;
         Clock = clock;
         _store = store;

@@ -71,7 +71,8 @@ public partial class NewerValuesTests
 
         var read = json.Deserialize<RequestEvent>(Web)!;
 
-        Assert.Equal(SomeRequest with { Status = expected, Calls = read.Calls, Answered = read.Answered }, read);
+        Assert.Equal(
+            SomeRequest with { Status = expected, Calls = read.Calls, Answered = read.Answered, Transaction = read.Transaction }, read);
     }
 
     [Fact]

@@ -16,6 +16,8 @@ internal sealed class TransactionHandler(
 {
     internal async Task HandleAsync(HttpContext context, BatchRequest request)
     {
+        var reported = new ReceivedTransaction();
+        PublicRequest.Of(context).Transaction = reported;
         var (parsed, invalid) = request.Items.Count > KeyApi.MaxTransactionOperations
             ? (null, TransactionProblems.TooManyOperations)
             : parser.Parse(request);
@@ -25,6 +27,7 @@ internal sealed class TransactionHandler(
             return;
         }
 
+        reported.Operations = parsed.Transaction.Operations;
         List<KeyOperation> operations = [.. parsed.Operations.Select(static each => each.Operation)];
         using var scope = admission.Begin(context);
         var isAdmitted = await scope.TryAdmitAsync(Demand.OfTransaction(operations));
@@ -42,6 +45,7 @@ internal sealed class TransactionHandler(
         if (!result.IsSuccess)
         {
             var rejected = ExecutedOperation.Of(operations[Math.Max(0, result.RejectedNumber - 1)], result.Outcome);
+            reported.RejectedKey = result.RejectedNumber > 0 ? rejected.Key : null;
             scope.Complete(ListAffected(operations, rejected));
             await outcomes.ProblemOf(parsed, result).WriteAsync(context);
             return;

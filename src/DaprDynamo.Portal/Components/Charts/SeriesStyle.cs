@@ -1,4 +1,5 @@
 using System.Globalization;
+using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Portal.Components.Shared;
 
 namespace DaprDynamo.Portal.Components.Charts;
@@ -11,7 +12,7 @@ public sealed record SeriesStyle(string ColorClass, int Pattern)
     // The number of CSS classes series-hue-N in app.css. None of their colors is a node's color.
     private const int HueCount = 12;
 
-    // The hash's seed. It was chosen so that the operations of this release all get different colors.
+    // The hash's seed. It was chosen so that twelve operations get different colors.
     private const uint OperationHashSeed = 359_323;
 
     // The order in which series without a style take the hues. The most distinct hues come first.
@@ -41,6 +42,12 @@ public sealed record SeriesStyle(string ColorClass, int Pattern)
     public static SeriesStyle OfOperation(string operation)
     {
         ArgumentNullException.ThrowIfNull(operation);
+
+        // All hues are taken, so transactions share that of the rarest operation, the delete by prefix.
+        if (operation == KeyOperationNames.Transaction)
+        {
+            return OfOperation(KeyOperationNames.DeletePrefix) with { Pattern = 0 };
+        }
 
         // Use the steps of FNV-1a, because string.GetHashCode differs between processes. Its upper bits are the better mixed ones.
         var hash = (int)(operation.Aggregate(OperationHashSeed, static (hash, letter) => (hash ^ letter) * 16777619u) >> 12);

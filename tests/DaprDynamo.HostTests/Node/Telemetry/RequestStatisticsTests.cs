@@ -100,6 +100,36 @@ public sealed class RequestStatisticsTests : IDisposable
     }
 
     [Fact]
+    public async Task Transactions_are_a_part_of_the_batches_and_name_their_contended_key()
+    {
+        await using var cluster = await TestCluster.StartAsync(1);
+        var http = cluster[1].Http;
+        object[] operations = [new { check = "anchor", ifNoneMatch = "*" }, new { create = "taken", value = 1 }];
+        using var batch = await http.PostAsJsonAsync("/v1", new { operations = operations[1..] });
+        using var first = await http.PostAsJsonAsync("/v1", new { atomic = true, operations });
+        using var second = await http.PostAsJsonAsync("/v1", new { atomic = true, operations });
+
+        var stats = await WaitForStatsAsync(http, stats => stats.Hot!.Contended!.Total == 2 && Describe(stats.Requests!) is ["batch: 3"]);
+
+        var transactions = stats.Requests!.Transactions!;
+        Assert.Equal((2, 2), (transactions.Requests.CountWithoutErrors, transactions.Aborts["condition"]));
+        Assert.Equal([new HotItemResponse("taken", 2, 0)], stats.Hot!.Contended!.Items);
+    }
+
+    [Fact]
+    public void Errors_of_transactions_are_also_reported_as_those_of_batches()
+    {
+        var failed = new CompletedKeyRequest(new DefaultHttpContext(), KeyOperationNames.Batch, 504, TimeSpan.Zero);
+
+        _statistics.Add(failed, execution: null);
+        _statistics.Add(failed, execution: null, isTransaction: true);
+
+        var stats = _statistics.ReadResponses();
+        Assert.Equal([new ErrorCountResponse("batch", 504, 2, null)], stats.Errors);
+        Assert.Equal([new ErrorCountResponse("transaction", 504, 1, null)], stats.Transactions!.Errors);
+    }
+
+    [Fact]
     public void Percentiles_of_an_interval_span_its_series_and_omit_earlier_requests()
     {
         _statistics.Add(RequestSeries.Of("list", status: 200), TimeSpan.FromSeconds(9));

@@ -110,11 +110,27 @@ public sealed class RequestViewTests(RequestViewTests.ThreeNodes nodes) : IClass
         // The commits may end after the event is published.
         Assert.Equal(["begin", "intent", "decide"], committed.Calls.Select(call => call.Phase).Distinct().Except(["apply"]));
         Assert.Equal((RequestStatus.ConditionFailed, 409), (rejected.Status, rejected.HttpStatus));
+        Assert.Equal(("t/1", "t/2"), (rejected.Key, rejected.Transaction!.RejectedKey));
         Assert.Equal("intent", rejected.Calls.First(call => call.Outcome == RequestCallOutcome.Refused).Phase);
 
         // The metric's value may come from another test's node with the same ID, because all hosts in the process share their meters.
         Assert.Equal(1, Node.Host.Services.GetRequiredService<RunningNode>().Node.Admin.Transactions.AbortsOf(AbortReason.Condition));
         Assert.Matches("""dynamo_transactions_aborts_total\{[^}]*reason="condition"[,}]""", await Node.Http.GetStringAsync("/metrics"));
+    }
+
+    [Theory]
+    [InlineData("""{"put":"l/a","value":1},{"delete":"l/b"},{"check":"l/c","ifNoneMatch":"*"}""", "put l/a, delete l/b, check l/c")]
+    [InlineData("""{"get":"l/a"},{"get":"l/b"}""", "get l/a, get l/b")]
+    [InlineData("""{"put":"l/only","value":1}""", "put l/only")]
+    [InlineData("""{"get":"l/a"},{"put":"l/invalid","value":1}""", "")]
+    public async Task Transaction_lists_its_keys_and_keeps_its_released_name(string operations, string keys)
+    {
+        var traceId = await SendAsync("POST", "/v1", $$"""{"atomic":true,"operations":[{{operations}}]}""");
+
+        var request = Assert.Single(await WaitForEventsAsync(Node, traceId));
+
+        Assert.Equal(keys, string.Join(", ", request.Transaction!.Keys.Select(listed => $"{listed.Verb} {listed.Key}")));
+        Assert.Equal(("batch", null), (request.Operation, request.Transaction.RejectedKey));
     }
 
     [Fact]

@@ -12,6 +12,7 @@ public sealed class SeriesStyleTests
         var names = typeof(KeyOperationNames).GetFields().Select(field => (string)field.GetRawConstantValue()!).ToList();
         var colors = names.Except([KeyOperationNames.Other]).Select(name => SeriesStyle.OfOperation(name).ColorClass).ToList();
         Assert.Equal(12, colors.Distinct().Count());
+        Assert.NotEqual(SeriesStyle.OfOperation("batch").ColorClass, SeriesStyle.OfOperation("transaction").ColorClass);
         Assert.All(colors, color => Assert.StartsWith("series-hue-", color, StringComparison.Ordinal));
         Assert.Distinct(names.Select(SeriesStyle.OfOperation));
     }

@@ -23,6 +23,12 @@ public sealed class MetricsCharts
         ];
         ErrorsByStatus = [.. errors.Statuses.Select(status => CreateStatusLine(steps, status))];
         ErrorsBySource = [.. errors.Sources.Select(source => CreateSourceLine(steps, source.SourceId))];
+        Aborts =
+        [
+            CreateRateLine("condition failed", counters => counters.Aborts.GetValueOrDefault("condition")),
+            CreateRateLine("conflict (retried)", counters => counters.Aborts.GetValueOrDefault("conflict")),
+            CreateRateLine("failure", counters => counters.Aborts.GetValueOrDefault("failure")),
+        ];
         Siblings = [CreateRateLine("reads", counters => counters.ReadsWithSiblings)];
         ReroutedRequests =
         [
@@ -64,6 +70,9 @@ public sealed class MetricsCharts
 
     /// <summary>The number of failed and rejected requests in each step, by the node or portal that returned the error.</summary>
     public IReadOnlyList<ChartLine> ErrorsBySource { get; }
+
+    /// <summary>Transaction attempts per second that ended without effect, by reason.</summary>
+    public IReadOnlyList<ChartLine> Aborts { get; }
 
     /// <summary>Reads per second that returned siblings.</summary>
     public IReadOnlyList<ChartLine> Siblings { get; }

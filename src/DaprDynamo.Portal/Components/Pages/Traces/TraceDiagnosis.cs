@@ -17,9 +17,12 @@ public sealed record TraceDiagnosis(Tone Tone, string Text)
     public static TraceDiagnosis Of(RequestTrace trace)
     {
         ArgumentNullException.ThrowIfNull(trace);
-        var (tone, reason) = trace.Request.Rows is null && TraceLabels.IsExplainedByKeyOperation(trace)
-            ? DescribeKeyOperation(trace)
-            : DescribeWholeRequest(trace);
+        var (tone, reason) = trace switch
+        {
+            { HasFailedCondition: true } => (Tone.Unknown, "a condition was not met, so the transaction changed nothing"),
+            { Request.Rows: null } when TraceLabels.IsExplainedByKeyOperation(trace) => DescribeKeyOperation(trace),
+            _ => DescribeWholeRequest(trace),
+        };
         return new(tone, $"{TraceLabels.DescribeDuration(trace)}: {reason}");
     }
 
@@ -30,7 +33,7 @@ public sealed record TraceDiagnosis(Tone Tone, string Text)
             || trace.Request.Status is RequestStatus.GivenUp or RequestStatus.NotServing or RequestStatus.TooManySiblings;
         return isUnsuccessful
             ? (TraceLabels.OutcomeOf(trace).Tone, DescribeFailure(trace.NodeReports[^1].Request, trace.NodeReports[^1].NodeId, calls))
-            : DescribeHintOrHedge(calls) ?? DescribeSlowness(trace)
+            : DescribeHintOrHedge(calls) ?? DescribeRetry(trace) ?? DescribeSlowness(trace)
                 ?? DescribeConflict(trace.Request) ?? (Tone.Good, DescribeNormalRequest(trace));
     }
 
@@ -173,6 +176,9 @@ public sealed record TraceDiagnosis(Tone Tone, string Text)
             ? $"most of the time was spent waiting for replicas, in {awaitedCalls.Count} consecutive round trips"
             : $"most of the time was spent inside {nodeId}, not waiting for replicas";
     }
+
+    private static (Tone Tone, string Reason)? DescribeRetry(RequestTrace trace) =>
+        trace.HasAborted ? (Tone.Warn, "the transaction had to start again, usually because an older one needed one of its keys") : null;
 
     private static (Tone Tone, string Reason)? DescribeConflict(RequestEvent request) =>
         request.Siblings > 1 ? (Tone.Warn, $"the key has {DisplayFormat.Count(request.Siblings, "value")} from concurrent writes") : null;

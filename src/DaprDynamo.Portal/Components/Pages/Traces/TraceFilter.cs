@@ -20,7 +20,7 @@ public sealed record TraceFilter
     /// <summary>The verb of the request, or of one of its rows; null for all.</summary>
     public string? Verb { get; init; }
 
-    /// <summary>Text that the key must contain, ignoring case; null for any key.</summary>
+    /// <summary>Text that the key, or a listed key of a transaction, must contain, ignoring case; null for any key.</summary>
     public string? Key { get; init; }
 
     /// <summary>A node that handled the request, was called, or was replaced by a fallback; null for any node.</summary>
@@ -37,6 +37,9 @@ public sealed record TraceFilter
 
     /// <summary>Whether to match only requests with a hedged call.</summary>
     public bool HedgedOnly { get; init; }
+
+    /// <summary>Whether to match only transactions with an aborted attempt.</summary>
+    public bool AbortedOnly { get; init; }
 
     /// <summary>The minimum duration, in milliseconds; null for any duration.</summary>
     public double? MinDurationMs { get; init; }
@@ -68,6 +71,7 @@ public sealed record TraceFilter
             FailuresOnly = IsSet(query("failures")),
             ConflictsOnly = IsSet(query("conflicts")),
             HedgedOnly = IsSet(query("hedged")),
+            AbortedOnly = IsSet(query("aborted")),
             MinDurationMs = ParseDurationMs(query("minMs")),
             From = ParseTime(query("from")),
             To = ParseTime(query("to")),
@@ -90,6 +94,7 @@ public sealed record TraceFilter
         ["failures"] = FailuresOnly ? "1" : null,
         ["conflicts"] = ConflictsOnly ? "1" : null,
         ["hedged"] = HedgedOnly ? "1" : null,
+        ["aborted"] = AbortedOnly ? "1" : null,
         ["minMs"] = MinDurationMs?.ToString(CultureInfo.InvariantCulture),
         ["from"] = From?.ToUnixTimeMilliseconds().ToString(CultureInfo.InvariantCulture),
         ["to"] = To?.ToUnixTimeMilliseconds().ToString(CultureInfo.InvariantCulture),
@@ -109,6 +114,7 @@ public sealed record TraceFilter
             && !(trace.At > To)
             && (AcceptsOperation(trace.Request) || trace.Request.Rows?.Any(AcceptsOperation) == true)
             && (!HedgedOnly || trace.AllCalls.Any(static call => call.IsHedge))
+            && (!AbortedOnly || trace.HasAborted)
             && (NodeId is null || InvolvesNode(trace));
     }
 
@@ -132,7 +138,9 @@ public sealed record TraceFilter
         (Verb is null || operation.Verb == Verb)
         && (Status is null || operation.Status == Status)
         && (!ConflictsOnly || operation.Siblings > 1)
-        && (Key is null || operation.Key.Contains(Key, StringComparison.OrdinalIgnoreCase));
+        && (Key is null || AcceptsKey(operation.Key) || operation.Transaction?.Keys.Any(listed => AcceptsKey(listed.Key)) == true);
+
+    private bool AcceptsKey(string key) => key.Contains(Key!, StringComparison.OrdinalIgnoreCase);
 
     private bool InvolvesNode(RequestTrace trace) =>
         trace.NodeReports.Any(part => part.NodeId == NodeId)

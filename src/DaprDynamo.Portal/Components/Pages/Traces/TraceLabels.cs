@@ -51,6 +51,9 @@ public static class TraceLabels
         return OperationCountOf(trace.Request) is > 0 and var count ? DisplayFormat.Count(count, "operation") : "no key or prefix";
     }
 
+    /// <summary>Returns the number of a transaction's distinct keys; 0 for another request, or if the node has not listed them.</summary>
+    internal static int KeyCountOf(RequestTrace trace) => trace.Request.Transaction is { } keys ? keys.Keys.Count + keys.OmittedKeys : 0;
+
     /// <summary>Returns the number of key operations of a request that consists of several; otherwise 0.</summary>
     internal static int OperationCountOf(RequestEvent request) =>
         (request.Rows?.Count ?? 0) + request.OmittedRows + request.InvalidOperations;

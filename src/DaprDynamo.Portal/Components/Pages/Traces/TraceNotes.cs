@@ -11,9 +11,14 @@ public static class TraceNotes
     {
         ArgumentNullException.ThrowIfNull(trace);
         bool Has(Func<RequestCall, bool> isRemarkable) => trace.AllCalls.Any(isRemarkable);
-        if (trace.Request.IsDecided)
+        if (trace.Request.IsDecided && !trace.IsTransaction)
         {
-            yield return trace.Request.IsTransaction ? "transaction" : "linearizable";
+            yield return "linearizable";
+        }
+
+        if (trace is { HasAborted: true, HasFailedCondition: false, IsFailure: false })
+        {
+            yield return "retried";
         }
 
         if (trace.NodeReports.Any(static part => part.Request.QueuedMs is not null))

@@ -1,4 +1,5 @@
 using Bunit;
+using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Pages.Metrics;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
@@ -57,6 +58,43 @@ public sealed class MetricsPageTests : PortalTestContext
         var tiles = Render<MetricsTiles>(parameters => parameters.Add(it => it.View, view));
         Assert.Equal("Keys", tiles.FindAll("dt")[^1].TextContent);
         Assert.Equal("4", tiles.FindAll("dd")[^1].FirstChild!.TextContent.Trim());
+    }
+
+    [Fact]
+    public void Charts_separate_transactions_from_batches_and_show_their_aborts()
+    {
+        var now = DateTimeOffset.UtcNow;
+        var requests = new RequestStatsResponse
+        {
+            Session = "run",
+            Operations = new Dictionary<string, RequestCountsResponse> { ["batch"] = new(47, [new(1, 10), new(8, 40)]) },
+            Errors = [new("batch", 504, 3, Portal: null)],
+            Transactions = new(
+                new(38, [new(8, 40)]), [new("transaction", 504, 2, Portal: null)], new Dictionary<string, long> { ["condition"] = 30 }),
+        };
+        Activity.Add("node-1", TestStats.Of(100), now.AddSeconds(-12));
+        Activity.Add("node-1", TestStats.Of(110) with { Requests = requests }, now.AddSeconds(-2));
+
+        var view = new MetricsView(new(new(MetricsSpan.QuarterHour)), Publisher.Current.Activity, [], now);
+
+        Assert.Equal(
+            [("batch", 10, 1, 1), ("transaction", 40L, 2L, (double?)8)],
+            view.Counters.Operations.Where(each => each.Value.Count > 0)
+                .Select(each => (each.Key, each.Value.Count, each.Value.Failures, each.Value.Latencies.PercentileMs(0.5))));
+        Assert.Equal(["batch", "transaction"], view.Charts.Requests.Select(line => line.Name));
+        Assert.Equal([3, 0, 0], view.Charts.Aborts.Select(line => line.Last));
+    }
+
+    [Fact]
+    public void Contended_key_of_a_node_without_requests_links_to_the_key_and_its_traces()
+    {
+        var none = new HotListResponse(0, [], 0);
+        var hot = new HotStatsResponse(30, none, none, none) { Contended = new(60, [new("stock", 60, 0)], 0) };
+        Activity.Add("node-1", TestStats.Of(100) with { Hot = hot }, DateTimeOffset.UtcNow);
+
+        var card = Render<MetricsPage>().WaitForElement(".contended-keys");
+
+        Assert.Equal(["keys?key=stock", "traces?key=stock"], card.QuerySelectorAll("a").Select(link => link.GetAttribute("href")));
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Components.Pages.Traces;
+using DaprDynamo.Portal.Tests.Live;
 using DaprDynamo.TestKit.Traces;
 using Xunit;
 
@@ -53,6 +54,29 @@ public sealed class TraceFilterTests
     [InlineData("to=9223372036854775807")]
     public void Invalid_parameters_are_ignored(string query) => Assert.True(Parse(query).IsEmpty);
 
+    [Theory]
+    [InlineData("key=B", "committed retried rejected")]
+    [InlineData("key=a", "committed retried rejected old")]
+    [InlineData("key=d", "")]
+    [InlineData("operation=transaction", "committed retried rejected old")]
+    [InlineData("operation=batch", "")]
+    [InlineData("aborted=1", "retried rejected")]
+    public void Transactions_are_found_by_any_listed_key_and_by_their_aborts(string query, string found)
+    {
+        var abort = TestRequests.Call("node-2", RequestCallKind.Write, 0, 1) with { Phase = "abort" };
+        (string Name, RequestEvent Request)[] transactions =
+        [
+            ("committed", WholeRequests.Transaction()),
+            ("retried", WholeRequests.Transaction() with { Calls = [abort] }),
+            ("rejected", WholeRequests.RejectedTransaction()),
+            ("old", WholeRequests.Transaction() with { Transaction = null }),
+        ];
+
+        var accepted = transactions.Where(each => Parse(query).Accepts(TestRequests.Trace(("node-1", each.Request))));
+
+        Assert.Equal(found, string.Join(' ', accepted.Select(each => each.Name)));
+    }
+
     [Fact]
     public void Filter_survives_a_round_trip_through_the_query()
     {
@@ -67,6 +91,7 @@ public sealed class TraceFilterTests
             FailuresOnly = true,
             ConflictsOnly = true,
             HedgedOnly = true,
+            AbortedOnly = true,
             MinDurationMs = 1.5,
             From = TestRequests.Start,
             To = TestRequests.Start.AddMilliseconds(1),

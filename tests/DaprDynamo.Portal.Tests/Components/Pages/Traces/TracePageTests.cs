@@ -39,6 +39,19 @@ public sealed class TracePageTests()
     }
 
     [Fact]
+    public void Rejected_transaction_lists_its_keys_and_names_the_rejected_one()
+    {
+        Traces.Add("node-1", [WholeRequests.RejectedTransaction()]);
+
+        var page = RenderPage(TestRequests.TraceId);
+        var row = Render<TraceRow>(parameters => parameters.Add(it => it.Trace, Traces.Current[0]).Add(it => it.Href, "traces"));
+
+        Assert.Equal(["keys?key=c", "keys?key=a", "keys?key=b"], page.FindAll("li .key").Select(link => link.GetAttribute("href")));
+        Assert.Equal("traces?key=c", page.Find("li:has(.rejected) .traces").GetAttribute("href"));
+        Assert.Equal(("c", "+2"), (row.Find(".key-text").TextContent, row.Find(".others").TextContent));
+    }
+
+    [Fact]
     public void Page_for_an_unknown_trace_ID_suggests_a_query_to_search_the_logs()
     {
         var page = RenderPage("my-own-id");
