@@ -24,29 +24,7 @@ public sealed record ChartLine(string Name, IReadOnlyList<double?> Values)
     internal bool HasSameData(ChartLine other) => Name == other.Name && Style == other.Style && Values.SequenceEqual(other.Values);
 
     /// <summary>Returns the series as an SVG path, with gaps for missing data. An isolated value becomes a short dash.</summary>
-    internal string ToSvgLinePath(ChartScale scale) => BuildPath(scale, static (path, run, scale) =>
-    {
-        Append(path, 'M', run[0].X - (run.Count == 1 ? 1 : 0), run[0].Value, scale);
-        foreach (var (x, value) in run.Count == 1 ? run : run.Skip(1))
-        {
-            Append(path, 'L', x, value, scale);
-        }
-    });
-
-    /// <summary>Returns the area below the line as an SVG path.</summary>
-    internal string ToSvgAreaPath(ChartScale scale) => BuildPath(scale, static (path, run, scale) =>
-    {
-        Append(path, 'M', run[0].X, 0, scale);
-        foreach (var (x, value) in run)
-        {
-            Append(path, 'L', x, value, scale);
-        }
-
-        Append(path, 'L', run[^1].X, 0, scale);
-        path.Append('Z');
-    });
-
-    private string BuildPath(ChartScale scale, Action<StringBuilder, List<(double X, double Value)>, ChartScale> drawRun)
+    internal string ToSvgLinePath(ChartScale scale)
     {
         var path = new StringBuilder();
         var run = new List<(double X, double Value)>();
@@ -59,12 +37,21 @@ public sealed record ChartLine(string Name, IReadOnlyList<double?> Values)
             }
             else if (run.Count > 0)
             {
-                drawRun(path, run, scale);
+                AppendRun(path, run, scale);
                 run.Clear();
             }
         }
 
         return path.ToString();
+    }
+
+    private static void AppendRun(StringBuilder path, List<(double X, double Value)> run, ChartScale scale)
+    {
+        Append(path, 'M', run[0].X - (run.Count == 1 ? 1 : 0), run[0].Value, scale);
+        foreach (var (x, value) in run.Count == 1 ? run : run.Skip(1))
+        {
+            Append(path, 'L', x, value, scale);
+        }
     }
 
     private static void Append(StringBuilder path, char command, double x, double value, ChartScale scale) => path.Append(

@@ -47,7 +47,6 @@ public sealed class ChartScaleTests
         var scale = ChartScale.FromZero(4);
         Assert.Equal("M0 1000L250 500M750 0L1000 0", new ChartLine("a", [0, 2, null, 4, 4]).ToSvgLinePath(scale));
         Assert.Equal("M499 0L500 0", new ChartLine("a", [null, 4, null]).ToSvgLinePath(scale));
-        Assert.Equal("M0 1000L0 0L1000 500L1000 1000Z", new ChartLine("a", [4, 2]).ToSvgAreaPath(scale));
         Assert.Equal("", new ChartLine("a", []).ToSvgLinePath(scale));
     }
 

@@ -66,13 +66,6 @@ public sealed class TraceWaterfall
         return waterfall;
     }
 
-    /// <summary>Returns whether a row's bar extends beyond the axis, or its call is still pending.</summary>
-    public bool ExtendsBeyondAxis(WaterfallRow row)
-    {
-        ArgumentNullException.ThrowIfNull(row);
-        return row.EndMs is not { } end || end > Scale.Max;
-    }
-
     /// <summary>Adds a row for the request, and below it the rows of each key operation.</summary>
     private void AddRowsForKeyOperations(RequestTrace trace)
     {

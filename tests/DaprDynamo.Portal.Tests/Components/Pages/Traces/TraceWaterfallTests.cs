@@ -82,7 +82,6 @@ public sealed class TraceWaterfallTests
         var open = waterfall.Rows[1];
         Assert.Null(open.EndMs);
         Assert.True(open.EndedAfterResponse);
-        Assert.True(waterfall.ExtendsBeyondAxis(open));
         Assert.Equal(1, StartFractionOf(waterfall, open) + WidthFractionOf(waterfall, open), 9);
         Assert.Equal("no response yet", RequestLabels.OfOutcome(open.Call!).Label);
     }
@@ -95,8 +94,8 @@ public sealed class TraceWaterfallTests
         Assert.True(TraceWaterfall.Of(trace).HasCallsLongAfterResponse);
         var cut = TraceWaterfall.Of(trace, untilResponse: true);
         Assert.InRange(cut.Scale.PositionOf(2), 0.6, 0.8);
-        Assert.True(cut.ExtendsBeyondAxis(cut.Rows[2]));
-        Assert.False(cut.ExtendsBeyondAxis(cut.Rows[1]));
+        Assert.True(cut.Rows[2].EndMs > cut.Scale.Max);
+        Assert.True(cut.Rows[1].EndMs < cut.Scale.Max);
         Assert.Equal(1, WidthFractionOf(cut, cut.Rows[2]), 9);
     }
 
