@@ -129,4 +129,11 @@ public sealed partial class DaprDynamoClient
         KeyAddress.ValidateAndCountUtf8Bytes(prefix);
         return new PrefixOperations(_keyConnection).DeleteAsync(prefix, isDryRun, cancellationToken);
     }
+
+    /// <inheritdoc cref="PrefixOperations.ReadSizePageAsync"/>
+    internal Task<KeyNamePageResponse> ListSizesAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
+    {
+        KeyAddress.ValidateAndCountUtf8Bytes(prefix);
+        return new PrefixOperations(_keyConnection).ReadSizePageAsync(prefix, after, limit, cancellationToken);
+    }
 }

@@ -96,6 +96,26 @@ internal sealed class PrefixOperations(KeyConnection store)
         }
     }
 
+    /// <summary>Reads one page of keys, each of which has its size in <see cref="KeyPageResponse{TKey}.Sizes"/>.</summary>
+    internal async Task<KeyNamePageResponse> ReadSizePageAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
+    {
+        var request = CreateRequest(
+            HttpMethod.Get,
+            (KeyApi.PrefixParameter, prefix),
+            (KeyApi.AfterParameter, after),
+            (KeyApi.LimitParameter, limit.ToString(CultureInfo.InvariantCulture)),
+            (KeyApi.SizesParameter, "true"));
+        using var response = await store.SendIdempotentAsync(request, cancellationToken).ConfigureAwait(false);
+        var page = response.ReadBody(ApiJson.Context.KeyNamePageResponse);
+        return page.Sizes?.Count == page.Keys.Count
+            ? page
+            : throw new DaprDynamoException("Listing sizes needs nodes of release 0.5.0 or later.")
+            {
+                ProblemType = ProblemTypes.NotSupportedYet,
+                Outcome = OperationOutcome.NotApplied,
+            };
+    }
+
     /// <summary>Deletes the keys with a prefix or, in a dry run, only counts them.</summary>
     /// <returns>The number of keys.</returns>
     internal Task<long> DeleteAsync(string prefix, bool isDryRun, CancellationToken cancellationToken) =>

@@ -234,6 +234,12 @@ public static class KeyApi
     /// </summary>
     public const string DelimiterParameter = "delimiter";
 
+    /// <summary>
+    /// The query parameter that, if <c>true</c>, adds the size of each key's values to a list. Releases before 0.5.0 ignore it, so check
+    /// <see cref="KeyPageResponse{TKey}.Sizes"/>.
+    /// </summary>
+    public const string SizesParameter = "sizes";
+
     /// <summary>The query parameter that, if <c>true</c>, makes a delete by prefix count the keys without deleting them.</summary>
     public const string DryRunParameter = "dryRun";
 

@@ -69,6 +69,11 @@ public record KeyPageResponse<TKey>
     /// The folders, each ending with the delimiter. Their keys are not listed. Present only if the node has honored <c>delimiter</c>.
     /// </summary>
     public IReadOnlyList<string>? Prefixes { get; init; }
+
+    /// <summary>
+    /// For each key, the total size of its stored values in bytes. Present only if the node has honored <c>sizes=true</c>.
+    /// </summary>
+    public IReadOnlyList<long>? Sizes { get; init; }
 }
 
 /// <summary>One page of keys, in the order of their UTF-8 bytes.</summary>

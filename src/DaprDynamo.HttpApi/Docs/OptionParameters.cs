@@ -24,7 +24,8 @@ internal static class OptionParameters
         else
         {
             // Keep the order in which these endpoints gained their options, because generated clients pass parameters by position.
-            options = options.OrderBy(static option => option.Name is KeyApi.DelimiterParameter or KeyApi.NotAfterHeader)
+            options = options
+                .OrderBy(static option => option.Name is KeyApi.DelimiterParameter or KeyApi.NotAfterHeader or KeyApi.SizesParameter)
                 .ThenBy(static option => (option.EndpointsAcceptingInQuery & KeyEndpoint.SingleKey) != 0);
         }
 
@@ -106,6 +107,8 @@ internal static class OptionParameters
         KeyApi.DelimiterParameter =>
             "Lists only: groups the keys that contain this text after the prefix into folders, which are returned in 'prefixes'. "
             + "Not valid with 'allReplicas'",
+        KeyApi.SizesParameter =>
+            "Lists only: 'true' to return the size of each key's values in 'sizes', without reading them. Not valid with 'values'",
         KeyApi.FromParameter => "Watches only: the last event ID, or a list's 'changesFrom'. If omitted, the watch starts now",
         KeyApi.LastEventIdHeader => "Watches only: the last event ID, sent by a reconnecting browser. Overrides 'from'",
         KeyApi.DryRunParameter => "'true' to count the keys without deleting them",

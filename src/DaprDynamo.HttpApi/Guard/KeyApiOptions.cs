@@ -105,20 +105,13 @@ public static class KeyApiOptions
         new(KeyApi.DryRunParameter) { EndpointsAcceptingInQuery = DeletePrefix, IsFlag = true },
         new(KeyApi.AllReplicasParameter) { EndpointsAcceptingInQuery = List, EndpointsIgnoringInJson = Create | Put, IsFlag = true },
         new(Atomic) { EndpointsAcceptingInJson = Batch, IsFlag = true },
-
-        // Release 0.3.0 did not know this name, so every endpoint that ignored unknown names then must still ignore it.
-        new(KeyApi.DelimiterParameter)
-        {
-            EndpointsAcceptingInQuery = List,
-            EndpointsIgnoringInQuery = SingleKey | Batch,
-            EndpointsIgnoringInJson = SingleKey | List | Watch | DeletePrefix,
-            SharesNameWithUnrelatedHeader = true,
-        },
+        LaterListOption(KeyApi.DelimiterParameter),
 
         // The option has no shorter name, because released nodes ignore a property such as 'notAfter', which may be the caller's own data.
         new(KeyApi.NotAfterHeader) { HeaderName = KeyApi.NotAfterHeader, EndpointsAcceptingInHeader = Create | Put | Delete | Batch },
         ExpiryOfResponses("expiresAt"),
         ExpiryOfResponses("expiresIn"),
+        LaterListOption(KeyApi.SizesParameter) with { IsFlag = true },
     ];
 
     // Declared after All, because static initializers run in the order of the source.
@@ -142,6 +135,15 @@ public static class KeyApiOptions
         EndpointsIgnoringInQuery = Get | Delete | List,
         EndpointsIgnoringInHeader = Get | Delete | List | Watch | DeletePrefix,
         EndpointsIgnoringInJson = SingleKey | List | Watch | DeletePrefix,
+    };
+
+    /// <summary>Declares an option of lists that earlier releases lack. Endpoints that ignored its name must still do so.</summary>
+    private static KeyApiOption LaterListOption(string name) => new(name)
+    {
+        EndpointsAcceptingInQuery = List,
+        EndpointsIgnoringInQuery = SingleKey | Batch,
+        EndpointsIgnoringInJson = SingleKey | List | Watch | DeletePrefix,
+        SharesNameWithUnrelatedHeader = true,
     };
 
     private static IEnumerable<string> SpellingsOf(KeyApiOption option)

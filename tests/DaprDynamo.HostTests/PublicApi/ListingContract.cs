@@ -53,6 +53,20 @@ public abstract class ListingContract(IApiUnderTest target, ITestOutputHelper ou
     }
 
     [Fact]
+    public async Task Listed_sizes_include_siblings_and_match_the_keys_outside_of_folders()
+    {
+        var prefix = NewKey("sizes");
+        await CreateKeyAsync(prefix + "-1", "\"abc\"");
+        await CreateKeyAsync(prefix + "-2/a", "1");
+        await CreateSiblingsAsync(prefix + "-3", "10", "200000");
+
+        var page = await GetAsync(("prefix", prefix), ("sizes", "true"), ("delimiter", "/"));
+
+        Assert.Equal([prefix + "-1", prefix + "-3"], KeysOf(page));
+        Assert.Equal("[5,8]", page.Json.GetProperty("sizes").GetRawText());
+    }
+
+    [Fact]
     public async Task Listed_values_match_those_of_a_read()
     {
         var prefix = NewKey("values");

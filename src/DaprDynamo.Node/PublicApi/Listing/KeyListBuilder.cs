@@ -14,7 +14,7 @@ using OperationStatus = DaprDynamo.Cluster.Messages.OperationStatus;
 
 namespace DaprDynamo.Node.PublicApi.Listing;
 
-/// <summary>Builds the response to a list request: one page of keys, optionally with their values.</summary>
+/// <summary>Builds the response to a list request: one page of keys, optionally with their values or sizes.</summary>
 internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, KeyStateWriter states)
 {
     private const int MaxConcurrentReads = 32;
@@ -84,6 +84,11 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
         }
 
         writer.WriteEndArray();
+        if (request.IncludesSizes)
+        {
+            WriteSizes(writer, keys);
+        }
+
         if (request.Delimiter is not null)
         {
             WriteFolders(writer, page.Folders, next);
@@ -213,6 +218,17 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
             .Where(static read => read.Result.Status is OperationStatus.Found or OperationStatus.NotFound)
             .SelectMany(static read => read.UnreadReplicaIds));
         return reads.Select(static read => read.Result);
+    }
+
+    private static void WriteSizes(Utf8JsonWriter writer, IReadOnlyList<ListedKey> keys)
+    {
+        writer.WriteStartArray("sizes");
+        foreach (var listed in keys)
+        {
+            writer.WriteNumberValue(listed.SizeBytes);
+        }
+
+        writer.WriteEndArray();
     }
 
     /// <summary>Writes the folders up to the end of the page, which is earlier than that of the scan if the values did not fit.</summary>

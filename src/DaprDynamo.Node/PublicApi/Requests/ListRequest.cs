@@ -29,6 +29,9 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
     /// <summary>Whether the list includes the values.</summary>
     internal bool IncludesValues { get; private init; }
 
+    /// <summary>Whether the list includes the size of each key's values.</summary>
+    internal bool IncludesSizes { get; private init; }
+
     /// <summary>Whether the list reads every replica instead of a quorum, and reports what it could not read.</summary>
     internal bool ReadsAllReplicas { get; private init; }
 
@@ -106,6 +109,16 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
             return (null, BadFlag(KeyApi.ValuesParameter));
         }
 
+        if (!TryReadFlag(parameters, KeyApi.SizesParameter, out var hasSizes))
+        {
+            return (null, BadFlag(KeyApi.SizesParameter));
+        }
+
+        if (hasSizes && hasValues)
+        {
+            return (null, Problem.BadRequest("'sizes' is not valid with 'values'."));
+        }
+
         if (!TryReadFlag(parameters, KeyApi.AllReplicasParameter, out var readsAll))
         {
             return (null, BadFlag(KeyApi.AllReplicasParameter));
@@ -128,7 +141,7 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
 
         var range = new ListRequest(prefix, after) { Delimiter = delimiter, Limit = limit, Consistency = consistency };
         return TryReadFlag(parameters, KeyApi.DryRunParameter, out var isDryRun)
-            ? (range with { IncludesValues = hasValues, ReadsAllReplicas = readsAll, IsDryRun = isDryRun }, null)
+            ? (range with { IncludesValues = hasValues, IncludesSizes = hasSizes, ReadsAllReplicas = readsAll, IsDryRun = isDryRun }, null)
             : (null, BadFlag(KeyApi.DryRunParameter));
     }
 

@@ -121,6 +121,8 @@ public sealed class MultiKeyOptionTests(ContractNodes nodes)
     [InlineData("GET /v1?consistency=weak", "'consistency' must be")]
     [InlineData("GET /v1?values=true&allReplicas=true&quorum=1", "'allReplicas' is not valid with")]
     [InlineData("GET /v1?values=true&allReplicas=true&delimiter=/", "'allReplicas' is not valid with")]
+    [InlineData("GET /v1?sizes=1", "'sizes' must be")]
+    [InlineData("GET /v1?sizes=true&values=true", "'sizes' is not valid with")]
     [InlineData("GET /v1?delimiter=%FF", "'delimiter' must be")]
     [InlineData("POST /v1?quorum=1&quorum=2", "'quorum' must be")]
     [InlineData("POST /v1?overwrite=yes", "'overwrite' must be")]

@@ -82,6 +82,7 @@ public sealed class OpenApiContractTests(ContractNodes nodes) : IAsyncLifetime
         await CheckAsync(200, $"GET /v1?prefix={_prefix}&after={first["next"]}");
         await CheckAsync(200, $"GET /v1?prefix={_prefix}&values=true&allReplicas=true");
         await CheckAsync(200, $"GET /v1?prefix={_prefix}&delimiter=a");
+        await CheckAsync(200, $"GET /v1?prefix={_prefix}&sizes=true");
         var entries = (await CheckAsync(200, $"GET /v1?prefix={_prefix}&values=true")).Json["keys"]!.AsArray();
         await CheckAsync(200, $"DELETE /v1?prefix={_prefix}");
         await CheckAsync(400, "DELETE /v1");
@@ -154,7 +155,7 @@ public sealed class OpenApiContractTests(ContractNodes nodes) : IAsyncLifetime
     [InlineData("createKey", "key quorum encoding ttl If-None-Match Idempotency-Key X-Dynamo-Not-After")]
     [InlineData("putKey", "key quorum encoding overwrite ttl If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After")]
     [InlineData("deleteKey", "key quorum encoding clock If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After")]
-    [InlineData("listKeys", "prefix after limit values from Last-Event-ID allReplicas quorum consistency delimiter")]
+    [InlineData("listKeys", "prefix after limit values from Last-Event-ID allReplicas quorum consistency delimiter sizes")]
     [InlineData("deleteKeys", "prefix after dryRun quorum consistency")]
     [InlineData("sendBatch", "Idempotency-Key quorum consistency overwrite ttl X-Dynamo-Not-After")]
     public void OpenAPI_operation_keeps_its_released_parameter_names_and_order(string id, string parameters) => Assert.Equal(

@@ -87,7 +87,7 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
         "quorum" => 2,
         "encoding" => "base64url",
         "consistency" => "strong",
-        "overwrite" or "values" or "allReplicas" or "dryRun" or "atomic" => true,
+        "overwrite" or "values" or "sizes" or "allReplicas" or "dryRun" or "atomic" => true,
 
         // A batch's put has no expiry by default, which is indistinguishable from a long one in the state of the keys.
         "ttl" when endpoint == KeyEndpoint.Batch => 900,

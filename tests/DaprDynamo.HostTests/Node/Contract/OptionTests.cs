@@ -10,6 +10,7 @@ namespace DaprDynamo.HostTests.Node.Contract;
 public sealed class OptionTests(ContractNodes nodes)
 {
     private const string ListOptions = ".prefix .after .limit .values .from .allReplicas ?delimiter .delimiter";
+    private const string SizesAnywhere = " ?sizes .sizes";
     private const string ExpiryProperties = " .expiresAt .expiresIn";
     private const string ExpiryHeadersAndProperties = "expiresAt .expiresAt expiresIn .expiresIn";
     private const string ExpiryAnywhere = "?expiresAt expiresAt .expiresAt ?expiresIn expiresIn .expiresIn";
@@ -24,31 +25,35 @@ public sealed class OptionTests(ContractNodes nodes)
     [InlineData(
         KeyEndpoint.Get,
         "?quorum ?encoding ?consistency ?ttl ?wait If-Match If-None-Match",
-        "?clock Idempotency-Key ?limit ?values ?delimiter .delimiter " + ExpiryAnywhere)]
+        "?clock Idempotency-Key ?limit ?values ?delimiter .delimiter " + ExpiryAnywhere + SizesAnywhere)]
     [InlineData(
         KeyEndpoint.Create,
         ".value ?quorum ?encoding ?ttl If-None-Match Idempotency-Key X-Dynamo-Not-After",
-        "?clock .clock " + ListOptions + ExpiryProperties)]
+        "?clock .clock " + ListOptions + ExpiryProperties + SizesAnywhere)]
     [InlineData(
         KeyEndpoint.Put,
         ".value ?quorum ?encoding ?overwrite ?ttl .clock If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After",
-        ListOptions + ExpiryProperties)]
+        ListOptions + ExpiryProperties + SizesAnywhere)]
     [InlineData(
         KeyEndpoint.Delete,
         "?quorum ?encoding ?clock If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After",
-        "?delimiter .delimiter " + ExpiryAnywhere)]
+        "?delimiter .delimiter " + ExpiryAnywhere + SizesAnywhere)]
     [InlineData(
         KeyEndpoint.List,
-        "?quorum ?consistency ?prefix ?after ?limit ?values ?allReplicas ?delimiter",
-        "?encoding If-None-Match Idempotency-Key .delimiter " + ExpiryAnywhere)]
+        "?quorum ?consistency ?prefix ?after ?limit ?values ?allReplicas ?delimiter ?sizes",
+        "?encoding If-None-Match Idempotency-Key .delimiter " + ExpiryAnywhere + " .sizes")]
     [InlineData(
-        KeyEndpoint.Watch, "?prefix ?from Last-Event-ID", "If-None-Match Idempotency-Key .delimiter " + ExpiryHeadersAndProperties)]
+        KeyEndpoint.Watch,
+        "?prefix ?from Last-Event-ID",
+        "If-None-Match Idempotency-Key .delimiter " + ExpiryHeadersAndProperties + " .sizes")]
     [InlineData(
         KeyEndpoint.DeletePrefix,
         "?quorum ?consistency ?prefix ?after ?dryRun",
-        "Idempotency-Key .delimiter " + ExpiryHeadersAndProperties)]
+        "Idempotency-Key .delimiter " + ExpiryHeadersAndProperties + " .sizes")]
     [InlineData(
-        KeyEndpoint.Batch, "?quorum ?consistency ?overwrite ?ttl Idempotency-Key .atomic X-Dynamo-Not-After", "?encoding ?delimiter")]
+        KeyEndpoint.Batch,
+        "?quorum ?consistency ?overwrite ?ttl Idempotency-Key .atomic X-Dynamo-Not-After",
+        "?encoding ?delimiter ?sizes")]
     [InlineData(KeyEndpoint.BatchGet, ".quorum .consistency .ttl .ifMatch .ifNoneMatch", ".clock")]
     [InlineData(KeyEndpoint.BatchCreate, ".value .quorum .ttl .ifNoneMatch .idempotencyKey", ".clock")]
     [InlineData(KeyEndpoint.BatchPut, ".value .quorum .overwrite .ttl .clock .ifMatch .ifNoneMatch .idempotencyKey", "")]

@@ -39,6 +39,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
         reads: everyone
             getKey: key, quorum, encoding, consistency, wait, If-None-Match, If-Match
             listKeys: prefix, after, limit, values, allReplicas, quorum, consistency, delimiter
+            listKeys: sizes
             deleteKeys: dryRun
         reads: program at node, allowed origin, operator, own page, sidecar, viewer, read-only portal
         rejected: page at node, page at portal, page with cookie, page at sidecar
@@ -105,7 +106,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
         "quorum" or "wait" or "limit" or "value" => 1,
         "ttl" => 90_000,
         KeyApi.NotAfterHeader => long.MaxValue,
-        "overwrite" or "values" or "allReplicas" or "dryRun" => true,
+        "overwrite" or "values" or "sizes" or "allReplicas" or "dryRun" => true,
         "delimiter" => "/",
         "encoding" => "base64url",
         "consistency" => "strong",
