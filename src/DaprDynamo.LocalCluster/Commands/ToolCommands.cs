@@ -84,6 +84,7 @@ internal static class ToolCommands
             PutCommand.Create(set),
             DeleteCommand.Create(set),
             ListCommand.Create(set),
+            DuCommand.Create(set),
             WatchCommand.Create(set),
             WorkflowsCommand.Create(set),
             BackupCommand.Create(set),

@@ -25,6 +25,10 @@ internal static class JsonResults
             With --values: [{{KeyState}},...]
             With --delimiter: [{"name":"cart/","isFolder":true},...]
             """,
+        "du" => """
+            {"prefix","keys","bytes","folders":[{"name","depth","keys","bytes"}],"omittedFolders","largestKeys":[{"key","bytes"}]}
+            Both lists start with the largest. A folder includes its subfolders.
+            """,
         "watch" => """One line per change: {"key","change","etag","position"}. 'change' is created, updated, deleted or expired.""",
         "workflows list" => $"""
             [{Workflow},...]

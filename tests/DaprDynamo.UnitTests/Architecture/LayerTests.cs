@@ -34,7 +34,7 @@ public partial class LayerTests
             "Configuration", "Errors", "Diagnostics", "Http", "Routing", "Keys", "Updates", "Batches", "Transactions", "Watches", "Locks",
             RootFolder, "Caching", "Admin", "Hosting",
         ],
-        ["DaprDynamo.Backup"] = ["Text", "Edits", "Entries", "Transfer", "Files", "Formats"],
+        ["DaprDynamo.Backup"] = ["Text", "Edits", "Entries", "Transfer", "Usage", "Files", "Formats"],
         ["DaprDynamo.DaprState"] = ["Keys", "Events", "Values", "Workflows", "Reading"],
         ["DaprDynamo.ServiceDefaults"] = ["Options", "Credentials", "Startup", "Health", "Telemetry", "Logging", "Guard", "Refusals"],
         ["DaprDynamo.HttpApi"] = ["Guard", "Problems", "Watches", "Requests", "Docs"],

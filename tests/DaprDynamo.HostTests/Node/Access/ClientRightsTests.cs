@@ -95,6 +95,19 @@ public sealed class ClientRightsTests(ScopedCluster cluster)
         Assert.Contains("Dynamo:Clients:stranger:Read", result.Messages, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("in/", ExitCodes.Success)]
+    [InlineData("in", ExitCodes.Unauthorized)]
+    [InlineData("", ExitCodes.Unauthorized)]
+    public async Task Tool_measures_only_a_prefix_that_its_token_may_read(string prefix, int exitCode)
+    {
+        using var tool = new ToolRun(("DAPRDYNAMO_API_TOKEN", ScopedCluster.TokenOf("reader")));
+
+        var result = await tool.RunAsync("du", prefix, "--address", cluster.Node.Address.ToString());
+
+        Assert.Equal((exitCode, exitCode == ExitCodes.Success), (result.ExitCode, result.Output.Length > 0));
+    }
+
     [Fact]
     public async Task Reports_name_the_client_and_contain_no_token()
     {

@@ -30,6 +30,7 @@ internal static partial class CommandSpecs
         ["put"] = Put(),
         ["delete"] = Delete(),
         ["list"] = List(),
+        ["du"] = Du(),
         ["watch"] = Watch(),
         ["workflows list"] = ListWorkflows(),
         ["workflows show"] = ShowWorkflow(),
@@ -150,6 +151,19 @@ internal static partial class CommandSpecs
     {
         Exclusive = [["--delimiter", "--values"]],
     };
+
+    // The keys are those of one workflow. By default, the only reported folder is its application.
+    private static CommandSpec Du() => new(
+        ForKeys(new()
+        {
+            ["--depth"] = new(_ => "2", PrintsFolderOfActorType),
+            ["--top"] = new(_ => "1", t => t.Result.Output.Split("||early||").Length <= 2),
+            ["--delimiter"] = new(_ => "w||", PrintsFolderOfActorType),
+        }),
+        new CommandForm(_ => ["one"], t => t.Prints("||early||")));
+
+    private static bool PrintsFolderOfActorType(Trial trial) =>
+        trial.Prints(".workflow||\"") || trial.Prints($".workflow||{Environment.NewLine}");
 
     // Each filter excludes the instance that is listed first, and keeps the second.
     private static CommandSpec ListWorkflows() => new(

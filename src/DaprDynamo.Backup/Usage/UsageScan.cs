@@ -1,0 +1,65 @@
+using DaprDynamo.Backup.Transfer;
+using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
+
+namespace DaprDynamo.Backup.Usage;
+
+/// <summary>
+/// Measures which folders and keys hold the most data. It lists sizes through the key API, so it transfers no values, and needs only the
+/// right to read its prefix. The result is not a snapshot. Not thread-safe, and only one run may be in progress.
+/// </summary>
+public sealed class UsageScan(DaprDynamoClient client, UsageOptions options)
+{
+    private readonly UsageCounter _counter = new(options);
+    private readonly RateLimit _rate = new(options);
+    private bool _hasReachedCluster;
+
+    // The key after which the next page starts; null after the last page.
+    private string? _after = "";
+
+    /// <summary>Returns the results so far. Its cost grows with the limits in the options, so do not call it for every page.</summary>
+    public UsageReport CreateReport() => _counter.CreateReport();
+
+    /// <summary>Counts the remaining keys. After a failure or a cancellation, another call continues.</summary>
+    /// <param name="onProgress">Called after each page, with the number of keys so far.</param>
+    /// <exception cref="DaprDynamoException">A request failed permanently, or kept failing until the retry timeout.</exception>
+    public async Task RunAsync(Action<long> onProgress, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(onProgress);
+        while (_after is { } after)
+        {
+            var page = await ReadPageAsync(after, cancellationToken);
+            await _rate.WaitAsync(page.Keys.Count, cancellationToken);
+
+            // Discard a page that was in flight at the cancellation. A later run may already have requested it again.
+            cancellationToken.ThrowIfCancellationRequested();
+            foreach (var (key, sizeBytes) in page.Keys.Zip(page.Sizes!))
+            {
+                _counter.Add(key, sizeBytes);
+            }
+
+            _after = page.Next;
+            onProgress(_counter.KeyCount);
+        }
+
+        _counter.Complete();
+    }
+
+    private async Task<KeyNamePageResponse> ReadPageAsync(string after, CancellationToken cancellationToken)
+    {
+        var retries = new RetryWindow(options);
+        while (true)
+        {
+            try
+            {
+                var page = await client.ListSizesAsync(options.Prefix, after, _rate.KeysPerRequest(KeyApi.MaxPageLimit), cancellationToken);
+                _hasReachedCluster = true;
+                return page;
+            }
+            catch (DaprDynamoException failure) when (RetryWindow.IsTransient(failure, _hasReachedCluster) && !retries.IsClosed)
+            {
+                await retries.WaitAsync(failure.Message, cancellationToken);
+            }
+        }
+    }
+}

@@ -1,0 +1,114 @@
+using System.CommandLine;
+using System.Globalization;
+using DaprDynamo.Backup.Text;
+using DaprDynamo.Backup.Usage;
+using DaprDynamo.LocalCluster.Keys;
+using DaprDynamo.LocalCluster.Output;
+using DaprDynamo.LocalCluster.Transfers;
+
+namespace DaprDynamo.LocalCluster.Commands;
+
+/// <summary>The <c>du</c> command: prints the folders and keys that hold the most data.</summary>
+internal static class DuCommand
+{
+    private const int MaxDepth = 16;
+    private const int MaxTop = 10_000;
+
+    internal static Command Create(CommandSet set)
+    {
+        var prefix = KeyArguments.CreatePrefixArgument();
+        var depth = new Option<int>("--depth") { Description = "Number of levels of folders.", DefaultValueFactory = _ => 1 }
+            .InRange(1, MaxDepth);
+        var top = new Option<int>("--top")
+        {
+            Description = "Maximum number of keys, and of folders on each level.",
+            DefaultValueFactory = _ => 10,
+        }.InRange(1, MaxTop);
+        var delimiter = new Option<string?>("--delimiter")
+        {
+            Description = "The text that ends a folder's name. Default: both '||' and /.",
+            HelpName = "text",
+            CustomParser = KeyArguments.ParseKey,
+        };
+        var command = new Command("du", "Shows the largest folders and keys, by the size of their values in one replica.")
+        {
+            prefix, depth, top, delimiter,
+        };
+        return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
+        {
+            var options = new UsageOptions
+            {
+                Prefix = run.ValueOf(prefix),
+                Delimiters = run.ValueOf(delimiter) is { } only ? FolderDelimiters.Only(only) : FolderDelimiters.Default,
+                Depth = run.ValueOf(depth),
+                MaxFoldersPerLevel = run.ValueOf(top),
+                MaxKeys = run.ValueOf(top),
+            };
+            var report = await MeasureAsync(run, options);
+            var lines = run.IsJson ? [JsonOutput.ToSingleLineJson(JsonOf(report, options.Prefix))] : Describe(report, options.Prefix);
+            foreach (var line in lines)
+            {
+                await run.Terminal.Out.WriteLineAsync(line);
+            }
+
+            return ExitCodes.Success;
+        });
+    }
+
+    private static async Task<UsageReport> MeasureAsync(Invocation run, UsageOptions options)
+    {
+        using var cluster = await run.ConnectAsync();
+        return await KeyProgress.ShowAsync(run.Terminal, "Measuring", ScanAsync, run.Stopping);
+
+        async Task<UsageReport> ScanAsync(KeyProgress progress)
+        {
+            var scan = new UsageScan(cluster.Keys, options with { OnRetry = progress.ReportWait });
+            await scan.RunAsync(progress.Report, run.Stopping);
+            return scan.CreateReport();
+        }
+    }
+
+    private static object JsonOf(UsageReport report, string prefix) => new
+    {
+        prefix,
+        Keys = report.KeyCount,
+        Bytes = report.SizeBytes,
+        Folders = report.Folders.Select(static folder =>
+            new { Name = folder.Path, folder.Depth, Keys = folder.KeyCount, Bytes = folder.SizeBytes }),
+        OmittedFolders = report.OmittedFolderCount,
+        LargestKeys = report.LargestKeys.Select(static key => new { key.Key, Bytes = key.SizeBytes }),
+    };
+
+    // Names come last and are never wrapped or cut, so that they can be copied into another command.
+    private static IEnumerable<string> Describe(UsageReport report, string prefix)
+    {
+        yield return $"{SizeText.Of(report.SizeBytes)} in {CountText.OfKeys(report.KeyCount)}{KeyText.DescribePrefix(prefix)}.";
+        if (report.Folders.Count > 0)
+        {
+            yield return "";
+            yield return $"{"Size",10}  {"Share",5}  {"Keys",11}  Folder";
+            foreach (var folder in report.Folders)
+            {
+                var keyCount = folder.KeyCount.ToString("N0", CultureInfo.InvariantCulture);
+                yield return $"{SizeAndShareOf(folder.SizeBytes)}  {keyCount,11}  {KeyText.Format(folder.Path)}";
+            }
+        }
+
+        if (report.OmittedFolderCount > 0)
+        {
+            yield return $"Not shown: {CountText.Of(report.OmittedFolderCount, "more folder")}. Raise --top, or give a longer prefix.";
+        }
+
+        if (report.LargestKeys.Count > 0)
+        {
+            yield return "";
+            yield return $"{"Size",10}  {"Share",5}  Key";
+            foreach (var (key, sizeBytes) in report.LargestKeys)
+            {
+                yield return $"{SizeAndShareOf(sizeBytes)}  {KeyText.Format(key)}";
+            }
+        }
+
+        string SizeAndShareOf(long sizeBytes) => $"{SizeText.Of(sizeBytes),10}  {SizeText.OfShare(sizeBytes, report.SizeBytes),5}";
+    }
+}

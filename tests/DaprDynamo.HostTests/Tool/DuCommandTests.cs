@@ -1,0 +1,101 @@
+using System.Text.Json;
+using DaprDynamo.Backup.Usage;
+using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.HostTests.Client;
+using DaprDynamo.LocalCluster.Clients;
+using DaprDynamo.LocalCluster.Output;
+using Xunit;
+
+namespace DaprDynamo.HostTests.Tool;
+
+/// <summary>The <c>du</c> command and its scan, against one node.</summary>
+public sealed class DuCommandTests(RunningStore store) : IClassFixture<RunningStore>, IDisposable
+{
+    private readonly string _root = $"{Guid.NewGuid():N}/";
+    private readonly ToolRun _tool = new([(ClusterConnectionSettings.AddressVariable, store.Address.ToString())]);
+
+    [Fact]
+    public async Task Folders_and_keys_are_ranked_by_size()
+    {
+        await CreateAsync(("cart||1", 10), ("cart||2", 20), ("media/a||1", 3000), ("media/b", 400), ("tiny/1", 2), ("visits", 5));
+
+        var report = (await _tool.RunAsync("du", _root, "--depth", "2", "--top", "2", "--json")).ShouldSucceed().Json;
+
+        Assert.Equal(
+            """
+            {"prefix":"","keys":6,"bytes":3437,"folders":[{"name":"media/","depth":1,"keys":2,"bytes":3400},
+            {"name":"media/a||","depth":2,"keys":1,"bytes":3000},{"name":"cart||","depth":1,"keys":2,"bytes":30}],"omittedFolders":1,
+            "largestKeys":[{"key":"media/a||1","bytes":3000},{"key":"media/b","bytes":400}]}
+            """.ReplaceLineEndings(""),
+            report.GetRawText().Replace(_root, "", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Table_quotes_names_with_control_characters()
+    {
+        await CreateAsync(("a\nb/1", 2048));
+
+        var lines = (await _tool.RunAsync("du", _root)).ShouldSucceed().Output.Split(Environment.NewLine);
+
+        Assert.Contains($"     2 KiB  100 %            1  \"{_root}a\\nb/\"", lines);
+        Assert.Contains($"     2 KiB  100 %  \"{_root}a\\nb/1\"", lines);
+    }
+
+    [Fact]
+    public async Task Interrupted_command_prints_no_partial_result()
+    {
+        var result = await _tool.RunAsync("", ["du", "--json"], new CancellationToken(canceled: true));
+
+        Assert.Equal((ExitCodes.Interrupted, ""), (result.ExitCode, result.Output));
+    }
+
+    [Fact]
+    public async Task Cancelled_scan_continues_without_counting_a_key_twice()
+    {
+        await CreateAsync([.. Enumerable.Range(0, KeyApi.MaxPageLimit + 5).Select(number => ($"a/{number}", 10))]);
+        var scan = CreateScan(store.Client());
+        using var cancel = new CancellationTokenSource();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => scan.RunAsync(_ => cancel.Cancel(), cancel.Token));
+        Assert.False(Assert.Single(scan.CreateReport().Folders).IsComplete);
+
+        await scan.RunAsync(_ => { }, CancellationToken.None);
+
+        Assert.Equal([new($"{_root}a/", 1, 1005, 10_050, IsComplete: true)], scan.CreateReport().Folders);
+    }
+
+    [Fact]
+    public async Task Scan_fails_at_a_node_that_ignores_the_request_for_sizes()
+    {
+        using var olderNode = new SizesRemover();
+
+        var failure = await Assert.ThrowsAsync<DaprDynamoException>(
+            () => CreateScan(store.Client(olderNode)).RunAsync(_ => { }, CancellationToken.None));
+
+        Assert.Equal(ProblemTypes.NotSupportedYet, failure.ProblemType);
+    }
+
+    public void Dispose() => _tool.Dispose();
+
+    private UsageScan CreateScan(DaprDynamoClient client) =>
+        new(client, new() { Prefix = _root, Depth = 1, MaxFoldersPerLevel = 1, MaxKeys = 1 });
+
+    private async Task CreateAsync(params (string Name, int SizeBytes)[] keys)
+    {
+        var client = store.Client();
+        foreach (var group in keys.Chunk(50))
+        {
+            await Task.WhenAll(group.Select(
+                key => client.CreateAsync(_root + key.Name, JsonElement.Parse($"\"{new string('x', key.SizeBytes - 2)}\""))));
+        }
+    }
+
+    private sealed class SizesRemover() : DelegatingHandler(new SocketsHttpHandler())
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            request.RequestUri = new(request.RequestUri!.AbsoluteUri.Replace("&sizes=true", "", StringComparison.Ordinal));
+            return base.SendAsync(request, cancellationToken);
+        }
+    }
+}
