@@ -21,7 +21,7 @@ public sealed class KeyPageBuilder<T>
     private readonly List<T> _keys = [];
     private readonly List<Key> _folders = [];
     private readonly Key? _prefix;
-    private readonly Key? _delimiter;
+    private readonly IReadOnlyList<Key> _delimiters;
     private readonly Key? _after;
     private readonly int _limit;
     private readonly Func<T, Key> _keyOf;
@@ -31,14 +31,14 @@ public sealed class KeyPageBuilder<T>
 
     /// <summary>Starts a page.</summary>
     /// <param name="prefix">The prefix of the keys; null for all keys.</param>
-    /// <param name="delimiter">The text that ends a folder's name; null to list every key.</param>
+    /// <param name="delimiters">The texts that end a folder's name; none to list every key.</param>
     /// <param name="after">The previous page's <see cref="Next"/>; null for the first page. A folder's name skips that folder.</param>
     /// <param name="limit">The maximum number of keys and folders together.</param>
     /// <param name="keyOf">Returns a listed key's name.</param>
-    public KeyPageBuilder(Key? prefix, Key? delimiter, Key? after, int limit, Func<T, Key> keyOf)
+    public KeyPageBuilder(Key? prefix, IReadOnlyList<Key> delimiters, Key? after, int limit, Func<T, Key> keyOf)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
-        (_prefix, _delimiter, _after, _limit, _keyOf) = (prefix, delimiter, after, limit, keyOf);
+        (_prefix, _delimiters, _after, _limit, _keyOf) = (prefix, delimiters, after, limit, keyOf);
         BatchSize = limit;
         Next = after;
         if (after is not null)
@@ -99,7 +99,7 @@ public sealed class KeyPageBuilder<T>
 
         MoveTo(scannedUpTo);
         IsFinished = Count == _limit;
-        BatchSize = _delimiter is null ? _limit - Count : Math.Max(1, Count - countBefore) * KeysReadPerEntry;
+        BatchSize = _delimiters.Count == 0 ? _limit - Count : Math.Max(1, Count - countBefore) * KeysReadPerEntry;
     }
 
     private void AddEntry(T listed)
@@ -138,13 +138,19 @@ public sealed class KeyPageBuilder<T>
     private Key? FolderOf(Key key)
     {
         var prefix = _prefix is null ? default : _prefix.Utf8.Span;
-        if (_delimiter is null || !key.Utf8.Span.StartsWith(prefix))
+        if (_delimiters.Count == 0 || !key.Utf8.Span.StartsWith(prefix))
         {
             return null;
         }
 
-        var index = key.Utf8.Span[prefix.Length..].IndexOf(_delimiter.Utf8.Span);
-        return index < 0 ? null : Key.FromUtf8(key.Utf8.Span[..(prefix.Length + index + _delimiter.Utf8.Length)]);
+        var shortest = int.MaxValue;
+        foreach (var delimiter in _delimiters)
+        {
+            var index = key.Utf8.Span[prefix.Length..].IndexOf(delimiter.Utf8.Span);
+            shortest = index < 0 ? shortest : Math.Min(shortest, prefix.Length + index + delimiter.Utf8.Length);
+        }
+
+        return shortest == int.MaxValue ? null : Key.FromUtf8(key.Utf8.Span[..shortest]);
     }
 
     /// <summary>Returns the greatest valid key that starts with a folder's name and does not exceed a size.</summary>

@@ -7,7 +7,8 @@ namespace DaprDynamo.Portal.Keys;
 
 /// <summary>
 /// The list of keys on a portal page. It loads a few hundred keys per request until it is complete, is stopped, or reaches its size limit.
-/// Any thread may read <see cref="Current"/>. Only the page changes the listing, on its synchronization context.
+/// A change only marks its range as stale, and <see cref="RereadAsync"/> then replaces the stale ranges that the user can see. Only the
+/// page uses the listing, on its synchronization context.
 /// </summary>
 /// <param name="pages">Reads pages of keys.</param>
 /// <param name="replicas">Compares replicas.</param>
@@ -16,27 +17,39 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
     /// <summary>The number of keys after which the listing pauses until the user resumes it.</summary>
     internal const int KeysLoadedBeforeAutoPause = 10_000;
 
+    /// <summary>The maximum number of pages in one reread of the visible rows. Only the rows of a filter can lie that far apart.</summary>
+    internal const int MaxPagesPerReread = 4;
+
     // The page size if the listing compares replicas. It is smaller, because each key then costs one request per replica.
     private const int ReplicaComparisonPageSize = 50;
 
     private readonly ChangeNotifier _subscribers = new();
+    private readonly StaleRanges _stale = new();
 
-    // Changes that arrive while a page is being read. They are applied after that page, which may be older than they are.
-    private readonly Dictionary<string, ListedKeyResponse?> _deferredChanges = new(StringComparer.Ordinal);
+    // Where the last reread of each kind ended. The next one continues there, so that busy ranges do not starve later ones.
+    private readonly Dictionary<RereadKind, string> _rereadUpTo = [];
     private readonly HashSet<string> _prefixMatches = new(StringComparer.Ordinal);
-    private volatile ListedKeys _current = new();
+    private ListedKeys _current = new();
     private CancellationTokenSource? _loadCancellation;
     private int _pauseAtCount = KeysLoadedBeforeAutoPause;
 
     // While a paused listing is reloaded, the key at which it pauses again; otherwise null.
     private string? _pauseAtKey;
     private bool _prefersSeek;
+    private int _scanNumber;
 
-    // Where the last check for empty folders ended. The next one continues there, so that busy folders do not starve later ones.
-    private string _foldersCheckedUpTo = "";
+    private enum RereadKind
+    {
+        Visible,
+        Renewals,
+        Hidden,
+    }
 
     /// <summary>The keys and the progress. The instance changes only if something that a page shows has changed.</summary>
     internal ListedKeys Current => _current;
+
+    /// <summary>Whether any loaded range waits for a reread, even if it is not visible.</summary>
+    internal bool HasStaleRanges => _stale.Within([_current.LoadedRange]).Count > 0;
 
     /// <inheritdoc/>
     public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
@@ -55,6 +68,8 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
         _pauseAtCount = KeysLoadedBeforeAutoPause;
         _pauseAtKey = null;
         _prefersSeek = prefersSeek;
+        _stale.Clear();
+        _rereadUpTo.Clear();
         var remaining = _current.Keys.Where(listed => !listed.IsFolder() && query.Accepts(listed) && query.FolderOf(listed.Key) is null);
         return ScanAsync(new() { Query = query, Keys = query.DivergentReplicasOnly ? [] : [.. remaining] });
     }
@@ -69,7 +84,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
     /// <summary>Resumes the listing after the last page that was read.</summary>
     internal Task ResumeAsync()
     {
-        _pauseAtCount = CountUpTo(_current.Keys, _current.ScannedUpTo) + KeysLoadedBeforeAutoPause;
+        _pauseAtCount = SortedKeys.CountUpTo(_current.Keys, _current.ScannedUpTo) + KeysLoadedBeforeAutoPause;
         _pauseAtKey = null;
         return ScanAsync(_current with { State = ListingState.Reading, Error = null });
     }
@@ -84,50 +99,102 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
         }
     }
 
-    /// <summary>Applies changes from a watch, so that the list stays current without being reloaded.</summary>
-    /// <param name="changes">Each changed key with its details, which are null if it has no value.</param>
-    internal void Apply(IReadOnlyDictionary<string, ListedKeyResponse?> changes)
+    /// <summary>Marks the ranges of changed keys as stale. Do not call it during a reread, which may remove a listed folder.</summary>
+    /// <param name="changes">Each changed key, with whether it has a value.</param>
+    internal void Invalidate(IReadOnlyDictionary<string, bool> changes)
     {
-        foreach (var (key, details) in changes)
+        var prefix = _current.Query.Prefix;
+        foreach (var entry in changes.Select(change => _current.FindEntryAffectedBy(change.Key, change.Value)).OfType<string>())
         {
-            _deferredChanges[key] = details;
-        }
-
-        if (_current.State != ListingState.Reading)
-        {
-            Publish(_current);
+            _stale.Add(KeyRange.Around(entry, prefix));
         }
     }
 
-    /// <summary>
-    /// Reads one page of the folders that may have become empty. The caller must not apply changes until this completes, because the page
-    /// may be older than they are.
-    /// </summary>
-    internal async Task RemoveEmptyFoldersAsync(CancellationToken cancellationToken)
+    /// <summary>Reads the stale ranges among the visible rows again. A range that cannot be read stays stale.</summary>
+    /// <param name="visible">The keys and folders that are on or near the screen.</param>
+    /// <param name="isThorough">
+    /// Whether to also read a page of the visible expiries, whose renewal causes no event, and a page of the hidden stale ranges.
+    /// </param>
+    /// <returns>Whether the visible rows are current.</returns>
+    internal async Task<bool> RereadAsync(IReadOnlySet<string> visible, bool isThorough, CancellationToken cancellationToken)
     {
-        var start = _current;
-        var folders = start.PossiblyEmptyFolders;
-        if (folders.IsEmpty || start.State == ListingState.Reading)
-        {
-            return;
-        }
-
-        var first = folders.FirstOrDefault(folder => KeyOrder.Instance.Compare(folder, _foldersCheckedUpTo) > 0) ?? folders[0];
-        var from = CountBefore(start.Keys, first);
-        var after = from == 0 ? "" : start.Keys[from - 1].Key;
-        var limit = Math.Clamp(CountUpTo(start.Keys, folders[^1]) - from, 1, KeyPageReader.PageSize);
         try
         {
-            var page = await pages.ReadAsync(start.Query, after, limit, cancellationToken);
-            _foldersCheckedUpTo = page.Next ?? "";
-            if (ReferenceEquals(_current, start))
+            for (var page = 0; page < MaxPagesPerReread; page++)
             {
-                Publish(start.WithoutEmptyFolders(page, after));
+                await RereadPageAsync(RereadKind.Visible, FindVisibleStaleRanges(), readsFullPage: page > 0, cancellationToken);
+            }
+
+            if (isThorough)
+            {
+                await RereadPageAsync(RereadKind.Renewals, FindVisibleExpiries(), readsFullPage: false, cancellationToken);
+                await RereadPageAsync(RereadKind.Hidden, _stale.Within([_current.LoadedRange]), readsFullPage: true, cancellationToken);
             }
         }
         catch (DaprDynamoException)
         {
-            // The folders stay marked, so the next call checks them.
+            // The next call tries again.
+        }
+
+        return FindVisibleStaleRanges().Count == 0;
+
+        List<KeyRange> FindVisibleStaleRanges() => _stale.Within(_current.FindRangesAround(visible));
+
+        List<KeyRange> FindVisibleExpiries() =>
+        [
+            .. _current.Keys.Where(listed => listed.ExpiresAt is not null && visible.Contains(listed.Key))
+                .Where(listed => _current.LoadedRange.Contains(listed.Key))
+                .Select(listed => KeyRange.Around(listed.Key, _current.Query.Prefix)),
+        ];
+    }
+
+    /// <summary>Reads one page, from the start of the next of some ranges, and replaces the entries that the page covers.</summary>
+    /// <param name="readsFullPage">False to request only as many entries as the ranges probably have. Each folder costs a seek.</param>
+    private async Task RereadPageAsync(RereadKind kind, List<KeyRange> due, bool readsFullPage, CancellationToken cancellationToken)
+    {
+        if (due.Count == 0)
+        {
+            return;
+        }
+
+        var rest = new KeyRange(_rereadUpTo.GetValueOrDefault(kind, ""), UpTo: null);
+        var ahead = due.Select(rest.Intersect).Where(range => !range.IsEmpty).ToList();
+        var span = (ahead.Count > 0 ? ahead : due).Aggregate((one, other) => one.Span(other));
+        var expectedCount = _current.Keys.Count(listed => span.Contains(listed.Key)) + due.Count;
+        var limit = readsFullPage ? KeyPageReader.PageSize : Math.Min(expectedCount, KeyPageReader.PageSize);
+        var (start, scanNumber, staleVersion) = (_current, _scanNumber, _stale.Version);
+        var page = await pages.ReadAsync(start.Scope, span.After, limit, cancellationToken);
+        if (scanNumber != _scanNumber)
+        {
+            // A scan has started since, and may already have newer keys.
+            return;
+        }
+
+        var read = new KeyRange(span.After, page.Next).Intersect(start.LoadedRange);
+        var isSpanRead = !span.Except(read).Any();
+        _rereadUpTo[kind] = isSpanRead ? "" : read.UpTo ?? "";
+        RemoveStaleRanges(read, page, staleVersion);
+
+        // A page that starts within a folder can list that folder, which sorts before the page's start.
+        var listed = page.Keys is [var first, ..] && first.IsFolder() && span.After.StartsWith(first.Key, StringComparison.Ordinal)
+            ? _current.WithRange(_current.RangeEndingAt(first.Key), page)
+            : _current;
+        Publish(listed.WithRange(read, page));
+    }
+
+    private void RemoveStaleRanges(KeyRange read, KeysResponse page, long staleVersion)
+    {
+        if (page.MissingPartitions.Count > 0)
+        {
+            return;
+        }
+
+        _stale.Remove(read, staleVersion);
+
+        // A page can end among the deleted keys of a folder, which then sorts within the page, but may still have later keys.
+        if (page.Next is { } end && read.Contains(end) && _current.Query.FolderOf(end) is { } folder && folder != end)
+        {
+            _stale.Add(new(end, end + '\0'));
         }
     }
 
@@ -136,6 +203,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
         _loadCancellation?.Cancel();
         using var run = new CancellationTokenSource();
         _loadCancellation = run;
+        _scanNumber++;
         Publish(start);
         try
         {
@@ -169,8 +237,10 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
         var pageSize = query.DivergentReplicasOnly ? ReplicaComparisonPageSize : KeyPageReader.PageSize;
         while (_current.State == ListingState.Reading)
         {
-            var page = await pages.ReadAsync(query, _current.ScannedUpTo, pageSize, cancellationToken);
+            var (after, staleVersion) = (_current.ScannedUpTo, _stale.Version);
+            var page = await pages.ReadAsync(query, after, pageSize, cancellationToken);
             var accepted = await FilterAsync(query, page.Keys, cancellationToken);
+            _stale.Remove(new(after, page.Next), staleVersion);
             Publish(WithPage(_current, page, accepted));
         }
     }
@@ -218,9 +288,9 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
     private ListedKeys WithPage(ListedKeys listed, KeysResponse page, List<ListedKeyResponse> accepted)
     {
         // If the previous page ended within a folder, this page can start with that folder, which a change may have added since.
-        var scanned = CountUpTo(listed.Keys, listed.ScannedUpTo);
-        var from = accepted is [var first, ..] ? Math.Min(scanned, CountBefore(listed.Keys, first.Key)) : scanned;
-        var to = page.Next is null ? listed.Keys.Count : Math.Max(from, CountUpTo(listed.Keys, page.Next));
+        var scanned = SortedKeys.CountUpTo(listed.Keys, listed.ScannedUpTo);
+        var from = accepted is [var first, ..] ? Math.Min(scanned, SortedKeys.CountBefore(listed.Keys, first.Key)) : scanned;
+        var to = page.Next is null ? listed.Keys.Count : Math.Max(from, SortedKeys.CountUpTo(listed.Keys, page.Next));
         var next = listed with
         {
             Keys = [.. listed.Keys.Take(from), .. accepted, .. listed.Keys.Skip(to)],
@@ -242,7 +312,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
     /// <summary>Pauses a scan, and drops the keys that remain from an earlier scan. They may have been deleted since.</summary>
     private ListedKeys Paused(ListedKeys listed)
     {
-        var scanned = CountUpTo(listed.Keys, listed.ScannedUpTo);
+        var scanned = SortedKeys.CountUpTo(listed.Keys, listed.ScannedUpTo);
         return listed with
         {
             State = ListingState.Paused,
@@ -252,8 +322,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
 
     private void Publish(ListedKeys listed)
     {
-        var next = Truncated(listed.WithChanges(_deferredChanges));
-        _deferredChanges.Clear();
+        var next = Truncated(listed);
         if (!ReferenceEquals(next, _current))
         {
             _current = next;
@@ -280,17 +349,5 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
             ScannedUpTo = listed.MayInsert(last) ? last : listed.ScannedUpTo,
             State = listed.State == ListingState.Complete ? ListingState.Paused : listed.State,
         };
-    }
-
-    private static int CountBefore(IReadOnlyList<ListedKeyResponse> keys, string next)
-    {
-        var index = SortedKeys.IndexOf(keys, next);
-        return index >= 0 ? index : ~index;
-    }
-
-    private static int CountUpTo(IReadOnlyList<ListedKeyResponse> keys, string last)
-    {
-        var index = SortedKeys.IndexOf(keys, last);
-        return index >= 0 ? index + 1 : ~index;
     }
 }

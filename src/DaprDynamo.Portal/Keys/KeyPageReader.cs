@@ -19,19 +19,20 @@ public sealed class KeyPageReader(DaprDynamoAdminClient nodes, LiveCluster clust
     private const int MaxRequestsPerPage = 16;
 
     /// <summary>
-    /// Reads a page of the entries under a query's prefix. With a delimiter, the portal itself seeks past each folder, as a node does for
+    /// Reads a page of the entries under a query's prefix. With delimiters, the portal itself seeks past each folder, as a node does for
     /// the key API, because the admin API has no delimiter.
     /// </summary>
     /// <exception cref="DaprDynamoException">No node responded.</exception>
     internal async Task<KeysResponse> ReadAsync(KeyQuery query, string after, int limit, CancellationToken cancellationToken)
     {
-        if (KeyOrNull(query.Delimiter ?? "") is not { } delimiter)
+        List<Key> delimiters = [.. (query.Delimiters?.All ?? []).Select(KeyOrNull).OfType<Key>()];
+        if (delimiters.Count == 0)
         {
             return await ReadAsync(query.Prefix, after, limit, cancellationToken);
         }
 
         var page = new KeyPageBuilder<ListedKeyResponse>(
-            KeyOrNull(query.Prefix), delimiter, KeyOrNull(after), limit, static listed => Key.FromText(listed.Key));
+            KeyOrNull(query.Prefix), delimiters, KeyOrNull(after), limit, static listed => Key.FromText(listed.Key));
         var missingPartitions = new HashSet<int>();
         for (var requests = 0; !page.IsFinished && (requests < MaxRequestsPerPage || !page.HasAdvanced); requests++)
         {

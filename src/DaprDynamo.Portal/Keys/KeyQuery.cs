@@ -1,3 +1,4 @@
+using DaprDynamo.Backup.Usage;
 using DaprDynamo.Contracts.Admin;
 
 namespace DaprDynamo.Portal.Keys;
@@ -20,8 +21,8 @@ public sealed record KeyQuery
     /// <summary>Whether to list only keys whose replicas differ.</summary>
     public bool DivergentReplicasOnly { get; init; }
 
-    /// <summary>The text that ends a folder's name; null to list every key. Folders are not searched, so it excludes filters.</summary>
-    internal string? Delimiter { get; init; }
+    /// <summary>What ends a folder's name; null to list every key. Folders are not searched, so it excludes filters.</summary>
+    internal FolderDelimiters? Delimiters { get; init; }
 
     /// <summary>Whether any condition other than the prefix is set.</summary>
     public bool HasFilterBeyondPrefix => Search.Length > 0 || ConflictsOnly || DivergentReplicasOnly;
@@ -44,9 +45,5 @@ public sealed record KeyQuery
     }
 
     /// <summary>Returns the folder that stands for a key with the prefix; null if the key is listed itself.</summary>
-    internal string? FolderOf(string key)
-    {
-        var index = Delimiter is null ? -1 : key.IndexOf(Delimiter, Prefix.Length, StringComparison.Ordinal);
-        return index < 0 ? null : key[..(index + Delimiter!.Length)];
-    }
+    internal string? FolderOf(string key) => Delimiters?.FindFolderEnd(key, Prefix.Length) is { } end ? key[..end] : null;
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using DaprDynamo.Backup.Edits;
+using DaprDynamo.Backup.Usage;
 using DaprDynamo.Client;
 using DaprDynamo.Portal.Proxy;
 
@@ -23,6 +24,8 @@ internal sealed class KeyService(FailoverHandler nodes)
 
     /// <summary>The client itself, for imports and exports. Unlike this class, it reports an invalid key as an argument error.</summary>
     public IDaprDynamoClient Client => _client;
+
+    public UsageScan CreateUsageScan(UsageOptions options) => new(_client, options);
 
     /// <summary>Reads a key.</summary>
     public Task<Versioned<JsonElement>> GetAsync(string key, int? quorum, CancellationToken cancellationToken) =>

@@ -6,7 +6,7 @@ namespace DaprDynamo.Portal.Keys;
 
 /// <summary>
 /// The keys on a portal page: a <see cref="KeyListing"/> of the top level, and one for each open folder. Each has its own size limit, so a
-/// large folder hides no other. Any thread may call <see cref="Follows"/>. Only the page calls the other members.
+/// large folder hides no other. Only the page uses the tree, on its synchronization context.
 /// </summary>
 internal sealed class KeyTree : IChangeSource, IDisposable
 {
@@ -14,7 +14,7 @@ internal sealed class KeyTree : IChangeSource, IDisposable
     private readonly KeyPageReader _pages;
     private readonly ReplicaReader _replicas;
     private readonly Action<Task> _observe;
-    private volatile ImmutableDictionary<string, KeyListing> _openFolders = ImmutableDictionary<string, KeyListing>.Empty;
+    private ImmutableDictionary<string, KeyListing> _openFolders = ImmutableDictionary<string, KeyListing>.Empty;
 
     /// <param name="pages">Reads pages of keys.</param>
     /// <param name="replicas">Compares replicas.</param>
@@ -25,7 +25,7 @@ internal sealed class KeyTree : IChangeSource, IDisposable
         Root = CreateListing();
     }
 
-    /// <summary>The listing of the top level, which is the only one unless the query has a delimiter.</summary>
+    /// <summary>The listing of the top level, which is the only one unless the query has delimiters.</summary>
     internal KeyListing Root { get; }
 
     /// <summary>A number that changes whenever one of the listings does.</summary>
@@ -33,6 +33,9 @@ internal sealed class KeyTree : IChangeSource, IDisposable
 
     /// <summary>The current contents of all listings.</summary>
     internal IEnumerable<ListedKeys> Levels => Listings.Select(listing => listing.Current);
+
+    /// <inheritdoc cref="KeyListing.HasStaleRanges"/>
+    internal bool HasStaleRanges => Listings.Any(listing => listing.HasStaleRanges);
 
     private IEnumerable<KeyListing> Listings => _openFolders.Values.Prepend(Root);
 
@@ -64,14 +67,14 @@ internal sealed class KeyTree : IChangeSource, IDisposable
     /// <inheritdoc cref="KeyListing.Stop"/>
     internal void Stop() => ForEachListing(listing => listing.Stop());
 
-    /// <inheritdoc cref="ListedKeys.Follows"/>
-    internal bool Follows(string key, bool hasValue) => Levels.Any(level => level.Follows(key, hasValue));
+    /// <inheritdoc cref="KeyListing.Invalidate"/>
+    internal void Invalidate(IReadOnlyDictionary<string, bool> changes) => ForEachListing(listing => listing.Invalidate(changes));
 
-    /// <summary>Applies changes from a watch, and removes folders that the changes have emptied.</summary>
-    internal Task ApplyAsync(IReadOnlyDictionary<string, ListedKeyResponse?> changes, CancellationToken cancellationToken)
+    /// <inheritdoc cref="KeyListing.RereadAsync"/>
+    internal async Task<bool> RereadAsync(IReadOnlySet<string> visible, bool isThorough, CancellationToken cancellationToken)
     {
-        ForEachListing(listing => listing.Apply(changes));
-        return Task.WhenAll(Listings.Select(listing => listing.RemoveEmptyFoldersAsync(cancellationToken)));
+        var areCurrent = await Task.WhenAll(Listings.Select(listing => listing.RereadAsync(visible, isThorough, cancellationToken)));
+        return !areCurrent.Contains(false);
     }
 
     /// <summary>Starts to list the visible folders that are expanded, stops listing all others, and merges the listings.</summary>

@@ -5,10 +5,9 @@ namespace DaprDynamo.Portal.Keys;
 /// subscriber. Thread-safe.
 /// </summary>
 /// <param name="events">Opens watch streams.</param>
-/// <param name="pages">Looks up changed keys.</param>
-/// <param name="time">The clock of retries and lookups.</param>
+/// <param name="time">The clock of retries.</param>
 /// <param name="logger">Logs unexpected failures of watches.</param>
-internal sealed class KeyWatchHub(KeyEventReader events, KeyPageReader pages, TimeProvider time, ILogger<KeyWatchHub> logger)
+internal sealed class KeyWatchHub(KeyEventReader events, TimeProvider time, ILogger<KeyWatchHub> logger)
 {
     /// <summary>The maximum number of watches of a prefix. Any further page shares one watch of all keys.</summary>
     internal const int MaxPrefixWatches = 4;
@@ -16,38 +15,43 @@ internal sealed class KeyWatchHub(KeyEventReader events, KeyPageReader pages, Ti
     private readonly Lock _lock = new();
     private readonly List<SharedKeyWatch> _watches = [];
 
-    /// <summary>Subscribes to changes. Read the keys after this call, and again whenever the subscription reports a gap.</summary>
-    /// <param name="interest">The changes to collect.</param>
-    /// <param name="onChanged">Called on any thread when the subscription has news. It must neither block nor throw.</param>
-    internal KeySubscription Subscribe(KeyInterest interest, Action onChanged)
+    /// <summary>Fills an inbox with changes. Read the keys after this call, and again whenever the inbox reports a gap.</summary>
+    internal Lease Attach(ChangeInbox inbox)
     {
         lock (_lock)
         {
-            var existing = _watches.Find(watch => interest.Prefix.StartsWith(watch.Prefix, StringComparison.Ordinal));
-            var newPrefix = _watches.Count < MaxPrefixWatches ? interest.Prefix : "";
-            var watch = existing ?? new SharedKeyWatch(newPrefix, events, pages, time, logger);
-            var subscription = new KeySubscription(interest, onChanged, watch, ended => Unsubscribe(watch, ended));
-            watch.Attach(subscription);
+            var existing = _watches.Find(watch => inbox.Prefix.StartsWith(watch.Prefix, StringComparison.Ordinal));
+            var newPrefix = _watches.Count < MaxPrefixWatches ? inbox.Prefix : "";
+            var watch = existing ?? new SharedKeyWatch(newPrefix, events, time, logger);
+            watch.Attach(inbox);
             if (existing is null)
             {
                 _watches.Add(watch);
                 watch.Start();
             }
 
-            return subscription;
+            return new(this, watch, inbox);
         }
     }
 
-    private void Unsubscribe(SharedKeyWatch watch, KeySubscription subscription)
+    private void Detach(SharedKeyWatch watch, ChangeInbox inbox)
     {
         lock (_lock)
         {
-            watch.Detach(subscription);
+            watch.Detach(inbox);
             if (!watch.HasSubscribers && _watches.Contains(watch))
             {
                 _watches.Remove(watch);
                 watch.Dispose();
             }
         }
+    }
+
+    /// <summary>Keeps an inbox attached to its watch until it is disposed.</summary>
+    internal sealed class Lease(KeyWatchHub hub, SharedKeyWatch watch, ChangeInbox inbox) : IDisposable
+    {
+        internal WatchStatus Status => watch.Status;
+
+        public void Dispose() => hub.Detach(watch, inbox);
     }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using DaprDynamo.Client.Keys;
 using DaprDynamo.Contracts.Admin;
 
@@ -57,98 +56,78 @@ public sealed record ListedKeys
     /// <summary>The filter that is in effect.</summary>
     internal KeyQuery Scope => IsSeek ? Query with { Prefix = Query.Prefix + Query.Search, Search = "" } : Query;
 
-    /// <summary>The listed folders that have lost a key, and must be read to find out whether it was their last.</summary>
-    internal ImmutableSortedSet<string> PossiblyEmptyFolders { get; init; } = ImmutableSortedSet.Create<string>(KeyOrder.Instance);
+    /// <summary>The range that may be read again. It ends where a running scan continues, so that the two never overlap.</summary>
+    internal KeyRange LoadedRange => State switch
+    {
+        ListingState.Complete => new("", UpTo: null),
+        ListingState.Reading => new("", ScannedUpTo),
+        _ => new KeyRange("", ScannedUpTo).Span(new("", Keys.Count > 0 ? Keys[^1].Key : "")),
+    };
 
-    /// <summary>Whether a change of a key can affect the list. While a page is being read, that is true of every matching key.</summary>
-    internal bool Follows(string key, bool hasValue)
+    /// <summary>Returns the key or folder that a change may have added, changed or removed; null if it cannot affect the list.</summary>
+    internal string? FindEntryAffectedBy(string key, bool hasValue)
     {
         if (!Scope.MatchesPrefixAndSearch(key))
         {
-            return false;
+            return null;
         }
 
         var folder = Query.FolderOf(key);
-        var isListed = SortedKeys.IndexOf(Keys, folder ?? key) >= 0;
+        var entry = folder ?? key;
 
-        // Ignore writes in a folder that is known to exist, because each would cost a lookup.
-        var changesListedEntry = folder is null || !hasValue || PossiblyEmptyFolders.Contains(folder);
-        return State == ListingState.Reading || (isListed ? changesListedEntry : MayInsert(folder ?? key));
+        // A write cannot change a folder that is listed already. During a scan, the page in flight may be older than any change.
+        var isAffected = Has(entry) ? folder is null || !hasValue : MayInsert(entry);
+        return isAffected || State == ListingState.Reading ? entry : null;
     }
 
     /// <summary>Whether a key that is not listed must be added if it matches. Replicas are compared only during the scan.</summary>
     internal bool MayInsert(string key) =>
         !Query.DivergentReplicasOnly && (State == ListingState.Complete || KeyOrder.Instance.Compare(key, ScannedUpTo) <= 0);
 
-    /// <summary>Applies changes of keys. Returns the same instance if none of them affects the list.</summary>
-    internal ListedKeys WithChanges(IReadOnlyDictionary<string, ListedKeyResponse?> changes)
+    /// <summary>Returns the ranges of the visible entries, extended to their neighbors, where new entries would appear.</summary>
+    internal List<KeyRange> FindRangesAround(IReadOnlySet<string> visible)
     {
-        var scope = Scope;
-        var possiblyEmpty = PossiblyEmptyFolders;
-        List<ListedKeyResponse>? changed = null;
-        foreach (var (key, details) in changes.Where(change => scope.MatchesPrefixAndSearch(change.Key)))
+        List<KeyRange> ranges = Keys.Count == 0 ? [new("", UpTo: null)] : [];
+        foreach (var index in visible.Select(entry => SortedKeys.IndexOf(Keys, entry)).Where(index => index >= 0).Order())
         {
-            var folder = scope.FolderOf(key);
-            var keys = changed ?? Keys;
-            var index = SortedKeys.IndexOf(keys, folder ?? key);
-            if (folder is not null && details is null)
+            var range = new KeyRange(index > 0 ? Keys[index - 1].Key : "", index + 1 < Keys.Count ? Keys[index + 1].Key : null);
+            if (ranges.Count > 0 && ranges[^1].Contains(Keys[index].Key))
             {
-                possiblyEmpty = index >= 0 ? possiblyEmpty.Add(folder) : possiblyEmpty;
-                continue;
-            }
-
-            var entry = folder is null ? details : ListedFolder.Of(folder);
-            var before = index >= 0 ? keys[index] : null;
-            var isListed = entry is not null && scope.Accepts(entry) && (before is not null || MayInsert(entry.Key));
-            var after = isListed ? entry : null;
-            if ((before?.Siblings, before?.SizeBytes, before?.ExpiresAt) == (after?.Siblings, after?.SizeBytes, after?.ExpiresAt))
-            {
-                continue;
-            }
-
-            changed ??= CopyWithSpareCapacity(keys, changes.Count);
-            if (after is null)
-            {
-                changed.RemoveAt(index);
-            }
-            else if (before is null)
-            {
-                changed.Insert(~index, after);
+                ranges[^1] = ranges[^1].Span(range);
             }
             else
             {
-                changed[index] = after;
+                ranges.Add(range);
             }
         }
 
-        var isUnchanged = changed is null && possiblyEmpty == PossiblyEmptyFolders;
-        return isUnchanged ? this : this with { Keys = changed ?? Keys, PossiblyEmptyFolders = possiblyEmpty };
+        return [.. ranges.Select(LoadedRange.Intersect)];
     }
 
-    /// <summary>Resolves the <see cref="PossiblyEmptyFolders"/> that a page covers, and removes those that it does not list.</summary>
-    /// <param name="after">The entry after which the page starts.</param>
-    internal ListedKeys WithoutEmptyFolders(KeysResponse page, string after)
+    /// <summary>Returns the range from the previous listed entry up to an entry, which need not be listed.</summary>
+    internal KeyRange RangeEndingAt(string entry) =>
+        new(SortedKeys.CountBefore(Keys, entry) is > 0 and var count ? Keys[count - 1].Key : "", entry);
+
+    /// <summary>Replaces a range with the entries of a page that covers it. Returns the same instance if the list looks the same.</summary>
+    internal ListedKeys WithRange(KeyRange range, KeysResponse page)
     {
-        var found = page.Keys.Select(entry => entry.Key).ToHashSet(StringComparer.Ordinal);
-        var empty = PossiblyEmptyFolders.Where(folder => !found.Contains(folder) && IsCovered(folder)).ToHashSet(StringComparer.Ordinal);
-        var unresolved = PossiblyEmptyFolders.Except(found).Except(empty);
-        return unresolved.Count == PossiblyEmptyFolders.Count
-            ? this
-            : this with { Keys = [.. Keys.Where(entry => !empty.Contains(entry.Key))], PossiblyEmptyFolders = unresolved };
+        var from = SortedKeys.CountUpTo(Keys, range.After);
+        var to = range.UpTo is null ? Keys.Count : SortedKeys.CountUpTo(Keys, range.UpTo);
+        var before = Keys.Take(from..to).ToDictionary(entry => entry.Key, StringComparer.Ordinal);
+        var scope = Scope;
+        var found = page.Keys
+            .Where(entry => range.Contains(entry.Key) && scope.Accepts(entry) && (before.ContainsKey(entry.Key) || MayInsert(entry.Key)))
+            .Select(entry => before.GetValueOrDefault(entry.Key) is { } old && LookTheSame(old, entry) ? old : entry);
 
-        // A page can end within a folder, among its deleted keys.
-        bool IsCovered(string folder) =>
-            page.MissingPartitions.Count == 0
-            && KeyOrder.Instance.Compare(folder, after) > 0
-            && (page.Next is not { } end
-                || (KeyOrder.Instance.Compare(folder, end) < 0 && !end.StartsWith(folder, StringComparison.Ordinal)));
+        // If some partitions could not be read, a key's absence from the page does not show that it has no value.
+        var after = page.MissingPartitions.Count == 0
+            ? found.ToList()
+            : [.. found.UnionBy(before.Values, entry => entry.Key, StringComparer.Ordinal).OrderBy(entry => entry.Key, KeyOrder.Instance)];
+        return after.SequenceEqual(Keys.Take(from..to)) ? this : this with { Keys = [.. Keys.Take(from), .. after, .. Keys.Skip(to)] };
     }
 
-    // A copy without spare capacity would double in size at the first insertion.
-    private static List<ListedKeyResponse> CopyWithSpareCapacity(IReadOnlyList<ListedKeyResponse> keys, int spareCount)
-    {
-        var copy = new List<ListedKeyResponse>(keys.Count + spareCount);
-        copy.AddRange(keys);
-        return copy;
-    }
+    // The time of a change differs between replicas. Keeping the old entry keeps its row, and so the focus.
+    private static bool LookTheSame(ListedKeyResponse one, ListedKeyResponse other) => one with { ChangedAt = other.ChangedAt } == other;
+
+    private bool Has(string entry) => SortedKeys.IndexOf(Keys, entry) >= 0;
 }

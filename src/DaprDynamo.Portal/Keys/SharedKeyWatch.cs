@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using DaprDynamo.Client;
-using DaprDynamo.Contracts.Admin;
 
 namespace DaprDynamo.Portal.Keys;
 
@@ -8,7 +7,7 @@ namespace DaprDynamo.Portal.Keys;
 /// Keeps one watch of a prefix open, and distributes its events to the subscribed pages. It never resumes a stream: every new stream is
 /// reported as a gap, and the pages read their keys again. One path thus covers lost connections, restarted nodes and <c>gap</c> events.
 /// </summary>
-internal sealed class SharedKeyWatch : IDisposable
+internal sealed class SharedKeyWatch(string prefix, KeyEventReader events, TimeProvider time, ILogger logger) : IDisposable
 {
     private static readonly TimeSpan FirstRetryDelay = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(8);
@@ -17,26 +16,12 @@ internal sealed class SharedKeyWatch : IDisposable
     private static readonly TimeSpan MinStableDuration = TimeSpan.FromSeconds(10);
 
     private readonly CancellationTokenSource _stop = new();
-    private readonly KeyEventReader _events;
-    private readonly TimeProvider _time;
-    private readonly ILogger _logger;
-    private volatile ImmutableList<KeySubscription> _subscribers = [];
+    private volatile ImmutableList<ChangeInbox> _subscribers = [];
     private volatile WatchStatus _status = WatchStatus.Connecting;
 
-    internal SharedKeyWatch(string prefix, KeyEventReader events, KeyPageReader pages, TimeProvider time, ILogger logger)
-    {
-        Prefix = prefix;
-        _events = events;
-        _time = time;
-        _logger = logger;
-        Lookups = new KeyLookupQueue(prefix, pages, time, DistributeDetails, ReportStatusChange);
-    }
-
-    internal string Prefix { get; }
+    internal string Prefix => prefix;
 
     internal WatchStatus Status => _status;
-
-    internal KeyLookupQueue Lookups { get; }
 
     internal bool HasSubscribers => !_subscribers.IsEmpty;
 
@@ -48,9 +33,9 @@ internal sealed class SharedKeyWatch : IDisposable
     }
 
     /// <summary>Adds a subscriber. The caller must serialize the calls of this method and <see cref="Detach"/>.</summary>
-    internal void Attach(KeySubscription subscription) => _subscribers = _subscribers.Add(subscription);
+    internal void Attach(ChangeInbox inbox) => _subscribers = _subscribers.Add(inbox);
 
-    internal void Detach(KeySubscription subscription) => _subscribers = _subscribers.Remove(subscription);
+    internal void Detach(ChangeInbox inbox) => _subscribers = _subscribers.Remove(inbox);
 
     internal void Start()
     {
@@ -59,33 +44,32 @@ internal sealed class SharedKeyWatch : IDisposable
         // The watch outlives the page that starts it, so it must inherit neither that page's thread nor its trace context.
         using (ExecutionContext.SuppressFlow())
         {
-            _ = Task.Run(() => RepeatAsync(FollowStreamAsync, stop), stop);
-            _ = Task.Run(() => RepeatAsync(Lookups.RunAsync, stop), stop);
+            _ = Task.Run(() => RunAsync(stop), stop);
         }
     }
 
-    /// <summary>Runs an operation until the watch stops, and starts it again after a growing delay whenever it ends.</summary>
-    private async Task RepeatAsync(Func<CancellationToken, Task> operation, CancellationToken stop)
+    /// <summary>Follows a stream until the watch stops, and opens another after a growing delay whenever it ends.</summary>
+    private async Task RunAsync(CancellationToken stop)
     {
         var delay = FirstRetryDelay;
         while (!stop.IsCancellationRequested)
         {
-            var startedAt = _time.GetTimestamp();
+            var startedAt = time.GetTimestamp();
             try
             {
-                await operation(stop);
+                await FollowStreamAsync(stop);
             }
             catch (Exception failure) when (!stop.IsCancellationRequested)
             {
-                _logger.LogError(failure, "Failed to follow the changes of keys.");
+                logger.LogError(failure, "Failed to follow the changes of keys.");
             }
             catch (OperationCanceledException)
             {
                 return;
             }
 
-            delay = _time.GetElapsedTime(startedAt) >= MinStableDuration ? FirstRetryDelay : delay;
-            await Task.Delay(delay, _time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            delay = time.GetElapsedTime(startedAt) >= MinStableDuration ? FirstRetryDelay : delay;
+            await Task.Delay(delay, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             delay = TimeSpan.FromTicks(Math.Min(2 * delay.Ticks, MaxRetryDelay.Ticks));
         }
     }
@@ -95,7 +79,7 @@ internal sealed class SharedKeyWatch : IDisposable
         var reason = "The stream of changes has ended.";
         try
         {
-            await _events.ReadAsync(Prefix, ReportOpened, DistributeEvent, stop);
+            await events.ReadAsync(Prefix, ReportOpened, DistributeEvent, stop);
         }
         catch (DaprDynamoException failure)
         {
@@ -104,56 +88,15 @@ internal sealed class SharedKeyWatch : IDisposable
         finally
         {
             _status = new(WatchState.Interrupted, reason);
-            ReportStatusChange();
+            _subscribers.ForEach(subscriber => subscriber.ReportStatusChange());
         }
     }
 
     private void ReportOpened()
     {
-        // Drop the previous stream's changes. The pages read their keys again, and an old delete must not remove a key that they find.
-        Lookups.Clear();
         _status = new(WatchState.Live);
         _subscribers.ForEach(subscriber => subscriber.ReportGap());
     }
 
-    private void ReportStatusChange() => _subscribers.ForEach(subscriber => subscriber.ReportStatusChange());
-
-    private void DistributeEvent(string key, bool hasValue)
-    {
-        var needsLookup = false;
-        foreach (var subscriber in _subscribers)
-        {
-            if (subscriber.Interest.NeedsDetails)
-            {
-                needsLookup = needsLookup || subscriber.Follows(key, hasValue);
-            }
-            else if (subscriber.Follows(key, hasValue))
-            {
-                subscriber.Add(key, details: null);
-            }
-        }
-
-        if (!needsLookup)
-        {
-            return;
-        }
-
-        var isQueued = Lookups.TryAdd(key, hasValue);
-        if (!isQueued)
-        {
-            _subscribers.FindAll(subscriber => subscriber.Interest.NeedsDetails).ForEach(subscriber => subscriber.ReportOverflow());
-            Lookups.Clear();
-        }
-    }
-
-    private void DistributeDetails(string key, ListedKeyResponse? details)
-    {
-        foreach (var subscriber in _subscribers)
-        {
-            if (subscriber.Interest.NeedsDetails && subscriber.Follows(key, hasValue: details is not null))
-            {
-                subscriber.Add(key, details);
-            }
-        }
-    }
+    private void DistributeEvent(string key, bool hasValue) => _subscribers.ForEach(subscriber => subscriber.ReportChange(key, hasValue));
 }

@@ -7,17 +7,14 @@ namespace DaprDynamo.Portal.Keys;
 internal static class SortedKeys
 {
     /// <returns>The key's index or, if it is not listed, the bitwise complement of the index at which it belongs.</returns>
-    internal static int IndexOf(IReadOnlyList<ListedKeyResponse> keys, string key) => IndexOf(keys, listed => listed.Key, key);
-
-    /// <returns>The item's index if it is found; otherwise, the bitwise complement of the index at which it belongs.</returns>
-    internal static int IndexOf<T>(IReadOnlyList<T> items, Func<T, string> keyOf, string key)
+    internal static int IndexOf(IReadOnlyList<ListedKeyResponse> keys, string key)
     {
         var low = 0;
-        var high = items.Count - 1;
+        var high = keys.Count - 1;
         while (low <= high)
         {
             var middle = (low + high) / 2;
-            var order = KeyOrder.Instance.Compare(keyOf(items[middle]), key);
+            var order = KeyOrder.Instance.Compare(keys[middle].Key, key);
             if (order == 0)
             {
                 return middle;
@@ -27,5 +24,17 @@ internal static class SortedKeys
         }
 
         return ~low;
+    }
+
+    internal static int CountBefore(IReadOnlyList<ListedKeyResponse> keys, string next)
+    {
+        var index = IndexOf(keys, next);
+        return index >= 0 ? index : ~index;
+    }
+
+    internal static int CountUpTo(IReadOnlyList<ListedKeyResponse> keys, string last)
+    {
+        var index = IndexOf(keys, last);
+        return index >= 0 ? index + 1 : ~index;
     }
 }

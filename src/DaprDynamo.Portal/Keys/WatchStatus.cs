@@ -9,14 +9,11 @@ public enum WatchState
     /// <summary>Changes arrive within seconds.</summary>
     Live,
 
-    /// <summary>Changes arrive, but so many or so slowly that some may be several seconds late.</summary>
+    /// <summary>Changes arrive, but the page cannot read the changed keys fast enough.</summary>
     Behind,
 
     /// <summary>The watch was rejected or has ended. The portal keeps trying to open it.</summary>
     Interrupted,
-
-    /// <summary>More keys changed than the portal queues. The page gets no more changes until it subscribes again.</summary>
-    Overflowed,
 }
 
 /// <summary>The state of a page's watch.</summary>

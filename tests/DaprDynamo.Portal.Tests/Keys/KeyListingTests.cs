@@ -68,31 +68,6 @@ public sealed class KeyListingTests : IDisposable
     }
 
     [Fact]
-    public async Task Writes_in_a_listed_folder_are_followed_only_while_it_may_be_empty()
-    {
-        await _listing.StartAsync(new KeyQuery { Delimiter = "/" });
-        Assert.False(_listing.Current.Follows("sku/2", hasValue: true));
-
-        Apply([Write("sku/1", 0)]);
-
-        Assert.True(_listing.Current.Follows("sku/2", hasValue: true));
-    }
-
-    [Fact]
-    public async Task One_check_removes_all_emptied_folders_and_keeps_the_others()
-    {
-        await _listing.StartAsync(new KeyQuery { Delimiter = "/" });
-        string[] deleted = ["cart/1000", "inventory/sku-3", "sku/1"];
-        _keys.All.RemoveAll(key => deleted.Contains(key.Key));
-        Apply(deleted.Select(key => Write(key, 0)));
-
-        await _listing.RemoveEmptyFoldersAsync(CancellationToken.None);
-
-        Assert.Equal(["cart/"], Names);
-        Assert.Empty(_listing.Current.PossiblyEmptyFolders);
-    }
-
-    [Fact]
     public async Task ConflictsOnly_filter_lists_only_keys_with_siblings()
     {
         _keys.All[7] = FakeKeySet.Of("cart/1007", siblings: 2);
@@ -180,39 +155,6 @@ public sealed class KeyListingTests : IDisposable
     }
 
     [Fact]
-    public async Task New_writes_update_the_list_without_a_reload()
-    {
-        await _listing.StartAsync(new KeyQuery { Prefix = "sku/" });
-        Apply([Write("sku/0", 1), Write("sku/1", 2), Write("cart/1", 1)]);
-        Assert.Equal([("sku/0", 1), ("sku/1", 2)], _listing.Current.Keys.Select(key => (key.Key, key.Siblings)));
-        Apply([Write("sku/0", 0)]);
-        Assert.Equal(["sku/1"], Names);
-        Assert.Single(_handler.Requests);
-    }
-
-    [Fact]
-    public async Task Change_that_the_list_does_not_show_leaves_its_snapshot_unchanged()
-    {
-        await _listing.StartAsync(new KeyQuery { Prefix = "sku/" });
-        var before = _listing.Current;
-        Apply([("sku/1", FakeKeySet.Of("sku/1") with { ChangedAt = DateTimeOffset.MaxValue }), Write("sku/9", 0)]);
-        Assert.Same(before, _listing.Current);
-    }
-
-    [Fact]
-    public async Task Page_that_was_read_before_a_delete_does_not_bring_the_key_back()
-    {
-        _handler.Respond = request =>
-        {
-            var page = _keys.Respond(request);
-            Apply([Write("sku/1", 0)]);
-            return Task.FromResult(page);
-        };
-        await _listing.StartAsync(new KeyQuery { Prefix = "sku/" });
-        Assert.Empty(Names);
-    }
-
-    [Fact]
     public async Task Reload_of_a_stopped_listing_reads_only_the_loaded_range_again()
     {
         using var stopAfterOnePage = _listing.Subscribe(() =>
@@ -231,31 +173,6 @@ public sealed class KeyListingTests : IDisposable
         Assert.Equal((ListingState.Paused, "cart/1001", 2), (_listing.Current.State, Names.First(), _handler.Requests.Count));
     }
 
-    [Fact]
-    public async Task Listing_pauses_when_new_keys_push_it_to_its_size_limit_and_can_be_resumed()
-    {
-        await _listing.StartAsync(KeyQuery.All);
-        Apply([.. Enumerable.Range(10_000, KeyListing.KeysLoadedBeforeAutoPause).Select(number => Write($"cart/new/{number}", 1))]);
-        Assert.Equal(ListingState.Paused, _listing.Current.State);
-        Assert.InRange(_listing.Current.Keys.Count, KeyListing.KeysLoadedBeforeAutoPause, 11_000);
-        Assert.DoesNotContain("sku/1", Names);
-        await _listing.ResumeAsync();
-        Assert.Equal((ListingState.Complete, "sku/1"), (_listing.Current.State, Names.Last()));
-    }
-
-    [Fact]
-    public async Task List_stays_bounded_while_new_keys_keep_arriving_before_its_end()
-    {
-        await _listing.StartAsync(KeyQuery.All);
-        foreach (var numbers in Enumerable.Range(100_000, 3 * KeyListing.KeysLoadedBeforeAutoPause).Reverse().Chunk(1000))
-        {
-            Apply(numbers.Select(number => Write($"a/{number}", 1)));
-            Assert.InRange(_listing.Current.Keys.Count, 1000, 11_000);
-        }
-
-        Assert.Equal("a/100000", Names.First());
-    }
-
     private IEnumerable<string> Names => _listing.Current.Keys.Select(key => key.Key);
 
     /// <summary>Builds a node's response for its replica of a key. A null digest means that the node has no record of the key.</summary>
@@ -266,9 +183,4 @@ public sealed class KeyListingTests : IDisposable
         Record = digest is null ? null : new([], [], "", digest, DateTimeOffset.UnixEpoch),
         Hints = new Dictionary<string, ReplicaRecordResponse>(),
     });
-
-    private static (string Key, ListedKeyResponse? Details) Write(string key, int siblings) =>
-        (key, siblings == 0 ? null : FakeKeySet.Of(key, siblings));
-
-    private void Apply(IEnumerable<(string Key, ListedKeyResponse? Details)> changes) => _listing.Apply(changes.ToDictionary());
 }

@@ -75,7 +75,8 @@ public sealed class KeyPageBuilderTests
         Key? after = null;
         do
         {
-            var page = new KeyPageBuilder<Key>(KeyOrNull(prefix), KeyOrNull(delimiter), after, limit, static key => key);
+            Key[] delimiters = KeyOrNull(delimiter) is { } only ? [only] : [];
+            var page = new KeyPageBuilder<Key>(KeyOrNull(prefix), delimiters, after, limit, static key => key);
             while (!page.IsFinished && !(endsPagesEarly && page.HasAdvanced))
             {
                 Assert.True(store.ScanCount < 1000, "The listing makes no progress.");

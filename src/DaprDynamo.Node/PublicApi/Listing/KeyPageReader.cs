@@ -44,7 +44,8 @@ internal sealed class KeyPageReader(NodeOptions options, RunningNode running, Ti
             return (null, Problem.NotServing(reason));
         }
 
-        var page = new KeyPageBuilder<ListedKey>(range.Prefix, range.Delimiter, range.After, limit, static listed => listed.Key);
+        Key[] delimiters = range.Delimiter is null ? [] : [range.Delimiter];
+        var page = new KeyPageBuilder<ListedKey>(range.Prefix, delimiters, range.After, limit, static listed => listed.Key);
         do
         {
             var batchSize = Math.Min(page.BatchSize, KeyService.MaxKeysPerPage);

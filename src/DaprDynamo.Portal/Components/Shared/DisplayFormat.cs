@@ -6,14 +6,8 @@ namespace DaprDynamo.Portal.Components.Shared;
 /// <summary>Formats sizes, durations and counts for display.</summary>
 public static class DisplayFormat
 {
-    private static readonly string[] BinaryUnits = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
-
     /// <summary>Formats a size in bytes, such as <c>1.5 MiB</c>.</summary>
-    public static string Size(double sizeBytes)
-    {
-        var power = sizeBytes < 1 ? 0 : Math.Min(BinaryUnits.Length - 1, (int)Math.Log(sizeBytes, 1024));
-        return FormatInvariant($"{sizeBytes / Math.Pow(1024, power):0.#} {BinaryUnits[power]}");
-    }
+    public static string Size(double sizeBytes) => SizeText.Of(sizeBytes);
 
     /// <summary>Formats a duration in seconds, such as <c>3 min</c> or <c>2 d 4 h</c>.</summary>
     public static string Duration(double seconds) => TimeSpan.FromSeconds(Math.Max(0, seconds)) switch

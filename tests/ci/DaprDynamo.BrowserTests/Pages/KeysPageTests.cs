@@ -211,6 +211,25 @@ public sealed class KeysPageTests(PortalFixture portal)
     }
 
     [Fact]
+    public async Task Sizes_lead_to_the_largest_folder_and_its_largest_key()
+    {
+        Needs.Chromium();
+        var app = $"app-{Guid.NewGuid():N}";
+        await portal.CreateAsync(Uri.EscapeDataString($"{app}-cart||bob"), 1);
+        await portal.CreateAsync(Uri.EscapeDataString($"{app}-media||img/1"), new string('x', 100 * 1024));
+        await using var tab = await portal.OpenAsync($"/keys?prefix={app}");
+
+        await tab.Button("Sizes").ClickAsync();
+
+        await Assertions.Expect(tab.Page.Locator(".key-list tr", new() { HasText = "-media||" })).ToContainTextAsync("100 KiB");
+        await tab.Page.Locator(".largest-folders a").First.ClickAsync();
+        await Assertions.Expect(tab.Page.Locator("button[data-row]")).ToHaveTextAsync(["img/"]);
+        await Assertions.Expect(tab.Page.Locator(".largest-keys a")).ToHaveTextAsync([$"{app}-media||img/1"]);
+        await AccessibilityTests.AssertAccessibleAsync(tab);
+        tab.AssertNoErrors();
+    }
+
+    [Fact]
     public async Task Key_is_created_and_edited_by_keyboard_and_input_is_not_discarded_silently()
     {
         var key = $"keyboard-{Guid.NewGuid():N}";

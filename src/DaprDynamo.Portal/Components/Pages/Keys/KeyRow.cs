@@ -1,3 +1,4 @@
+using DaprDynamo.Backup.Usage;
 using DaprDynamo.Client.Keys;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Keys;
@@ -49,71 +50,56 @@ public sealed record KeyRow(string Path, string Name, int Depth, ListedKeyRespon
         return rows;
     }
 
-    /// <summary>Creates the visible rows of a tree: the top level and the contents of expanded folders.</summary>
-    /// <param name="keys">The keys and unlisted folders in UTF-8 byte order, so that each folder's entries are contiguous.</param>
-    /// <param name="delimiter">The separator that ends a folder's name.</param>
+    /// <summary>Creates the visible rows of a tree: the top level and the expanded folders, each with its subfolders first.</summary>
+    /// <param name="entries">The keys and unlisted folders in UTF-8 byte order, so that each folder's entries are contiguous.</param>
+    /// <param name="prefix">The prefix of all entries. The top level is the innermost folder that contains it.</param>
     /// <param name="open">The paths of the expanded folders.</param>
-    public static IReadOnlyList<KeyRow> BuildTreeRows(IReadOnlyList<ListedKeyResponse> keys, string delimiter, IReadOnlySet<string> open)
+    public static IReadOnlyList<KeyRow> BuildTreeRows(
+        IReadOnlyList<ListedKeyResponse> entries, string prefix, FolderDelimiters delimiters, IReadOnlySet<string> open)
     {
-        ArgumentNullException.ThrowIfNull(keys);
-        ArgumentException.ThrowIfNullOrEmpty(delimiter);
+        ArgumentNullException.ThrowIfNull(entries);
+        ArgumentNullException.ThrowIfNull(delimiters);
         ArgumentNullException.ThrowIfNull(open);
-        var rows = new List<KeyRow>();
-        // The expanded folders that contain the current key, innermost on top.
-        var openFolders = new Stack<string>();
-        for (var index = 0; index < keys.Count;)
+        List<KeyRow> rows = [];
+        AddLevel(entries, delimiters.InnermostFolderOf(prefix), depth: 0);
+        return rows;
+
+        // The recursion ends, because each folder's path is longer than that of its parent.
+        void AddLevel(IReadOnlyList<ListedKeyResponse> level, string parent, int depth)
         {
-            var key = keys[index];
-            while (openFolders.TryPeek(out var folder) && !key.Key.StartsWith(folder, StringComparison.Ordinal))
+            List<KeyRow> keyRows = [];
+            for (var index = level is [var own, ..] && own.IsFolder() && own.Key == parent ? 1 : 0; index < level.Count;)
             {
-                openFolders.Pop();
-            }
+                var entry = level[index];
+                var end = delimiters.FindFolderEnd(entry.Key, parent.Length);
+                if (end is null && !entry.IsFolder())
+                {
+                    // A key that is named like its folder is shown as the delimiter.
+                    var name = entry.Key == parent
+                        ? delimiters.All.First(delimiter => parent.EndsWith(delimiter, StringComparison.Ordinal))
+                        : entry.Key[parent.Length..];
+                    keyRows.Add(Of(entry, name, depth));
+                    index++;
+                    continue;
+                }
 
-            var prefixLength = openFolders.TryPeek(out var inner) ? inner.Length : 0;
-            if (key.IsFolder() && key.Key == inner)
-            {
-                index++;
-                continue;
-            }
+                var path = entry.Key[..(end ?? entry.Key.Length)];
+                var inside = level.Skip(index).TakeWhile(other => other.Key.StartsWith(path, StringComparison.Ordinal)).ToList();
+                var keyCount = inside.Count(other => !other.IsFolder());
+                var isOpen = open.Contains(path);
+                rows.Add(new(path, path[parent.Length..], depth, null, keyCount, inside.Count(other => other.Siblings > 1), isOpen)
+                {
+                    HasUnlistedKeys = keyCount < inside.Count,
+                });
+                if (isOpen)
+                {
+                    AddLevel(inside, path, depth + 1);
+                }
 
-            var end = key.Key.IndexOf(delimiter, prefixLength, StringComparison.Ordinal);
-            if (end < 0 && !key.IsFolder())
-            {
-                rows.Add(Of(key, prefixLength == key.Key.Length ? delimiter : key.Key[prefixLength..], openFolders.Count));
-                index++;
-                continue;
-            }
-
-            var path = end < 0 ? key.Key : key.Key[..(end + delimiter.Length)];
-            var inside = keys.Skip(index).TakeWhile(other => other.Key.StartsWith(path, StringComparison.Ordinal)).ToList();
-            var isOpen = open.Contains(path);
-            var keyCount = inside.Count(other => !other.IsFolder());
-            rows.Add(new(path, path[prefixLength..], openFolders.Count, null, keyCount, inside.Count(other => other.Siblings > 1), isOpen)
-            {
-                HasUnlistedKeys = keyCount < inside.Count,
-            });
-            if (isOpen)
-            {
-                openFolders.Push(path);
-            }
-            else
-            {
                 index += inside.Count;
             }
-        }
 
-        return rows;
-    }
-
-    /// <summary>Returns the paths of the folders that contain a key, outermost first.</summary>
-    public static IEnumerable<string> FoldersOf(string key, string delimiter)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-        var end = key.IndexOf(delimiter, StringComparison.Ordinal);
-        while (end >= 0)
-        {
-            yield return key[..(end + delimiter.Length)];
-            end = key.IndexOf(delimiter, end + delimiter.Length, StringComparison.Ordinal);
+            rows.AddRange(keyRows);
         }
     }
 

@@ -1,5 +1,4 @@
 using DaprDynamo.Portal.Components.Shared;
-using DaprDynamo.Portal.Keys;
 
 namespace DaprDynamo.Portal.Components.Pages.Keys;
 
@@ -10,7 +9,7 @@ internal static class KeyRowDifferences
     private const int ComparedRowsPerSide = 40;
 
     /// <summary>Returns the index at which a row's name first differs from each nearby name that may have the same visible end.</summary>
-    /// <param name="rows">All rows, in the order of their paths.</param>
+    /// <param name="rows">All rows, as they are displayed.</param>
     internal static IReadOnlyList<int> Find(IReadOnlyList<KeyRow> rows, KeyRow row)
     {
         var name = row.Name;
@@ -19,8 +18,12 @@ internal static class KeyRowDifferences
             return [];
         }
 
-        var found = SortedKeys.IndexOf(rows, other => other.Path, row.Path);
-        var index = found >= 0 ? found : ~found;
+        var index = 0;
+        while (index < rows.Count && !ReferenceEquals(rows[index], row))
+        {
+            index++;
+        }
+
         var differences = new SortedSet<int>();
         for (var near = Math.Max(0, index - ComparedRowsPerSide); near < Math.Min(rows.Count, index + ComparedRowsPerSide + 1); near++)
         {

@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.Components;
 namespace DaprDynamo.Portal.Components.Pages.Keys;
 
 /// <summary>
-/// The base class of components that follow keys through a shared watch. A hidden or disconnected tab gives up its subscription, so that
+/// The base class of components that follow keys through a shared watch. A hidden or disconnected tab gives up its share, so that
 /// it costs nothing, and is told of a gap when it returns.
 /// </summary>
 public abstract class WatchingComponent : SnapshotComponent
@@ -20,17 +20,17 @@ public abstract class WatchingComponent : SnapshotComponent
     private readonly ChangeSignal _wakeUp = new();
     private readonly ChangeNotifier _followed = new();
     private readonly List<IDisposable> _wakeSources = [];
-    private KeyInterest? _interest;
-    private KeySubscription? _subscription;
+    private ChangeInbox? _inbox;
+    private KeyWatchHub.Lease? _lease;
     private ITimer? _expiryTimer;
     private long _renewalsCheckedAt;
     private bool _isDisposed;
 
     /// <summary>Whether changes currently arrive.</summary>
-    protected WatchStatus WatchStatus => _subscription?.Status ?? WatchStatus.Connecting;
+    protected WatchStatus WatchStatus => _lease?.Status ?? WatchStatus.Connecting;
 
     /// <summary>The minimum time between two calls of <see cref="FollowAsync"/>.</summary>
-    private protected virtual TimeSpan FollowInterval => TimeSpan.FromMilliseconds(500);
+    private protected virtual TimeSpan FollowInterval => TimeSpan.FromSeconds(1);
 
     /// <summary>Whether it is time to read the displayed expiries again, and to call <see cref="RecordRenewalCheck"/>.</summary>
     private protected bool IsRenewalCheckDue => TimeUntilRenewalCheck <= TimeSpan.Zero;
@@ -49,7 +49,7 @@ public abstract class WatchingComponent : SnapshotComponent
         _isDisposed = true;
         _wakeSources.ForEach(source => source.Dispose());
         _expiryTimer?.Dispose();
-        _subscription?.Dispose();
+        _lease?.Dispose();
         return base.DisposeCoreAsync();
     }
 
@@ -62,7 +62,7 @@ public abstract class WatchingComponent : SnapshotComponent
     /// <summary>Starts to follow keys, in place of those followed so far. The caller must read the keys after this call.</summary>
     private protected void Watch(KeyInterest interest)
     {
-        if (_interest is null)
+        if (_inbox is null)
         {
             RecordRenewalCheck();
             SubscribeTo(_followed);
@@ -70,10 +70,10 @@ public abstract class WatchingComponent : SnapshotComponent
             _ = ReportFailureAsync(FollowUntilDisposedAsync(DisposalToken));
         }
 
-        // Subscribe before unsubscribing, so that a shared watch stays open.
-        using var previous = _subscription;
-        _interest = interest;
-        _subscription = Watches.Subscribe(interest, _wakeUp.Set);
+        // Attach before detaching, so that a shared watch stays open.
+        using var previous = _lease;
+        _inbox = new(interest, _wakeUp.Set);
+        _lease = Watches.Attach(_inbox);
         _wakeUp.Set();
     }
 
@@ -100,8 +100,8 @@ public abstract class WatchingComponent : SnapshotComponent
         _expiryTimer = Time.CreateTimer(_ => _wakeUp.Set(), state: null, delay, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Requests a key's current details, which <see cref="FollowAsync"/> then receives as a change.</summary>
-    private protected void Recheck(string key) => _subscription?.Recheck(key);
+    /// <summary>Calls <see cref="FollowAsync"/> again as soon as <see cref="FollowInterval"/> allows.</summary>
+    private protected void WakeSoon() => _wakeUp.Set();
 
     /// <summary>Awaits work that no event handler awaits, and passes its failure to the error boundary.</summary>
     private protected async Task ReportFailureAsync(Task work)
@@ -128,14 +128,14 @@ public abstract class WatchingComponent : SnapshotComponent
             disposal.ThrowIfCancellationRequested();
             if (!BrowserTab.IsVisible)
             {
-                _subscription?.Dispose();
-                _subscription = null;
+                _lease?.Dispose();
+                _lease = null;
                 continue;
             }
 
-            var wasHidden = _subscription is null;
-            _subscription ??= Watches.Subscribe(_interest!, _wakeUp.Set);
-            var changes = _subscription.Take();
+            var wasHidden = _lease is null;
+            _lease ??= Watches.Attach(_inbox!);
+            var changes = _inbox!.Take();
             await FollowAsync(changes with { HasGap = changes.HasGap || wasHidden });
             _followed.Notify();
             await Task.Delay(FollowInterval, Time, disposal);

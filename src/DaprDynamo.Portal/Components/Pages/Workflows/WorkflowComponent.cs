@@ -15,7 +15,6 @@ public abstract class WorkflowComponent : WatchingComponent
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly ChangeNotifier _requests = new();
-    private KeyInterest _interest = null!;
     private long _progressShownAt;
     private long _readCount;
     private bool _hasGap = true;
@@ -30,7 +29,7 @@ public abstract class WorkflowComponent : WatchingComponent
     protected abstract IEnumerable<WorkflowSummary> Shown { get; }
 
     // The first read waits for the watch to open, and must not also wait for this interval.
-    private protected override TimeSpan FollowInterval => _readCount == 0 ? TimeSpan.Zero : TimeSpan.FromSeconds(1);
+    private protected override TimeSpan FollowInterval => _readCount == 0 ? TimeSpan.Zero : base.FollowInterval;
 
     /// <inheritdoc/>
     protected override object? SelectState(PortalSnapshot snapshot) => (_readCount, WatchStatus);
@@ -42,9 +41,8 @@ public abstract class WorkflowComponent : WatchingComponent
         if (RendererInfo.IsInteractive)
         {
             Disposal = DisposalToken;
-            _interest = CreateInterest();
             WakeOn(_requests);
-            Watch(_interest);
+            Watch(CreateInterest());
         }
     }
 
@@ -62,11 +60,11 @@ public abstract class WorkflowComponent : WatchingComponent
     /// <summary>Requests a call of <see cref="ReadAsync"/>.</summary>
     protected void RequestRead() => _requests.Notify();
 
-    /// <summary>Subscribes again, which also ends an overflow, and reads as after a gap.</summary>
+    /// <summary>Reads as after a gap.</summary>
     protected void Reload()
     {
         _hasGap = true;
-        Watch(_interest);
+        RequestRead();
     }
 
     /// <summary>Renders during a long read, at a limited rate.</summary>

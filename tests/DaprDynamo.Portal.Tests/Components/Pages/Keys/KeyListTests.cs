@@ -120,16 +120,16 @@ public sealed class KeyListTests : PortalTestContext
     }
 
     [Theory]
-    [InlineData(null, "", null, "cart/1 cart/2 shop|| user/1")]
-    [InlineData(null, "", "shop||bob", "cart/1 cart/2 shop|| shop||bob user/1")]
+    [InlineData(null, "", null, "cart/ shop|| user/")]
+    [InlineData(null, "", "shop||bob", "cart/ shop|| shop||bob user/")]
     [InlineData(null, "shop", null, "shop||bob")]
+    [InlineData("||", "", null, "shop|| cart/1 cart/2 user/1")]
     [InlineData("none", "", null, "cart/1 cart/2 shop||bob user/1")]
-    public void Dapr_state_is_a_tree_unless_the_user_filters_or_chooses_the_list(
-        string? delimiter, string prefix, string? selected, string rows)
+    public void List_is_a_tree_unless_the_user_filters_or_chooses_the_list(string? tree, string prefix, string? selected, string rows)
     {
         _keys.All.Insert(2, FakeKeySet.Of("shop||bob"));
 
-        var list = RenderList(new KeyQuery { Prefix = prefix }, delimiter, selected);
+        var list = RenderList(new KeyQuery { Prefix = prefix }, tree, selected);
 
         list.WaitForAssertion(() => Assert.Equal(rows.Split(' '), Names(list)));
     }
@@ -162,10 +162,10 @@ public sealed class KeyListTests : PortalTestContext
     }
 
     private IRenderedComponent<KeyList> RenderList(
-        KeyQuery query, string? delimiter = null, string? selected = null, bool waitForRows = true)
+        KeyQuery query, string? tree = TreeChoice.FlatList, string? selected = null, bool waitForRows = true)
     {
         var list = Render<KeyList>(
-            parameters => parameters.Add(it => it.Query, query).Add(it => it.Delimiter, delimiter).Add(it => it.Selected, selected));
+            parameters => parameters.Add(it => it.Query, query).Add(it => it.Tree, tree).Add(it => it.Selected, selected));
         if (waitForRows)
         {
             list.WaitForElement("[data-row]");

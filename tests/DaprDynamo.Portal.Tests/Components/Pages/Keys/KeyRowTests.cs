@@ -1,3 +1,4 @@
+using DaprDynamo.Backup.Usage;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Pages.Keys;
 using DaprDynamo.Portal.Keys;
@@ -12,30 +13,35 @@ public sealed class KeyRowTests
         "a", "cart", "cart-2", "cart/1", "cart/2/x", "cart/2/y", "cart/3", "user/").All;
 
     [Theory]
-    [InlineData("", "a cart cart-2 +cart/4 +user/1")]
-    [InlineData("cart/", "a cart cart-2 +cart/4 .1 .+2/2 .3 +user/1")]
-    [InlineData("cart/ cart/2/ user/", "a cart cart-2 +cart/4 .1 .+2/2 ..x ..y .3 +user/1 ./")]
-    public void Tree_shows_keys_of_expanded_folders_only(string open, string rows) =>
+    [InlineData("", "+cart/4 +user/1 a cart cart-2")]
+    [InlineData("cart/", "+cart/4 .+2/2 .1 .3 +user/1 a cart cart-2")]
+    [InlineData("cart/ cart/2/ user/", "+cart/4 .+2/2 ..x ..y .1 .3 +user/1 ./ a cart cart-2")]
+    public void Tree_shows_folders_first_and_the_keys_of_expanded_folders_only(string open, string rows) =>
         Assert.Equal(
             rows,
             string.Join(
                 ' ',
-                KeyRow.BuildTreeRows(Keys, "/", open.Split(' ').ToHashSet())
+                BuildTree(Keys, open)
                     .Select(row => $"{new string('.', row.Depth)}{(row.Key is null ? $"+{row.Name}{row.Keys}" : row.Name)}")));
 
     [Fact]
-    public void Tree_groups_the_keys_of_a_Dapr_application() =>
+    public void Tree_splits_at_both_default_delimiters() =>
         Assert.Equal(
-            ["shop||", "a|b", "cart"],
-            KeyRow.BuildTreeRows([FakeKeySet.Of("shop||a|b"), FakeKeySet.Of("shop||cart")], "||", new HashSet<string> { "shop||" })
-                .Select(row => row.Name));
+            ["shop||", "img/", "1||", "a|b"],
+            BuildTree(new FakeKeySet("shop||a|b", "shop||img/1||x").All, "shop|| shop||img/").Select(row => row.Name));
+
+    [Theory]
+    [InlineData("cart/", "2/ 1 3")]
+    [InlineData("car", "cart/")]
+    public void Tree_starts_at_the_folder_that_contains_its_prefix(string prefix, string names) =>
+        Assert.Equal(names.Split(' '), BuildTree([.. Keys.Take(3..7)], open: "", prefix).Select(row => row.Name));
 
     [Fact]
     public void Folder_that_is_not_listed_completely_is_marked_and_has_no_row_for_itself()
     {
         ListedKeyResponse[] entries = [ListedFolder.Of("a/"), ListedFolder.Of("b/"), FakeKeySet.Of("b/1"), FakeKeySet.Of("c/1")];
 
-        var rows = KeyRow.BuildTreeRows(entries, "/", new HashSet<string> { "b/" });
+        var rows = BuildTree(entries, "b/");
 
         Assert.Equal(
             [("a/", 0, true), ("b/", 1, true), ("b/1", 1, false), ("c/", 1, false)],
@@ -44,9 +50,7 @@ public sealed class KeyRowTests
 
     [Fact]
     public void Folder_shows_its_number_of_conflicts() =>
-        Assert.Equal(
-            1,
-            KeyRow.BuildTreeRows([FakeKeySet.Of("c:1"), FakeKeySet.Of("c:2", siblings: 2)], ":", new HashSet<string>()).Single().Conflicts);
+        Assert.Equal(1, BuildTree([FakeKeySet.Of("c/1"), FakeKeySet.Of("c/2", siblings: 2)], open: "").Single().Conflicts);
 
     [Fact]
     public void List_reuses_the_rows_of_unchanged_keys()
@@ -66,7 +70,6 @@ public sealed class KeyRowTests
             [Keys[0], .. Keys.Skip(3)], after.Intersect(before, ReferenceEqualityComparer.Instance).Select(row => ((KeyRow)row!).Key));
     }
 
-    [Fact]
-    public void Folders_of_a_key_are_all_its_prefixes_that_end_in_the_separator() =>
-        Assert.Equal(["cart/", "cart/2/"], KeyRow.FoldersOf("cart/2/x", "/"));
+    private static IReadOnlyList<KeyRow> BuildTree(IReadOnlyList<ListedKeyResponse> entries, string open, string prefix = "") =>
+        KeyRow.BuildTreeRows(entries, prefix, FolderDelimiters.Default, open.Split(' ').ToHashSet());
 }

@@ -21,21 +21,20 @@ public sealed class KeyTimerTests : PortalTestContext
     private readonly FakeKeySet _keys = new();
     private readonly FakeWatchStreams _watches = new();
     private readonly FakeTimeProvider _time;
-    private volatile bool _areLookupsFailing;
+    private volatile Task _listGate = Task.CompletedTask;
 
     public KeyTimerTests()
         : base(services => services.AddSingleton<TimeProvider>(new FakeTimeProvider()))
     {
         _time = (FakeTimeProvider)Services.GetRequiredService<TimeProvider>();
         _keys.All.Add(FakeKeySet.Of("lock") with { ExpiresAt = FirstExpiry });
-        Nodes.Respond = request => Task.FromResult(request.RequestUri!.AbsolutePath switch
+        Nodes.Respond = async request => request.RequestUri!.AbsolutePath switch
         {
             KeyApi.Path => _watches.Respond(request),
-            "/admin/keys" when _areLookupsFailing && IsLookupOfBurst(request) => throw new HttpRequestException("The node is unreachable."),
-            "/admin/keys" => _keys.Respond(request),
+            "/admin/keys" => await ListAsync(request),
             "/admin/replica" => throw new HttpRequestException("The node is unreachable."),
             _ => FakeNodes.Json(new { message = "ok", value = new[] { 1 }, clock = "c", expiresAt = _keys.All[0].ExpiresAt }),
-        });
+        };
         Render<MudPopoverProvider>();
     }
 
@@ -51,22 +50,35 @@ public sealed class KeyTimerTests : PortalTestContext
         AssertFollowsRenewalAsync(Render<KeyPane>(parameters => parameters.Add(it => it.Key, "lock")));
 
     [Fact]
-    public async Task List_is_live_again_after_a_burst_without_a_further_event()
+    public async Task List_is_catching_up_while_a_reread_hangs_and_is_live_again_without_an_event()
     {
-        // List a key without an expiry, because checks for renewals would wake the lookups as a further event does.
-        _keys.All[0] = _keys.All[0] with { ExpiresAt = null };
-        var list = RenderList();
+        var list = await RenderIdleListAsync();
+        var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _listGate = gate.Task;
+
+        await _watches.SendAsync(WatchEventNames.Updated, "lock");
+
+        await AdvanceUntilAsync(() => list.Markup.Contains("Catching up", StringComparison.Ordinal));
+        gate.SetResult();
         await AdvanceUntilAsync(() => list.FindAll(".live-state [data-tone=Good]").Count == 1);
+    }
 
-        // Keep the changes waiting until the list shows its lag. The fake clock could otherwise pass that state before it is rendered.
-        // The events must be creates, because a delete needs no lookup and therefore never waits.
-        _areLookupsFailing = true;
-        await _watches.SendAsync(WatchEventNames.Created, Enumerable.Range(0, 2000).Select(number => $"burst{number}"));
-        await AdvanceUntilAsync(() => list.Markup.Contains("Catching up", StringComparison.Ordinal), stepMs: 100);
+    [Fact]
+    public async Task List_rereads_at_most_once_a_second_however_many_events_arrive()
+    {
+        await RenderIdleListAsync();
+        var (requestCount, startedAt) = (CountRequests("GET /admin/keys"), _time.GetUtcNow());
 
-        _areLookupsFailing = false;
+        await Poll.UntilAsync(
+            async () =>
+            {
+                await _watches.SendAsync(WatchEventNames.Updated, Enumerable.Repeat("lock", 20));
+                _time.Advance(TimeSpan.FromMilliseconds(250));
+                return CountRequests("GET /admin/keys") >= requestCount + 4;
+            },
+            () => "The list is not read again.");
 
-        await AdvanceUntilAsync(() => list.FindAll(".live-state [data-tone=Good]").Count == 1);
+        Assert.True(_time.GetUtcNow() >= startedAt.AddSeconds(3));
     }
 
     [Fact]
@@ -86,9 +98,20 @@ public sealed class KeyTimerTests : PortalTestContext
         Assert.True(_time.GetUtcNow() >= offeredAt.AddSeconds(15));
     }
 
-    // Does not match the list's own reload, which may still be due after the opening of the watch.
-    private static bool IsLookupOfBurst(HttpRequestMessage request) =>
-        request.RequestUri!.Query.Contains("prefix=burst", StringComparison.Ordinal);
+    private async Task<HttpResponseMessage> ListAsync(HttpRequestMessage request)
+    {
+        await _listGate;
+        return _keys.Respond(request);
+    }
+
+    /// <summary>Renders a list that has no expiries to check, and has handled the opening of its watch.</summary>
+    private async Task<IRenderedComponent<KeyList>> RenderIdleListAsync()
+    {
+        _keys.All[0] = _keys.All[0] with { ExpiresAt = null };
+        var list = RenderList();
+        await AdvanceUntilAsync(() => CountRequests("GET /admin/keys") == 2 && list.FindAll(".live-state [data-tone=Good]").Count == 1);
+        return list;
+    }
 
     private IRenderedComponent<KeyList> RenderList() => Render<KeyList>(parameters => parameters.Add(it => it.Query, KeyQuery.All));
 
