@@ -88,7 +88,7 @@ public sealed class AdminService
     /// </summary>
     public string? RingChangeWaitReason => _ringChanges.WaitReason;
 
-    /// <summary>A message about each member that was removed by force but is running, by the member's ID.</summary>
+    /// <summary>A message about each member that was removed but is running, by the member's ID.</summary>
     public IReadOnlyDictionary<string, string> RemovedMemberWarnings => _removedMembers.Warnings;
 
     /// <summary>Whether the node has left the cluster, and all members know it.</summary>

@@ -111,6 +111,12 @@ internal sealed class PeerRequestHandler(
         };
     }
 
+    private Pong RespondToHeartbeat(Ping ping)
+    {
+        gossip.RemovedMembers.ObserveHeartbeat(ping.SenderId);
+        return watermarks.ExchangeWatermarks(ping, ring.HeartbeatResponse with { Health = readiness.CreateHealthReportFor(ping.SenderId) });
+    }
+
     private async Task<PeerResponse> DispatchAsync(
         PeerRequest request, RequestBundler? bundler, Deadline deadline, CancellationToken cancellationToken)
     {
@@ -133,8 +139,7 @@ internal sealed class PeerRequestHandler(
                 ReapTombstones reap => await maintenance.TombstoneResponder.ReapAsync(reap),
 
                 // Heartbeats, membership and ring changes.
-                Ping ping => watermarks.ExchangeWatermarks(
-                    ping, ring.HeartbeatResponse with { Health = readiness.CreateHealthReportFor(request.SenderId) }),
+                Ping ping => RespondToHeartbeat(ping),
                 FindCluster find => gossip.Respond(find),
                 SyncMembers sync => await memberSync.RespondAsync(sync),
                 PrepareChange prepare => ring.Leases.Respond(prepare),

@@ -35,7 +35,7 @@ internal sealed class MemberGossip(
     /// <summary>Asks the seed nodes for the new addresses of members whose addresses have changed.</summary>
     internal SeedSync SeedSync { get; } = new(node, statuses, bootstrapper, sync);
 
-    /// <summary>Detects members that return after a forced removal.</summary>
+    /// <summary>Detects members that return after their removal.</summary>
     internal RemovedMemberMonitor RemovedMembers { get; } = new(node, transport);
 
     /// <summary>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
@@ -11,6 +12,7 @@ namespace DaprDynamo.Cluster.Gossip;
 /// Polls the last addresses of the members that were removed by force. Such members may be a majority of the old ring. If they return and
 /// reach none of the members that they know, they serve clients as a second cluster, which only this side can detect. The monitor sends
 /// them their removal, which stops them from serving, and reports them until they are shut down. It never merges their member records.
+/// Polling misses a member that was removed without force, or has a new address. The monitor recognizes those by their heartbeats.
 /// </summary>
 internal sealed class RemovedMemberMonitor(NodeContext node, IReplicaTransport transport)
 {
@@ -19,9 +21,19 @@ internal sealed class RemovedMemberMonitor(NodeContext node, IReplicaTransport t
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>A message for the operator about each removed member that responded to the last poll, by the member's ID.</summary>
+    private readonly ConcurrentDictionary<string, bool> _heartbeatSenderIds = new(StringComparer.Ordinal);
+
+    /// <summary>A message for the operator about each removed member that was running in the last round, by the member's ID.</summary>
     internal ImmutableSortedDictionary<string, string> Warnings { get; private set; } =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
+
+    internal void ObserveHeartbeat(string senderId)
+    {
+        if (IsRemoved(senderId))
+        {
+            _heartbeatSenderIds[senderId] = true;
+        }
+    }
 
     internal async Task RunAsync(CancellationToken stopping)
     {
@@ -36,7 +48,7 @@ internal sealed class RemovedMemberMonitor(NodeContext node, IReplicaTransport t
                 warnings = warning is null ? warnings : warnings.Add(removed.NodeId, warning);
             }
 
-            Warnings = warnings;
+            Warnings = TakeHeartbeatWarnings().SetItems(warnings);
             if (warnings.IsEmpty)
             {
                 node.Alerts.Resolve(AlertName);
@@ -46,6 +58,21 @@ internal sealed class RemovedMemberMonitor(NodeContext node, IReplicaTransport t
                 node.Alerts.Warn(AlertName, string.Join(' ', warnings.Values));
             }
         }
+    }
+
+    private bool IsRemoved(string nodeId) =>
+        node.Members.Current.Members.GetValueOrDefault(nodeId) is { State: MemberState.Left, IsRemoved: true };
+
+    private ImmutableSortedDictionary<string, string> TakeHeartbeatWarnings()
+    {
+        var senderIds = _heartbeatSenderIds.Keys;
+        _heartbeatSenderIds.Clear();
+
+        // A sender may have rejoined since, with an empty data directory.
+        return senderIds.Where(IsRemoved).ToImmutableSortedDictionary(
+            nodeId => nodeId,
+            nodeId => $"{nodeId} was removed, but is running. Stop it. It can rejoin only with an empty data directory.",
+            StringComparer.Ordinal);
     }
 
     private bool NeedsPolling(ClusterView view, MemberRecord member) => member is { State: MemberState.Left, IsRemovalForced: true }

@@ -101,7 +101,7 @@ public sealed record MemberResponse
     /// </summary>
     public string? ChangeWaitsFor { get; init; }
 
-    /// <summary>A message for the operator if the member was removed by force but is running; otherwise null.</summary>
+    /// <summary>A message for the operator if the member was removed but is running; otherwise null.</summary>
     public string? Warning { get; init; }
 
     /// <summary>Whether this member is the responding node.</summary>

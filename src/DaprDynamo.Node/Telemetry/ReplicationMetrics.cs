@@ -23,7 +23,7 @@ internal sealed class ReplicationMetrics : IDisposable
         _meter.CreateObservableGauge(
             "dynamo.members.suspect", CountSuspectMembers, "{member}", "Members that are not responding to this node.");
         _meter.CreateObservableGauge(
-            "dynamo.members.returned", CountReturnedMembers, "{member}", "Members that were removed by force but are running.");
+            "dynamo.members.returned", CountReturnedMembers, "{member}", "Members that were removed but are running.");
         _meter.CreateObservableGauge("dynamo.partitions.at_risk", MeasurePartitionsAtRisk, "{partition}",
             "Partitions that would have no majority of their replicas after the loss of a configured zone.");
         _meter.CreateObservableGauge(
