@@ -35,7 +35,7 @@ public sealed class MetricsViewTests : PortalTestContext
         var view = ViewOf(WindowOf(
             [Failed("node-1", 504, 139), Failed(NodeStep.PortalId, 503, 123_456), Served("node-2", "get", 5)],
             [Failed("node-1", 429, 7), Failed("node-2", status: null, 2)]));
-        var table = Render<ErrorTable>(parameters => parameters.Add(it => it.View, view));
+        var table = Render<ErrorPanel>(parameters => parameters.Add(it => it.View, view));
         Assert.Equal(["429", "503", "504", "5xx"], table.FindAll("thead b").Select(status => status.TextContent));
         Assert.Equal(
             ["node-1 7 0 139 0 146", "node-2 0 0 0 2 2", "Portal 0 123,456 0 0 123,456", "All 7 123,456 139 2 123,604"],
@@ -46,6 +46,10 @@ public sealed class MetricsViewTests : PortalTestContext
         Assert.Equal("429 (Too many requests)", view.Charts.ErrorsByStatus[0].Name);
         Assert.Equal(123_604, view.Charts.ErrorsByStatus.SelectMany(line => line.Values).Sum());
         Assert.Equal(123_604, view.Charts.ErrorsBySource.SelectMany(line => line.Values).Sum());
+
+        Assert.StartsWith("429", table.Find(".legend li").TextContent.Trim(), StringComparison.Ordinal);
+        table.FindAll(".mud-toggle-item")[1].Click();
+        Assert.StartsWith("node-1", table.Find(".legend li").TextContent.Trim(), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -57,7 +61,7 @@ public sealed class MetricsViewTests : PortalTestContext
         var batches = Served("node-1", "batch", 1);
         batches = batches with { Counters = batches.Counters with { BatchOperations = 5, FailedBatchOperations = 2 } };
         var view = ViewOf(WindowOf([batches, Served("node-2", "get", 5)]), Everything with { Operation = operation });
-        var table = Render<ErrorTable>(parameters => parameters.Add(it => it.View, view));
+        var table = Render<ErrorPanel>(parameters => parameters.Add(it => it.View, view));
         Assert.Equal(isShown, table.Markup.Contains("2 operations failed inside batches", StringComparison.Ordinal));
     }
 
