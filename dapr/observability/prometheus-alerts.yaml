@@ -1,6 +1,6 @@
 # Alert rules for Prometheus. The nodes and the portal serve their metrics at /metrics. If they have tokens, configure Prometheus to send
 # Dynamo:MetricsToken or Portal:MetricsToken as a bearer token (authorization: {credentials_file: ...}).
-# The rules distinguish clusters by the labels job and namespace.
+# The rules distinguish clusters by the labels job and namespace. When one fires, 'daprdynamo status' gives the cause and the remedy.
 groups:
   - name: daprdynamo
     rules:
@@ -39,7 +39,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: A member that was removed by force is running, and may have served clients as a second cluster. Stop it.
+          summary: A member that was removed is running, and may have served clients as a second cluster. Stop it.
       # A cluster with only one zone is not reported. The delay allows for restarting the nodes with their zones.
       - alert: DynamoZoneLossNotSurvived
         expr: |

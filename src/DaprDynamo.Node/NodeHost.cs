@@ -214,6 +214,8 @@ public static class NodeHost
         services.AddSingleton<ProcessMonitor>();
         services.AddHostedService(provider => provider.GetRequiredService<ProcessMonitor>());
         services.AddSingleton<DiagnosticsReport>();
+        services.AddSingleton<ProblemReport>();
+        services.AddHostedService(provider => provider.GetRequiredService<ProblemReport>());
         services.AddSingleton<PlanReport>();
         services.AddSingleton<Rebalancing>();
         services.AddHostedService(provider => provider.GetRequiredService<Rebalancing>());

@@ -50,6 +50,12 @@ public sealed record StatsResponse
     /// all members is the cluster's.
     /// </summary>
     public DateTimeOffset? LastBackupAt { get; init; }
+
+    /// <summary>
+    /// The problems that the node sees now; null if it runs a release before 0.5.0. Only a node knows its own disk and process, so the
+    /// cluster is healthy only if no member reports a problem above the severity <c>Info</c>.
+    /// </summary>
+    public IReadOnlyList<ClusterProblem>? Problems { get; init; }
 }
 
 /// <summary>Statistics of a node's local storage.</summary>

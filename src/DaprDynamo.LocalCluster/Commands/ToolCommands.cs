@@ -92,6 +92,7 @@ internal static class ToolCommands
             VerifyCommand.Create(set),
             ExportCommand.Create(set),
             ImportCommand.Create(set),
+            StatusCommand.Create(set),
             MembersCommand.Create(set),
             TokensCommand.Create(set),
             OkToStopCommand.Create(set),

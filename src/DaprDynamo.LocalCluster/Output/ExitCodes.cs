@@ -33,6 +33,9 @@ internal static class ExitCodes
     /// <summary>The node cannot determine whether it is safe to stop.</summary>
     internal const int SafetyUnknown = 9;
 
+    /// <summary>The cluster responds, but is not known to be healthy.</summary>
+    internal const int Unhealthy = 10;
+
     /// <summary>The user pressed Ctrl-C. By shell convention, the code is 128 plus the number of SIGINT.</summary>
     internal const int Interrupted = 130;
 
@@ -49,6 +52,7 @@ internal static class ExitCodes
         (Unauthorized, "The token is missing or wrong, or lacks the right to the key"),
         (Unsafe, "ok-to-stop: the action is not safe"),
         (SafetyUnknown, "ok-to-stop: the node cannot determine whether the action is safe"),
+        (Unhealthy, "status: the cluster is not healthy"),
         (Interrupted, "Interrupted with Ctrl-C"),
     ];
 }

@@ -55,6 +55,10 @@ internal static class JsonResults
             {"written","replaced","existing","expired","rejected","invalid","dryRun","format","problems":[{"line","item","text"}],"notes"}
             'problems' has the first 100.
             """,
+        "status" => """
+            {"health","problems":[{"kind","severity","title","nodeIds","detail","impact","remedy"},...]}
+            'health' is Healthy, Degraded, AtRisk, Unavailable or Unreachable. 'severity' is Info, Warning, Critical or Outage.
+            """,
         "members" => """
             [{"node","state","answers","zone","address","removed","ready","disk","canRollBack","configuredZone","survivesZoneLoss"},...]
             """,

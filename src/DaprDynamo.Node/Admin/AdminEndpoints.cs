@@ -27,7 +27,7 @@ internal sealed class AdminEndpoints(
         admin.MapGet("/keys", GetKeysAsync).WithName("getKeys").Produces<KeysResponse>().Produces(400).Produces(503).WithSummary(
             "List the cluster's keys one page at a time, optionally filtered by prefix");
         admin.MapGet("/stats", stats.ReadAsync).WithName("getStats")
-            .WithSummary("Get the statistics that this node has collected since it started");
+            .WithSummary("Get the problems that this node sees, and the statistics that it has collected since it started");
         admin.MapGet("/diagnostics", diagnostics.Read).WithName("getDiagnostics").WithSummary(
             "Get this node's recent resource usage, pauses, disk and network latencies, warnings and settings");
         admin.MapGet("/tokens", tokens.ReadUsage).WithName("getTokens").WithSummary(

@@ -27,20 +27,26 @@ internal sealed class DiagnosticsReport(
         [HostSettings.MinimumLogLevel] = configuration[HostSettings.MinimumLogLevel] ?? "",
     };
 
-    internal DiagnosticsResponse Read() => new()
+    internal DiagnosticsResponse Read() => ReadMeasurements(process.Read(), (running.Store as SqliteRecordStore)?.ReadVolumeSpace()) with
     {
-        NodeId = options.NodeId,
-        Process = process.Read(),
-        Disk = running.Store is SqliteRecordStore store ? ReadDisk(store) : null,
-        Peers = ReadPeers(),
-        Sidecar = options.Transport == TransportKind.Dapr
-            ? new SidecarDiagnostics(RedactIfPresent(services.GetRequiredService<SidecarReadiness>().OutageReason))
-            : null,
         Warnings =
         [
             .. warnings.Read().Select(warning =>
                 new LoggedWarning(warning.At, warning.IsError, _redactor.Redact(warning.Message), warning.Count)),
         ],
+    };
+
+    /// <summary>Adds what the node has in memory, except its warnings, to the measurements that need the operating system.</summary>
+    internal DiagnosticsResponse ReadMeasurements(ProcessDiagnostics ownProcess, (long FreeBytes, long TotalBytes)? space) => new()
+    {
+        NodeId = options.NodeId,
+        Process = ownProcess,
+        Disk = running.Store is SqliteRecordStore store ? ReadDisk(store, space) : null,
+        Peers = ReadPeers(),
+        Sidecar = options.Transport == TransportKind.Dapr
+            ? new SidecarDiagnostics(RedactIfPresent(services.GetRequiredService<SidecarReadiness>().OutageReason))
+            : null,
+        Warnings = [],
         Settings = _settings,
     };
 
@@ -51,14 +57,10 @@ internal sealed class DiagnosticsReport(
         double PercentileMs(double share) => sorted[(int)Math.Ceiling(sorted.Count * share) - 1].TotalMilliseconds;
     }
 
-    private DiskDiagnostics ReadDisk(SqliteRecordStore store)
-    {
-        var space = store.ReadVolumeSpace();
-        return new DiskDiagnostics(
-            new ResourceUsage(space?.TotalBytes - space?.FreeBytes, space?.TotalBytes),
-            Summarize(store.ReadFsyncDurations()),
-            RedactIfPresent(running.Node.Admin.DiskProblem));
-    }
+    private DiskDiagnostics ReadDisk(SqliteRecordStore store, (long FreeBytes, long TotalBytes)? space) => new(
+        new ResourceUsage(space?.TotalBytes - space?.FreeBytes, space?.TotalBytes),
+        Summarize(store.ReadFsyncDurations()),
+        RedactIfPresent(running.Node.Admin.DiskProblem));
 
     private List<PeerDiagnostics> ReadPeers()
     {

@@ -13,7 +13,7 @@ namespace DaprDynamo.Node.Admin;
 /// <summary>Builds the response of <c>/admin/stats</c> from the node's counters and its store.</summary>
 internal sealed class StatsReport(
     ServiceIdentity identity, NodeOptions options, RunningNode running, PeerLinks peers,
-    RequestStatistics requests, HotSpots hotSpots, WatchLimiter watches, LastBackup lastBackup, TimeProvider time)
+    RequestStatistics requests, HotSpots hotSpots, WatchLimiter watches, LastBackup lastBackup, ProblemReport problems, TimeProvider time)
 {
     private readonly long _startedAt = time.GetTimestamp();
 
@@ -44,6 +44,7 @@ internal sealed class StatsReport(
             Tombstones =
                 new(ReplicationMetrics.CountTombstonesByReason(node.Admin.PendingTombstones), node.Admin.Statistics.TombstonesReaped),
             LastBackupAt = lastBackup.StartedAt,
+            Problems = problems.Read(),
         };
     }
 

@@ -224,6 +224,13 @@ public sealed record NodeOptions : IValidatableObject
     public int ScrubIntervalHours { get; init; } = (int)(EngineDefaults.ScrubIntervalMs / 3_600_000);
 
     /// <summary>
+    /// Age of the last complete backup, in hours, above which the portal and <c>daprdynamo status</c> report a problem; 0 for no limit.
+    /// Nothing is reported before the first backup.
+    /// </summary>
+    [Range(0, 87_600)]
+    public int MaxBackupAgeHours { get; init; } = 26;
+
+    /// <summary>
     /// Minimum time that a tombstone (the marker of a deleted key) or an expired value is retained, in seconds. Keep it well above the
     /// request timeout if you extend TTLs: otherwise, an extension that is made just before the expiry can be lost.
     /// </summary>

@@ -71,7 +71,7 @@ internal sealed class ClusterPoller(
             }
             catch (DaprDynamoException failure)
             {
-                firstError ??= IsClusterTokenRejected(failure) ? ReasonRules.TokenError : failure.Message;
+                firstError ??= IsClusterTokenRejected(failure) ? ClusterHealth.TokenError : failure.Message;
             }
         }
 

@@ -33,6 +33,9 @@ public sealed record ClusterSnapshot
     /// <summary>When refreshing began to fail; null if the snapshot is up to date.</summary>
     public DateTimeOffset? ErrorSince { get; init; }
 
+    /// <summary>The cluster's name; null if it is unknown, or is the default, which only repeats the product's.</summary>
+    internal string? DistinctName => Ring?.ClusterName is { } name and not NodeDefaults.ClusterName ? name : null;
+
     /// <summary>The nodes that currently respond to the portal, ordered by node ID.</summary>
     public IEnumerable<NodeAddress> ReachableNodes => Nodes.Values.Where(node => node.Feed == FeedState.Live).Select(node => node.Address);
 }

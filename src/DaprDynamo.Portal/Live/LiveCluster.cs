@@ -1,4 +1,5 @@
 using DaprDynamo.Client;
+using DaprDynamo.Contracts.Admin;
 
 namespace DaprDynamo.Portal.Live;
 
@@ -35,11 +36,15 @@ public sealed class LiveCluster : IChangeSource
         return next == current ? snapshot : snapshot with { Nodes = snapshot.Nodes.SetItem(node.Name, next!) };
     });
 
-    /// <summary>Returns whether two snapshots have the same ring, members, safety and node connections.</summary>
+    /// <summary>Returns whether two snapshots have the same ring, members, safety, node connections and problems.</summary>
     internal static bool DifferOnlyInStats(ClusterSnapshot one, ClusterSnapshot other) =>
         (one with { Nodes = other.Nodes }) == other
-        && one.Nodes.Values.Select(ConnectionStateOf).SequenceEqual(other.Nodes.Values.Select(ConnectionStateOf));
+        && one.Nodes.Values.Select(StateOf).SequenceEqual(other.Nodes.Values.Select(StateOf));
 
-    private static (NodeAddress Address, FeedState Feed, bool HasStats) ConnectionStateOf(NodeSnapshot node) =>
-        (node.Address, node.Feed, node.Stats is not null);
+    private static (NodeAddress Address, FeedState Feed, bool HasStats, string Problems) StateOf(NodeSnapshot node) =>
+        (node.Address, node.Feed, node.Stats is not null, string.Join(' ', ListProblemsOf(node)));
+
+    private static IEnumerable<(string Kind, ProblemSeverity Severity, string? NodeId)> ListProblemsOf(NodeSnapshot node) =>
+        (node.Stats?.Problems ?? []).Where(problem => problem.Severity != ProblemSeverity.Info)
+            .Select(problem => (problem.Kind, problem.Severity, problem.NodeId));
 }

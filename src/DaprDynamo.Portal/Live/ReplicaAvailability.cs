@@ -4,7 +4,7 @@ using DaprDynamo.Core.Ring;
 namespace DaprDynamo.Portal.Live;
 
 /// <summary>
-/// Decides which copies of the partitions can be relied on, so that the health, the safety sentence and the ring agree. A copy is
+/// Decides which copies of the partitions can be relied on, so that the safety sentence and the ring agree. A copy is
 /// unavailable if its node does not respond, was removed, is not ready or has a faulty disk, or if the node lacks some of its data.
 /// </summary>
 public sealed class ReplicaAvailability
@@ -17,6 +17,8 @@ public sealed class ReplicaAvailability
         _unavailableNodeIds = unavailableNodeIds;
         _incompleteCopies = incompleteCopies;
     }
+
+    internal bool HasUnavailableCopies => _unavailableNodeIds.Count + _incompleteCopies.Count > 0;
 
     /// <summary>Evaluates a snapshot.</summary>
     public static ReplicaAvailability Of(ClusterSnapshot cluster)

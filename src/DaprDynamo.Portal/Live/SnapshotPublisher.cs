@@ -86,10 +86,11 @@ public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILog
 
     private PortalSnapshot WithHealth(PortalSnapshot snapshot)
     {
-        var health = ClusterHealth.Evaluate(snapshot.Cluster, RecentErrors.Of(snapshot.Activity.LastMinute, snapshot.Traces));
+        var errors = RecentErrors.Of(snapshot.Activity.LastMinute, snapshot.Traces);
+        var health = ClusterHealth.Evaluate(snapshot.Cluster, errors);
         var incidents = health is null
             ? snapshot.Incidents
-            : _incidents.Advance(snapshot.Cluster.Members?.Formation, health, snapshot.Activity.Steps);
+            : _incidents.Advance(snapshot.Cluster.Members?.Formation, health, errors, snapshot.Activity.Steps);
         return snapshot with { Health = health, Incidents = incidents };
     }
 

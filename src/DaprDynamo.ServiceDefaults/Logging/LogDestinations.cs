@@ -56,6 +56,8 @@ internal sealed class LogDestinations : IAsyncDisposable, IDisposable
     /// </summary>
     internal ILogEventSink Sink { get; }
 
+    internal long DroppedEventCount => _consoleReport.DroppedEventCount + (_seqReport?.DroppedEventCount ?? 0);
+
     public ValueTask DisposeAsync() => new(_closeTask.Value);
 
     public void Dispose() => _closeTask.Value.GetAwaiter().GetResult();

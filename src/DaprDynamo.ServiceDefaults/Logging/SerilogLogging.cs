@@ -38,6 +38,7 @@ internal static class SerilogLogging
             options.LogSink,
             seq,
             services.GetRequiredService<IMeterFactory>()));
+        builder.Services.AddSingleton(services => new DroppedLogEvents(services.GetRequiredService<LogDestinations>()));
         builder.Services.AddSerilog(
             (services, logger) =>
             {

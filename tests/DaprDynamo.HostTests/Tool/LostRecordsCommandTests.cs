@@ -35,6 +35,9 @@ public sealed class LostRecordsCommandTests
         Assert.Equal(1, await ReadCoverageAsync(node));
         var metrics = await node.Http.GetStringAsync(new Uri("/metrics", UriKind.Relative));
         Assert.Matches(@"(?m)^dynamo_records_lost_unacknowledged(\{.*\})? 1\b", metrics);
+        var remedy = (await tool.WaitForProblemAsync("records-lost")).GetProperty("remedy").GetString();
+        Assert.Contains("'daprdynamo lost-records --acknowledge'", remedy, StringComparison.Ordinal);
+        Assert.Matches(@"(?m)^dynamo_problem_severity\{.*kind=""records-lost"".*\} 3\b", metrics);
         var shown = (await tool.RunAsync("lost-records", "--json")).ShouldSucceed().Json;
         Assert.Equal("orders/7", shown[0].GetProperty("keys")[0].GetString());
         (await tool.RunAsync("lost-records", "--acknowledge")).ShouldEndWith(ExitCodes.BadArguments);
@@ -46,6 +49,7 @@ public sealed class LostRecordsCommandTests
         (await tool.RunAsync("lost-records", "--acknowledge", "--yes")).ShouldSucceed();
 
         Assert.Equal(0, await ReadCoverageAsync(node));
+        Assert.DoesNotContain("records-lost", (await tool.RunAsync("status", "--json")).Output, StringComparison.Ordinal);
     }
 
     private static async Task<long?> ReadCoverageAsync(TestNode node) =>

@@ -42,9 +42,12 @@ public sealed class ZoneCommandTests
         var plan = (await joined.Http.GetFromJsonAsync<PlanResponse>("/admin/plan?rebalance=true"))!;
         Assert.Equal((4, true), (plan.ZoneChanges, plan.ZonesAfter!.SurvivesZoneLoss));
         Assert.StartsWith("Without zone-a,", plan.ZonesAfter.Warning, StringComparison.Ordinal);
+        var remedy = (await tool.WaitForProblemAsync("zone-loss-not-survived")).GetProperty("remedy").GetString();
+        Assert.Contains("'daprdynamo rebalance'", remedy, StringComparison.Ordinal);
 
         (await tool.RunAsync("rebalance")).ShouldSucceed();
 
+        await tool.WaitUntilHealthyAsync();
         var members = (await tool.RunAsync("members", "--json")).ShouldSucceed().Json.EnumerateArray().ToList();
         Assert.Equal(["zone-a", "zone-b", "zone-c", "zone-a"], members.Select(member => member.GetProperty("zone").GetString()));
         Assert.True(members[0].GetProperty("survivesZoneLoss").GetBoolean());

@@ -93,7 +93,7 @@ public sealed class SnapshotPublisherTests : IDisposable
     }
 
     [Fact]
-    public void Failure_leaves_the_health_after_a_minute_without_requests()
+    public void Failure_leaves_the_recent_errors_after_a_minute_without_requests()
     {
         for (var second = 2; second <= 80; second += 2)
         {
@@ -101,8 +101,7 @@ public sealed class SnapshotPublisherTests : IDisposable
             _publisher.Publish();
             if (second is 2 or 80)
             {
-                var isReported = _publisher.Current.Health!.Reasons.Any(reason => reason.Text.Contains("failed", StringComparison.Ordinal));
-                Assert.Equal(second == 2, isReported);
+                Assert.Equal(second == 2 ? 1 : 0, RecentErrors.Of(_publisher.Current.Activity.LastMinute, traces: []).Failures);
             }
         }
     }

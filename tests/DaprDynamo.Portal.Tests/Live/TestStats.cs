@@ -29,5 +29,6 @@ internal static class TestStats
         Hints = new HintStatsResponse(new Dictionary<string, long> { ["node-2"] = 5, ["node-3"] = 1 }, 100, 7, 0, 0, 1),
         AntiEntropy = new AntiEntropyStatsResponse(0, 0, 0, 0, []),
         Tombstones = new TombstoneStatsResponse(new Dictionary<string, int>(), 0),
+        Problems = [],
     };
 }

@@ -40,7 +40,7 @@ public partial class LayerTests
         ["DaprDynamo.HttpApi"] = ["Guard", "Problems", "Watches", "Requests", "Docs"],
         ["DaprDynamo.Node"] =
         [
-            "Configuration", "Access", "Hosting", "Diagnostics", "Telemetry", "PublicApi.Problems", "PublicApi.Admission",
+            "Configuration", "Access", "Hosting", "Diagnostics", "Health", "Telemetry", "PublicApi.Problems", "PublicApi.Admission",
             "PublicApi.Requests", "PublicApi.Responses", "PublicApi.Listing", "PublicApi.Watches", "PublicApi", "Admin",
         ],
         ["DaprDynamo.Portal"] =

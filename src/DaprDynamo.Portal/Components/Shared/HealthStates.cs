@@ -1,17 +1,23 @@
+using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Live.Health;
 
 namespace DaprDynamo.Portal.Components.Shared;
 
-/// <summary>Maps the cluster's health to a label and a severity, so that all pages agree.</summary>
+/// <summary>Maps the cluster's health and its problems to labels and tones, so that all pages agree.</summary>
 internal static class HealthStates
 {
     internal static (Tone Tone, string Label) Of(HealthLevel? level) => level switch
     {
-        HealthLevel.Healthy => (Tone.Good, "Healthy"),
-        HealthLevel.Degraded => (Tone.Warn, "Degraded"),
-        HealthLevel.AtRisk => (Tone.Bad, "At risk"),
-        HealthLevel.Unavailable => (Tone.Bad, "Unavailable"),
-        HealthLevel.Unreachable => (Tone.Bad, "Unreachable"),
-        _ => (Tone.Unknown, "Connecting"),
+        null => (Tone.Unknown, "Connecting"),
+        HealthLevel.Healthy => (Tone.Good, HealthLevels.LabelOf(level.Value)),
+        HealthLevel.Degraded => (Tone.Warn, HealthLevels.LabelOf(level.Value)),
+        _ => (Tone.Bad, HealthLevels.LabelOf(level.Value)),
+    };
+
+    internal static Tone ToneOf(string? problemKind, ProblemSeverity severity) => problemKind switch
+    {
+        _ when severity >= ProblemSeverity.Critical => Tone.Bad,
+        ClusterProblemKinds.RingChange => Tone.Busy,
+        _ => Tone.Warn,
     };
 }

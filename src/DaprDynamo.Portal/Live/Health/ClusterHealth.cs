@@ -1,30 +1,12 @@
 using System.Text.Json.Serialization;
+using DaprDynamo.Contracts.Admin;
 
 namespace DaprDynamo.Portal.Live.Health;
-
-/// <summary>The overall health of the cluster, ordered from best to worst.</summary>
-public enum HealthLevel
-{
-    /// <summary>All keys are fully replicated, and no work is pending.</summary>
-    Healthy,
-
-    /// <summary>The cluster serves clients, but has a fault or pending work.</summary>
-    Degraded,
-
-    /// <summary>Some keys have fewer usable replicas than the read or write quorum.</summary>
-    AtRisk,
-
-    /// <summary>Ordinary reads or writes fail for all keys.</summary>
-    Unavailable,
-
-    /// <summary>The portal cannot get the cluster's state from any node.</summary>
-    Unreachable,
-}
 
 /// <summary>What a <see cref="HealthReason"/> means for the record of incidents.</summary>
 public enum ReasonKind
 {
-    /// <summary>Planned or pending work, or a problem that is too small for an incident.</summary>
+    /// <summary>A problem that is no outage, and so starts no incident.</summary>
     Notice,
 
     /// <summary>A node is down for its turn in a rolling restart.</summary>
@@ -33,10 +15,10 @@ public enum ReasonKind
     /// <summary>A node or its disk does not work now.</summary>
     Fault,
 
-    /// <summary>Requests have failed repeatedly in the last minute.</summary>
+    /// <summary>Requests have failed repeatedly. Only the history of earlier portals has it.</summary>
     Failures,
 
-    /// <summary>Requests were rejected repeatedly in the last minute.</summary>
+    /// <summary>Requests were rejected repeatedly. Only the history of earlier portals has it.</summary>
     Rejections,
 }
 
@@ -53,6 +35,14 @@ public sealed record HealthReason(string Text, string Href)
 
     /// <summary>The nodes that have the fault.</summary>
     public IReadOnlyList<string> NodeIds { get; init; } = [];
+
+    /// <summary>The problem's <see cref="ClusterProblem.Kind"/>; null in the history of earlier portals.</summary>
+    public string? ProblemKind { get; init; }
+
+    public ProblemSeverity Severity { get; init; }
+
+    /// <summary>The evidence and the impact, as sentences; null in the history of earlier portals.</summary>
+    public string? Explanation { get; init; }
 }
 
 /// <summary>A kind of request that does not work as clients expect.</summary>
@@ -61,13 +51,18 @@ public sealed record HealthReason(string Text, string Href)
 public sealed record Impact(string Headline, string Detail);
 
 /// <summary>
-/// The portal's one judgment of the cluster: a verdict, the impact on clients, and the causes with their remedies. Pages and incidents only
-/// display it. Keys with conflicting values are no reason: concurrent writes create them in a faultless cluster.
+/// The <see cref="ClusterStatus"/> in the form that pages show and the history stores: a verdict, the requests that fail, and the other
+/// problems with their remedies. Problems that are only informative are left to the nodes' pages.
 /// </summary>
 /// <param name="Level">The verdict.</param>
 /// <param name="Reasons">The causes, most severe first; empty if the cluster is healthy.</param>
 public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason> Reasons)
 {
+    /// <summary>The <see cref="ClusterSnapshot.Error"/> after a 401, whose own message names only settings of the nodes.</summary>
+    internal const string TokenError = "The nodes reject the portal's Portal:ClusterToken.";
+
+    private const string ClusterPagePath = "cluster";
+
     /// <summary>Whether a node can fail without making keys unavailable.</summary>
     public DataSafety Safety { get; init; } = DataSafety.Checking;
 
@@ -75,54 +70,83 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
     [JsonPropertyName("ConditionalWriteOutages")]
     public IReadOnlyList<Impact> Impacts { get; init; } = [];
 
-    /// <summary>Evaluates the portal's observations; returns null until a node has reported the cluster's state or failed to.</summary>
+    /// <summary>Merges the nodes' problems; returns null while the cluster may be healthy, but a node has yet to respond.</summary>
     public static ClusterHealth? Evaluate(ClusterSnapshot cluster, RecentErrors errors)
     {
         ArgumentNullException.ThrowIfNull(cluster);
         ArgumentNullException.ThrowIfNull(errors);
-        var health = FindLossOfContact(cluster) ?? EvaluateMembers(cluster, errors);
-        return health is null ? null : health with { Safety = DataSafety.Of(cluster) };
+        var health = cluster.Error == TokenError ? DescribeRejectedToken() : Of(ReadStatus(cluster, errors), cluster, errors);
+        var isIncomplete = cluster.Members is null || cluster.Nodes.Values.Any(node => node.Feed == FeedState.Connecting);
+        return health.Level == HealthLevel.Healthy && isIncomplete ? null : health with { Safety = DataSafety.Of(cluster) };
     }
 
-    private static ClusterHealth? FindLossOfContact(ClusterSnapshot cluster)
+    private static ClusterStatus ReadStatus(ClusterSnapshot cluster, RecentErrors errors)
     {
-        var hasNoResponse = cluster.Members is not null && StopVerdicts.ListResponsiveIds(cluster).Count == 0;
-        var isNotServing = cluster.Error is not null && cluster.Error == cluster.Members?.Trouble;
-        if (isNotServing && !hasNoResponse)
+        if (cluster.Error is { } error && error != cluster.Members?.Trouble)
         {
-            return new(HealthLevel.Unavailable, [ReasonRules.DescribeNotServing(cluster), .. NodeFaults.List(cluster)])
-            {
-                Impacts = [new("All requests fail", "No node that responds to the portal serves clients.")],
-            };
+            return ClusterStatus.Unreachable(error);
         }
 
-        return cluster.Error is null && !hasNoResponse
-            ? null
-            : new(HealthLevel.Unreachable, [ReasonRules.DescribeUnreachable(cluster, hasNoResponse)])
-            {
-                Impacts = cluster.Error == ReasonRules.TokenError
-                    ? []
-                    : [new("The cluster cannot be reached", "Unless only the portal is cut off, all requests fail.")],
-            };
+        // One node that has failed quickly says nothing about those whose first response is still awaited.
+        var nodes = NodeProblems.ListOf(cluster);
+        var isPremature = nodes.Count < cluster.Nodes.Count && nodes.TrueForAll(node => node.IsDown);
+        return ClusterStatus.Of(isPremature ? [] : nodes, cluster.Error, errors.ListProblemsOfPortal());
     }
 
-    private static ClusterHealth? EvaluateMembers(ClusterSnapshot cluster, RecentErrors errors)
-    {
-        if (cluster is not { Ring: { } ring, Members: { } members })
-        {
-            return null;
-        }
+    private static ClusterHealth DescribeRejectedToken() => new(
+        HealthLevel.Unreachable,
+        [
+            new(TokenError.TrimEnd('.'), ClusterPagePath)
+            {
+                Kind = ReasonKind.Fault,
+                Remedy = "Set it to the nodes' Dynamo:ClusterToken, and restart the portal. Applications are not affected.",
+            },
+        ]);
 
-        var lostQuorums = ImpactRules.FindLostQuorums(cluster, ring, members, hasFailures: errors.Failures > 0);
-        List<Impact> impacts = lostQuorums is null ? [.. ImpactRules.ListPartial(cluster, ring, members)] : [lostQuorums];
-        List<HealthReason> reasons = [.. NodeFaults.List(cluster), .. ReasonRules.List(cluster, ring, members, errors)];
-        var minCopies = ReplicaAvailability.Of(cluster).CountCopies(ring.PreferenceLists).DefaultIfEmpty(0).Min();
-        var level = lostQuorums switch
+    private static ClusterHealth Of(ClusterStatus status, ClusterSnapshot cluster, RecentErrors errors)
+    {
+        var byIsImpact = status.Problems.Where(problem => problem.Severity > ProblemSeverity.Info).ToLookup(IsImpact);
+        return new(status.Level, [.. byIsImpact[false].Select(problem => ToReason(problem, cluster, errors))])
         {
-            not null => HealthLevel.Unavailable,
-            _ when minCopies < Math.Max(ring.ReadQuorum, ring.WriteQuorum) => HealthLevel.AtRisk,
-            _ => reasons.Count + impacts.Count > 0 ? HealthLevel.Degraded : HealthLevel.Healthy,
+            Impacts = [.. byIsImpact[true].Select(problem => new Impact(problem.Title, $"{problem.Detail} {problem.Impact}"))],
         };
-        return new(level, reasons) { Impacts = impacts };
     }
+
+    /// <summary>Whether a problem is the consequence of others in the list, whose remedies mend it too.</summary>
+    private static bool IsImpact(MergedProblem problem) => problem is
+    {
+        Kind: ClusterProblemKinds.NoQuorum or ClusterProblemKinds.TooFewCopies or ClusterProblemKinds.NoMajority, NodeIds.Count: 0,
+    };
+
+    private static HealthReason ToReason(MergedProblem problem, ClusterSnapshot cluster, RecentErrors errors)
+    {
+        var callers = problem.Kind == ClusterProblemKinds.RequestsRejected ? errors.DescribeRejections() : null;
+        var reason = new HealthReason(problem.FormatHeadline(), HrefOf(problem))
+        {
+            Kind = IsFault(problem) ? ReasonKind.Fault : ReasonKind.Notice,
+            NodeIds = problem.Kind == ClusterStatus.UnreachableKind ? [.. cluster.Nodes.Keys] : problem.NodeIds,
+            ProblemKind = problem.Kind,
+            Severity = problem.Severity,
+            Explanation = string.Join(' ', new[] { problem.Detail, callers, problem.Impact }.OfType<string>()),
+            Remedy = problem.Remedy,
+        };
+        var isPlanned = problem is { Kind: ClusterProblemKinds.MemberDown, NodeIds: [var nodeId] } && nodeId == cluster.RestartingNodeId;
+        return !isPlanned ? reason : reason with
+        {
+            Text = $"Restarting as planned: {cluster.RestartingNodeId}",
+            Kind = ReasonKind.PlannedRestart,
+            Explanation = null,
+            Remedy = "The rolling restart continues when the node is ready again.",
+        };
+    }
+
+    private static bool IsFault(MergedProblem problem) => problem.Severity == ProblemSeverity.Outage
+        || problem.Kind is ClusterProblemKinds.MemberDown or ClusterProblemKinds.DiskFull or ClusterProblemKinds.DiskFaulty;
+
+    private static string HrefOf(MergedProblem problem) => problem switch
+    {
+        { Kind: ClusterProblemKinds.RequestsFailing or ClusterProblemKinds.RequestsRejected } => "traces?failures=1",
+        { NodeIds: [var nodeId] } => HealthWording.PathOf(nodeId),
+        _ => ClusterPagePath,
+    };
 }

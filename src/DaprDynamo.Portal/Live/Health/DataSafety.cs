@@ -111,7 +111,7 @@ public sealed record DataSafety(SafetyLevel Level, string Headline, string Detai
         var consequence = worst.Stop.PartitionsAtRisk.Count == 0
             ? ""
             : $": {(isUniform ? "" : "up to ")}{DescribeConsequence(evidence, worstId, worst.Stop.PartitionsAtRisk)}";
-        var cause = NodeFaults.List(evidence.Cluster).Count > 0 ? "Another failure would make keys unavailable." : QuoteReasons(verdicts);
+        var cause = evidence.Availability.HasUnavailableCopies ? "Another failure would make keys unavailable." : QuoteReasons(verdicts);
         var remedy = worst.Stop.NeedsMoreNodes ? $" {DescribeGrowth(evidence.Ring)}" : "";
         return new(SafetyLevel.Unsafe, $"Do not stop {subject}{consequence}", cause + remedy);
     }

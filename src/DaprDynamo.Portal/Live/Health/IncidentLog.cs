@@ -23,11 +23,12 @@ internal sealed class IncidentLog(TimeProvider time)
     }
 
     /// <summary>Applies an observation, and returns the incidents to show.</summary>
-    internal ImmutableList<Incident> Advance(string? clusterId, ClusterHealth health, IReadOnlyList<ActivityStep> steps)
+    internal ImmutableList<Incident> Advance(
+        string? clusterId, ClusterHealth health, RecentErrors errors, IReadOnlyList<ActivityStep> steps)
     {
         var isAnotherCluster = clusterId is not null && _clusterId is not null && clusterId != _clusterId;
         _clusterId = clusterId ?? _clusterId;
-        _incidents = IncidentRules.Advance(isAnotherCluster ? [] : _incidents, health, steps, time.GetUtcNow());
+        _incidents = IncidentRules.Advance(isAnotherCluster ? [] : _incidents, health, errors, steps, time.GetUtcNow());
         _isStarting &= time.GetElapsedTime(_startedAt) < StartupGracePeriod;
         if (!_isStarting)
         {

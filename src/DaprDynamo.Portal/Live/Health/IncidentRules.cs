@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using DaprDynamo.Contracts.Admin;
 
 namespace DaprDynamo.Portal.Live.Health;
 
@@ -18,15 +19,16 @@ internal static class IncidentRules
     /// <summary>Applies one observation. The result is the same instance if no incident has changed.</summary>
     /// <param name="incidents">The recent incidents, in the order of their creation.</param>
     /// <param name="health">The current health.</param>
+    /// <param name="errors">The errors of the last minute.</param>
     /// <param name="steps">The recent activity, oldest first.</param>
     /// <param name="now">The time of the observation.</param>
     internal static ImmutableList<Incident> Advance(
-        ImmutableList<Incident> incidents, ClusterHealth health, IReadOnlyList<ActivityStep> steps, DateTimeOffset now)
+        ImmutableList<Incident> incidents, ClusterHealth health, RecentErrors errors, IReadOnlyList<ActivityStep> steps, DateTimeOffset now)
     {
         foreach (var kind in Enum.GetValues<IncidentKind>())
         {
             var latest = incidents.FindLast(incident => incident.Kind == kind);
-            var observed = Observe(kind, health, steps, now, after: latest?.End);
+            var observed = Observe(kind, health, errors, steps, now, after: latest?.End);
             var isNew = observed is not null && (latest is null || observed.From - latest.End > MaxPauseBetween(latest, observed));
             if (latest is not null)
             {
@@ -62,7 +64,8 @@ internal static class IncidentRules
 
     /// <summary>Returns what the health shows of one kind of incident; null if it shows nothing.</summary>
     private static Observation? Observe(
-        IncidentKind kind, ClusterHealth health, IReadOnlyList<ActivityStep> steps, DateTimeOffset now, DateTimeOffset? after)
+        IncidentKind kind, ClusterHealth health, RecentErrors errors, IReadOnlyList<ActivityStep> steps, DateTimeOffset now,
+        DateTimeOffset? after)
     {
         var faults = health.Reasons.Where(reason => reason.Kind is ReasonKind.Fault or ReasonKind.PlannedRestart).ToList();
         if (kind == IncidentKind.Outage && faults.Count > 0)
@@ -75,26 +78,32 @@ internal static class IncidentRules
             return new(now, now, IsOngoing: true, phase, [.. faults.SelectMany(fault => fault.NodeIds)]);
         }
 
-        // The health keeps reporting errors for a minute, so the activity must say when they happened.
-        var reasonKind = kind == IncidentKind.Outage ? ReasonKind.Failures : ReasonKind.Rejections;
-        var reasons = health.Reasons.Where(reason => reason.Kind == reasonKind).ToList();
-        var times = reasons.Count == 0
+        // The errors are those of a whole minute, so the activity must say when they happened.
+        var cause = kind == IncidentKind.Outage ? DescribeFailures(health, errors) : errors.DescribeRejections();
+        var times = cause is null
             ? []
             : steps.Where(step => now - step.At <= TimeSpan.FromMinutes(1) && CountErrors(kind, step) > 0).Select(step => step.At).ToList();
-        if (times.Count == 0)
+        if (cause is null || times.Count == 0)
         {
             return null;
         }
 
         var from = times.FirstOrDefault(at => after is null || at > after, times[^1]);
 
-        // Failures without a fault may still come from nodes that are not ready or lack data.
-        var causes = kind == IncidentKind.Outage ? health.Reasons.Where(reason => reason.NodeIds.Count > 0) : reasons;
-        var cause = Join(causes.Select(reason => reason.Text).DefaultIfEmpty(UnknownCause));
-
         // Errors in the step in which a fault ended are the fault's own, and do not keep its incident open.
         var isOngoing = now - times[^1] <= ErrorDelay && (after is null || times[^1] >= after);
         return new(from, times[^1], isOngoing, new IncidentPhase(from, HealthLevel.Degraded, cause, Impact: ""), NodeIds: []);
+    }
+
+    /// <summary>Names the nodes that are not ready or lack data, which can cause failures without a fault.</summary>
+    /// <returns>Null if requests do not fail repeatedly.</returns>
+    private static string? DescribeFailures(ClusterHealth health, RecentErrors errors)
+    {
+        var causes = health.Reasons.Where(reason => reason.ProblemKind is ClusterProblemKinds.NotServing or ClusterProblemKinds.NoQuorum
+            or ClusterProblemKinds.NotReady or ClusterProblemKinds.IncompleteCopies or ClusterProblemKinds.ClusterTimeUnknown);
+        return errors.Failures < RecentErrors.MinRepeatedErrors
+            ? null
+            : Join(causes.Select(reason => reason.Text).DefaultIfEmpty(UnknownCause));
     }
 
     private static Incident Extend(Incident incident, Observation? observed)

@@ -1,8 +1,8 @@
 namespace DaprDynamo.Portal.Live.Health;
 
 /// <summary>
-/// Recognizes the nodes that are too old for this portal by the version in their statistics. They lack routes and ignore parameters, so
-/// the portal would otherwise show misleading figures without a reason.
+/// Recognizes the nodes that are too old for this portal by the version in their statistics. They ignore parameters, so the proxy
+/// would otherwise return misleading results.
 /// </summary>
 internal static class UnsupportedNodes
 {

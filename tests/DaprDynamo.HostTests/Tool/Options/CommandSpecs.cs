@@ -40,6 +40,7 @@ internal static partial class CommandSpecs
         ["export"] = Export(),
         ["import"] = Import(),
         ["bench"] = Bench(),
+        ["status"] = new(ForMembers([]), new CommandForm(_ => [], t => t.RequestsTo("/admin/stats").Any())),
         ["members"] = new(
             ForMembers(new() { ["--all"] = Flag(t => t.Prints(RecordingNode.FormerMemberId)) }),
             new CommandForm(_ => [], t => t.Prints(Member) && t.Prints(RecordingNode.FormerMemberId) == t.Has("--all"))),

@@ -173,7 +173,8 @@ public sealed class EveryOptionTests(RecordingNode node) : IClassFixture<Recordi
 
         await trial.RunAsync(arguments);
         var description = $"{string.Join(' ', arguments)}: {trial.Result}";
-        Assert.True(trial.Result.ExitCode is ExitCodes.Success or ExitCodes.Unsafe && form.IsDone(trial), $"Failed: {description}");
+        var hasResult = trial.Result.ExitCode is ExitCodes.Success or ExitCodes.Unsafe or ExitCodes.Unhealthy;
+        Assert.True(hasResult && form.IsDone(trial), $"Failed: {description}");
         Assert.All(options, name => Assert.True(spec.Options[name].IsObeyed(trial), $"{name} was ignored: {description}"));
         if (options.Contains("--json"))
         {

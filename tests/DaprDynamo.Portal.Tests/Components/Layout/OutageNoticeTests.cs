@@ -1,6 +1,7 @@
 using Bunit;
 using DaprDynamo.Portal.Components.Layout;
 using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.Portal.Tests.Live.Health;
 using DaprDynamo.TestKit.Traces;
 using Xunit;
 
@@ -21,10 +22,10 @@ public sealed class OutageNoticeTests : PortalTestContext
     [Fact]
     public void Notice_appears_only_when_requests_fail_for_all_keys()
     {
-        Cluster.Update(cluster => cluster.WithDead("node-2"));
+        Cluster.Update(cluster => cluster.WithDead("node-2").WithProblems());
         Assert.Empty(Render<OutageNotice>().FindAll(".outage-notice"));
 
-        Cluster.Update(cluster => cluster.WithDead("node-3"));
+        Cluster.Update(cluster => cluster.WithDead("node-3").WithProblems());
         Assert.Equal("./", Render<OutageNotice>().Find(".outage-notice a").GetAttribute("href"));
     }
 }

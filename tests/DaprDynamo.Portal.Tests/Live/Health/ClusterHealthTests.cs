@@ -1,128 +1,121 @@
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Node.Health;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Live.Health;
 
+/// <summary>Tests how the nodes' lists are merged, and what the portal adds to them.</summary>
 public sealed class ClusterHealthTests
 {
-    [Fact]
-    public void Health_is_unknown_before_the_first_response() =>
-        Assert.Null(ClusterHealth.Evaluate(ClusterSnapshot.Empty, RecentErrors.None));
+    private static readonly ClusterSnapshot Three = TestSnapshots.Of(3);
 
     [Fact]
-    public void Stable_cluster_is_healthy() => Assert.Equal((HealthLevel.Healthy, ""), Evaluate(TestSnapshots.Of(5)));
+    public void Health_is_unknown_until_every_node_has_responded()
+    {
+        var waiting = Three.With("node-2", node => node with { Feed = FeedState.Connecting });
+
+        Assert.Null(Evaluate(ClusterSnapshot.Empty));
+        Assert.Null(Evaluate(waiting.WithProblems()));
+        Assert.Equal(HealthLevel.Degraded, Evaluate(waiting.WithDead("node-3").WithProblems())!.Level);
+    }
 
     [Fact]
-    public void Cluster_without_reachable_nodes_is_unreachable() =>
+    public void Cluster_whose_state_cannot_be_read_is_unreachable_and_shows_no_stale_problem()
+    {
+        var health = Evaluate(Three.WithProblems(facts => facts with { UnacknowledgedLostRecords = 1 }) with { Error = "Refused." })!;
+
+        Assert.Equal((HealthLevel.Unreachable, ReasonKind.Fault), (health.Level, Assert.Single(health.Reasons).Kind));
+        Assert.Contains("Refused.", health.Reasons[0].Explanation, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Same_problem_of_many_nodes_is_one_entry_of_bounded_size()
+    {
+        var cluster = TestSnapshots.Of(50).WithProblems(facts => facts with { UnacknowledgedLostRecords = 1 });
+
+        var problem = Assert.Single(cluster.Merge().Problems);
+
+        Assert.Equal(50, problem.NodeIds.Count);
+        Assert.InRange(problem.FormatHeadline().Length + problem.Detail!.Length, 1, 400);
+    }
+
+    [Fact]
+    public void Node_of_the_previous_release_is_not_taken_for_healthy() =>
+        Assert.Equal("Degraded: unchecked node-2", Report(Three.WithProblems(), "node-2", problems: null).Summarize());
+
+    [Fact]
+    public void Upgraded_node_that_is_starting_is_no_outage_among_older_ones()
+    {
+        var starting = Three.WithProblems(facts => facts with { Members = facts.Members with { Trouble = "It has just started." } });
+
         Assert.Equal(
-            (HealthLevel.Unreachable, "node-1 cannot be reached"),
-            Evaluate(TestSnapshots.Of(5) with { Error = "node-1 cannot be reached." }));
+            "Degraded: not-serving node-1, unchecked node-2 node-3",
+            Report(Report(starting, "node-2", problems: null), "node-3", problems: null).Summarize());
+    }
+
+    [Fact]
+    public void Kind_and_severity_of_a_later_release_are_shown_as_a_warning()
+    {
+        ClusterProblem later = new() { Kind = "later", Severity = ProblemSeverity.Unknown, Title = "T", Impact = "I.", Remedy = "R." };
+
+        var health = Evaluate(Report(Three.WithProblems(), "node-2", [later]))!;
+
+        Assert.Equal((HealthLevel.Degraded, "T", "R."), (health.Level, Assert.Single(health.Reasons).Text, health.Reasons[0].Remedy));
+    }
+
+    [Fact]
+    public void Nodes_that_only_the_portal_misses_are_no_outage() => Assert.Equal(
+        "Degraded: member-down node-2 node-3",
+        (Three.WithDead("node-2", "node-3") with { Members = Three.Members }).WithProblems().Summarize());
+
+    [Fact]
+    public void Isolated_node_does_not_blame_the_others() => Assert.Equal(
+        "Degraded: no-quorum node-3, member-down node-3", Split(Three, "node-3").Summarize());
+
+    [Fact]
+    public void Minority_that_still_serves_does_not_advise_a_recovery() => Assert.Equal(
+        "AtRisk: too-few-copies, no-majority, member-down node-1 node-2", Split(TestSnapshots.Of(5), "node-1", "node-2").Summarize());
 
     [Theory]
-    [InlineData(MemberState.New, ChangePhase.None, MemberHealth.Up, "node-2 is waiting to join")]
-    [InlineData(MemberState.Pending, ChangePhase.Copying, MemberHealth.Up, "node-2 is joining")]
-    [InlineData(MemberState.Leaving, ChangePhase.Copying, MemberHealth.Up, "node-2 is leaving")]
-    [InlineData(MemberState.Ready, ChangePhase.Copying, MemberHealth.Up, "node-2 is rebalancing")]
-    [InlineData(MemberState.Ready, ChangePhase.None, MemberHealth.Suspect, "node-2 is not responding")]
-    public void Cluster_is_degraded_during_a_ring_change(MemberState state, ChangePhase phase, MemberHealth health, string reasons) =>
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Cluster_is_unavailable_if_no_node_serves(bool hasLists)
+    {
+        var cluster = Three with { Error = "It waits.", Members = Three.Members! with { Trouble = "It waits." } };
+
+        var health = Evaluate(hasLists ? cluster.WithProblems() : cluster with { Nodes = cluster.Nodes.Clear() })!;
+
+        Assert.Equal((HealthLevel.Unavailable, ReasonKind.Fault), (health.Level, Assert.Single(health.Reasons).Kind));
+    }
+
+    [Theory]
+    [InlineData(1, FeedState.Live, false)]
+    [InlineData(1, FeedState.Lost, false)]
+    [InlineData(30, FeedState.Live, true)]
+    public void Only_the_latest_backup_of_all_nodes_counts(int hoursOnNode2, FeedState feed, bool isOld)
+    {
+        var now = DateTimeOffset.UnixEpoch.AddYears(50);
+        TimeSpan AgeOn(string nodeId) => TimeSpan.FromHours(nodeId == "node-2" ? hoursOnNode2 : 700);
+        var cluster = Three.Nodes.Keys.Aggregate(
+            Three, (all, id) => all.With(id, node => node with { Stats = TestStats.Of(1) with { LastBackupAt = now - AgeOn(id) } }));
+
+        var status = cluster.WithProblems(facts => facts with { BackupAge = AgeOn(facts.NodeId), MaxBackupAge = TimeSpan.FromHours(26) })
+            .With("node-2", node => node with { Feed = feed }).Merge();
+
+        Assert.Equal(isOld, status.Problems.Any(problem => problem.Kind == ClusterProblemKinds.BackupOld));
+    }
+
+    [Fact]
+    public void Frozen_node_is_distinguished_from_a_stopped_one()
+    {
+        var cluster = TestSnapshots.Of(7).WithDead("node-2", "node-5")
+            .With("node-5", node => node with { Failure = ReportFailure.TimedOut });
+
         Assert.Equal(
-            (HealthLevel.Degraded, reasons),
-            Evaluate(TestSnapshots.Of(5).With("node-2", member => member with { State = state, Phase = phase, Health = health })));
-
-    [Theory]
-    [InlineData(MemberDisk.Stalled, false, "node-2 has a stalled or failing disk")]
-    [InlineData(MemberDisk.Failing, false, "node-2 has a stalled or failing disk")]
-    [InlineData(MemberDisk.Full, true, "node-2 has no disk space left")]
-    [InlineData(MemberDisk.Healthy, false, "node-2 is not ready")]
-    public void Cluster_is_degraded_while_a_responding_member_is_impaired(MemberDisk disk, bool isReady, string reason) => Assert.Equal(
-        (HealthLevel.Degraded, reason),
-        Evaluate(TestSnapshots.Of(5).With("node-2", member => member with { Disk = disk, IsReady = isReady })));
-
-    [Fact]
-    public void Cluster_is_degraded_while_the_data_of_a_removed_node_is_copied() => Assert.Equal(
-        (HealthLevel.Degraded, "node-2 is being removed"),
-        Evaluate(TestSnapshots.Of(5).With("node-2", member =>
-            member with { State = MemberState.Leaving, Phase = ChangePhase.Copying, IsRemoved = true })));
-
-    [Fact]
-    public void Incomplete_copies_degrade_the_cluster_before_the_node_has_sent_statistics() => Assert.Equal(
-        (HealthLevel.Degraded, "node-2 is still copying missing data"),
-        Evaluate(TestSnapshots.Of(5).With("node-2", member => member with { IncompleteCopies = new(7, ["node-9"]) })));
-
-    [Theory]
-    [InlineData("0.1.0", "node-2 runs a release before 0.4.0, which this portal does not support")]
-    [InlineData("0.3.0+8ed23d1", "node-2 runs a release before 0.4.0, which this portal does not support")]
-    [InlineData("0.4.0-preview", "")]
-    [InlineData("0.10.0", "")]
-    public void Node_that_is_too_old_for_the_portal_is_named(string version, string reasons)
-    {
-        var stats = TestStats.Of(1) with { Version = version, Hints = new(new Dictionary<string, long>(), 100, 0, 0, 0, 1) };
-        Assert.Equal(reasons, Evaluate(TestSnapshots.Of(5).With("node-2", node => node with { Stats = stats })).Item2);
-    }
-
-    [Fact]
-    public void Cluster_with_fewer_members_than_replicas_is_degraded() =>
-        Assert.Equal(
-            (HealthLevel.Degraded, "Every key has 2 replicas instead of the configured 3"), Evaluate(TestSnapshots.Of(2, replicas: 3)));
-
-    [Fact]
-    public void Cluster_is_at_risk_when_quorums_need_fallbacks()
-    {
-        var cluster = TestSnapshots.Of(5)
-            .With("node-2", node => node with { Feed = FeedState.Lost })
-            .With("node-3", node => node with { Feed = FeedState.Lost });
-        Assert.Equal((HealthLevel.AtRisk, "node-2 and node-3 are not responding"), Evaluate(cluster));
-    }
-
-    [Fact]
-    public void Recent_failures_degrade_the_cluster_but_conflicts_do_not()
-    {
-        var cluster = TestSnapshots.Of(5).With("node-2", node => node with
-        {
-            Stats = TestStats.Of(1) with
-            {
-                Store = new(10, 0, 0, 1) { Conflicts = 1 },
-                Hints = new(new Dictionary<string, long>(), 100, 0, 0, 0, 1),
-            }
-        });
-        Assert.Equal((HealthLevel.Healthy, ""), Evaluate(cluster));
-        Assert.Equal((HealthLevel.Degraded, "2 requests failed in the last minute"), Evaluate(cluster, failures: 2));
-    }
-
-    [Fact]
-    public void Lost_majority_is_unavailable_and_names_the_recovery_procedure()
-    {
-        var health = ClusterHealth.Evaluate(TestSnapshots.Of(3).WithDead("node-2", "node-3"), RecentErrors.None)!;
-
-        Assert.Equal(HealthLevel.Unavailable, health.Level);
-        Assert.StartsWith("Reads and writes fail", Assert.Single(health.Impacts).Headline, StringComparison.Ordinal);
-        Assert.Contains("daprdynamo recover", Assert.Single(health.Reasons).Remedy, StringComparison.Ordinal);
-    }
-
-    [Theory]
-    [InlineData(0, HealthLevel.AtRisk)]
-    [InlineData(1, HealthLevel.Unavailable)]
-    public void Nodes_that_only_one_observer_misses_are_down_only_if_requests_fail(int failures, HealthLevel level)
-    {
-        var missedByPortal = TestSnapshots.Of(3).WithDead("node-2", "node-3") with { Members = TestSnapshots.Of(3).Members };
-        var missedByNode = TestSnapshots.Of(3).WithDead("node-2", "node-3") with { Nodes = TestSnapshots.Of(3).Nodes };
-
-        Assert.All([missedByPortal, missedByNode], cluster => Assert.Equal(level, Evaluate(cluster, failures).Item1));
-    }
-
-    [Fact]
-    public void Node_that_waits_to_join_does_not_count_towards_a_quorum()
-    {
-        var ring = TestSnapshots.Of(3).Ring!;
-        var cluster = TestSnapshots.Of(4).WithDead("node-2", "node-3")
-            .With("node-1", member => member with { IsReady = false, Disk = MemberDisk.Healthy })
-            .With("node-4", member => member with { State = MemberState.New });
-
-        var health = Evaluate(cluster with { Ring = ring with { Members = [.. ring.Members, new("node-4", "", "default", [], 0, 0)] } });
-
-        Assert.Equal((HealthLevel.Unavailable, "node-2 and node-3 are not responding; node-4 is waiting to join"), health);
+            ["Not responding: node-2", "Paused or cut off: node-5"],
+            Evaluate(cluster.WithProblems())!.Reasons.Select(reason => reason.Text));
     }
 
     [Fact]
@@ -133,49 +126,32 @@ public sealed class ClusterHealthTests
         Assert.Equal(7, RecentErrors.Of(new ActivityStep(DateTimeOffset.UnixEpoch, [step]), traces: []).Failures);
     }
 
-    [Fact]
-    public void Full_disks_make_writes_unavailable_but_not_reads()
-    {
-        var cluster = TestSnapshots.Of(3).WithDead("node-2").With("node-3", member => member with { Disk = MemberDisk.Full });
-
-        var health = ClusterHealth.Evaluate(cluster, RecentErrors.None)!;
-
-        Assert.Equal((HealthLevel.Unavailable, "Writes fail for all keys"), (health.Level, Assert.Single(health.Impacts).Headline));
-    }
-
-    [Fact]
-    public void Node_that_responds_but_does_not_serve_makes_the_cluster_unavailable()
-    {
-        var cluster = TestSnapshots.Of(3).WithDead("node-2", "node-3");
-
-        var (level, _) = Evaluate(cluster with { Error = "It waits.", Members = cluster.Members! with { Trouble = "It waits." } });
-
-        Assert.Equal(HealthLevel.Unavailable, level);
-    }
-
-    [Fact]
-    public void Frozen_node_is_distinguished_from_a_stopped_one()
-    {
-        var cluster = TestSnapshots.Of(5).WithDead("node-2", "node-4")
-            .With("node-4", node => node with { Failure = ReportFailure.TimedOut });
-
-        Assert.Equal("node-2 is not responding; node-4 is frozen or cut off", Evaluate(cluster).Item2);
-    }
-
     [Theory]
     [InlineData(1, HealthLevel.Healthy)]
     [InlineData(100, HealthLevel.Degraded)]
-    public void Repeated_rejections_are_a_warning_that_names_the_caller(int count, HealthLevel level)
+    public void Portal_adds_its_own_repeated_errors_and_names_the_rejected_caller(int count, HealthLevel level)
     {
-        var health = ClusterHealth.Evaluate(TestSnapshots.Of(3), new RecentErrors(0, [new(401, count, ["cart"])]))!;
+        var errors = new RecentErrors(count, [new(401, count, ["cart"])]) { PortalFailures = count, PortalRejections = count };
 
-        Assert.Equal(level, health.Level);
-        Assert.All(health.Reasons, reason => Assert.Contains("from cart", reason.Text, StringComparison.Ordinal));
+        var health = ClusterHealth.Evaluate(Three.WithProblems(), errors)!;
+
+        Assert.Equal((level, level == HealthLevel.Healthy ? 0 : 2), (health.Level, health.Reasons.Count));
+        Assert.All(health.Reasons.Skip(1), reason => Assert.Contains("from cart", reason.Explanation, StringComparison.Ordinal));
     }
 
-    private static (HealthLevel, string) Evaluate(ClusterSnapshot cluster, long failures = 0)
+    private static ClusterHealth? Evaluate(ClusterSnapshot cluster) => ClusterHealth.Evaluate(cluster, RecentErrors.None);
+
+    private static ClusterSnapshot Report(ClusterSnapshot cluster, string nodeId, IReadOnlyList<ClusterProblem>? problems) =>
+        cluster.With(nodeId, node => node with { Stats = node.Stats! with { Problems = problems } });
+
+    /// <summary>Cuts some nodes off from the others, while the portal still reaches all.</summary>
+    private static ClusterSnapshot Split(ClusterSnapshot cluster, params string[] minorityIds)
     {
-        var health = ClusterHealth.Evaluate(cluster, new RecentErrors(failures, []))!;
-        return (health.Level, string.Join("; ", health.Reasons.Select(reason => reason.Text)));
+        return cluster.WithProblems(facts => facts with { Members = facts.Members with { Members = [.. ViewOf(facts)] } });
+
+        IEnumerable<MemberResponse> ViewOf(NodeFacts facts) => facts.Members.Members.Select(member =>
+            minorityIds.Contains(member.NodeId) == minorityIds.Contains(facts.NodeId)
+                ? member
+                : member with { Health = MemberHealth.Suspect });
     }
 }

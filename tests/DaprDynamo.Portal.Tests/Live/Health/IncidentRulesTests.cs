@@ -106,6 +106,20 @@ public sealed class IncidentRulesTests
         Assert.Equal(TimeSpan.FromSeconds(5), Assert.Single(_incidents).WorstDuration);
     }
 
+    [Theory]
+    [InlineData(20, 90, IncidentState.Ended, "Unreachable for 1 min. Cause.")]
+    [InlineData(20, 90, IncidentState.Interrupted, "Unreachable for at least 1 min. Cause.")]
+    [InlineData(0, 45, IncidentState.Ongoing, "Unreachable for 45 s so far. Cause.")]
+    [InlineData(200, 5, IncidentState.Ended, "Unreachable for 5 s, during an incident of 3 min. Cause.")]
+    public void Message_names_the_whole_duration_only_if_it_differs(int mildSeconds, int worstSeconds, IncidentState state, string message)
+    {
+        var worstAt = Start.AddSeconds(mildSeconds);
+        IncidentPhase[] phases = [new(Start, HealthLevel.Degraded, "Before.", ""), new(worstAt, HealthLevel.Unreachable, "Cause.", "")];
+        var incident = new Incident(IncidentKind.Outage, Start) { End = worstAt.AddSeconds(worstSeconds), State = state, Phases = phases };
+
+        Assert.Equal(message, TimelineEvent.Of(incident).Message);
+    }
+
     [Fact]
     public void Ring_change_is_no_incident()
     {
@@ -140,6 +154,7 @@ public sealed class IncidentRulesTests
     /// <summary>Observes a cluster once per second, while the portal returns one error per second if there is a status.</summary>
     private void Run(ClusterSnapshot cluster, int seconds, int? errorStatus = null, string caller = "shop")
     {
+        var judged = cluster.WithProblems();
         for (var second = 0; second < seconds; second++)
         {
             _now += TimeSpan.FromSeconds(1);
@@ -150,8 +165,8 @@ public sealed class IncidentRulesTests
             }
 
             _activity.Advance(_now, _ => true);
-            var health = ClusterHealth.Evaluate(cluster, RecentErrors.Of(_activity.Current.LastMinute, _traces.Current))!;
-            _incidents = IncidentRules.Advance(_incidents, health, _activity.Current.Steps, _now);
+            var errors = RecentErrors.Of(_activity.Current.LastMinute, _traces.Current);
+            _incidents = IncidentRules.Advance(_incidents, ClusterHealth.Evaluate(judged, errors)!, errors, _activity.Current.Steps, _now);
         }
     }
 }

@@ -62,10 +62,10 @@ public sealed class ClusterDiagnosticsTests(PortalFixture shared)
 
         await Assertions.Expect(looksSlow).ToHaveCountAsync(1);
         Assert.Equal([None, "Paused process", "Slow disk", "Slow link"], await ReadCausesAsync(tab));
-        foreach (var (nodeId, evidence) in new[] { ("node-2", "did not run for"), ("node-3", "An fsync takes"), ("node-4", "node-1 (") })
+        foreach (var (nodeId, evidence) in new[] { ("node-2", "did not run for"), ("node-3", "An fsync takes"), ("node-4", "to node-4") })
         {
             await tab.GoToAsync($"/cluster/{nodeId}");
-            await Assertions.Expect(tab.Page.Locator(".finding").First).ToContainTextAsync(evidence);
+            await Assertions.Expect(tab.Page.Locator(".diagnosis")).ToContainTextAsync(evidence);
         }
 
         tab.AssertNoErrors();

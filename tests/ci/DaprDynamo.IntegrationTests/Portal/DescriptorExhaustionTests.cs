@@ -1,5 +1,4 @@
 using DaprDynamo.Contracts.Admin;
-using DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
 
@@ -22,17 +21,15 @@ public sealed class DescriptorExhaustionTests
         await cluster.StartAllAsync();
 
         // The first request also loads the assemblies that the second one needs.
-        Assert.DoesNotContain(Cause.FileDescriptorLimit, await DiagnoseAsync(node));
+        Assert.False(await IsLowOnDescriptorsAsync(node));
         var processId = (await File.ReadAllTextAsync(processIdFile)).Trim();
         await using var limiting = ChildProcess.StartProgram("prlimit", limiter, ["--pid", processId, "--nofile=3"], folder.Path);
         Assert.Equal(0, await limiting.WaitForExitAsync());
 
-        Assert.Contains(Cause.FileDescriptorLimit, await DiagnoseAsync(node));
+        await Poll.UntilAsync(async () => await IsLowOnDescriptorsAsync(node), () => node.Output(20));
     }
 
-    private static async Task<List<Cause>> DiagnoseAsync(NodeProcess node)
-    {
-        var report = new NodeReport(node.Id, await node.GetAsync<DiagnosticsResponse>("/admin/diagnostics"));
-        return [.. DiagnosisRules.Diagnose([report])[node.Id].Select(finding => finding.Cause)];
-    }
+    private static async Task<bool> IsLowOnDescriptorsAsync(NodeProcess node) =>
+        (await node.GetAsync<StatsResponse>("/admin/stats")).Problems!
+            .Any(problem => problem.Kind == ClusterProblemKinds.FileDescriptorsLow);
 }

@@ -70,7 +70,7 @@ public sealed record TimelineEvent
             UpdatedAt = incident.End,
             State = incident.State,
             Tone = incident.Kind == IncidentKind.Outage ? Tone.Bad : Tone.Warn,
-            Message = $"{HealthStates.Of(worst.Level).Label} ({DescribePeriod(incident)}): {worst.Cause}",
+            Message = $"{HealthLevels.LabelOf(worst.Level)} {DescribePeriod(incident)}. {worst.Cause}",
             Impact = $"{worst.Impact} {DescribeErrors(incident)}".TrimStart(),
             HasErrors = incident.ErrorCount > 0,
             Steps = [.. incident.Phases.Select(phase => (phase.At, $"{phase.Cause} {phase.Impact}".TrimEnd()))],
@@ -79,21 +79,22 @@ public sealed record TimelineEvent
         {
             Kind = EventKind.Change,
             Tone = incident.State == IncidentState.Ongoing ? Tone.Busy : Tone.Good,
-            Message = $"Planned restart of {HealthWording.List(entry.NodeIds)} ({DescribePeriod(incident)}).",
+            Message = $"Planned restart of {HealthWording.List(entry.NodeIds)}, down {DescribePeriod(incident)}.",
         };
     }
 
     private static string DescribePeriod(Incident incident)
     {
         var total = incident.End - incident.Start;
-        var worst = incident.WorstDuration;
-        var duration = total - worst > MaxUnmentionedRest ? $"{Format(worst)} of {Format(total)}" : Format(total);
-        return incident.State switch
+        var whole = incident.State switch
         {
-            IncidentState.Ongoing => $"{duration} so far",
-            IncidentState.Ended => $"{duration}, now over",
-            _ => $"at least {duration}",
+            IncidentState.Ongoing => $"{Format(total)} so far",
+            IncidentState.Ended => Format(total),
+            _ => $"at least {Format(total)}",
         };
+        var worst = Format(incident.WorstDuration);
+        var isPart = total - incident.WorstDuration > MaxUnmentionedRest && worst != Format(total);
+        return isPart ? $"for {worst}, during an incident of {whole}" : $"for {whole}";
 
         static string Format(TimeSpan time) => time.TotalSeconds < 1 ? "a moment" : DisplayFormat.Duration(time.TotalSeconds);
     }

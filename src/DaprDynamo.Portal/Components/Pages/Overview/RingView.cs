@@ -48,6 +48,9 @@ public sealed record RingView
     /// <summary>Whether the portal is cut off from the cluster, so that it cannot know which copies are available.</summary>
     public bool IsStale { get; init; }
 
+    /// <summary>Whether a node reports lost records, so that even available copies lack data.</summary>
+    public bool HasLostRecords { get; init; }
+
     /// <summary>Returns the node at a position of a partition's preference list; null if the list is shorter.</summary>
     public string? ReplicaAt(int partition, int position) => PreferenceLists[partition].ElementAtOrDefault(position);
 
@@ -107,6 +110,8 @@ public sealed record RingView
             Status = canReuseStatus ? before!.Status : new RingStatus(ring, lists, availability),
             TrackCount = lists.Select(list => list.Count).Append(1).Max(),
             IsStale = snapshot.Error is not null || present.TrueForAll(node => node.IsUnresponsive),
+            HasLostRecords = snapshot.Nodes.Values.Where(node => node.Feed == FeedState.Live)
+                .SelectMany(node => node.Stats?.Problems ?? []).Any(problem => problem.Kind == ClusterProblemKinds.RecordsLost),
         };
     }
 

@@ -55,7 +55,7 @@ public sealed class ClusterPageTests : ClusterPageTestContext
         var page = RenderNode("node-1");
         Assert.Equal(
             [
-                "Is this node slow, and why?", "State", "Requests", "Latest anti-entropy runs", "Hints, repairs and tombstones",
+                "Does this node have a problem?", "State", "Requests", "Latest anti-entropy runs", "Hints, repairs and tombstones",
                 "Latest events",
             ],
             page.FindAll("h2").Select(title => title.TextContent));

@@ -11,7 +11,7 @@ namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;
 public sealed class DiagnosticsPollerTests
 {
     [Fact]
-    public async Task Hanging_node_neither_delays_the_others_nor_is_mistaken_for_a_slow_link()
+    public async Task Hanging_node_does_not_delay_the_reports_of_the_others()
     {
         var time = new FakeTimeProvider();
         var cluster = new LiveCluster();
@@ -25,16 +25,16 @@ public sealed class DiagnosticsPollerTests
         var resumption = new TaskCompletionSource();
         responseOfNode2 = resumption.Task;
 
-        reports = Healthy(3).WithLinks("node-2", null).WithFsync("node-3", new(100, 150, 150));
-        await RunRoundAsync(early: "node-3 SlowDisk", final: "node-2 Unresponsive, node-3 SlowDisk");
-        reports = Healthy(3).WithLinks("node-2", null);
-        await RunRoundAsync(early: "node-2 Unresponsive", final: "node-2 Unresponsive");
+        reports = Healthy(3).WithFsync("node-3", new(100, 150, 150));
+        await RunRoundAsync(early: "2, 2, 150", final: "2, TimedOut, 150");
+        reports = Healthy(3);
+        await RunRoundAsync(early: "2, TimedOut, 2", final: "2, TimedOut, 2");
 
         Assert.Equal(3 + 3 + 2, nodes.Requests.Count);
-        reports = Healthy(3).WithProcess("node-2", process => process with { ProcessPauses = new(9000, 9000) });
+        reports = Healthy(3).WithFsync("node-2", new(100, 9, 9));
         resumption.SetResult();
         await poller.PollAsync(CancellationToken.None);
-        Assert.Equal("node-2 PausedProcess", ListCauses());
+        Assert.Equal("2, 9, 2", ListFsyncs());
 
         async Task<HttpResponseMessage> RespondAsync(string nodeId)
         {
@@ -46,13 +46,13 @@ public sealed class DiagnosticsPollerTests
         {
             var round = poller.PollAsync(CancellationToken.None);
             time.Advance(DiagnosticsPoller.MaxDelayByLateNode);
-            await Poll.UntilAsync(() => ListCauses() == early, ListCauses);
+            await Poll.UntilAsync(() => ListFsyncs() == early, ListFsyncs);
             time.Advance(DiagnosticsPoller.PollInterval);
-            await round.WithTimeoutAsync(ListCauses);
-            Assert.Equal(final, ListCauses());
+            await round.WithTimeoutAsync(ListFsyncs);
+            Assert.Equal(final, ListFsyncs());
         }
 
-        string ListCauses() => string.Join(", ", poller.Current.Reports
-            .SelectMany(report => poller.Current.FindingsOf(report.NodeId).Select(finding => $"{report.NodeId} {finding.Cause}")));
+        string ListFsyncs() => string.Join(", ", poller.Current.Reports
+            .Select(report => $"{report.Diagnostics?.Disk?.Fsync?.P50Ms}{report.Failure}"));
     }
 }

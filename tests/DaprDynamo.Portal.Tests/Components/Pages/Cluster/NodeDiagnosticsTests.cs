@@ -6,6 +6,7 @@ using DaprDynamo.Portal.Components.Pages.Metrics;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.Portal.Tests.Live.Health;
 using DaprDynamo.Portal.Tests.Polling;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
@@ -17,16 +18,16 @@ namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;
 public sealed class NodeDiagnosticsTests : ClusterPageTestContext
 {
     [Fact]
-    public async Task Node_page_names_the_cause_and_a_healthy_peer_points_to_it()
+    public void Node_page_names_the_cause_and_a_healthy_peer_points_to_it()
     {
-        await PollAsync(Healthy(3).WithFsync("node-2", new(100, 80, 120)).WithFsync("node-1", null));
+        Cluster.Update(_ => TestProblems.Of(Healthy(3).WithFsync("node-2", new(100, 80, 120))));
 
         var slow = RenderNode("node-2").Find(".diagnosis").TextContent;
         var healthy = RenderNode("node-1").Find(".diagnosis").TextContent;
 
-        Assert.Contains("An fsync takes 80 ms (p90: 120 ms). On a typical other node, it takes 2 ms", slow, StringComparison.Ordinal);
+        Assert.Contains("An fsync takes 80 ms", slow, StringComparison.Ordinal);
         Assert.All(
-            ["No cause found", "The disk's speed is unknown", "node-2 (Slow disk)"],
+            ["None found", "node-2 (Slow disk)"],
             text => Assert.Contains(text, healthy, StringComparison.Ordinal));
     }
 
@@ -101,41 +102,22 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
     [InlineData("code = Internal desc = error invoking app channel: connection refused", "Only the sidecar responds", "available")]
     [InlineData("rpc error: code = Internal desc = app is not in a healthy state", "Only the sidecar responds", "available")]
     [InlineData("no healthy services found with AppID 'node-1'", "Not found by Dapr", "unknown")]
-    [InlineData("rpc error: code = ResourceExhausted desc = stream too large", "Unreachable", "unknown")]
+    [InlineData("rpc error: code = ResourceExhausted desc = stream too large", "Not responding", "unknown")]
     public async Task Error_from_Dapr_shows_whether_the_node_or_its_sidecar_is_down(string error, string cause, string sidecar)
     {
         var body = new { errorCode = "ERR_DIRECT_INVOKE", message = $"failed to invoke, id: node-1, err: {error}" };
         Nodes.Respond = _ => Task.FromResult(FakeNodes.Json(body, HttpStatusCode.InternalServerError));
 
         await Poller.PollAsync(CancellationToken.None);
+        Cluster.Update(cluster => cluster.With(
+            "node-1", node => node with { Feed = FeedState.Lost, Failure = Poller.Current.Reports[0].Failure }));
 
         var cells = Render<ClusterDiagnosticsPanel>().FindAll(".causes tbody tr:first-child td");
         Assert.Equal([cause, sidecar], cells.Take(2).Select(cell => cell.TextContent.Trim()));
     }
 
     [Fact]
-    public async Task Node_that_is_cut_off_from_unreachable_nodes_is_not_shown_as_healthy()
-    {
-        await PollAsync(Healthy(3).WithLinks("node-1", null, "node-2").WithLinks("node-1", 400, "node-3")
-            .WithFailure("node-2", ReportFailure.Failed).WithFailure("node-3", ReportFailure.Failed));
-
-        var page = RenderNode("node-1");
-
-        Assert.Contains("node-2 (no response), node-3 (400 ms)", page.Find(".diagnosis").TextContent, StringComparison.Ordinal);
-        Assert.Equal(nameof(Tone.Unknown), page.Find(".diagnosis .state-mark").GetAttribute("data-tone"));
-    }
-
-    [Fact]
-    public async Task Steady_latency_to_an_unreachable_node_in_another_zone_is_no_fault()
-    {
-        await PollAsync(Healthy(3).WithFarZone(30, "node-3").WithFailure("node-3", ReportFailure.Failed));
-
-        Assert.DoesNotContain("slow or lost", RenderNode("node-1").Find(".diagnosis").TextContent, StringComparison.Ordinal);
-        Assert.Empty(Poller.Current.FindingsOf("node-1"));
-    }
-
-    [Fact]
-    public async Task Unexpected_failure_of_a_poll_discards_the_previous_verdict()
+    public async Task Unexpected_failure_of_a_poll_discards_the_previous_measurements()
     {
         await PollAsync(Healthy(3));
         Nodes.Respond = _ => throw new InvalidOperationException();
@@ -143,18 +125,7 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
         await using var polls = await RunningPolls.StartAsync(Poller);
 
         var page = RenderNode("node-1");
-        page.WaitForAssertion(() => Assert.Equal("Not measured yet", page.Find(".diagnosis h3").TextContent));
-    }
-
-    [Theory]
-    [InlineData(5, Tone.Unknown)]
-    [InlineData(2000, Tone.Warn)]
-    public async Task Unknown_cause_is_never_green_and_a_warning_if_the_node_is_slow(double latencyMs, Tone tone)
-    {
-        Activity.Add("node-1", TestStats.Of(1, gets: (latencyMs, 50)), DateTimeOffset.UtcNow);
-        await PollAsync(Healthy(3));
-
-        Assert.Equal(tone.ToString(), RenderNode("node-1").Find(".diagnosis .state-mark").GetAttribute("data-tone"));
+        page.WaitForAssertion(() => Assert.False(page.HasComponent<NodeResources>()));
     }
 
     [Fact]

@@ -4,6 +4,7 @@ using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Components.Pages.Events;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.Portal.Tests.Live.Health;
 using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
 using MudBlazor;
@@ -76,7 +77,7 @@ public sealed class EventsPageTests : PortalTestContext
     [Fact]
     public void Past_incident_leads_the_page_and_links_to_its_time()
     {
-        Cluster.Update(_ => TestSnapshots.Of(3).WithDead("node-2", "node-3"));
+        Cluster.Update(_ => TestSnapshots.Of(3).WithDead("node-2", "node-3").WithProblems());
         Cluster.Update(_ => TestSnapshots.Of(3));
         Events.Add("node-1", new MemberEvent("node-6", MemberState.Ready, ChangePhase.None, false) { At = _start.AddDays(1) });
 

@@ -5,6 +5,7 @@ using DaprDynamo.Portal.Components.Pages.Overview;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
 using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.Portal.Tests.Live.Health;
 using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
 using MudBlazor;
@@ -158,12 +159,24 @@ public sealed class OverviewPageTests : PortalTestContext
     [Fact]
     public void Banner_shows_what_fails_and_then_the_cause_with_its_remedy()
     {
-        Cluster.Update(cluster => cluster.WithDead("node-2", "node-3"));
+        Cluster.Update(cluster => cluster.WithDead("node-2", "node-3").WithProblems());
 
         var statements = Open("").FindAll(".safety .statement");
 
-        Assert.Equal(["impact", "reason", "stop-check"], statements.Select(statement => statement.ClassList[1]));
+        Assert.Equal(["impact", "reason", "reason", "stop-check"], statements.Select(statement => statement.ClassList[1]));
         Assert.Contains("daprdynamo recover", statements[1].TextContent, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Lost_records_are_shown_with_their_command_and_contradict_the_ring()
+    {
+        Cluster.Update(cluster => cluster.WithProblems(facts => facts with { UnacknowledgedLostRecords = 10 }));
+
+        var page = Open("");
+
+        Assert.Equal("Bad", page.Find(".safety").GetAttribute("data-tone"));
+        Assert.Equal("daprdynamo lost-records", page.Find(".safety .reason code").TextContent);
+        Assert.Equal("Bad", Assert.Single(page.FindAll(".readout .summary .state-mark")).GetAttribute("data-tone"));
     }
 
     private static ClusterSnapshot ClusterWithoutKeys()

@@ -5,8 +5,8 @@ using DaprDynamo.Portal.Polling;
 namespace DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
 
 /// <summary>
-/// Reads the diagnostics of all nodes every few seconds, and notifies the open pages. The nodes are read in rounds, because the
-/// rules compare reports of the same age. A round waits only briefly for a late node, whose request continues on its own.
+/// Reads the diagnostics of all nodes every few seconds, and notifies the open pages. The nodes are read in rounds, so that the
+/// latency matrix has figures of the same age. A round waits only briefly for a late node, whose request continues on its own.
 /// </summary>
 public sealed class DiagnosticsPoller(LiveCluster cluster, DaprDynamoAdminClient api, ActivityLog activity, TimeProvider time)
     : IPollSource, IChangeSource

@@ -1,0 +1,89 @@
+using DaprDynamo.Contracts.Admin;
+using static DaprDynamo.Node.Health.ProblemText;
+
+namespace DaprDynamo.Node.Health;
+
+/// <summary>Finds what went wrong recently with the requests that a node received, and with its log.</summary>
+internal static class ActivityRules
+{
+    internal const double SlowRequestMs = 500;
+
+    private const double ToleratedShare = 0.01;
+
+    // One mistyped token or one timeout on a quiet node is no fault.
+    private const int MinRepeatedErrors = 5;
+
+    // A single large batch counts as many slow requests.
+    private const int SustainedMinutes = 5;
+
+    internal static IEnumerable<ClusterProblem> List(NodeFacts facts)
+    {
+        ClusterProblem?[] problems = facts.Minutes is [var last, ..]
+            ? [FindFailures(facts, last), FindRejections(facts, last), FindSlowRequests(facts, last), FindDroppedLogEvents(facts)]
+            : [];
+        return problems.OfType<ClusterProblem>();
+    }
+
+    private static bool IsRepeated(long errorCount) => errorCount >= MinRepeatedErrors;
+
+    private static bool IsSlow(ActivityCounts minute) => minute.SlowRequests > ToleratedShare * minute.Requests;
+
+    private static ClusterProblem? FindFailures(NodeFacts facts, ActivityCounts last)
+    {
+        var isFrequent = IsRepeated(last.Failures) && last.Failures > ToleratedShare * last.Requests;
+        return last.Failures <= 0 ? null : new()
+        {
+            Kind = ClusterProblemKinds.RequestsFailing,
+            Severity = isFrequent ? ProblemSeverity.Warning : ProblemSeverity.Info,
+            NodeId = facts.NodeId,
+            Title = "Requests fail",
+            Detail = $"On {facts.NodeId}, {last.Failures:N0} of {Count(last.Requests, "request")} failed in the last minute.",
+            Impact = "Applications get errors, unless a retry succeeds.",
+            Remedy = "Mend the other problems first. The portal's traces and the node's log give each cause. "
+                + "If the node is overloaded, reduce the load or add nodes.",
+        };
+    }
+
+    private static ClusterProblem? FindRejections(NodeFacts facts, ActivityCounts last) => !IsRepeated(last.Rejections) ? null : new()
+    {
+        Kind = ClusterProblemKinds.RequestsRejected,
+        Severity = ProblemSeverity.Warning,
+        NodeId = facts.NodeId,
+        Title = "Requests are rejected",
+        Detail = $"{facts.NodeId} rejected {Count(last.Rejections, "request")} in the last minute.",
+        Impact = "An application cannot use the cluster.",
+        Remedy = "The portal's traces and the node's log give the status. Give the caller a valid token (401) "
+            + "or the missing right (403), or slow it down (429).",
+    };
+
+    private static ClusterProblem? FindSlowRequests(NodeFacts facts, ActivityCounts last)
+    {
+        var isSustained = facts.Minutes.TakeWhile(IsSlow).Count() >= SustainedMinutes;
+        return !IsSlow(last) ? null : new()
+        {
+            Kind = ClusterProblemKinds.RequestsSlow,
+            Severity = isSustained ? ProblemSeverity.Warning : ProblemSeverity.Info,
+            NodeId = facts.NodeId,
+            Title = "Requests are slow",
+            Detail = $"On {facts.NodeId}, {last.SlowRequests:N0} of {Count(last.Requests, "request")} "
+                + $"took over {Milliseconds(SlowRequestMs)} in the last minute.",
+            Impact = "Applications wait, and may time out.",
+            Remedy = "Look for a node with a slow disk, link or process; 'daprdynamo status' names them. If all are busy, add nodes.",
+        };
+    }
+
+    private static ClusterProblem? FindDroppedLogEvents(NodeFacts facts)
+    {
+        var count = facts.Minutes.Sum(minute => minute.DroppedLogEvents);
+        return count == 0 ? null : new()
+        {
+            Kind = ClusterProblemKinds.LogEventsDropped,
+            Severity = ProblemSeverity.Warning,
+            NodeId = facts.NodeId,
+            Title = "Log events dropped",
+            Detail = $"{facts.NodeId} dropped {Count(count, "event")} in the last {Count(facts.Minutes.Count, "minute")}.",
+            Impact = "The log is incomplete, and may lack audit events.",
+            Remedy = "For Seq, the node's console gives the cause. For the console, check the program that reads it.",
+        };
+    }
+}

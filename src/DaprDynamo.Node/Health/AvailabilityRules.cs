@@ -1,0 +1,146 @@
+using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Core.Ring;
+using static DaprDynamo.Node.Health.ProblemText;
+
+namespace DaprDynamo.Node.Health;
+
+/// <summary>Finds the requests that fail because of the members' state. <see cref="MemberRules"/> names those members.</summary>
+internal static class AvailabilityRules
+{
+    private const string RestoreMembers = "Start or repair the members that have problems; 'daprdynamo members' shows them.";
+
+    internal static IEnumerable<ClusterProblem> List(NodeFacts facts)
+    {
+        ClusterProblem?[] problems = FindOutage(facts) is { } outage
+            ? [outage]
+            : [FindTooFewCopies(facts), FindMissingMajorities(facts), FindUnknownTime(facts)];
+        return problems.OfType<ClusterProblem>();
+    }
+
+    internal static ClusterProblem? FindOutage(NodeFacts facts) => FindNotServing(facts) ?? FindLostQuorums(facts);
+
+    /// <summary>Returns whether a member is not ready although no ring change of its own explains that.</summary>
+    internal static bool IsUnexpectedlyNotReady(MemberResponse member) =>
+        member is { IsReady: false, State: MemberState.Ready, Phase: ChangePhase.None };
+
+    private static bool CanRead(MemberResponse member) =>
+        member is { IsRemoved: false, State: not MemberState.Left, Health: MemberHealth.Up }
+        && member.Disk is not (MemberDisk.Stalled or MemberDisk.Failing);
+
+    private static bool CanWrite(MemberResponse member) => CanRead(member) && member.Disk != MemberDisk.Full;
+
+    private static HashSet<string> SelectIds(NodeFacts facts, Func<MemberResponse, bool> isSelected) =>
+        facts.Members.Members.Where(isSelected).Select(member => member.NodeId).ToHashSet(StringComparer.Ordinal);
+
+    private static ClusterProblem? FindNotServing(NodeFacts facts) => facts.Members.Trouble is not { } trouble ? null : new()
+    {
+        Kind = ClusterProblemKinds.NotServing,
+        Severity = ProblemSeverity.Outage,
+        NodeId = facts.NodeId,
+        Title = "Not serving clients",
+        Detail = trouble,
+        Impact = "All requests to such a node fail.",
+        Remedy = "If the node is not just starting, start the other members, and read its log.",
+    };
+
+    /// <summary>Finds out whether too few members work for any quorum, even with fallbacks.</summary>
+    private static ClusterProblem? FindLostQuorums(NodeFacts facts)
+    {
+        var ownerIds = facts.Ring.Members.Where(member => member.ReplicaPartitions > 0).Select(member => member.NodeId).ToList();
+        var readerCount = SelectIds(facts, CanRead).Count(ownerIds.Contains);
+        var writerCount = SelectIds(facts, CanWrite).Count(ownerIds.Contains);
+        var readQuorum = Math.Min(facts.Ring.ReadQuorum, ownerIds.Count);
+        var writeQuorum = Math.Min(facts.Ring.WriteQuorum, ownerIds.Count);
+        return (readerCount < readQuorum, writerCount < writeQuorum) switch
+        {
+            (true, true) => Describe("Reads and writes fail", "read", readQuorum, readerCount),
+            (true, false) => Describe("Reads fail", "read", readQuorum, readerCount),
+            (false, true) => Describe("Writes fail", "write", writeQuorum, writerCount),
+            _ => null,
+        };
+
+        ClusterProblem Describe(string title, string request, int quorum, int count) => new()
+        {
+            Kind = ClusterProblemKinds.NoQuorum,
+            Severity = ProblemSeverity.Outage,
+            NodeId = facts.NodeId,
+            Title = title,
+            Detail = $"A {request} needs {Count(quorum, "node")}, but {count} of {ownerIds.Count} can serve it.",
+            Impact = "All keys are affected.",
+            Remedy = RestoreMembers,
+        };
+    }
+
+    private static ClusterProblem? FindTooFewCopies(NodeFacts facts)
+    {
+        var readyIds = SelectIds(facts, member => CanWrite(member) && !IsUnexpectedlyNotReady(member));
+        var quorum = Math.Max(facts.Ring.ReadQuorum, facts.Ring.WriteQuorum);
+        var count = FindPartitions(facts, readyIds, facts.Ring.PreferenceLists, replicaCount => Math.Min(replicaCount, quorum)).Count();
+        return count == 0 ? null : new()
+        {
+            Kind = ClusterProblemKinds.TooFewCopies,
+            Severity = ProblemSeverity.Critical,
+            Title = "Too few copies are available",
+            Detail = $"{Partitions(count, facts.Ring)} have fewer than a quorum.",
+            Impact = "Reads may fail or miss writes. Other nodes act as fallbacks, unless Dynamo:SloppyQuorum is false.",
+            Remedy = RestoreMembers,
+        };
+    }
+
+    /// <summary>
+    /// Finds the partitions without enough replicas for Paxos. A proposal needs the votes of a majority with complete copies, and its
+    /// commit needs the write quorum. Fallbacks never count, but a member that is merely not ready does, because it votes while it catches
+    /// up. During a ring change, that applies to the old and the new replicas.
+    /// </summary>
+    private static ClusterProblem? FindMissingMajorities(NodeFacts facts)
+    {
+        var ring = facts.Ring;
+        var writerIds = SelectIds(facts, CanWrite);
+        var count = FindBlocked(ring.PreferenceLists).Union(FindBlocked(ring.PreferenceListsAfter ?? [])).Count();
+        var need = ring.WriteQuorum > Majority.Of(ring.Replicas) ? Count(ring.WriteQuorum, "working replica") : "a majority of replicas";
+        return count == 0 ? null : new()
+        {
+            Kind = ClusterProblemKinds.NoMajority,
+            Severity = ProblemSeverity.Critical,
+            Title = "Conditional writes are unavailable",
+            Detail = $"{Partitions(count, ring)} lack {need}.",
+            Impact = "Transactions, overwrites and strong reads of their keys fail too.",
+            Remedy = RestoreMembers,
+        };
+
+        IEnumerable<int> FindBlocked(IReadOnlyList<IReadOnlyList<string>> lists) => FindPartitions(facts, writerIds, lists, Majority.Of)
+            .Concat(ring.WriteQuorum > Majority.Of(ring.Replicas) ? FindBelowWriteQuorum(lists) : []);
+
+        IEnumerable<int> FindBelowWriteQuorum(IReadOnlyList<IReadOnlyList<string>> lists) => Enumerable.Range(0, lists.Count)
+            .Where(partition => lists[partition].Count(writerIds.Contains) < Math.Min(lists[partition].Count, ring.WriteQuorum));
+    }
+
+    /// <summary>Returns the partitions that have too few complete copies on the given members.</summary>
+    /// <param name="neededOf">Returns the number of needed copies for a number of replicas.</param>
+    private static IEnumerable<int> FindPartitions(
+        NodeFacts facts, HashSet<string> nodeIds, IReadOnlyList<IReadOnlyList<string>> lists, Func<int, int> neededOf)
+    {
+        // Heartbeats carry only the number of a peer's incomplete copies. Unless that is all of them, the peer must report them itself.
+        var emptyIds = SelectIds(facts, member => member.IncompleteCopies is { } copies
+            && facts.Ring.Members.Any(owner => owner.NodeId == member.NodeId && copies.Partitions >= owner.ReplicaPartitions));
+        var usableIds = nodeIds.Except(emptyIds).ToHashSet(StringComparer.Ordinal);
+        var incomplete = facts.IncompletePartitions.ToHashSet();
+        var isIntact = incomplete.Count == 0 && facts.Ring.Members.All(member => usableIds.Contains(member.NodeId));
+        return isIntact ? [] : Enumerable.Range(0, lists.Count).Where(partition => lists[partition].Count > 0
+            && lists[partition].Count(nodeId => IsUsable(nodeId, partition)) < neededOf(lists[partition].Count));
+
+        bool IsUsable(string nodeId, int partition) =>
+            usableIds.Contains(nodeId) && !(nodeId == facts.NodeId && incomplete.Contains(partition));
+    }
+
+    private static ClusterProblem? FindUnknownTime(NodeFacts facts) => facts.IsClusterTimeKnown ? null : new()
+    {
+        Kind = ClusterProblemKinds.ClusterTimeUnknown,
+        Severity = ProblemSeverity.Warning,
+        NodeId = facts.NodeId,
+        Title = "Cluster time unknown",
+        Impact = "Requests for values with a TTL, such as locks, fail there.",
+        Remedy = "A node learns the time from a majority of members whose clocks agree. "
+            + "Start the members that are down, and synchronize the system clocks.",
+    };
+}

@@ -1,0 +1,117 @@
+using DaprDynamo.Contracts.Admin;
+using static DaprDynamo.Node.Health.ProblemText;
+
+namespace DaprDynamo.Node.Health;
+
+/// <summary>Finds the threats to a node's data: losses, a lack of space or backups, and work that has been waiting for too long.</summary>
+internal static class DataRules
+{
+    internal const string FreeSpace = "Enlarge the volume, or add nodes. Or find the largest folders with 'daprdynamo du', "
+        + "and delete what you can spare with 'daprdynamo delete --prefix PREFIX'.";
+
+    // A few keys that were written during a sweep are always overdue on a busy cluster.
+    private const int MaxOverdueTombstonesOfCluster = 10_000;
+
+    private static readonly TimeSpan MaxIntentAge = TimeSpan.FromSeconds(10);
+
+    internal static IEnumerable<ClusterProblem> List(NodeFacts facts)
+    {
+        // Each node reaps its own share of the keys.
+        var maxOverdue = MaxOverdueTombstonesOfCluster / Math.Max(1, facts.Ring.Members.Count);
+        ClusterProblem?[] problems =
+        [
+            FindLostRecords(facts),
+            FindNearlyFullDisk(facts),
+            FindOldBackup(facts),
+            FindStuckTransaction(facts),
+            .. facts.Hints.Where(hints => hints.Value > 0).Select(hints => DescribeHints(facts, hints.Key, hints.Value)),
+            .. facts.OverdueTombstones.Where(keys => keys.Value > maxOverdue).Select(keys => DescribeOverdue(facts, keys.Key, keys.Value)),
+        ];
+        return problems.OfType<ClusterProblem>();
+    }
+
+    private static ClusterProblem? FindLostRecords(NodeFacts facts) => facts.UnacknowledgedLostRecords == 0 ? null : new()
+    {
+        Kind = ClusterProblemKinds.RecordsLost,
+        Severity = ProblemSeverity.Critical,
+        NodeId = facts.NodeId,
+        Title = "Records lost",
+        Detail = $"{facts.NodeId} has lost {Count(facts.UnacknowledgedLostRecords, "corrupt record")}.",
+        Impact = "No replica could restore them. The keys read as absent, backups need --allow-degraded, and the node cannot leave.",
+        Remedy = "Run 'daprdynamo lost-records' for the keys. Write them again, or run 'daprdynamo restore BACKUP'. "
+            + "Then run 'daprdynamo lost-records --acknowledge', and check the disks.",
+    };
+
+    private static ClusterProblem? FindNearlyFullDisk(NodeFacts facts)
+    {
+        if (facts.Diagnostics.Disk?.SpaceBytes is not { Used: { } used, Limit: { } size } space || !ResourceRules.IsNearLimit(space))
+        {
+            return null;
+        }
+
+        return new()
+        {
+            Kind = ClusterProblemKinds.DiskNearlyFull,
+            Severity = ProblemSeverity.Warning,
+            NodeId = facts.NodeId,
+            Title = "Disk nearly full",
+            Detail = $"The volume of {facts.NodeId} is {Percent(used / size)} full, and has {Size(size - used)} left.",
+            Impact = "Once it is full, the node stores no more writes.",
+            Remedy = FreeSpace,
+        };
+    }
+
+    private static ClusterProblem? FindOldBackup(NodeFacts facts)
+    {
+        if (facts.BackupAge is not { } age || facts.MaxBackupAge == TimeSpan.Zero || age <= facts.MaxBackupAge)
+        {
+            return null;
+        }
+
+        var ageText = age.Days >= 3 ? Count(age.Days, "day") : Count((long)age.TotalHours, "hour");
+        return new()
+        {
+            Kind = ClusterProblemKinds.BackupOld,
+            Severity = ProblemSeverity.Warning,
+            Title = "The last backup is old",
+            Detail = $"It began {ageText} ago.",
+            Impact = "A restore would lose all writes since then.",
+            Remedy = "Run 'daprdynamo backup FOLDER', and read the output of the scheduled backup. "
+                + "If backups are not daily, set Dynamo:MaxBackupAgeHours.",
+        };
+    }
+
+    private static ClusterProblem? FindStuckTransaction(NodeFacts facts) => facts.OldestIntentAge <= MaxIntentAge ? null : new()
+    {
+        Kind = ClusterProblemKinds.TransactionStuck,
+        Severity = ProblemSeverity.Warning,
+        NodeId = facts.NodeId,
+        Title = "A transaction does not finish",
+        Detail = $"A key on {facts.NodeId} has been locked for {Count((long)facts.OldestIntentAge.TotalSeconds, "second")}.",
+        Impact = "Conditional writes, transactions and strong reads of its keys wait or fail.",
+        Remedy = "It ends once each of its keys has a majority, so start the members that are down. "
+            + "If all are up, make the transactions smaller.",
+    };
+
+    private static ClusterProblem DescribeHints(NodeFacts facts, string ownerId, long count) => new()
+    {
+        Kind = ClusterProblemKinds.HintsPending,
+        Severity = ProblemSeverity.Warning,
+        NodeId = ownerId,
+        Title = "Missed writes are pending",
+        Detail = $"{facts.NodeId} holds {Count(count, "hint")} for {ownerId}.",
+        Impact = "These writes are not on all their replicas yet.",
+        Remedy = "They are delivered once the member responds and has disk space. If it is down, start or replace it.",
+    };
+
+    private static ClusterProblem DescribeOverdue(NodeFacts facts, string memberId, int count) => new()
+    {
+        Kind = ClusterProblemKinds.ReapingOverdue,
+        Severity = ProblemSeverity.Warning,
+        NodeId = memberId,
+        Title = "Holding up the removal of deleted keys",
+        Detail = $"{Count(count, "key")} on {facts.NodeId} wait for {memberId}.",
+        Impact = "Deleted and expired keys fill the disks of all nodes.",
+        Remedy = "Start or repair the member. If it is permanently lost, replace it, or run 'daprdynamo remove NODE'.",
+    };
+}

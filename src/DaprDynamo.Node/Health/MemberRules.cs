@@ -1,0 +1,193 @@
+using DaprDynamo.Contracts.Admin;
+using static DaprDynamo.Node.Health.ProblemText;
+
+namespace DaprDynamo.Node.Health;
+
+/// <summary>Finds the members, including this node, whose copies cannot be relied on, and the faults of the ring as a whole.</summary>
+internal static class MemberRules
+{
+    private const string FewerCopies = "Its keys have one copy fewer, so another failure may make them unavailable.";
+
+    internal static IEnumerable<ClusterProblem> List(NodeFacts facts)
+    {
+        var members = facts.Members.Members;
+        var inCluster = members.Where(member => member.State != MemberState.Left).ToList();
+        ClusterProblem?[] problems =
+        [
+            FindLostMajority(facts),
+            .. members.Select(FindRemovedButRunning),
+            .. inCluster.Where(member => !member.IsRemoved).Select(member => FindFault(facts, member)),
+            .. inCluster.Select(FindRingChange),
+            FindTooFewMembers(facts.Ring),
+            FindZoneProblem(facts),
+        ];
+        return problems.OfType<ClusterProblem>();
+    }
+
+    private static ClusterProblem? FindFault(NodeFacts facts, MemberResponse member) => member switch
+    {
+        { Health: MemberHealth.Suspect } => DescribeDown(facts, member),
+        { Disk: MemberDisk.Stalled or MemberDisk.Failing } => DescribeFaultyDisk(facts, member),
+        { Disk: MemberDisk.Full } => DescribeFullDisk(member),
+        { IncompleteCopies: { } copies } => DescribeIncompleteCopies(member, copies.Partitions),
+        { IsSelf: true } when facts.IncompletePartitions.Count > 0 => DescribeIncompleteCopies(member, facts.IncompletePartitions.Count),
+
+        // Without a quorum no node is ready, which the outage already explains.
+        _ when AvailabilityRules.IsUnexpectedlyNotReady(member) && AvailabilityRules.FindOutage(facts) is null =>
+            DescribeNotReady(facts, member),
+        _ => null,
+    };
+
+    private static ClusterProblem DescribeDown(NodeFacts facts, MemberResponse member) => new()
+    {
+        Kind = ClusterProblemKinds.MemberDown,
+        Severity = ProblemSeverity.Warning,
+        NodeId = member.NodeId,
+        Title = "Not responding",
+        Detail = $"{facts.NodeId} gets no response from {member.NodeId}.",
+        Impact = FewerCopies,
+        Remedy = "Start the node, or repair its network. If it is permanently lost, start a new node with Dynamo:Replaces, "
+            + "or run 'daprdynamo remove NODE'.",
+    };
+
+    private static ClusterProblem DescribeFaultyDisk(NodeFacts facts, MemberResponse member) => new()
+    {
+        Kind = ClusterProblemKinds.DiskFaulty,
+        Severity = ProblemSeverity.Warning,
+        NodeId = member.NodeId,
+        Title = "Disk stalled or failing",
+        Detail = member.IsSelf ? facts.Diagnostics.Disk?.Fault : null,
+        Impact = FewerCopies,
+        Remedy = "Read the machine's kernel log. If the disk does not recover, stop the node, and start it with an empty volume.",
+    };
+
+    private static ClusterProblem DescribeFullDisk(MemberResponse member) => new()
+    {
+        Kind = ClusterProblemKinds.DiskFull,
+        Severity = ProblemSeverity.Warning,
+        NodeId = member.NodeId,
+        Title = "Disk full",
+        Impact = "The node stores no more writes. If too few nodes have space, writes fail.",
+        Remedy = DataRules.FreeSpace,
+    };
+
+    private static ClusterProblem DescribeIncompleteCopies(MemberResponse member, int partitionCount) => new()
+    {
+        Kind = ClusterProblemKinds.IncompleteCopies,
+        Severity = ProblemSeverity.Warning,
+        NodeId = member.NodeId,
+        Title = "Copying missing data",
+        Detail = member.IsSelf ? $"{member.NodeId} lacks data of {Count(partitionCount, "partition")}." : null,
+        Impact = "These copies count towards no majority.",
+        Remedy = "Keep the other replicas running. Start those that are down, or run 'daprdynamo remove NODE' if they are lost.",
+    };
+
+    private static ClusterProblem DescribeNotReady(NodeFacts facts, MemberResponse member) => new()
+    {
+        Kind = ClusterProblemKinds.NotReady,
+        Severity = ProblemSeverity.Warning,
+        NodeId = member.NodeId,
+        Title = "Not ready",
+        Detail = member.IsSelf ? facts.Members.NotReadyReason : null,
+        Impact = "Its copies may lack recent writes.",
+        Remedy = "Keep the other nodes running until it has caught up.",
+    };
+
+    private static ClusterProblem? FindRingChange(MemberResponse member) =>
+        member is { State: MemberState.Ready, Phase: ChangePhase.None, IsRemoved: false } ? null : new()
+        {
+            Kind = ClusterProblemKinds.RingChange,
+            Severity = ProblemSeverity.Warning,
+            NodeId = member.NodeId,
+            Title = NameChange(member),
+            Detail = member.ChangeWaitsFor,
+            Impact = "No node should stop while partitions move.",
+            Remedy = "Wait until the change completes; 'daprdynamo members' shows its progress.",
+        };
+
+    private static string NameChange(MemberResponse member) => member switch
+    {
+        { IsRemoved: true } => "Being removed",
+        { State: MemberState.Leaving } => "Leaving",
+        { State: MemberState.Ready } => "Rebalancing",
+        { State: MemberState.New } => "Waiting to join",
+        _ => "Joining",
+    };
+
+    private static ClusterProblem? FindRemovedButRunning(MemberResponse member) => member.Warning is null ? null : new()
+    {
+        Kind = ClusterProblemKinds.RemovedMemberRunning,
+        Severity = ProblemSeverity.Critical,
+        NodeId = member.NodeId,
+        Title = "Removed, but running",
+        Detail = member.Warning,
+        Impact = "Clients that use it fail, or write to a second cluster.",
+        Remedy = "Stop its process, and empty its data directory before you start it again.",
+    };
+
+    /// <summary>Finds out whether no member can be replaced or removed without force, which needs a majority of the others.</summary>
+    private static ClusterProblem? FindLostMajority(NodeFacts facts)
+    {
+        var voters = facts.Members.Members
+            .Where(member => member is { IsRemoved: false, State: MemberState.Ready or MemberState.Leaving }).ToList();
+        var upCount = voters.Count(member => member.Health == MemberHealth.Up);
+        return upCount * 2 >= voters.Count ? null : new()
+        {
+            Kind = ClusterProblemKinds.MostMembersDown,
+            Severity = ProblemSeverity.Critical,
+            Title = "Most members are down",
+            Detail = $"Responding: {upCount} of {voters.Count}.",
+            Impact = "No node can join, leave or be replaced.",
+            Remedy = "Start them. If they are permanently lost, make sure that they cannot start again. Then run "
+                + $"'daprdynamo recover --address {DescribeOwnUrl(facts)}', with --cluster-token if there is one, and add new nodes.",
+        };
+    }
+
+    // A node that advertises only its Dapr app ID has no address that the tool can use.
+    private static string DescribeOwnUrl(NodeFacts facts) =>
+        facts.Members.Members.Where(member => member.IsSelf).Select(member => new Uri(member.Address))
+            .FirstOrDefault(url => !url.IsDefaultPort || url.Host != facts.NodeId)?.ToString().TrimEnd('/') ?? "URL-OF-A-SURVIVOR";
+
+    private static ClusterProblem? FindTooFewMembers(RingResponse ring)
+    {
+        var ownerCount = ring.Members.Count(member => member.ReplicaPartitions > 0);
+        return ownerCount == 0 || ownerCount >= ring.Replicas ? null : new()
+        {
+            Kind = ClusterProblemKinds.TooFewMembers,
+            Severity = ProblemSeverity.Warning,
+            Title = "Too few members",
+            Detail = $"Every key has {Count(ownerCount, "replica")} instead of the configured {ring.Replicas}.",
+            Impact = "The failure of one node makes keys unavailable.",
+            Remedy = "Start more nodes with the cluster's seeds. 'daprdynamo join NODE' waits for each.",
+        };
+    }
+
+    /// <summary>A cluster in one zone was never meant to survive its loss, so that is no problem.</summary>
+    private static ClusterProblem? FindZoneProblem(NodeFacts facts) => facts.Members.Zones switch
+    {
+        { Zones.Count: > 1 } zones when zones.Zones.Any(zone => zone.PartitionsAtRisk > 0) => DescribeZoneRisk(facts, zones),
+        { Warning: { } warning } => DescribeZoneSettings(warning),
+        _ => null,
+    };
+
+    private static ClusterProblem DescribeZoneRisk(NodeFacts facts, ZonesResponse zones) => new()
+    {
+        Kind = ClusterProblemKinds.ZoneLossNotSurvived,
+        Severity = facts.HasSimulatedZones ? ProblemSeverity.Info : ProblemSeverity.Warning,
+        Title = "The cluster would not survive the loss of a zone",
+        Detail = string.Join(' ', zones.Zones.Where(zone => zone.PartitionsAtRisk > 0)
+            .Select(zone => $"Without zone {zone.Zone}, {Partitions(zone.PartitionsAtRisk, facts.Ring)} have no majority.")),
+        Impact = "Conditional writes, transactions and strong reads of their keys would fail.",
+        Remedy = zones.Warning ?? "Spread the nodes over three or more zones: add nodes with another Dynamo:Zone, or move some there and "
+            + "restart them with that setting. Then run 'daprdynamo rebalance'.",
+    };
+
+    private static ClusterProblem DescribeZoneSettings(string warning) => new()
+    {
+        Kind = ClusterProblemKinds.ZoneSettings,
+        Severity = ProblemSeverity.Info,
+        Title = "The zones need attention",
+        Impact = "The loss of a zone may do more harm than intended.",
+        Remedy = warning,
+    };
+}

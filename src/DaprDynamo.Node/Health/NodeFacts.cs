@@ -1,0 +1,37 @@
+using System.Collections.Immutable;
+using DaprDynamo.Contracts.Admin;
+
+namespace DaprDynamo.Node.Health;
+
+/// <summary>What <see cref="ProblemRules"/> judge: a node's own measurements, and what heartbeats have told it about its peers.</summary>
+internal sealed record NodeFacts(MembersResponse Members, RingResponse Ring, DiagnosticsResponse Diagnostics)
+{
+    internal string NodeId => Diagnostics.NodeId;
+
+    /// <summary>The partitions of which this node is a replica, but lacks data.</summary>
+    internal IReadOnlyList<int> IncompletePartitions { get; init; } = [];
+
+    internal bool IsClusterTimeKnown { get; init; } = true;
+
+    /// <summary>Whether all nodes run in one process, where zones only demonstrate placement.</summary>
+    internal bool HasSimulatedZones { get; init; }
+
+    /// <summary>The hints on this node, by the member that is to receive them.</summary>
+    internal IReadOnlyDictionary<string, long> Hints { get; init; } = ImmutableDictionary<string, long>.Empty;
+
+    /// <summary>The tombstones that this node should have reaped, by the member that holds them up.</summary>
+    internal IReadOnlyDictionary<string, int> OverdueTombstones { get; init; } = ImmutableDictionary<string, int>.Empty;
+
+    internal long UnacknowledgedLostRecords { get; init; }
+
+    /// <summary>Null if no backup has been reported to this node.</summary>
+    internal TimeSpan? BackupAge { get; init; }
+
+    /// <summary>Zero if backups may have any age.</summary>
+    internal TimeSpan MaxBackupAge { get; init; }
+
+    internal TimeSpan OldestIntentAge { get; init; }
+
+    /// <summary>The activity in each recent minute, newest first. A node that has just started has fewer entries.</summary>
+    internal IReadOnlyList<ActivityCounts> Minutes { get; init; } = [];
+}

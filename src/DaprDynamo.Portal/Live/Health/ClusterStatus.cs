@@ -1,0 +1,133 @@
+using DaprDynamo.Contracts.Admin;
+
+namespace DaprDynamo.Portal.Live.Health;
+
+/// <summary>
+/// The nodes' lists of problems as one, for the portal and <c>daprdynamo status</c>. The nodes decide what a problem is. Merging only
+/// drops reports that another node knows better, and derives the verdict from the worst severity.
+/// </summary>
+/// <param name="Problems">The problems, most severe first.</param>
+public sealed record ClusterStatus(HealthLevel Level, IReadOnlyList<MergedProblem> Problems)
+{
+    /// <summary>The kind of problem for a cluster in which no node responds.</summary>
+    public const string UnreachableKind = "unreachable";
+
+    private const int MaxDetails = 3;
+
+    /// <summary>Merges the lists.</summary>
+    /// <param name="nodes">The result of asking each member.</param>
+    /// <param name="trouble">Why the node that supplied the member list does not serve clients; null if it serves them.</param>
+    /// <param name="observed">Problems that only the caller can see.</param>
+    public static ClusterStatus Of(IReadOnlyList<NodeProblems> nodes, string? trouble, params IEnumerable<ClusterProblem> observed)
+    {
+        ArgumentNullException.ThrowIfNull(nodes);
+        if (nodes.Count > 0 && nodes.All(node => node.IsDown))
+        {
+            return Unreachable(nodes[0].Obstacle!.Detail);
+        }
+
+        ClusterProblem[] unlisted = trouble is not null && nodes.All(node => node.Reported is null) ? [DescribeNotServing(trouble)] : [];
+        var problems = Group([.. SelectCredible(nodes), .. observed, .. unlisted]);
+        var level = problems.FirstOrDefault()?.Severity switch
+        {
+            ProblemSeverity.Outage => HealthLevel.Unavailable,
+            ProblemSeverity.Critical => HealthLevel.AtRisk,
+            ProblemSeverity.Warning => HealthLevel.Degraded,
+            _ => HealthLevel.Healthy,
+        };
+        return new(level, problems);
+    }
+
+    /// <summary>Returns the status of a cluster whose state cannot be read.</summary>
+    public static ClusterStatus Unreachable(string? error) => new(
+        HealthLevel.Unreachable,
+        [
+            new(
+                UnreachableKind, ProblemSeverity.Outage, "The cluster's state cannot be read", NodeIds: [], error,
+                "Unless only this machine is cut off, all requests fail.",
+                "Start the nodes if they are not running. Otherwise check the network and the nodes' addresses."),
+        ]);
+
+    /// <summary>Returns the problems of one node, including those that its peers report, most severe first.</summary>
+    internal static List<MergedProblem> ListAbout(IReadOnlyList<NodeProblems> nodes, string nodeId) =>
+        Group(SelectCredible(nodes).Where(problem => problem.NodeId == nodeId));
+
+    /// <summary>Returns the single reports that remain after the comparison of the nodes' views.</summary>
+    internal static IEnumerable<ClusterProblem> SelectCredible(IReadOnlyList<NodeProblems> nodes)
+    {
+        var responding = nodes.Where(node => !node.IsDown).ToList();
+        var isAnyServing = !responding.TrueForAll(HasOutage);
+        var isAnyConnected = !responding.TrueForAll(IsCutOff);
+        var lastBackupAt = nodes.Max(node => node.LastBackupAt);
+        var reported = (
+            from node in responding
+            from problem in node.Reported ?? []
+            where problem.NodeId == node.NodeId || !(isAnyConnected && IsCutOff(node))
+            where problem.Kind != ClusterProblemKinds.BackupOld || node.LastBackupAt == lastBackupAt
+            select Rate(problem, isAnyServing)).ToList();
+
+        // The observer's own error says more about a node than its peers' missed heartbeats.
+        var downIds = nodes.Where(node => node.IsDown).Select(node => node.NodeId).ToList();
+        var byIsObserved = reported.ToLookup(
+            problem => problem.Kind == ClusterProblemKinds.MemberDown && downIds.Contains(problem.NodeId!));
+        var obstacles = nodes.Select(node => node.Obstacle).OfType<ClusterProblem>()
+            .Select(obstacle => Combine(obstacle, byIsObserved[true].FirstOrDefault(problem => problem.NodeId == obstacle.NodeId)));
+        List<ClusterProblem> all = [.. obstacles, .. byIsObserved[false]];
+
+        // Heartbeats to a node that does not run are slow, whatever the network does.
+        var stalledIds = all.Where(problem => problem.Kind
+            is ClusterProblemKinds.ProcessStalled or ClusterProblemKinds.MemberDown or ClusterProblemKinds.SidecarUnavailable)
+            .Select(problem => problem.NodeId).ToList();
+        return all.Where(problem => problem.Kind != ClusterProblemKinds.SlowLink || !stalledIds.Contains(problem.NodeId));
+    }
+
+    // A node that has not found its cluster lists no member that could be asked, and an earlier release publishes no problems.
+    private static ClusterProblem DescribeNotServing(string trouble) => new()
+    {
+        Kind = ClusterProblemKinds.NotServing,
+        Severity = ProblemSeverity.Outage,
+        Title = "Not serving clients",
+        Detail = trouble,
+        Impact = "All requests to such a node fail.",
+        Remedy = "Start the other members. If they are running, read the log of each node.",
+    };
+
+    private static bool HasOutage(NodeProblems node) => node.Reported?.Any(problem => problem.Severity == ProblemSeverity.Outage) == true;
+
+    /// <summary>Whether a node sees so little of the cluster that it would blame the others for its own isolation.</summary>
+    private static bool IsCutOff(NodeProblems node) =>
+        HasOutage(node) || node.Reported?.Any(problem => problem.Kind == ClusterProblemKinds.MostMembersDown) == true;
+
+    /// <summary>One node's outage is the cluster's only if clients have no other node to fail over to.</summary>
+    private static ClusterProblem Rate(ClusterProblem problem, bool isAnyServing) =>
+        problem.Severity == ProblemSeverity.Unknown || (problem.Severity == ProblemSeverity.Outage && isAnyServing)
+            ? problem with { Severity = ProblemSeverity.Warning }
+            : problem;
+
+    private static ClusterProblem Combine(ClusterProblem obstacle, ClusterProblem? ofPeer) => ofPeer is null
+        ? obstacle
+        : obstacle with { Impact = ofPeer.Impact, Remedy = ofPeer.Title == obstacle.Title ? ofPeer.Remedy : obstacle.Remedy };
+
+    private static List<MergedProblem> Group(IEnumerable<ClusterProblem> problems) =>
+    [
+        .. problems.GroupBy(problem => (problem.Kind, problem.Title))
+            .Select(reports => Merge([.. reports.OrderByDescending(problem => problem.Severity)]))
+            .OrderByDescending(problem => problem.Severity)
+            .ThenBy(problem => ClusterProblemKinds.All.TakeWhile(kind => kind != problem.Kind).Count())
+            .ThenBy(problem => problem.Title, StringComparer.Ordinal),
+    ];
+
+    private static MergedProblem Merge(List<ClusterProblem> worstFirst)
+    {
+        var worst = worstFirst[0];
+
+        // The nodes' figures about the whole cluster differ only by the time at which each took them.
+        var isClusterWide = worst.NodeId is null || worst.Severity == ProblemSeverity.Outage;
+        var nodeIds = isClusterWide ? [] : worstFirst.Select(problem => problem.NodeId).OfType<string>().Distinct(StringComparer.Ordinal);
+        var details = worstFirst.Take(isClusterWide ? 1 : worstFirst.Count).Select(problem => problem.Detail).OfType<string>()
+            .Distinct(StringComparer.Ordinal).ToList();
+        var rest = details.Count > MaxDetails ? $" And {details.Count - MaxDetails} more." : "";
+        var detail = details.Count == 0 ? null : string.Join(' ', details.Take(MaxDetails)) + rest;
+        return new(worst.Kind, worst.Severity, worst.Title, [.. nodeIds.Order(StringComparer.Ordinal)], detail, worst.Impact, worst.Remedy);
+    }
+}

@@ -1,0 +1,98 @@
+using DaprDynamo.Client;
+using DaprDynamo.Contracts.Admin;
+
+namespace DaprDynamo.Portal.Live.Health;
+
+/// <summary>The result of asking one node for its problems: its list, or a problem that says why there is none.</summary>
+public sealed record NodeProblems
+{
+    /// <summary>The kind of problem for a node that may be working, but whose list is unknown.</summary>
+    public const string UncheckedKind = "unchecked";
+
+    private NodeProblems(string nodeId) => NodeId = nodeId;
+
+    internal string NodeId { get; }
+
+    /// <summary>The node's own list; null if there is an <see cref="Obstacle"/>.</summary>
+    internal IReadOnlyList<ClusterProblem>? Reported { get; private init; }
+
+    internal ClusterProblem? Obstacle { get; private init; }
+
+    internal DateTimeOffset? LastBackupAt { get; private init; }
+
+    internal bool IsDown => Obstacle?.Kind == ClusterProblemKinds.MemberDown;
+
+    /// <summary>Takes the list from a node's statistics.</summary>
+    public static NodeProblems Of(string nodeId, StatsResponse stats)
+    {
+        ArgumentNullException.ThrowIfNull(stats);
+        var node = stats.Problems is { } problems
+            ? new(nodeId) { Reported = problems }
+            : Unchecked(nodeId, $"{nodeId} runs release {stats.Version}, which publishes no list of problems.", "Upgrade the node.");
+        return node with { LastBackupAt = stats.LastBackupAt };
+    }
+
+    /// <summary>Describes a node whose statistics could not be read.</summary>
+    public static NodeProblems Of(string nodeId, DaprDynamoException failure)
+    {
+        ArgumentNullException.ThrowIfNull(failure);
+        return Down(nodeId, ReportFailures.Classify(failure), failure.Message);
+    }
+
+    /// <summary>Describes a node that cannot be asked. Its unknown problems must not pass for health.</summary>
+    public static NodeProblems Unchecked(string nodeId, string detail, string remedy) => new(nodeId)
+    {
+        Obstacle = new()
+        {
+            Kind = UncheckedKind,
+            Severity = ProblemSeverity.Warning,
+            NodeId = nodeId,
+            Title = "Not checked",
+            Detail = detail,
+            Impact = "Lost records, a nearly full disk and other problems there are not shown.",
+            Remedy = remedy,
+        },
+    };
+
+    /// <summary>Returns what the portal knows of each node, except those for whose first response it still waits.</summary>
+    internal static List<NodeProblems> ListOf(ClusterSnapshot cluster) =>
+    [
+        .. cluster.Nodes.Where(node => node.Value.Feed != FeedState.Connecting).Select(node => node.Value switch
+        {
+            { Feed: FeedState.Lost } lost => Down(node.Key, lost.Failure, lost.Error) with { LastBackupAt = lost.Stats?.LastBackupAt },
+            { Stats: { } stats } => Of(node.Key, stats),
+            _ => new NodeProblems(node.Key) { Reported = [] },
+        }),
+    ];
+
+    private static NodeProblems Down(string nodeId, ReportFailure? failure, string? error)
+    {
+        var (title, remedy) = failure switch
+        {
+            ReportFailure.TimedOut =>
+                ("Paused or cut off", "Resume a suspended process or machine, and check the network. Otherwise restart the node."),
+            ReportFailure.OnlySidecarResponds =>
+                ("Only the sidecar responds", "Check that the node is running, and listens on the sidecar's app port."),
+            ReportFailure.SidecarUnreachable => ("Sidecar unavailable", "Check that the node's machine and its Dapr sidecar are running."),
+            ReportFailure.NotFoundByDapr => (
+                "Not found by Dapr",
+                "Check that the node, its sidecar and any Consul agent are running. If the agent lost its data, restart the sidecar."),
+            _ => ("Not responding", "Check that the node is running, and that its address can be reached from here."),
+        };
+        return new(nodeId)
+        {
+            Obstacle = new()
+            {
+                Kind = ClusterProblemKinds.MemberDown,
+                Severity = ProblemSeverity.Warning,
+                NodeId = nodeId,
+                Title = title,
+
+                // Dapr's messages do not end with a period.
+                Detail = error is null ? null : $"{error.TrimEnd('.')}.",
+                Impact = "Its state is unknown. No other member reports it as down.",
+                Remedy = remedy,
+            },
+        };
+    }
+}
