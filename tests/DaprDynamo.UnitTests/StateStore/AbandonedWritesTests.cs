@@ -15,6 +15,9 @@ public sealed class AbandonedWritesTests
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
+    // As in the state store, the gate ends a cancelled call before its writes are settled.
+    private static readonly LargeCallGate Gate = new(memoryBytes: 0);
+
     private readonly FakeTimeProvider _time = new();
     private readonly AbandonedWrites _writes;
 
@@ -126,7 +129,8 @@ public sealed class AbandonedWritesTests
             }
 
             var deletes = Array.ConvertAll(keys, static key => StateWrite.From(new DeleteRequest { Key = key }));
-            Completion = writes.RunAsync(deletes, DateTime.MaxValue, SendAsync, _cancellation.Token);
+            Completion = Gate.RunAsync(
+                sizeBytes: 0, () => writes.RunAsync(deletes, DateTime.MaxValue, SendAsync, _cancellation.Token), _cancellation.Token);
         }
 
         internal Task Completion { get; }
