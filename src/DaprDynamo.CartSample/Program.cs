@@ -49,7 +49,11 @@ app.MapPost("/carts/{id}/{item}", async (string id, string item, DaprClient dapr
 
 app.MapDelete("/carts/{id}", (string id, DaprClient dapr) => dapr.DeleteStateAsync(Store, id));
 
-// The sidecar waits for the cluster. Until then, the workflow worker would log an error every five seconds, and every request would fail.
-Console.WriteLine("Waiting for the Dapr sidecar");
-await app.Services.GetRequiredService<DaprClient>().WaitForSidecarAsync();
+if (hasCheckout)
+{
+    // The sidecar waits for the cluster. Until then, the workflow worker would log errors, and every request would fail.
+    Console.WriteLine("Waiting for the Dapr sidecar");
+    await app.Services.GetRequiredService<DaprClient>().WaitForSidecarAsync();
+}
+
 await app.RunAsync();

@@ -146,7 +146,12 @@ public sealed class DaprStateTests(DaprStateFixture dapr) : IClassFixture<DaprSt
     {
         using var folder = new TempFolder();
         var url = $"http://127.0.0.1:{LoopbackPorts.FindFreeRange(1)}";
-        Dictionary<string, string> variables = new() { ["ASPNETCORE_URLS"] = url, ["DAPR_GRPC_PORT"] = $"{dapr.Sidecar.GrpcAddress.Port}" };
+        Dictionary<string, string> variables = new()
+        {
+            ["ASPNETCORE_URLS"] = url,
+            ["DAPR_GRPC_PORT"] = $"{dapr.Sidecar.GrpcAddress.Port}",
+            ["CHECKOUT"] = "false",
+        };
         await using var app = ChildProcess.Start("cart", "DaprDynamo.CartSample.dll", [], folder.Path, variables);
         await Poll.UntilAsync(() => app.Output.Contains("Application started"), app.Output.ToString);
         string[] items = ["bread", "eggs", "milk", "tea"];
