@@ -25,7 +25,7 @@ public sealed class OperatorWrites(DaprDynamoClient client)
 
     private volatile string? _reason;
 
-    /// <summary>What to tell the operator, even if the action has failed; null if no unconditional write was sent.</summary>
+    /// <summary>The warning for the operator, even if the action has failed; null if no unconditional write was sent.</summary>
     public string? Warning => _reason is { } reason
         ? $"This change is not linearizable, because {reason}. A concurrent transaction or conditional write can override it."
         : null;

@@ -1,6 +1,6 @@
 namespace DaprDynamo.Backup.Usage;
 
-/// <summary>What the keys with a prefix hold. Sizes are those of the values in one replica, including siblings.</summary>
+/// <summary>The space used by the keys with a prefix. Sizes are those of the values in one replica, including siblings.</summary>
 /// <param name="KeyCount">The number of keys that have been counted.</param>
 /// <param name="SizeBytes">The size of those keys.</param>
 /// <param name="Folders">The largest folders of each level, largest first. A folder includes its subfolders.</param>

@@ -6,7 +6,7 @@ namespace DaprDynamo.Contracts.Admin;
 /// <summary>A state that an operator should know about, as one node sees it. The wording may change in any release.</summary>
 public sealed record ClusterProblem
 {
-    /// <summary>What is wrong, as one of <see cref="ClusterProblemKinds"/>. Later releases may add kinds.</summary>
+    /// <summary>The type of the problem, as one of <see cref="ClusterProblemKinds"/>. Later releases may add kinds.</summary>
     public required string Kind { get; init; }
 
     /// <summary>How much the problem matters.</summary>
@@ -21,10 +21,10 @@ public sealed record ClusterProblem
     /// <summary>The evidence, as sentences; null if the title says everything.</summary>
     public string? Detail { get; init; }
 
-    /// <summary>What applications notice or risk, as sentences.</summary>
+    /// <summary>The effect on applications, or the risk to them, as sentences.</summary>
     public required string Impact { get; init; }
 
-    /// <summary>What the operator should do, as sentences. Commands are in single quotes.</summary>
+    /// <summary>The steps that resolve the problem, as sentences. Commands are in single quotes.</summary>
     public required string Remedy { get; init; }
 }
 

@@ -3,7 +3,7 @@ using DaprDynamo.Contracts.Admin;
 
 namespace DaprDynamo.Node.Health;
 
-/// <summary>What <see cref="ProblemRules"/> judge: a node's own measurements, and what heartbeats have told it about its peers.</summary>
+/// <summary>The input of <see cref="ProblemRules"/>: a node's own measurements, and its peers' state from heartbeats.</summary>
 internal sealed record NodeFacts(MembersResponse Members, RingResponse Ring, DiagnosticsResponse Diagnostics)
 {
     internal string NodeId => Diagnostics.NodeId;

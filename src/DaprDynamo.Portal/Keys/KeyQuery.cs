@@ -21,7 +21,7 @@ public sealed record KeyQuery
     /// <summary>Whether to list only keys whose replicas differ.</summary>
     public bool DivergentReplicasOnly { get; init; }
 
-    /// <summary>What ends a folder's name; null to list every key. Folders are not searched, so it excludes filters.</summary>
+    /// <summary>The delimiters of folders; null to list every key. They exclude filters, because folders are not searched.</summary>
     internal FolderDelimiters? Delimiters { get; init; }
 
     /// <summary>Whether any condition other than the prefix is set.</summary>

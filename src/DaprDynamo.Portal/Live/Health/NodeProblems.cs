@@ -3,7 +3,7 @@ using DaprDynamo.Contracts.Admin;
 
 namespace DaprDynamo.Portal.Live.Health;
 
-/// <summary>The result of asking one node for its problems: its list, or a problem that says why there is none.</summary>
+/// <summary>The result of asking one node for its problems: its list, or the reason why the list is unavailable.</summary>
 public sealed record NodeProblems
 {
     /// <summary>The kind of problem for a node that may be working, but whose list is unknown.</summary>
