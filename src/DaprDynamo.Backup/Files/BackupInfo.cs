@@ -12,6 +12,9 @@ public sealed record BackupInfo(DateTimeOffset StartedAt, string Prefix, long Ke
     /// <inheritdoc cref="BackupOrigin.ClusterId"/>
     public string? ClusterId { get; init; }
 
+    /// <summary>The moment whose state the backup holds, or <see langword="null"/> if the backup is not of one moment.</summary>
+    public DateTimeOffset? ConsistentAt { get; init; }
+
     /// <summary>Whether the backup may lack acknowledged writes.</summary>
     public bool IsDegraded => Warnings.Count > 0;
 
