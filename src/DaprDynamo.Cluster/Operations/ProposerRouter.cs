@@ -12,33 +12,30 @@ namespace DaprDynamo.Cluster.Operations;
 /// </summary>
 internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selector, LocalCoordinator local, CoordinatorClient coordinators)
 {
-    internal Task<AttemptResult> RouteAsync(RunningOperation operation, CancellationToken cancellationToken)
+    internal async Task<AttemptResult> RouteAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
         // The proposer checks this again, unless it runs release 0.4.0.
         if (LateWrites.RejectionOf(operation.Operation.NotAfterMs, node) is { IsTooLate: true } rejection)
         {
-            return Task.FromResult<AttemptResult>(rejection);
+            return rejection;
         }
 
         var mayHedge = CoordinatorRules.MayHedge(operation.Operation);
-        var proposerIds = selector.RankProposers(operation);
-        return proposerIds.IsEmpty
-            ? TrySuspectsAsync(operation, mayHedge, cancellationToken)
-            : TryProposersAsync(operation, proposerIds, mayHedge, cancellationToken);
+        var result = await TryProposersAsync(operation, selector.RankProposers(operation), mayHedge, cancellationToken);
+        if (result is null)
+        {
+            // Late heartbeats can make all replicas suspect although they are healthy, also while they are being asked. A ping finds that
+            // out without making the outcome of a write unknown, as forwarding it to a silent replica would.
+            await coordinators.WaitForAnyReplicaAsync(operation);
+            var proposerIds = coordinators.HasTimeForAttempt(operation) ? selector.RankProposers(operation) : [];
+            result = await TryProposersAsync(operation, proposerIds, mayHedge, cancellationToken);
+        }
+
+        return result ?? operation.CreateResult(OperationStatus.QuorumNotReached, node.SelfId, OperationEffect.None);
     }
 
-    /// <summary>
-    /// Late heartbeats can make all replicas suspect although they are healthy. A ping finds that out without making the outcome of a
-    /// write unknown, as forwarding it to a silent replica would.
-    /// </summary>
-    private async Task<AttemptResult> TrySuspectsAsync(RunningOperation operation, bool mayHedge, CancellationToken cancellationToken)
-    {
-        await coordinators.WaitForAnyReplicaAsync(operation);
-        var proposerIds = coordinators.HasTimeForAttempt(operation) ? selector.RankProposers(operation) : [];
-        return await TryProposersAsync(operation, proposerIds, mayHedge, cancellationToken);
-    }
-
-    private async Task<AttemptResult> TryProposersAsync(
+    /// <returns>Null if no proposer has responded, and the operation has had no effect.</returns>
+    private async ValueTask<AttemptResult?> TryProposersAsync(
         RunningOperation operation, ImmutableArray<string> proposerIds, bool mayHedge, CancellationToken cancellationToken)
     {
         AttemptResult? last = null;
@@ -65,7 +62,7 @@ internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selec
             }
         }
 
-        return last ?? operation.CreateResult(OperationStatus.QuorumNotReached, node.SelfId, OperationEffect.None);
+        return last;
     }
 
     /// <returns>Null if the proposer has not responded, and the operation has had no effect.</returns>
@@ -96,10 +93,11 @@ internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selec
         }
 
         var first = ResultOf(operation, await coordinators.WaitAgainAsync(silentId, forwarded));
+        var hedgedEffect = hedged?.Effect ?? OperationEffect.None;
         return first switch
         {
-            OperationResult result => result.After(hedged.Effect, operation.ReplicaCount),
-            _ => hedged.Effect == OperationEffect.None ? first : hedged,
+            OperationResult result => result.After(hedgedEffect, operation.ReplicaCount),
+            _ => hedgedEffect == OperationEffect.None ? first : hedged,
         };
     }
 

@@ -91,6 +91,25 @@ public class LinearizableFailoverTests
     }
 
     [Fact]
+    public void Strong_read_succeeds_if_all_replicas_become_suspect_while_they_are_asked()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 5);
+        var (router, replicas) = (scenario.PreferenceList[4], scenario.PreferenceList.Take(3).ToList());
+        Write(scenario, router, "value", Condition.NoValue);
+        var network = scenario.Cluster.Network;
+        network.Conditions.Block((from, _, request) => from == router.NodeId && request is not Ping, isUnreachable: true);
+        network.OnRequestSending = (_, _, request) =>
+        {
+            if (request is Ping && replicas.TrueForAll(replica => router.Engine!.Admin.IsSuspect(replica.NodeId)))
+            {
+                network.Conditions.Heal();
+            }
+        };
+
+        Assert.Equal(["value"], ReadLinearizable(scenario, router, Scenario.SomeKey));
+    }
+
+    [Fact]
     public void Proposer_that_resumes_does_not_repeat_a_write_that_went_around_it()
     {
         using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
