@@ -19,6 +19,7 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
     private string? _leaseHolderId;
     private long _grantedAt;
     private ulong _grantedAtEpoch;
+    private int _ownChangesBeingSaved;
 
     /// <summary>Responds to a peer's request to approve a ring change; see <see cref="Approve"/>.</summary>
     internal ChangePrepared Respond(PrepareChange request) => new(Approve(request).Reason);
@@ -29,6 +30,12 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
     /// </summary>
     internal Approval Approve(PrepareChange request)
     {
+        // This precedes the validation, which sees the change once it is saved.
+        if (Volatile.Read(ref _ownChangesBeingSaved) > 0 && request.SenderId != table.SelfId)
+        {
+            return Approval.Denied($"{table.SelfId} is already starting a ring change.");
+        }
+
         var validation = ValidateProposedRingChange(request);
         return validation.IsDenied ? validation : GrantLease(request.SenderId);
     }
@@ -48,6 +55,23 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
         }
 
         return new ChangePrepared(null);
+    }
+
+    /// <summary>
+    /// Rejects all other proposers while this node saves its own approved change. A slow disk can outlast the leases, and the write cannot
+    /// be withdrawn. This node's vote is enough, because a change needs the approval of every member that is not down.
+    /// </summary>
+    internal async Task<bool> HoldWhileSavingAsync(Func<Task<bool>> save)
+    {
+        Interlocked.Increment(ref _ownChangesBeingSaved);
+        try
+        {
+            return await save();
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _ownChangesBeingSaved);
+        }
     }
 
     /// <summary>

@@ -53,7 +53,8 @@ internal sealed class RingChangeProposer(
             return new RingChangeRejected(votes.Reason);
         }
 
-        var isPublished = await node.Members.UpdateMembersAsync(latest => isForced || IsStillValid(latest) ? [proposed] : []);
+        var isPublished = await leases.HoldWhileSavingAsync(
+            () => node.Members.UpdateMembersAsync(latest => isForced || IsStillValid(latest) ? [proposed] : []));
         if (!isPublished)
         {
             return new RingChangeRejected("The ring changed while this change was being prepared.");

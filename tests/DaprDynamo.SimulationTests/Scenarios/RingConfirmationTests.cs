@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Rebalancing;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
@@ -33,6 +34,25 @@ public class RingConfirmationTests
         releaseGossip();
         releaseOther();
         scenario.RunUntil(() => member.Engine!.Membership.Current.ReadPlacement.Members.Length == 5, "both nodes have joined");
+    }
+
+    [Fact]
+    public void No_ring_change_starts_while_a_stalled_disk_delays_an_approved_one()
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions { DownAfterMs = 60_000 }, nodes: 5);
+        var (first, second, network) = (scenario.Cluster.Nodes[0], scenario.Cluster.Nodes[1], scenario.Cluster.Network);
+        network.OnRequestSending = (_, _, request) => first.Disk.IsStalled |= request is PrepareChange;
+        scenario.Leave(first);
+        scenario.RunUntil(() => first.Disk.IsStalled, "the first leave is proposed");
+        network.OnRequestSending = null;
+        scenario.Run(TimeSpan.FromSeconds(1));
+
+        scenario.Leave(second);
+        scenario.Run(2 * RingChangeLeases.LeaseDuration);
+
+        Assert.Equal(ChangePhase.None, PhaseOf(second));
+        first.Disk.IsStalled = false;
+        scenario.RunUntil(() => scenario.Cluster.Nodes[2].Engine!.Membership.Current.MemberIds.Length == 3, "both nodes have left");
     }
 
     [Fact]
