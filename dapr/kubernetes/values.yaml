@@ -122,6 +122,9 @@ portal:
   tolerations: []
   affinity: {}
   priorityClassName: ""
+  # Additional volumes and their mounts, such as for the private CA of a single sign-on provider. See the chart's README.
+  volumes: []
+  volumeMounts: []
 
 backup:
   # Whether to create a CronJob that runs "daprdynamo backup". See src/docs/backup.md.

@@ -77,6 +77,9 @@ spec:
             {{- if .Values.tokens.reload }}
             - {name: daprdynamo-tokens, mountPath: /run/daprdynamo, readOnly: true}
             {{- end }}
+            {{- with .Values.portal.volumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         - name: home
           {{- if .Values.portal.existingClaim }}
@@ -88,6 +91,9 @@ spec:
           emptyDir: {}
         {{- if .Values.tokens.reload }}
         {{- include "daprdynamo.tokenVolume" $labels | nindent 8 }}
+        {{- end }}
+        {{- with .Values.portal.volumes }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
 ---
 apiVersion: v1

@@ -23,14 +23,15 @@ internal sealed class RenderedChart
     internal static Task<RenderedChart> RenderAsync(params string[] values) => RenderForAsync("1.35", values);
 
     /// <summary>Renders the chart for a specific Kubernetes version.</summary>
-    internal static async Task<RenderedChart> RenderForAsync(string kubernetes, params string[] values)
+    internal static Task<RenderedChart> RenderForAsync(string kubernetes, params string[] values) =>
+        RenderWithOptionsAsync(["--kube-version", kubernetes, .. values.SelectMany(value => new[] { "--set", value })]);
+
+    /// <summary>Renders the chart with options of <c>helm template</c>, such as <c>--values</c>.</summary>
+    internal static async Task<RenderedChart> RenderWithOptionsAsync(params string[] options)
     {
         using var folder = new TempFolder();
-        var (exitCode, output) = await HelmAsync(
-        [
-            "template", Release, Folder, "--namespace", Namespace, "--kube-version", kubernetes, "--output-dir", folder.Path,
-            .. values.SelectMany(value => new[] { "--set", value }),
-        ]);
+        var (exitCode, output) =
+            await HelmAsync(["template", Release, Folder, "--namespace", Namespace, "--output-dir", folder.Path, .. options]);
         Assert.True(exitCode == 0, output);
         var files = Directory.EnumerateFiles(folder.Path, "*.yaml", SearchOption.AllDirectories);
         return new RenderedChart([.. files.SelectMany(file => Read(File.ReadAllText(file)))]);
