@@ -8,7 +8,7 @@ internal enum OidcFailure
     /// <summary>The portal could not start the sign-in at the provider.</summary>
     Unavailable,
 
-    /// <summary>The provider reported an error, or its response did not pass validation.</summary>
+    /// <summary>The provider reported an error, or a response that the portal needs was missing or invalid.</summary>
     Rejected,
 
     /// <summary>The user is authenticated, but has none of the portal's roles.</summary>

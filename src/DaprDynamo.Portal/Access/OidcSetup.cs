@@ -2,6 +2,7 @@ using DaprDynamo.Portal.Configuration;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.Cookies;
 using Microsoft.AspNetCore.Authentication.OpenIdConnect;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 
 namespace DaprDynamo.Portal.Access;
@@ -18,6 +19,10 @@ internal static class OidcSetup
         authentication.Services.AddOptions<OpenIdConnectOptions>(OpenIdConnectDefaults.AuthenticationScheme)
             .Configure<PortalOptions, OidcSignIn>(static (handler, options, signIn) => Configure(handler, options.Oidc, signIn));
         authentication.AddOpenIdConnect();
+        authentication.Services.Replace(ServiceDescriptor.Transient<OpenIdConnectHandler, OidcHandler>());
+
+        // An unknown signing key makes the handler reload the provider's keys. By default, it fails the sign-in instead of waiting.
+        AppContext.SetSwitch("Switch.Microsoft.IdentityModel.UpdateConfigAsBlocking", true);
     }
 
     /// <summary>Maps the endpoint that sends a browser to the provider.</summary>
@@ -30,6 +35,12 @@ internal static class OidcSetup
         handler.Authority = oidc.Authority;
         handler.RequireHttpsMetadata = new Uri(oidc.Authority).Scheme == Uri.UriSchemeHttps;
         handler.BackchannelTimeout = TimeSpan.FromMilliseconds(oidc.TimeoutMs);
+        handler.BackchannelHttpHandler = new OidcClientSecretHandler(handler);
+
+        // The default of five minutes would block sign-ins after a failed reload of the keys. Callers cannot provoke reloads with forged
+        // tokens, because ID tokens come only from the provider's token endpoint.
+        handler.RefreshInterval = TimeSpan.FromSeconds(1);
+
         handler.ClientId = oidc.ClientId;
         handler.ClientSecret = oidc.ClientSecret.Length > 0 ? oidc.ClientSecret : null;
         handler.ResponseType = OpenIdConnectResponseType.Code;
@@ -39,9 +50,8 @@ internal static class OidcSetup
             handler.Scope.Add(scope);
         }
 
-        // Keep the claims as the provider sent them, because the settings name them.
-        handler.MapInboundClaims = false;
-        handler.ClaimActions.Clear();
+        handler.GetClaimsFromUserInfoEndpoint = true;
+        handler.Events.OnUserInformationReceived = OidcHandler.KeepUserInfoAsync;
 
         // Have the provider respond with a GET. The default, a cross-site POST, is rejected by RequestGuard, and needs SameSite=None
         // cookies, which browsers accept only over HTTPS.

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.Cookies;
 using Microsoft.AspNetCore.Authentication.OpenIdConnect;
 using Microsoft.Extensions.Options;
+using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 
 namespace DaprDynamo.Portal.Access;
 
@@ -17,15 +18,15 @@ internal sealed class OidcSignIn(
 
     /// <summary>Redirects the browser to the provider.</summary>
     /// <param name="returnUrl">The page to open afterwards; null for the overview.</param>
-    /// <param name="switchAccount">Whether the provider must ask for credentials even if the user is still signed in there.</param>
+    /// <param name="switchAccount">Whether the provider must ask for an account even if the user is still signed in there.</param>
     internal async Task StartAsync(HttpContext context, string? returnUrl, bool switchAccount = false)
     {
         var target = SignInPaths.ResolveReturnUrl(context.Request, returnUrl);
         try
         {
-            await LoadProviderMetadataAsync(context);
-            await context.ChallengeAsync(
-                Scheme, new OpenIdConnectChallengeProperties { RedirectUri = target, Prompt = switchAccount ? "login" : null });
+            var provider = await LoadProviderMetadataAsync(context);
+            var prompt = switchAccount ? ChoosePromptForOtherAccount(provider.PromptValuesSupported) : null;
+            await context.ChallengeAsync(Scheme, new OpenIdConnectChallengeProperties { RedirectUri = target, Prompt = prompt });
         }
         catch (Exception failure) when (!context.RequestAborted.IsCancellationRequested)
         {
@@ -38,13 +39,13 @@ internal sealed class OidcSignIn(
     internal async Task CompleteAsync(TicketReceivedContext ticket)
     {
         var context = ticket.HttpContext;
-        var idToken = ticket.Principal!;
-        var action = $"{AuditAction} (subject {OidcUserMapper.SubjectOf(idToken)})";
-        if (users.CreateUser(idToken) is not { } user)
+        var account = OidcHandler.AccountOf(ticket);
+        var action = $"{AuditAction} (subject {account.Subject})";
+        if (users.CreateUser(account) is not { } user)
         {
-            var outcome = $"refused: no value of the claim '{options.Oidc.RoleClaim}' grants a role";
-            await failures.WriteAsync(users.NameOf(idToken, "no role"), AddressOf(context), AuditAction, action, outcome);
-            RedirectToSignInPage(context, OidcFailure.NoRole, ticket.ReturnUri);
+            var (failure, cause) = users.ExplainRefusal(account);
+            await RecordRefusalAsync(context, account, action, cause);
+            RedirectToSignInPage(context, failure, ticket.ReturnUri);
             ticket.HandleResponse();
             return;
         }
@@ -71,13 +72,18 @@ internal sealed class OidcSignIn(
     /// Loads the provider's metadata, unless it is cached. The handler would load it without an overall timeout, so requests would queue
     /// behind each other while the provider hangs.
     /// </summary>
-    private static async Task LoadProviderMetadataAsync(HttpContext context)
+    private static async Task<OpenIdConnectConfiguration> LoadProviderMetadataAsync(HttpContext context)
     {
         var handler = context.RequestServices.GetRequiredService<IOptionsMonitor<OpenIdConnectOptions>>().Get(Scheme);
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         timeout.CancelAfter(handler.BackchannelTimeout);
-        await handler.ConfigurationManager!.GetConfigurationAsync(timeout.Token);
+        return await handler.ConfigurationManager!.GetConfigurationAsync(timeout.Token);
     }
+
+    /// <summary>Most providers list no prompts. They get <c>login</c>, the only suitable one that every provider must implement.</summary>
+    private static string? ChoosePromptForOtherAccount(ICollection<string> supported) => supported.Count == 0
+        ? OpenIdConnectPrompt.Login
+        : new[] { OpenIdConnectPrompt.SelectAccount, OpenIdConnectPrompt.Login }.FirstOrDefault(supported.Contains);
 
     private static string AddressOf(HttpContext context) => ClientAddress.Normalize(context.Connection.RemoteIpAddress).ToString();
 
@@ -86,6 +92,23 @@ internal sealed class OidcSignIn(
         var query = QueryString.Create(SignInPaths.FailureParameter, failure.ToString())
             .Add(SignInPaths.ReturnUrlParameter, SignInPaths.ResolveReturnUrl(context.Request, returnUrl));
         context.Response.Redirect(context.Request.PathBase.Add(SignInPaths.SignIn).Add(query));
+    }
+
+    private async Task RecordRefusalAsync(HttpContext context, OidcAccount account, string action, string cause)
+    {
+        var name = users.NameOf(account, "no role");
+        var entry = failures.CountAndCreateEntryIfDue(name, AddressOf(context), AuditAction, action, $"refused: {cause}");
+        if (entry is null)
+        {
+            return;
+        }
+
+        logger.LogWarning(
+            "Single sign-on refused subject {Subject}, because {Cause}. Claims received: {Claims}",
+            account.Subject,
+            cause,
+            account.DescribeClaims());
+        await audit.WriteAsync(entry);
     }
 
     private async Task RecordFailureAsync(HttpContext context, string outcome, Exception? failure)

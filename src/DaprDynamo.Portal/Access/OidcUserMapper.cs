@@ -8,29 +8,33 @@ using Microsoft.AspNetCore.Authentication.Cookies;
 namespace DaprDynamo.Portal.Access;
 
 /// <summary>
-/// Maps the claims of a validated ID token to a portal user. No claim is copied, so a provider cannot set the claims that the portal relies
-/// on, and a long list of groups does not enlarge the cookie.
+/// Maps an account at the provider to a portal user. No claim is copied, so a provider cannot set the claims that the portal relies on,
+/// and a long list of groups does not enlarge the cookie.
 /// </summary>
 internal sealed class OidcUserMapper(PortalOptions options)
 {
     private const string RulesHashClaim = "oidc-rules-hash";
-    private const string SubjectClaim = "sub";
+
+    private static readonly string[] FallbackNameClaims = ["email", "name"];
 
     private readonly OidcOptions _oidc = options.Oidc;
     private readonly string _rulesHash = HashRules(options.Oidc);
 
-    /// <summary>Returns the provider's permanent ID of a user. Unlike the name, the user cannot change it.</summary>
-    internal static string SubjectOf(ClaimsPrincipal idToken) => AuditLog.TruncateKey(idToken.FindFirstValue(SubjectClaim) ?? "");
+    /// <summary>Returns whether the ID token leaves open the user's role, the user's name, or whether the role claim is verified.</summary>
+    internal bool NeedsUserInfo(OidcClaims idToken) =>
+        FindRoleIn(idToken) is null
+        || idToken.ValuesOf(_oidc.NameClaim).Count == 0
+        || (OidcAccount.VerificationClaimOf(_oidc.RoleClaim) is { } mark && idToken.ValuesOf(mark).Count == 0);
 
     /// <summary>Returns the user with the highest role that the claims grant; null if they grant none.</summary>
-    internal ClaimsPrincipal? CreateUser(ClaimsPrincipal idToken)
+    internal ClaimsPrincipal? CreateUser(OidcAccount account)
     {
-        if (FindRole(idToken) is not { } role)
+        if (FindRole(account) is not { } role)
         {
             return null;
         }
 
-        Claim[] claims = [new(ClaimTypes.Name, NameOf(idToken, role)), new(ClaimTypes.Role, role), new(RulesHashClaim, _rulesHash)];
+        Claim[] claims = [new(ClaimTypes.Name, NameOf(account, role)), new(ClaimTypes.Role, role), new(RulesHashClaim, _rulesHash)];
         return new(new ClaimsIdentity(claims, CookieAuthenticationDefaults.AuthenticationScheme));
     }
 
@@ -38,10 +42,32 @@ internal sealed class OidcUserMapper(PortalOptions options)
     /// Returns a user's name for the audit log, such as <c>ada (viewer)</c>. The suffix keeps a person called <c>operator</c> or
     /// <c>unknown</c> apart from the holders of a token and from unauthenticated callers.
     /// </summary>
-    internal string NameOf(ClaimsPrincipal idToken, string role)
+    internal string NameOf(OidcAccount account, string role)
     {
-        var name = idToken.FindFirstValue(_oidc.NameClaim);
-        return $"{(string.IsNullOrWhiteSpace(name) ? SubjectOf(idToken) : AuditLog.TruncateKey(name))} ({role})";
+        var name = FallbackNameClaims.Where(claim => !account.IsUnverified(claim)).Prepend(_oidc.NameClaim)
+            .SelectMany(claim => account.Sources.SelectMany(source => source.ValuesOf(claim)))
+            .FirstOrDefault(value => !string.IsNullOrWhiteSpace(value));
+        return $"{(name is null ? account.Subject : AuditLog.TruncateKey(name))} ({role})";
+    }
+
+    /// <summary>Explains why an account has no role: the failure for the sign-in page, and the cause for the logs.</summary>
+    internal (OidcFailure Failure, string Cause) ExplainRefusal(OidcAccount account)
+    {
+        var claim = _oidc.RoleClaim;
+        if (account.IsUnverified(claim))
+        {
+            return (OidcFailure.NoRole, $"the provider has not verified the claim '{claim}'");
+        }
+
+        if (account.Sources.Any(source => source.ValuesOf(claim).Count > 0))
+        {
+            return (OidcFailure.NoRole, $"no value of the claim '{claim}' grants a role");
+        }
+
+        // Without UserInfo, the user may well have a role, and should try again.
+        return account.HasUserInfoFailed
+            ? (OidcFailure.Rejected, $"the ID token lacks the claim '{claim}', and the UserInfo request failed")
+            : (OidcFailure.NoRole, $"the claim '{claim}' is missing or empty");
     }
 
     /// <summary>
@@ -53,10 +79,12 @@ internal sealed class OidcUserMapper(PortalOptions options)
     private static string HashRules(OidcOptions oidc) => Convert.ToBase64String(SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(
         new { oidc.Authority, oidc.ClientId, oidc.RoleClaim, oidc.Operators, oidc.Viewers, oidc.Monitors })));
 
-    private string? FindRole(ClaimsPrincipal idToken)
+    private string? FindRole(OidcAccount account) =>
+        account.IsUnverified(_oidc.RoleClaim) ? null : account.Sources.Select(FindRoleIn).FirstOrDefault(role => role is not null);
+
+    private string? FindRoleIn(OidcClaims claims)
     {
-        var values = idToken.Claims.Where(claim => claim.Type == _oidc.RoleClaim).Select(claim => claim.Value)
-            .ToHashSet(StringComparer.Ordinal);
+        var values = claims.ValuesOf(_oidc.RoleClaim).ToHashSet(StringComparer.Ordinal);
         if (values.Overlaps(_oidc.Operators))
         {
             return AccessSetup.OperatorRole;

@@ -25,11 +25,17 @@ public sealed class OidcOptions : IValidatableObject
     /// <summary>Scopes to request in addition to <c>openid</c> and <c>profile</c>, such as <c>groups</c>.</summary>
     public IReadOnlyList<string> Scopes { get; init; } = [];
 
-    /// <summary>The ID token's top-level claim that lists the user's roles or groups.</summary>
+    /// <summary>
+    /// The claim that lists the user's roles or groups, in the ID token or else at the UserInfo endpoint. For a nested claim, join the
+    /// names with dots, as in <c>realm_access.roles</c>.
+    /// </summary>
     [Required(ErrorMessage = "the value must be the name of a claim")]
     public string RoleClaim { get; init; } = "roles";
 
-    /// <summary>The ID token's claim that names the user in the audit log. If a token lacks it, the portal uses <c>sub</c>.</summary>
+    /// <summary>
+    /// The claim that names the user in the audit log. Without it, the portal uses <c>email</c> unless that is unverified, then
+    /// <c>name</c>, then <c>sub</c>.
+    /// </summary>
     [Required(ErrorMessage = "the value must be the name of a claim")]
     public string NameClaim { get; init; } = "preferred_username";
 

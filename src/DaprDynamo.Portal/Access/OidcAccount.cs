@@ -1,0 +1,46 @@
+using DaprDynamo.Portal.Audit;
+
+namespace DaprDynamo.Portal.Access;
+
+/// <summary>What the provider has stated about a user during one sign-in.</summary>
+/// <param name="IdToken">The claims of the validated ID token.</param>
+internal sealed record OidcAccount(OidcClaims IdToken)
+{
+    private const int MaxDescribedClaims = 100;
+
+    /// <summary>The claims from the UserInfo endpoint; null if it is absent, has failed or was not needed.</summary>
+    internal OidcClaims? UserInfo { get; init; }
+
+    internal bool HasUserInfoFailed { get; init; }
+
+    /// <summary>The provider's permanent ID of the user. Unlike the name, the user cannot change it.</summary>
+    internal string Subject => AuditLog.TruncateKey(IdToken.ValuesOf("sub") is [var subject, ..] ? subject : "");
+
+    /// <summary>The sets of claims, in order of precedence.</summary>
+    internal IReadOnlyList<OidcClaims> Sources => UserInfo is null ? [IdToken] : [IdToken, UserInfo];
+
+    /// <summary>Returns the claim that states whether the provider has verified another one; null if OpenID Connect defines none.</summary>
+    internal static string? VerificationClaimOf(string claim) => claim is "email" or "phone_number" ? $"{claim}_verified" : null;
+
+    /// <summary>
+    /// Returns whether the provider marks a claim as unverified, so that the user may have entered any value. A missing mark does not
+    /// count, because Entra ID never sends one. Some providers send the mark as a string.
+    /// </summary>
+    internal bool IsUnverified(string claim) => VerificationClaimOf(claim) is { } mark
+        && Sources.SelectMany(source => source.ValuesOf(mark)).Any(value => value.ToUpperInvariant() is not ("TRUE" or "1"));
+
+    /// <summary>Lists the claims' names for the log. Their values are personal data.</summary>
+    internal string DescribeClaims() => $"ID token: {Describe(IdToken)}; UserInfo: {(HasUserInfoFailed ? "failed" : Describe(UserInfo))}";
+
+    private static string Describe(OidcClaims? claims)
+    {
+        if (claims is null)
+        {
+            return "none";
+        }
+
+        var paths = claims.Paths.ToList();
+        var shown = string.Join(", ", paths.Take(MaxDescribedClaims).Select(AuditLog.TruncateKey)).ReplaceLineEndings(" ");
+        return paths.Count > MaxDescribedClaims ? $"{shown}, ..." : shown;
+    }
+}
