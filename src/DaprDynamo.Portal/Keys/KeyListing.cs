@@ -118,17 +118,20 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
     /// <returns>Whether the visible rows are current.</returns>
     internal async Task<bool> RereadAsync(IReadOnlySet<string> visible, bool isThorough, CancellationToken cancellationToken)
     {
+        var due = FindVisibleStaleRanges();
         try
         {
-            for (var page = 0; page < MaxPagesPerReread; page++)
+            for (var page = 0; page < MaxPagesPerReread && due.Count > 0; page++)
             {
-                await RereadPageAsync(RereadKind.Visible, FindVisibleStaleRanges(), readsFullPage: page > 0, cancellationToken);
+                await RereadPageAsync(RereadKind.Visible, due, readsFullPage: page > 0, cancellationToken);
+                due = FindVisibleStaleRanges();
             }
 
             if (isThorough)
             {
                 await RereadPageAsync(RereadKind.Renewals, FindVisibleExpiries(), readsFullPage: false, cancellationToken);
                 await RereadPageAsync(RereadKind.Hidden, _stale.Within([_current.LoadedRange]), readsFullPage: true, cancellationToken);
+                due = FindVisibleStaleRanges();
             }
         }
         catch (DaprDynamoException)
@@ -136,7 +139,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
             // The next call tries again.
         }
 
-        return FindVisibleStaleRanges().Count == 0;
+        return due.Count == 0;
 
         List<KeyRange> FindVisibleStaleRanges() => _stale.Within(_current.FindRangesAround(visible));
 

@@ -165,6 +165,7 @@ public sealed class OverviewPageTests : PortalTestContext
 
         Assert.Equal(["impact", "reason", "reason", "stop-check"], statements.Select(statement => statement.ClassList[1]));
         Assert.Contains("daprdynamo recover", statements[1].TextContent, StringComparison.Ordinal);
+        Assert.Equal([false, false, true, false], statements.Select(statement => statement.Closest("details:not([open])") is not null));
     }
 
     [Fact]
