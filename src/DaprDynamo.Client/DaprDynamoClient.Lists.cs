@@ -127,7 +127,7 @@ public sealed partial class DaprDynamoClient
     {
         ArgumentException.ThrowIfNullOrEmpty(prefix);
         KeyAddress.ValidateAndCountUtf8Bytes(prefix);
-        return new PrefixOperations(_keyConnection).DeleteAsync(prefix, isDryRun, cancellationToken);
+        return new PrefixOperations(_keyConnection).DeleteAsync(prefix, quorum: null, isDryRun, cancellationToken);
     }
 
     /// <inheritdoc cref="PrefixOperations.ReadSizePageAsync"/>

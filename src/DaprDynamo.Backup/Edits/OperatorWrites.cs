@@ -43,9 +43,9 @@ public sealed class OperatorWrites(DaprDynamoClient client)
         _reason = clock is null ? QuorumReason : ClockReason;
         return client.DeleteAsync(key, clock, quorum, cancellationToken);
 
-        async Task<bool> DeleteLinearizablyAsync(bool exists)
+        async Task<bool> DeleteLinearizablyAsync(bool? exists)
         {
-            if (!exists)
+            if (exists == false)
             {
                 return false;
             }
@@ -71,7 +71,7 @@ public sealed class OperatorWrites(DaprDynamoClient client)
     public Task<bool> TryRestoreSiblingsAsync(
         string key, IReadOnlyList<SiblingValue<JsonElement>> siblings, string clock, CancellationToken cancellationToken) => WriteAsync(
         key,
-        async exists => !exists && (await client.TryCreateSiblingsAsync(key, siblings, cancellationToken)).Created,
+        async exists => exists != true && (await client.TryCreateSiblingsAsync(key, siblings, cancellationToken)).Created,
         async _ =>
         {
             await PutSiblingsAsync(key, siblings, clock, cancellationToken);
@@ -89,16 +89,22 @@ public sealed class OperatorWrites(DaprDynamoClient client)
         }
     }
 
+    /// <summary>Returns the number of keys that <see cref="DeleteAllAsync"/> would delete.</summary>
+    public Task<long> CountAllAsync(string prefix, int? quorum, CancellationToken cancellationToken) =>
+        new PrefixOperations(client.KeyConnection).DeleteAsync(prefix, quorum, isDryRun: true, cancellationToken);
+
     /// <summary>Has the nodes delete all keys with a prefix, which they also write to their audit log.</summary>
+    /// <param name="onProgress">Called every few seconds, with the number of keys so far. Null for no reports.</param>
     /// <returns>The number of deleted keys.</returns>
-    public async Task<long> DeleteAllAsync(string prefix, CancellationToken cancellationToken)
+    public async Task<long> DeleteAllAsync(string prefix, int? quorum, Action<long>? onProgress, CancellationToken cancellationToken)
     {
         ArgumentException.ThrowIfNullOrEmpty(prefix);
         KeyAddress.ValidateAndCountUtf8Bytes(prefix);
         var countOfRejectedPages = 0L;
         try
         {
-            var count = await PrefixOperations.DeleteAsync(prefix, isDryRun: false, DeletePageAsync);
+            var count = await PrefixOperations.DeleteAsync(
+                prefix, quorum, isDryRun: false, DeletePageAsync, soFar => onProgress?.Invoke(soFar + countOfRejectedPages));
             return count + countOfRejectedPages;
         }
         catch (DaprDynamoException failure) when (countOfRejectedPages > 0)
@@ -110,6 +116,12 @@ public sealed class OperatorWrites(DaprDynamoClient client)
         // A page is sent at most once, so its response covers every attempt. Nodes report a delete with an unknown outcome first.
         async Task<KeyResponse> DeletePageAsync(KeyRequest page)
         {
+            if (quorum is not null)
+            {
+                _reason = QuorumReason;
+                return await client.KeyConnection.SendAtMostOnceAsync(page, cancellationToken);
+            }
+
             var strong = page with
             {
                 MultiKeyPathAndQuery = $"{page.MultiKeyPathAndQuery}&{KeyApi.ConsistencyParameter}={KeyApi.StrongConsistency}",
@@ -153,19 +165,19 @@ public sealed class OperatorWrites(DaprDynamoClient client)
     /// Reads the key strongly before it writes. Without a majority, a write would fail over to the silent replicas and end with an unknown
     /// outcome, whereas a read can fail harmlessly.
     /// </summary>
-    /// <param name="linearizable">Receives whether the key has a value.</param>
+    /// <param name="linearizable">Receives whether the key has a value; null if that is unknown.</param>
     /// <param name="unconditional">
     /// Receives the clock of that read, if it has succeeded. Limited to that clock, it cannot remove a value that was written later.
     /// </param>
     private async Task<bool> WriteAsync(
-        string key, Func<bool, Task<bool>> linearizable, Func<string?, Task<bool>> unconditional, CancellationToken cancellationToken)
+        string key, Func<bool?, Task<bool>> linearizable, Func<string?, Task<bool>> unconditional, CancellationToken cancellationToken)
     {
         string? seenClock = null;
         try
         {
             var current = await ProbeAsync(key, cancellationToken);
-            seenClock = current.Clock;
-            return await linearizable(current.Exists);
+            seenClock = current?.Clock;
+            return await linearizable(current?.Exists);
         }
         catch (DaprDynamoException failure) when (IsObstacle(failure))
         {
@@ -174,7 +186,8 @@ public sealed class OperatorWrites(DaprDynamoClient client)
         }
     }
 
-    private async Task<Versioned<RawJson>> ProbeAsync(string key, CancellationToken cancellationToken)
+    /// <returns>Null if the caller may not read the key. The write then finds out whether its own right is missing.</returns>
+    private async Task<Versioned<RawJson>?> ProbeAsync(string key, CancellationToken cancellationToken)
     {
         var read = StoppingAtObstacles(KeyRequest.Read(key, ReadConsistency.Strong, quorum: null));
         for (var probes = 1; ; probes++)
@@ -182,7 +195,7 @@ public sealed class OperatorWrites(DaprDynamoClient client)
             using var response = await client.KeyConnection.SendIdempotentAsync(read, cancellationToken);
             if (response.ProblemType != ProblemTypes.NoMajority || probes == MaxProbes)
             {
-                return response.ToRawGetResult();
+                return response.ProblemType == ProblemTypes.Forbidden ? null : response.ToRawGetResult();
             }
         }
     }

@@ -96,33 +96,49 @@ internal sealed class PrefixOperations(KeyConnection store)
         }
     }
 
-    /// <summary>Reads one page of keys, each of which has its size in <see cref="KeyPageResponse{TKey}.Sizes"/>.</summary>
+    /// <summary>
+    /// Reads one page of keys, each of which has its size in <see cref="KeyPageResponse{TKey}.Sizes"/>. A node of release 0.4.0 ignores the
+    /// request for sizes, so the page is then read again with its values.
+    /// </summary>
     internal async Task<KeyNamePageResponse> ReadSizePageAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
     {
-        var request = CreateRequest(
-            HttpMethod.Get,
-            (KeyApi.PrefixParameter, prefix),
-            (KeyApi.AfterParameter, after),
-            (KeyApi.LimitParameter, limit.ToString(CultureInfo.InvariantCulture)),
-            (KeyApi.SizesParameter, "true"));
-        using var response = await store.SendIdempotentAsync(request, cancellationToken).ConfigureAwait(false);
-        var page = response.ReadBody(ApiJson.Context.KeyNamePageResponse);
-        return page.Sizes?.Count == page.Keys.Count
-            ? page
-            : throw new DaprDynamoException("Listing sizes needs nodes of release 0.5.0 or later.")
-            {
-                ProblemType = ProblemTypes.NotSupportedYet,
-                Outcome = OperationOutcome.NotApplied,
-            };
+        using var ofSizes = await SendAsync(KeyApi.SizesParameter).ConfigureAwait(false);
+        var page = ofSizes.ReadBody(ApiJson.Context.KeyNamePageResponse);
+        if (page.Sizes?.Count == page.Keys.Count)
+        {
+            return page;
+        }
+
+        using var ofValues = await SendAsync(KeyApi.ValuesParameter).ConfigureAwait(false);
+        var entries = ofValues.ReadBody(ApiJson.Context.KeyEntryPageResponse);
+        return page with
+        {
+            Keys = [.. entries.Keys.Select(static entry => entry.Key)],
+            Sizes = [.. entries.Keys.Select(static entry => entry.Value?.Sum(static value => (long)value.Utf8.Length) ?? 0)],
+            Next = entries.Next,
+        };
+
+        Task<KeyResponse> SendAsync(string flag) => store.SendIdempotentAsync(
+            CreateRequest(
+                HttpMethod.Get,
+                (KeyApi.PrefixParameter, prefix),
+                (KeyApi.AfterParameter, after),
+                (KeyApi.LimitParameter, limit.ToString(CultureInfo.InvariantCulture)),
+                (flag, "true")),
+            cancellationToken);
     }
 
-    /// <summary>Deletes the keys with a prefix or, in a dry run, only counts them.</summary>
+    /// <summary>Deletes the keys with a prefix or, in a dry run, only counts them. A null quorum is the cluster's default.</summary>
     /// <returns>The number of keys.</returns>
-    internal Task<long> DeleteAsync(string prefix, bool isDryRun, CancellationToken cancellationToken) =>
-        DeleteAsync(prefix, isDryRun, request => store.SendAtMostOnceAsync(request, cancellationToken));
+    internal Task<long> DeleteAsync(string prefix, int? quorum, bool isDryRun, CancellationToken cancellationToken) =>
+        DeleteAsync(prefix, quorum, isDryRun, request => store.SendAtMostOnceAsync(request, cancellationToken), onProgress: null);
 
-    /// <summary>Deletes or counts the keys with a prefix, and lets the caller send the request for each page.</summary>
-    internal static async Task<long> DeleteAsync(string prefix, bool isDryRun, Func<KeyRequest, Task<KeyResponse>> send)
+    /// <summary>
+    /// Deletes or counts the keys with a prefix, and lets the caller send the request for each page. After each page,
+    /// <paramref name="onProgress"/> receives the number of keys so far.
+    /// </summary>
+    internal static async Task<long> DeleteAsync(
+        string prefix, int? quorum, bool isDryRun, Func<KeyRequest, Task<KeyResponse>> send, Action<long>? onProgress)
     {
         var count = 0L;
         for (string? next = ""; next is not null;)
@@ -131,6 +147,7 @@ internal sealed class PrefixOperations(KeyConnection store)
                 HttpMethod.Delete,
                 (KeyApi.PrefixParameter, prefix),
                 (KeyApi.AfterParameter, next),
+                (KeyApi.QuorumParameter, quorum?.ToString(CultureInfo.InvariantCulture) ?? ""),
                 (KeyApi.DryRunParameter, isDryRun ? "true" : ""));
             try
             {
@@ -138,6 +155,7 @@ internal sealed class PrefixOperations(KeyConnection store)
                 var page = response.ReadBody(ApiJson.Context.PrefixDeleteResponse);
                 count += page.Count;
                 next = page.Next;
+                onProgress?.Invoke(count);
             }
             catch (DaprDynamoException failure) when (count > 0 && !isDryRun)
             {

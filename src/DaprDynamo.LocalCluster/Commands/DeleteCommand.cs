@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using DaprDynamo.Backup.Edits;
 using DaprDynamo.Backup.Text;
 using DaprDynamo.Client;
 using DaprDynamo.LocalCluster.Clients;
@@ -14,7 +15,8 @@ internal static class DeleteCommand
     private const string HelpFooter =
         """
         Each key's delete is linearizable, so no concurrent transaction can override it. It is unconditional instead, and prints a warning,
-        with --clock or --quorum, or if the key has no majority. A delete with --if-match is always linearizable.
+        with --clock or --quorum, or if the key has no majority. A delete with --if-match is always linearizable. With --quorum, --prefix
+        takes about half the time.
         """;
 
     internal static Command Create(CommandSet set)
@@ -43,7 +45,7 @@ internal static class DeleteCommand
             }
         });
         command.RejectTogether(match, clock, "Use either --if-match or --clock.");
-        foreach (var option in new Option[] { match, clock, quorum })
+        foreach (var option in new Option[] { match, clock })
         {
             command.RejectTogether(prefix, option, $"{option.Name} applies only to a single key ('delete KEY'), not to --prefix.");
         }
@@ -55,7 +57,7 @@ internal static class DeleteCommand
             using var cluster = await run.ConnectAsync();
             if (run.ValueOf(prefix) is { } start)
             {
-                return await DeleteAllAsync(run, cluster, start, run.ValueOf(dryRun), run.ValueOf(yes));
+                return await DeleteAllAsync(run, cluster, start, run.ValueOf(quorum), run.ValueOf(dryRun), run.ValueOf(yes));
             }
 
             return run.ValueOf(dryRun)
@@ -117,11 +119,11 @@ internal static class DeleteCommand
     }
 
     private static async Task<int> DeleteAllAsync(
-        Invocation run, ClusterClients cluster, string prefix, bool isDryRun, bool isConfirmed)
+        Invocation run, ClusterClients cluster, string prefix, int? quorum, bool isDryRun, bool isConfirmed)
     {
         if (isDryRun || !isConfirmed)
         {
-            var found = await cluster.Keys.DeleteAllAsync(prefix, isDryRun: true, run.Stopping);
+            var found = await new OperatorWrites(cluster.Keys).CountAllAsync(prefix, quorum, run.Stopping);
             var matches = CountText.OfKeys(found) + KeyText.DescribePrefix(prefix);
             if (isDryRun || found == 0)
             {
@@ -133,7 +135,8 @@ internal static class DeleteCommand
         }
 
         var count = await run.Terminal.RunWritesAsync(
-            cluster.Keys, writes => run.Terminal.ShowProgressAsync("Deleting", _ => writes.DeleteAllAsync(prefix, run.Stopping)));
+            cluster.Keys,
+            writes => run.Terminal.ShowProgressAsync("Deleting", _ => writes.DeleteAllAsync(prefix, quorum, null, run.Stopping)));
         await run.PrintAsync(new { prefix, count, deleted = true }, $"{CountText.OfKeys(count)} deleted.");
         return ExitCodes.Success;
     }

@@ -1,6 +1,6 @@
-using System.Globalization;
 using System.Text.Json;
 using DaprDynamo.Backup.Edits;
+using DaprDynamo.Backup.Text;
 using DaprDynamo.Client;
 using DaprDynamo.Client.Http;
 using DaprDynamo.Portal.Access;
@@ -28,7 +28,7 @@ internal sealed class AuditedKeyWriter(
     IAuthorizationService access,
     TimeProvider time)
 {
-    private const int MaxConcurrentDeletes = 8;
+    private const string DoneOutcome = "done";
     private const int MaxRenameTries = 25;
 
     /// <summary>Whether the user may change keys.</summary>
@@ -162,27 +162,24 @@ internal sealed class AuditedKeyWriter(
             throw new DaprDynamoException("The key was not renamed, because other clients keep changing it.");
         });
 
-    /// <summary>Deletes a list of keys, whatever values they have.</summary>
-    /// <param name="prefix">The keys' common prefix, for the audit entry.</param>
-    /// <param name="names">The keys.</param>
-    /// <param name="onDeleted">Called after each key is deleted, possibly from several threads.</param>
+    /// <summary>Deletes all keys with a prefix, whatever values they have.</summary>
+    /// <param name="onProgress">Receives the number of keys so far. After a failure or a cancellation, more may have been deleted.</param>
     /// <param name="onWarning">Receives <see cref="OperatorWrites.Warning"/> at the end, if there is one.</param>
     /// <param name="cancellationToken">Cancels the remaining deletes. Deleted keys are not restored.</param>
-    public Task DeleteAllAsync(
-        string prefix, IReadOnlyCollection<string> names, Action onDeleted, Action<string> onWarning, CancellationToken cancellationToken)
+    public Task DeleteAllAsync(string prefix, Action<long> onProgress, Action<string> onWarning, CancellationToken cancellationToken)
     {
-        var deleted = 0;
-        var parallel = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrentDeletes, CancellationToken = cancellationToken };
+        var count = 0L;
         return RunOperatorWritesAsync(
             $"delete keys with prefix {AuditLog.TruncateKey(prefix)}",
-            writes => Parallel.ForEachAsync(names, parallel, async (key, _) =>
-            {
-                await writes.DeleteAsync(key, clock: null, quorum: null, CancellationToken.None);
-                Interlocked.Increment(ref deleted);
-                onDeleted();
-            }),
+            writes => writes.DeleteAllAsync(prefix, quorum: null, Report, cancellationToken),
             onWarning,
-            outcome => string.Create(CultureInfo.InvariantCulture, $"{outcome}: {deleted} of {names.Count} keys"));
+            outcome => $"{outcome}: {(outcome == DoneOutcome ? "" : "at least ")}{CountText.OfKeys(count)}");
+
+        void Report(long soFar)
+        {
+            count = soFar;
+            onProgress(soFar);
+        }
     }
 
     private async Task<TransactionResult> TryRenameAsync(string key, string newKey)
@@ -284,7 +281,7 @@ internal sealed class AuditedKeyWriter(
             }
 
             await change();
-            outcome = "done";
+            outcome = DoneOutcome;
         }
         catch (DaprDynamoException rejected)
         {

@@ -65,14 +65,17 @@ public sealed class DuCommandTests(RunningStore store) : IClassFixture<RunningSt
     }
 
     [Fact]
-    public async Task Scan_fails_at_a_node_that_ignores_the_request_for_sizes()
+    public async Task Scan_has_the_same_result_at_a_node_that_ignores_the_request_for_sizes()
     {
+        await CreateAsync([.. Enumerable.Range(0, KeyApi.MaxPageLimit + 5).Select(number => ($"a/{number}", 10))]);
+        await store.Client().OverwriteSiblingsAsync<string>($"{_root}a/siblings", [new("é\"", null), new("data:;base64,AAAA", null)]);
         using var olderNode = new SizesRemover();
+        UsageScan[] scans = [CreateScan(store.Client()), CreateScan(store.Client(olderNode))];
 
-        var failure = await Assert.ThrowsAsync<DaprDynamoException>(
-            () => CreateScan(store.Client(olderNode)).RunAsync(_ => { }, CancellationToken.None));
+        await Task.WhenAll(scans.Select(scan => scan.RunAsync(_ => { }, CancellationToken.None)));
 
-        Assert.Equal(ProblemTypes.NotSupportedYet, failure.ProblemType);
+        Assert.Equal(1006, scans[1].CreateReport().KeyCount);
+        Assert.Equal(scans[0].CreateReport().Folders, scans[1].CreateReport().Folders);
     }
 
     public void Dispose() => _tool.Dispose();

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.TestKit.Documentation;
@@ -33,6 +34,20 @@ public sealed partial class ImportExportCommandTests(ImportExportCommandTests.On
             var output = (await _tool.RunAsync([.. arguments])).ShouldSucceed().Output;
             Assert.Equal(example["output"].Value, output.Replace(PathOf(""), "", StringComparison.Ordinal).TrimEnd());
         }
+    }
+
+    [Fact]
+    public async Task Value_above_the_default_limit_is_imported_and_restored()
+    {
+        var value = new string('x', KeyApi.MaxValueSizeBytes + 1);
+        await File.WriteAllTextAsync(PathOf("large.jsonl"), $$"""{"key":"{{_prefix}}large","value":"{{value}}"}""");
+
+        (await _tool.RunAsync("import", PathOf("large.jsonl"))).ShouldSucceed();
+        (await _tool.RunAsync("backup", PathOf("large.backup"), "--prefix", _prefix)).ShouldSucceed();
+        (await _tool.RunAsync("delete", $"{_prefix}large")).ShouldSucceed();
+        (await _tool.RunAsync("restore", PathOf("large.backup"))).ShouldSucceed();
+
+        Assert.Equal(value, (await _tool.RunAsync("get", $"{_prefix}large", "--text")).ShouldSucceed().Output.TrimEnd());
     }
 
     [Fact]

@@ -41,15 +41,16 @@ public sealed class AuditedKeyWriterTests : PortalTestContext
     [Fact]
     public async Task Delete_by_prefix_without_a_majority_warns_and_is_audited_as_such()
     {
-        Nodes.Respond = request => Task.FromResult(request.Method == HttpMethod.Get
+        Nodes.Respond = request => Task.FromResult(request.RequestUri!.Query.Contains("strong", StringComparison.Ordinal)
             ? FakeNodes.Json(new { type = ProblemTypes.NoMajority }, HttpStatusCode.ServiceUnavailable)
-            : FakeNodes.Json(new { message = "ok" }));
+            : FakeNodes.Json(new { message = "ok", count = 2, next = (string?)null }));
         List<string> warnings = [];
 
-        await Services.GetRequiredService<AuditedKeyWriter>().DeleteAllAsync("a", ["a1", "a2"], () => { }, warnings.Add, default);
+        await Services.GetRequiredService<AuditedKeyWriter>().DeleteAllAsync("a", _ => { }, warnings.Add, default);
 
         Assert.Single(warnings);
-        Assert.Equal(["operator: delete keys with prefix a: done: 2 of 2 keys (not linearizable)"], await ReadAuditAsync());
+        Assert.Equal(["DELETE /v1?prefix=a&consistency=strong", "DELETE /v1?prefix=a"], Nodes.Requests.Distinct());
+        Assert.Equal(["operator: delete keys with prefix a: done: 2 keys (not linearizable)"], await ReadAuditAsync());
     }
 
     [Fact]

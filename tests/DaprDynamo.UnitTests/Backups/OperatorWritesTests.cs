@@ -96,7 +96,7 @@ public sealed class OperatorWritesTests : IDisposable
     {
         _responsesToDeletes = [response];
 
-        Assert.Equal(count, await _writes.DeleteAllAsync("a/", CancellationToken.None));
+        Assert.Equal(count, await DeleteAllAsync(quorum: null));
 
         Assert.Equal(["/v1?prefix=a%2F"], _unconditionalDeletes);
         Assert.NotNull(_writes.Warning);
@@ -109,9 +109,30 @@ public sealed class OperatorWritesTests : IDisposable
     {
         _responsesToDeletes = [response, "no majority"];
 
-        var failure = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => _writes.DeleteAllAsync("a/", CancellationToken.None));
+        var failure = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => DeleteAllAsync(quorum: null));
 
         Assert.Equal(OperationOutcome.Unknown, failure.Outcome);
+        Assert.Empty(_unconditionalDeletes);
+    }
+
+    [Fact]
+    public async Task Prefix_is_deleted_unconditionally_with_an_explicit_quorum()
+    {
+        Assert.Equal(2, await DeleteAllAsync(quorum: 3));
+
+        Assert.Equal(("/v1?prefix=a%2F&quorum=3", 0), (Assert.Single(_unconditionalDeletes), _linearizableDeleteCount));
+        Assert.NotNull(_writes.Warning);
+    }
+
+    [Fact]
+    public async Task Denied_delete_reports_its_own_missing_right_and_not_that_of_the_probe()
+    {
+        _responsesToReads = ["Read denied"];
+        _responsesToDeletes = ["Write denied"];
+
+        var failure = await Assert.ThrowsAnyAsync<DaprDynamoException>(DeleteAsync);
+
+        Assert.Contains("Write denied", failure.Message, StringComparison.Ordinal);
         Assert.Empty(_unconditionalDeletes);
     }
 
@@ -125,6 +146,8 @@ public sealed class OperatorWritesTests : IDisposable
             "overloaded" => ScriptedNodes.Rejection(ProblemTypes.Overloaded),
             "unknown" => ScriptedNodes.Problem(504, ProblemTypes.QuorumNotReached),
             "old node" => ScriptedNodes.Problem(400, ProblemTypes.BadRequest),
+            "Read denied" or "Write denied" => ScriptedNodes.CreateResponse(
+                HttpStatusCode.Forbidden, $$"""{"type":"{{ProblemTypes.Forbidden}}","detail":"{{name}}"}""", "application/problem+json"),
             "full" => ScriptedNodes.Problem(507, ProblemTypes.StoreFull),
             "full after 3 keys" => ScriptedNodes.CreateResponse(
                 HttpStatusCode.InsufficientStorage, $$"""{"type":"{{ProblemTypes.StoreFull}}","count":3}""", "application/problem+json"),
@@ -137,6 +160,8 @@ public sealed class OperatorWritesTests : IDisposable
     }
 
     private Task<bool> DeleteAsync() => _writes.DeleteAsync("a", clock: null, quorum: null, CancellationToken.None);
+
+    private Task<long> DeleteAllAsync(int? quorum) => _writes.DeleteAllAsync("a/", quorum, onProgress: null, CancellationToken.None);
 
     private HttpResponseMessage Respond(HttpRequestMessage request)
     {

@@ -1,5 +1,6 @@
 using DaprDynamo.Backup.Usage;
 using DaprDynamo.Client.Keys;
+using DaprDynamo.Core.Ring;
 using Xunit;
 
 namespace DaprDynamo.UnitTests.Backups;
@@ -44,6 +45,24 @@ public sealed class UsageCounterTests
     [InlineData("//", "/ //")]
     public void Folders_end_at_either_default_delimiter(string key, string folders) =>
         Assert.Equal(folders.Split(' '), FolderDelimiters.Default.FoldersOf(key));
+
+    // The portal's tree takes its folders from the one, and their sizes from the other.
+    [Fact]
+    public void Folders_end_where_those_of_a_listing_do()
+    {
+        var random = new Random(1);
+        List<Key> delimiters = [.. FolderDelimiters.Default.All.Select(delimiter => Key.FromText(delimiter))];
+        for (var round = 0; round < 2000; round++)
+        {
+            var prefix = string.Concat(random.GetItems(Characters, random.Next(1, 3)));
+            var key = prefix + string.Concat(random.GetItems(Characters, random.Next(5)));
+            var page = new KeyPageBuilder<Key>(Key.FromText(prefix), delimiters, after: null, limit: 1, static listed => listed);
+
+            page.Add([Key.FromText(key)], scannedUpTo: null);
+
+            Assert.Equal(page.Folders.SingleOrDefault()?.ToString().Length, FolderDelimiters.Default.FindFolderEnd(key, prefix.Length));
+        }
+    }
 
     [Fact]
     public void Report_during_the_scan_marks_the_folders_that_may_hold_more()

@@ -82,14 +82,14 @@ public sealed class KeyWriterTests(TransferFixture fixture) : IClassFixture<Tran
     }
 
     [Fact]
-    public async Task Delete_by_prefix_is_linearizable_and_accepts_siblings_and_missing_keys()
+    public async Task Delete_by_prefix_is_linearizable_and_accepts_siblings()
     {
         await Client.OverwriteSiblingsAsync<int>(Old, [new(1, null), new(2, null)]);
 
-        await _writer.DeleteAllAsync(_prefix, [Old, New], () => { }, Assert.Fail, CancellationToken.None);
+        await _writer.DeleteAllAsync(_prefix, _ => { }, Assert.Fail, CancellationToken.None);
 
         Assert.Empty(await ReadAsync(Old));
-        Assert.Equal("done: 2 of 2 keys", (await fixture.ReadLatestAuditEntryAsync()).Outcome);
+        Assert.Equal("done: 1 key", (await fixture.ReadLatestAuditEntryAsync()).Outcome);
     }
 
     private async Task<IEnumerable<int>> ReadAsync(string key) =>
