@@ -45,12 +45,16 @@ public sealed class AdminService
         _detector = peers.Detector;
         _statuses = peers.Statuses;
         _roundTrips = peers.RoundTrips;
+        Reports = peers.Reports;
         _ring = ring;
         _ringChanges = ring.Coordinator;
         _maintenance = maintenance;
         _health = health;
         _removedMembers = removedMembers;
     }
+
+    /// <summary>Shares the host's reports with the other members.</summary>
+    public ReportExchange Reports { get; }
 
     /// <summary>The node's counters since it started.</summary>
     public NodeStatistics Statistics => _node.Statistics;
@@ -79,6 +83,9 @@ public sealed class AdminService
 
     /// <summary>The corrupt records of this node that no replica could restore.</summary>
     public LostRecords LostRecords => _losses.Current;
+
+    /// <summary>Whether a recent write or check has found no space in the store.</summary>
+    public bool IsDiskFull => _node.Disk.State == DiskState.Full;
 
     /// <summary>A description of the disk's fault; null unless the disk is stalled or failing.</summary>
     public string? DiskProblem => _node.Disk.FaultDescription;

@@ -19,6 +19,7 @@ internal sealed class PeerRequestHandler(
     RingEpochGate gate,
     OperationRouter router,
     BundleResponder bundles,
+    ReportExchange reports,
     LocalReplica local,
     RecordMemory memory,
     Acceptor acceptor,
@@ -114,7 +115,9 @@ internal sealed class PeerRequestHandler(
     private Pong RespondToHeartbeat(Ping ping)
     {
         gossip.RemovedMembers.ObserveHeartbeat(ping.SenderId);
-        return watermarks.ExchangeWatermarks(ping, ring.HeartbeatResponse with { Health = readiness.CreateHealthReportFor(ping.SenderId) });
+        var health = readiness.CreateHealthReportFor(ping.SenderId);
+        var bulletin = reports.Reporter?.ReadBulletin();
+        return watermarks.ExchangeWatermarks(ping, ring.HeartbeatResponse with { Health = health, Bulletin = bulletin });
     }
 
     private async Task<PeerResponse> DispatchAsync(
@@ -140,6 +143,7 @@ internal sealed class PeerRequestHandler(
 
                 // Heartbeats, membership and ring changes.
                 Ping ping => RespondToHeartbeat(ping),
+                ReadProblems => await reports.ReadOwnProblemsAsync(),
                 FindCluster find => gossip.Respond(find),
                 SyncMembers sync => await memberSync.RespondAsync(sync),
                 PrepareChange prepare => ring.Leases.Respond(prepare),

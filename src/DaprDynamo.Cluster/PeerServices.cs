@@ -12,7 +12,8 @@ namespace DaprDynamo.Cluster;
 /// <param name="Statuses">The peers' latest heartbeat responses.</param>
 /// <param name="RoundTrips">The round-trip times of recent heartbeats.</param>
 internal sealed record PeerServices(
-    ReplicaClient Client, FailureDetector Detector, PeerStatusTable Statuses, RoundTripTable RoundTrips, BrokenLinkDetector Links)
+    ReplicaClient Client, FailureDetector Detector, PeerStatusTable Statuses, RoundTripTable RoundTrips, BrokenLinkDetector Links,
+    ReportExchange Reports)
 {
     internal static PeerServices Create(NodeContext node, LocalReplica local, IReplicaTransport transport)
     {
@@ -23,6 +24,7 @@ internal sealed record PeerServices(
             TimeSpan.FromMilliseconds(node.Options.MaxHedgeDelayMs));
         var statuses = new PeerStatusTable(node.Time);
         var client = new ReplicaClient(node, local, transport, detector, statuses);
-        return new PeerServices(client, detector, statuses, new RoundTripTable(node.Time), new(node, detector, statuses));
+        var reports = new ReportExchange(node, client, detector, statuses);
+        return new PeerServices(client, detector, statuses, new RoundTripTable(node.Time), new(node, detector, statuses), reports);
     }
 }

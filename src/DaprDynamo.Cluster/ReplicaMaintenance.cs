@@ -25,7 +25,7 @@ internal sealed class ReplicaMaintenance
         var pages = new PageRepair(node, local.Records.Index, transfer);
         ExchangeScheduler = new ExchangeScheduler(node, local.Records.Index, pages, peers.Client, peers.Detector, peers.Statuses, random);
         Reaper = new TombstoneReaper(
-            node, local.Records, local.Registers, peers.Client, peers.Detector, peers.Statuses, TombstoneResponder);
+            node, local.Records, local.Registers, peers.Client, peers.Detector, peers.Statuses, peers.Reports, TombstoneResponder);
         var handoff = new HintedHandoff(node, epochs, local.Hints, peers.Client, peers.Detector, barrier);
         Scrubber = new Scrubber(node, local.Store, local.Records, local.Registers);
         var dropper = new ExpiredValueDropper(node, local.Records, local.Hints, TombstoneResponder);

@@ -97,7 +97,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
 
         var gate = new RingEpochGate(node.Members, ringEpochs);
         _peerRequestHandler = new PeerRequestHandler(
-            gate, router, new BundleResponder(node, replicas, memory), localReplica, memory, acceptor,
+            gate, router, new BundleResponder(node, replicas, memory), peers.Reports, localReplica, memory, acceptor,
             lister, hintCounter, Watches.ChangeLogServer, _gossip, sync, recovery.Watermarks, ring, maintenance, _health.Readiness);
         var proposalRecovery = new ProposalRecovery(node, local.Registers, local.Pending, _proposer, peers.Detector, steps);
         var heartbeats = new HeartbeatSender(node, replicas, peers.Detector, peers.RoundTrips, forHeartbeats);

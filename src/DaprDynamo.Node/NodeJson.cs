@@ -15,6 +15,7 @@ namespace DaprDynamo.Node;
 [JsonSerializable(typeof(MembersResponse))]
 [JsonSerializable(typeof(OkToStopResponse))]
 [JsonSerializable(typeof(PlanResponse))]
+[JsonSerializable(typeof(ProblemsResponse))]
 [JsonSerializable(typeof(ReplicaResponse))]
 [JsonSerializable(typeof(RingResponse))]
 [JsonSerializable(typeof(StatsResponse))]

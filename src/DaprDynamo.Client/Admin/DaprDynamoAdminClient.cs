@@ -80,6 +80,11 @@ public sealed class DaprDynamoAdminClient : IDisposable
     public Task<StatsResponse> ReadStatsAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
         GetAsync<StatsResponse>(node, "/admin/stats", cancellationToken);
 
+    /// <summary>Gets the problems of all members through one node, which waits up to three seconds for the others.</summary>
+    /// <exception cref="DaprDynamoRequestException">The node runs a release before 0.5.0, which responds with 404.</exception>
+    public Task<ProblemsResponse> ReadProblemsAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
+        GetAsync<ProblemsResponse>(node, "/admin/problems", cancellationToken);
+
     /// <summary>Gets the measurements that explain why a node is slow, such as its recent pauses and its disk's latency.</summary>
     /// <exception cref="DaprDynamoRequestException">The node runs a release before 0.3.0, which responds with 404.</exception>
     public Task<DiagnosticsResponse> ReadDiagnosticsAsync(NodeAddress node, CancellationToken cancellationToken = default) =>

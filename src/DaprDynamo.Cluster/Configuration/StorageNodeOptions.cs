@@ -78,6 +78,12 @@ public sealed record StorageNodeOptions
     public long TombstoneGraceMs { get; init; } = 60 * 60 * 1000;
 
     /// <summary>
+    /// Whether deleted keys skip <see cref="TombstoneGraceMs"/> while a member is low on space. A tombstone and its register are larger
+    /// than a small value, so deleting such keys would otherwise fill the disk for the whole grace period.
+    /// </summary>
+    public bool ReapsEarlyForSpace { get; init; } = true;
+
+    /// <summary>
     /// The maximum age of a record in a message between nodes. Older messages are rejected. It exceeds the usual request timeouts, because
     /// a slower request fails. Hosts do not change it.
     /// </summary>

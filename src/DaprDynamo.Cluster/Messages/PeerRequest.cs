@@ -208,6 +208,7 @@ public abstract record PeerRequest
                     ?? throw FieldCodec.CreateMissingFieldException("step"),
                 new(f.Fixed64(2, m?.Id.Session), f.Number(3, m?.Id.Number)),
                 f.PeerClockReading(4, m?.ReceiverClockReading)))
+            ?? VariantField(ref f, 38, m as ReadProblems, (ref f, m) => new())
             ?? throw new InvalidDataException("Unknown request from a peer.");
         var maxRecordSizeBytes = f.Number(40, m?.MaxRecordSizeBytes);
         if (m is null)

@@ -174,6 +174,9 @@ internal sealed record ListKeys(ImmutableArray<int> Partitions, Key? Prefix, Key
 /// <summary>Asks how many hints the receiver stores.</summary>
 internal sealed record CountHints() : PeerRequest(readsStoredData: true);
 
+/// <summary>Asks for the problems that the receiver sees. Release 0.4.0 does not know this request.</summary>
+internal sealed record ReadProblems() : PeerRequest();
+
 /// <summary>Several requests in one message, each handled as if it had arrived alone.</summary>
 /// <param name="Requests">The requests, none of them another bundle.</param>
 internal sealed record RequestBundle(ImmutableArray<PeerRequest> Requests) : PeerRequest(RequestPriority.Client, allowsNonMembers: true);

@@ -86,6 +86,7 @@ public abstract record PeerResponse
             new(f.List(1, m?.Receipts, PositionedReceiptFields), f.Flag(2, m?.IsLastPage)))
         ?? VariantField(ref f, 23, m as HintsCounted, (ref f, m) =>
             new(f.Number(1, m?.Count)) { LostRecords = f.Number(2, m?.LostRecords) })
+        ?? VariantField(ref f, 38, m as ProblemsRead, (ref f, m) => new(f.Bytes(1, m?.Problems)))
         ?? VariantField(ref f, 40, m as RecordTooLarge, (ref f, m) => new(f.Number(1, m?.SizeBytes)))
         ?? throw new InvalidDataException("Unknown response from a peer.");
 
@@ -147,8 +148,19 @@ public abstract record PeerResponse
             HighestDroppedBallotNumber = f.Number(40, m?.HighestDroppedBallotNumber),
         };
         var ringDigest = f.Fixed64(41, m?.Status.RingDigest);
-        return m ?? pong with { Status = pong.Status with { RingDigest = ringDigest } };
+        var bulletin = f.LengthDelimitedField(42, m?.Bulletin, BulletinFields);
+        return m ?? pong with { Status = pong.Status with { RingDigest = ringDigest }, Bulletin = bulletin };
     }
+
+    private static NodeBulletin BulletinFields(ref FieldCodec f, NodeBulletin? m) => new(
+        f.LengthDelimitedField(1, m?.LastBackup, ReportedBackupFields),
+        f.Flag(2, m?.IsLowOnSpace),
+        f.Number(3, m?.Requests),
+        f.Number(4, m?.Failures),
+        f.Number(5, m?.Rejections));
+
+    private static ReportedBackup ReportedBackupFields(ref FieldCodec f, ReportedBackup? m) =>
+        new(f.Number(1, m?.StartedAtMs), f.Number(2, m?.Sequence));
 
     // These share their numbers with the other fields of a Pong, which begin at 14, so a new one belongs at the end of PongFields.
     // Field 11 is retired: it repeated a watermark of Pong.Remembered.

@@ -74,6 +74,10 @@ internal sealed record HintsCounted(long Count) : PeerResponse
     public long LostRecords { get; init; }
 }
 
+/// <summary>The response to <see cref="ReadProblems"/>.</summary>
+/// <param name="Problems">The list, as the host has encoded it.</param>
+internal sealed record ProblemsRead(ReadOnlyMemory<byte> Problems) : PeerResponse;
+
 /// <summary>The response to <see cref="CoordinateOperation"/>.</summary>
 internal sealed record OperationCoordinated(AttemptResult Result) : PeerResponse;
 
@@ -162,6 +166,9 @@ internal sealed record Pong(ClockEcho Clock, MemberStatus Status) : PeerResponse
 
     /// <summary>The responding node's own assessment of its health.</summary>
     public NodeHealth Health { get; init; } = NodeHealth.NotReady;
+
+    /// <summary>Null if the responder runs release 0.4.0, or its host is starting or stopping.</summary>
+    public NodeBulletin? Bulletin { get; init; }
 
     /// <summary>Whether the responder runs release 0.5.0 or later. Its member record shows that only once it has started.</summary>
     public bool IsUpgraded { get; init; }

@@ -20,8 +20,8 @@ internal sealed class SweepPace(TimeProvider time, StorageNodeOptions options)
     private Deadline _nextSweep = Deadline.After(TimeSpan.Zero, time);
     private long _startedAt;
 
-    /// <summary>A tenth of the grace period, within limits.</summary>
-    internal TimeSpan Interval { get; } = Clamp(TimeSpan.FromMilliseconds(options.TombstoneGraceMs / 10));
+    /// <summary>A tenth of the configured grace period, within limits.</summary>
+    internal TimeSpan Interval { get; } = IntervalOf(options.TombstoneGraceMs);
 
     internal bool IsSweepDue => _nextSweep.HasPassed(time);
 
@@ -29,10 +29,11 @@ internal sealed class SweepPace(TimeProvider time, StorageNodeOptions options)
 
     internal Task WaitUntilSweepIsDueAsync(CancellationToken stopping) => Task.Delay(_nextSweep.Remaining(time), time, stopping);
 
-    internal void StartSweep()
+    /// <param name="graceMs">This sweep's grace period, which sets the pace if it is shorter than the configured one.</param>
+    internal void StartSweep(long graceMs = long.MaxValue)
     {
         _startedAt = time.GetTimestamp();
-        _nextSweep = Deadline.After(Interval, time);
+        _nextSweep = Deadline.After(IntervalOf(Math.Min(graceMs, options.TombstoneGraceMs)), time);
     }
 
     /// <summary>Brings the next sweep forward.</summary>
@@ -69,6 +70,8 @@ internal sealed class SweepPace(TimeProvider time, StorageNodeOptions options)
             yield return step;
         }
     }
+
+    private static TimeSpan IntervalOf(long graceMs) => Clamp(TimeSpan.FromMilliseconds(graceMs / 10));
 
     private static TimeSpan Clamp(TimeSpan interval) => new(Math.Clamp(interval.Ticks, MinInterval.Ticks, MaxInterval.Ticks));
 }

@@ -12,7 +12,8 @@ namespace DaprDynamo.Cluster.Reaping;
 /// <summary>
 /// Reaps the tombstones whose grace period has passed, in batches (see <see cref="ReapingRound"/>). A record whose values have all expired
 /// is treated as a tombstone. A key's first replica reaps it on behalf of all replicas. About ten times per grace period, a sweep reads the
-/// due records from the store's index, including those that earlier sweeps could not reap.
+/// due records from the store's index, including those that earlier sweeps could not reap. While a member is low on space, deleted
+/// keys wait only as long as the protocol needs, and sweeps are more frequent.
 /// <para>
 /// Reaping pauses while the ring changes, or while any member is unreachable, because that member may hold an old value.
 /// <see cref="ExpiredValueDropper"/> frees most of the space meanwhile. The local wall clock decides only when reaping is attempted, so a
@@ -26,6 +27,7 @@ internal sealed class TombstoneReaper(
     ReplicaClient replicas,
     FailureDetector detector,
     PeerStatusTable statuses,
+    ReportExchange reports,
     TombstoneResponder localResponder)
 {
     /// <summary>How much longer than the quiet period the cutoff can lie back. Members would object to any younger record.</summary>
@@ -38,6 +40,7 @@ internal sealed class TombstoneReaper(
     private readonly UnusedRegisterScanner _registerScanner = new(node, records, registers);
     private volatile ImmutableDictionary<DelayedTombstone, int> _delayedInLastSweep = [];
     private volatile int _inFlightTombstoneCount;
+    private bool _isUrgent;
 
     /// <summary>Counts the tombstones that this node has yet to reap, grouped by what delayed them in the last sweep.</summary>
     internal PendingTombstones CountPending()
@@ -76,13 +79,15 @@ internal sealed class TombstoneReaper(
 
             // Sweep when a pause ends, to catch up, and when it begins, to count what it delays.
             var round = PrepareRound(view);
+            var isUrgent = node.Options.ReapsEarlyForSpace && reports.IsAnyMemberLowOnSpace;
             var isPaused = round is null;
             try
             {
-                if (IsRingStable(view) && (isPaused != wasPaused || _pace.IsSweepDue))
+                if (IsRingStable(view) && (isPaused != wasPaused || isUrgent != _isUrgent || _pace.IsSweepDue))
                 {
                     wasPaused = isPaused;
-                    _pace.StartSweep();
+                    _isUrgent = isUrgent;
+                    _pace.StartSweep(ReadGracePeriod().DeletionMs);
                     await SweepAsync(view, stopping);
                     round = PrepareRound(view);
                 }
@@ -113,9 +118,10 @@ internal sealed class TombstoneReaper(
 
     private GracePeriod ReadGracePeriod()
     {
-        var untilQuiet = node.Options.QuietPeriod + (CutoffLagSteps * node.Options.QuietPeriodStep);
+        var untilQuietMs = (long)(node.Options.QuietPeriod + (CutoffLagSteps * node.Options.QuietPeriodStep)).TotalMilliseconds;
         return new(
-            Math.Max(node.Options.TombstoneGraceMs, (long)untilQuiet.TotalMilliseconds),
+            Math.Max(_isUrgent ? 0 : node.Options.TombstoneGraceMs, untilQuietMs),
+            Math.Max(node.Options.TombstoneGraceMs, untilQuietMs),
             node.Time.GetUtcNow().ToUnixTimeMilliseconds(),
             node.ClusterTime.Read() is { IsKnown: true } now ? now.UnixTimeMs : null);
     }

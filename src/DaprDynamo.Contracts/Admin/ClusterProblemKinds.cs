@@ -60,7 +60,7 @@ public static class ClusterProblemKinds
     /// <summary>The members' zones are missing, not in effect or uneven.</summary>
     public const string ZoneSettings = "zone-settings";
 
-    /// <summary>The last backup that was reported to the node is too old. Another node may know of a later one.</summary>
+    /// <summary>The last backup that was reported to any member is too old.</summary>
     public const string BackupOld = "backup-old";
 
     /// <summary>The process is near its memory limit.</summary>

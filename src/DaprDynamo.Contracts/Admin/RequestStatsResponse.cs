@@ -32,14 +32,18 @@ public sealed record RequestStatsResponse
 }
 
 /// <summary>Statistics of the transactions that a node has received.</summary>
-/// <param name="Requests">Their part of the operation <c>batch</c>. A failed condition is not an error.</param>
-/// <param name="Errors">Their part of that operation's errors.</param>
+/// <param name="Operations">
+/// The operation <c>batch</c>, divided into <c>transaction</c> and the remaining <c>batch</c>. A failed condition is not an error.
+/// </param>
+/// <param name="Errors">That operation's errors, divided in the same way.</param>
 /// <param name="Aborts">
 /// The number of attempts that ended without effect, by reason: <c>condition</c>, <c>conflict</c> (which the node retries) or
 /// <c>failure</c>. Later releases may add reasons.
 /// </param>
 public sealed record TransactionStatsResponse(
-    RequestCountsResponse Requests, IReadOnlyList<ErrorCountResponse> Errors, IReadOnlyDictionary<string, long> Aborts);
+    IReadOnlyDictionary<string, RequestCountsResponse> Operations,
+    IReadOnlyList<ErrorCountResponse> Errors,
+    IReadOnlyDictionary<string, long> Aborts);
 
 /// <summary>Statistics of the requests for one operation.</summary>
 /// <param name="CountWithoutErrors">The number of requests that neither failed nor were rejected.</param>

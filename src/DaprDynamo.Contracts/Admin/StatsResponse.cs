@@ -46,8 +46,8 @@ public sealed record StatsResponse
     public required TombstoneStatsResponse Tombstones { get; init; }
 
     /// <summary>
-    /// When the last complete backup that was reported to this node began; null if there is none. It survives restarts. The latest time of
-    /// all members is the cluster's.
+    /// When the last complete backup that was reported to any member began; null if there is none. It survives restarts. Before release
+    /// 0.5.0, a node knows only the backups that were reported to it.
     /// </summary>
     public DateTimeOffset? LastBackupAt { get; init; }
 

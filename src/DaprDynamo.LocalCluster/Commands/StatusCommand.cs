@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Net;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.LocalCluster.Clients;
@@ -7,7 +8,10 @@ using DaprDynamo.Portal.Live.Health;
 
 namespace DaprDynamo.LocalCluster.Commands;
 
-/// <summary>The <c>status</c> command: asks every member for its problems, and merges them as the portal does.</summary>
+/// <summary>
+/// The <c>status</c> command: has the addressed node collect every member's problems, and merges them as the portal does. It contacts only
+/// the members that are missing from that collection, because the others may be unreachable from here, as behind a port forward.
+/// </summary>
 internal static class StatusCommand
 {
     internal static Command Create(CommandSet set)
@@ -29,20 +33,38 @@ internal static class StatusCommand
 
     private static async Task<ClusterStatus> ReadAsync(ClusterClients cluster, CancellationToken cancellationToken)
     {
-        MembersResponse members;
         try
         {
-            members = await cluster.Admin.ReadMembersAsync(cluster.Node, cancellationToken);
+            // Read the members second, so that their health reflects the requests that have just failed.
+            var collected = await CollectAsync(cluster, cancellationToken);
+            var members = await cluster.Admin.ReadMembersAsync(cluster.Node, cancellationToken);
+            var ring = await cluster.Admin.ReadRingAsync(cluster.Node, key: null, cancellationToken);
+
+            // The addressed node counts even if it is no member, so that its own fault is not hidden by the cluster's health.
+            var asked = members.Members.Where(member => member is { IsSelf: true } or { IsRemoved: false, State: not MemberState.Left });
+            var nodes = await Task.WhenAll(asked.Select(async member => collected.GetValueOrDefault(member.NodeId) is { } problems
+                ? NodeProblems.Of(member.NodeId, problems)
+                : await AskAsync(cluster, member, members, cancellationToken)));
+            return ClusterStatus.Of(nodes, members, ring);
         }
         catch (DaprDynamoUnavailableException failure)
         {
             return ClusterStatus.Unreachable($"{failure.Message} If other nodes are running, pass the URL of one with --address.");
         }
+    }
 
-        // The addressed node is asked even if it is no member, so that its own fault is not hidden by the cluster's health.
-        var asked = members.Members.Where(member => member is { IsSelf: true } or { IsRemoved: false, State: not MemberState.Left });
-        var nodes = await Task.WhenAll(asked.Select(member => AskAsync(cluster, member, members, cancellationToken)));
-        return ClusterStatus.Of(nodes, members.Trouble);
+    private static async Task<IReadOnlyDictionary<string, IReadOnlyList<ClusterProblem>>> CollectAsync(
+        ClusterClients cluster, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await cluster.Admin.ReadProblemsAsync(cluster.Node, cancellationToken)).ByNode;
+        }
+        catch (DaprDynamoException failure) when (failure.Status == HttpStatusCode.NotFound)
+        {
+            // The node runs release 0.4.0.
+            return new Dictionary<string, IReadOnlyList<ClusterProblem>>(StringComparer.Ordinal);
+        }
     }
 
     private static async Task<NodeProblems> AskAsync(
@@ -61,16 +83,20 @@ internal static class StatusCommand
         {
             return NodeProblems.Unchecked(nodeId, $"{nodeId} rejects the token.", "Give all nodes the same Dynamo:ClusterToken.");
         }
+        catch (Exception failure) when (failure is DaprDynamoException or ToolException && member.Health == MemberHealth.Up)
+        {
+            return NodeProblems.Unchecked(
+                nodeId,
+                $"{nodeId} responds to heartbeats, but its problems could not be read.",
+                "If a node runs release 0.4.0, upgrade it. Otherwise try again.");
+        }
         catch (DaprDynamoException failure)
         {
             return NodeProblems.Of(nodeId, failure);
         }
         catch (ToolException)
         {
-            return NodeProblems.Unchecked(
-                nodeId,
-                $"{nodeId} advertises only its Dapr app ID.",
-                "Use the portal, or pass that node's own URL with --address to see its problems.");
+            return NodeProblems.Down(nodeId);
         }
     }
 

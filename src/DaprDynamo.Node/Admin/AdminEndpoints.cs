@@ -11,7 +11,7 @@ namespace DaprDynamo.Node.Admin;
 /// <summary>The read-only <c>/admin</c> endpoints, through which operators and the portal inspect a node and its cluster.</summary>
 internal sealed class AdminEndpoints(
     RunningNode running, StatsReport stats, DiagnosticsReport diagnostics, ReplicaReport replica, KeysReport keys, Rebalancing rebalancing,
-    NodeTokens tokens)
+    ProblemReport problems, NodeTokens tokens)
 {
     internal void Map(IEndpointRouteBuilder admin)
     {
@@ -28,6 +28,8 @@ internal sealed class AdminEndpoints(
             "List the cluster's keys one page at a time, optionally filtered by prefix");
         admin.MapGet("/stats", stats.ReadAsync).WithName("getStats")
             .WithSummary("Get the problems that this node sees, and the statistics that it has collected since it started");
+        admin.MapGet("/problems", problems.ReadAllAsync).WithName("getProblems")
+            .WithSummary("Get the problems that each member sees. This node collects them from those that respond to it");
         admin.MapGet("/diagnostics", diagnostics.Read).WithName("getDiagnostics").WithSummary(
             "Get this node's recent resource usage, pauses, disk and network latencies, warnings and settings");
         admin.MapGet("/tokens", tokens.ReadUsage).WithName("getTokens").WithSummary(

@@ -1,8 +1,11 @@
 using System.Collections.Immutable;
 using System.Diagnostics.Metrics;
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Contracts.Admin;
-using DaprDynamo.HttpApi.Requests;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Diagnostics;
 using DaprDynamo.Node.Health;
@@ -14,37 +17,90 @@ using DaprDynamo.ServiceDefaults.Options;
 namespace DaprDynamo.Node.Admin;
 
 /// <summary>
-/// Collects the <see cref="NodeFacts"/> on demand, and publishes the problems in the statistics and as a metric. It sends no request, and
-/// never waits for the disk, whose stall it must be able to report. In the background, it only samples the request counters.
+/// Collects the <see cref="NodeFacts"/> on demand, and publishes the problems in the statistics, as a metric and to peers. Collecting sends
+/// no request, and never waits for the disk, whose stall it must be able to report. In the background, it only samples the request
+/// counters.
 /// </summary>
 internal sealed class ProblemReport(
     NodeOptions options, RunningNode running, Rebalancing rebalancing, DiagnosticsReport diagnostics, ProcessMonitor process,
     StoreMetrics store, LastBackup lastBackup, RequestStatistics requests, DroppedLogEvents droppedLogEvents, IMeterFactory meters,
-    ServiceIdentity identity, TimeProvider time) : BackgroundService
+    ServiceIdentity identity, TimeProvider time) : BackgroundService, INodeReporter
 {
+    // It is below the share that is a problem, so that reaping does not stop where the next write raises the warning again.
+    private const double LowOnSpaceShare = 0.8;
+
+    // Every peer's heartbeat asks for the bulletin.
+    private static readonly TimeSpan MaxBulletinAge = TimeSpan.FromMilliseconds(250);
+
     // Counting the open files takes time in proportion to the connections, and several portals and scrapers may ask.
     private static readonly TimeSpan MaxProcessAge = TimeSpan.FromSeconds(5);
 
     private volatile ActivityHistory _history = ActivityHistory.Empty;
     private volatile ProcessSample? _process;
     private volatile RingOfView? _ring;
+    private volatile BulletinSample? _bulletin;
 
     public override Task StartAsync(CancellationToken cancellationToken)
     {
         meters.Create(NodeMeter.Options("DaprDynamo.Problems", identity)).CreateObservableGauge(
             "dynamo.problem.severity", MeasureSeverities, "{level}",
             "The worst problem of each kind that this node sees: 0 for none, 1 for info, 2 for warning, 3 for critical, 4 for outage.");
+        running.Node.Admin.Reports.Reporter = this;
         return base.StartAsync(cancellationToken);
     }
 
-    internal List<ClusterProblem> Read() => ProblemRules.Evaluate(CollectFacts());
+    public override Task StopAsync(CancellationToken cancellationToken)
+    {
+        // A host whose start has failed is stopped too.
+        if (running.IsRunning)
+        {
+            running.Node.Admin.Reports.Reporter = null;
+        }
+
+        return base.StopAsync(cancellationToken);
+    }
+
+    public NodeBulletin ReadBulletin()
+    {
+        var sample = _bulletin;
+        if (sample is null || time.GetElapsedTime(sample.TakenAt) > MaxBulletinAge)
+        {
+            var minute = _history.ListMinutes(CountActivity(requests.ReadTotals()))[0];
+            sample = new(
+                time.GetTimestamp(), new(lastBackup.ReadLatest(), IsLowOnSpace(), minute.Requests, minute.Failures, minute.Rejections));
+            _bulletin = sample;
+        }
+
+        return sample.Bulletin;
+    }
+
+    // The caller is the loop that reads a peer's link.
+    public Task<ReadOnlyMemory<byte>> EncodeProblemsAsync() =>
+        Task.Run<ReadOnlyMemory<byte>>(() => JsonSerializer.SerializeToUtf8Bytes(Read(), ProblemJson.Default.ListClusterProblem));
+
+    /// <param name="totals">The request counters, if the caller has just read them.</param>
+    internal List<ClusterProblem> Read(RequestTotals? totals = null) =>
+        ProblemRules.Evaluate(CollectFacts(totals ?? requests.ReadTotals()));
+
+    /// <summary>Builds the response of <c>/admin/problems</c>.</summary>
+    internal async Task<ProblemsResponse> ReadAllAsync(CancellationToken cancellationToken)
+    {
+        var ofPeers = await running.Node.Admin.Reports.ReadProblemsOfPeersAsync(cancellationToken);
+        var byNode = new SortedDictionary<string, IReadOnlyList<ClusterProblem>>(StringComparer.Ordinal) { [options.NodeId] = Read() };
+        foreach (var (nodeId, json) in ofPeers)
+        {
+            byNode[nodeId] = JsonSerializer.Deserialize(json.Span, ProblemJson.Default.ListClusterProblem)!;
+        }
+
+        return new(byNode);
+    }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var timer = new PeriodicTimer(ActivityHistory.SampleInterval, time);
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
-            _history = _history.With(CountActivity());
+            _history = _history.With(CountActivity(requests.ReadTotals()));
         }
     }
 
@@ -61,7 +117,7 @@ internal sealed class ProblemReport(
             kind => new Measurement<int>(levels[kind].DefaultIfEmpty().Max(), new KeyValuePair<string, object?>("kind", kind)));
     }
 
-    private NodeFacts CollectFacts()
+    private NodeFacts CollectFacts(RequestTotals totals)
     {
         var view = running.Membership.Current;
         var admin = running.Node.Admin;
@@ -74,28 +130,32 @@ internal sealed class ProblemReport(
         {
             IncompletePartitions = conditionalWrites.IncompletePartitions,
             IsClusterTimeKnown = conditionalWrites.IsClusterTimeKnown,
-            HasSimulatedZones = running.HasSimulatedZones,
+            IsLocalCluster = running.HasSimulatedZones,
+            ReapsEarlyForSpace = options.ReapsEarlyForSpace,
+            DiskFault = measurements.Disk?.Fault,
             Hints = hints.IsCompletedSuccessfully ? hints.Result : ImmutableDictionary<string, long>.Empty,
             OverdueTombstones = view.MemberIds.ToDictionary(nodeId => nodeId, admin.CountTombstonesHeldUpBy, StringComparer.Ordinal),
             UnacknowledgedLostRecords = admin.LostRecords.Unacknowledged,
             BackupAge = time.GetUtcNow() - lastBackup.StartedAt,
             MaxBackupAge = TimeSpan.FromHours(options.MaxBackupAgeHours),
             OldestIntentAge = admin.Transactions.OldestIntentAge,
-            Minutes = _history.ListMinutes(CountActivity()),
+            Minutes = _history.ListMinutes(CountActivity(totals)),
+            MinuteOfPeers = admin.Reports.ListBulletinsOfPeers()
+                .Aggregate(default(ActivityCounts), (sum, peer) => sum.Plus(new(peer.Requests, peer.Failures, peer.Rejections))),
         };
     }
 
-    private ActivityCounts CountActivity()
-    {
-        var totals = requests.ReadTotals();
-        return new(
-            totals.Count,
-            totals.Failures,
-            requests.ReadResponses().Errors.Where(errors => ResponseStatuses.IsRejected(errors.Status)).Sum(errors => errors.Count),
-            totals.Where(series => series.Verb is not null).Latencies
-                .Where(bucket => bucket.UpToMs > ActivityRules.SlowRequestMs).Sum(bucket => bucket.Count),
-            droppedLogEvents.Count);
-    }
+    private ActivityCounts CountActivity(RequestTotals totals) => new(
+        totals.Count,
+        totals.Failures,
+        requests.CountRejections(),
+        totals.Where(series => series.Verb is not null).Latencies
+            .Where(bucket => bucket.UpToMs > ActivityRules.SlowRequestMs).Sum(bucket => bucket.Count),
+        droppedLogEvents.Count);
+
+    // A store can be full on a volume that is not, because it has a size limit or is in memory.
+    private bool IsLowOnSpace() => running.Node.Admin.IsDiskFull
+        || (store.LatestUsage?.Volume is var (freeBytes, sizeBytes) && sizeBytes - freeBytes > LowOnSpaceShare * sizeBytes);
 
     private ProcessDiagnostics ReadProcess()
     {
@@ -124,4 +184,11 @@ internal sealed class ProblemReport(
     private sealed record ProcessSample(long TakenAt, ProcessDiagnostics Process);
 
     private sealed record RingOfView(ClusterView View, RingResponse Ring);
+
+    private sealed record BulletinSample(long TakenAt, NodeBulletin Bulletin);
 }
+
+/// <summary>The format in which nodes send each other their problems.</summary>
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web, GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSerializable(typeof(List<ClusterProblem>))]
+internal sealed partial class ProblemJson : JsonSerializerContext;

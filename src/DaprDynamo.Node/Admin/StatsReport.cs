@@ -44,7 +44,7 @@ internal sealed class StatsReport(
             Tombstones =
                 new(ReplicationMetrics.CountTombstonesByReason(node.Admin.PendingTombstones), node.Admin.Statistics.TombstonesReaped),
             LastBackupAt = lastBackup.StartedAt,
-            Problems = problems.Read(),
+            Problems = problems.Read(totals),
         };
     }
 

@@ -232,10 +232,15 @@ public sealed record NodeOptions : IValidatableObject
 
     /// <summary>
     /// Minimum time that a tombstone (the marker of a deleted key) or an expired value is retained, in seconds. Keep it well above the
-    /// request timeout if you extend TTLs: otherwise, an extension that is made just before the expiry can be lost.
+    /// request timeout if you extend TTLs: otherwise, an extension that is made just before the expiry can be lost. The default is an hour,
+    /// but about 40 seconds for deleted keys while a member's disk is 80 % full.
     /// </summary>
     [Range(0, 31_536_000)]
-    public int TombstoneGraceSeconds { get; init; } = (int)(EngineDefaults.TombstoneGraceMs / 1000);
+    public int? TombstoneGraceSeconds { get; init; }
+
+    internal long TombstoneGraceMs => TombstoneGraceSeconds * 1000L ?? EngineDefaults.TombstoneGraceMs;
+
+    internal bool ReapsEarlyForSpace => TombstoneGraceSeconds is null;
 
     /// <summary>
     /// Minimum time, in seconds, for which the node remembers the outcome of a write that has an idempotency key. A retry within this time

@@ -7,6 +7,13 @@ namespace DaprDynamo.Node.Health;
 internal readonly record struct ActivityCounts(
     long Requests = 0, long Failures = 0, long Rejections = 0, long SlowRequests = 0, long DroppedLogEvents = 0)
 {
+    internal ActivityCounts Plus(ActivityCounts other) => new(
+        Requests + other.Requests,
+        Failures + other.Failures,
+        Rejections + other.Rejections,
+        SlowRequests + other.SlowRequests,
+        DroppedLogEvents + other.DroppedLogEvents);
+
     internal ActivityCounts Since(ActivityCounts earlier) => new(
         Requests - earlier.Requests,
         Failures - earlier.Failures,

@@ -1,17 +1,18 @@
 using DaprDynamo.Contracts.Admin;
-using static DaprDynamo.Node.Health.ProblemText;
+using DaprDynamo.HttpApi.Health;
+using static DaprDynamo.HttpApi.Health.ProblemText;
 
 namespace DaprDynamo.Node.Health;
 
-/// <summary>Finds what went wrong recently with the requests that a node received, and with its log.</summary>
+/// <summary>
+/// Finds what went wrong recently with the requests that a node received, and with its log. Clients spread their requests, so errors count
+/// as repeated if they are so in the whole cluster.
+/// </summary>
 internal static class ActivityRules
 {
     internal const double SlowRequestMs = 500;
 
     private const double ToleratedShare = 0.01;
-
-    // One mistyped token or one timeout on a quiet node is no fault.
-    private const int MinRepeatedErrors = 5;
 
     // A single large batch counts as many slow requests.
     private const int SustainedMinutes = 5;
@@ -24,13 +25,16 @@ internal static class ActivityRules
         return problems.OfType<ClusterProblem>();
     }
 
-    private static bool IsRepeated(long errorCount) => errorCount >= MinRepeatedErrors;
+    private static bool IsRepeated(long errorCount) => errorCount >= ProblemLimits.MinRepeatedErrors;
+
+    private static bool OftenFails(ActivityCounts minute) =>
+        IsRepeated(minute.Failures) && minute.Failures > ToleratedShare * minute.Requests;
 
     private static bool IsSlow(ActivityCounts minute) => minute.SlowRequests > ToleratedShare * minute.Requests;
 
     private static ClusterProblem? FindFailures(NodeFacts facts, ActivityCounts last)
     {
-        var isFrequent = IsRepeated(last.Failures) && last.Failures > ToleratedShare * last.Requests;
+        var isFrequent = OftenFails(last) || OftenFails(last.Plus(facts.MinuteOfPeers));
         return last.Failures <= 0 ? null : new()
         {
             Kind = ClusterProblemKinds.RequestsFailing,
@@ -44,17 +48,21 @@ internal static class ActivityRules
         };
     }
 
-    private static ClusterProblem? FindRejections(NodeFacts facts, ActivityCounts last) => !IsRepeated(last.Rejections) ? null : new()
+    private static ClusterProblem? FindRejections(NodeFacts facts, ActivityCounts last)
     {
-        Kind = ClusterProblemKinds.RequestsRejected,
-        Severity = ProblemSeverity.Warning,
-        NodeId = facts.NodeId,
-        Title = "Requests are rejected",
-        Detail = $"{facts.NodeId} rejected {Count(last.Rejections, "request")} in the last minute.",
-        Impact = "An application cannot use the cluster.",
-        Remedy = "The portal's traces and the node's log give the status. Give the caller a valid token (401) "
-            + "or the missing right (403), or slow it down (429).",
-    };
+        var isRepeated = last.Rejections > 0 && IsRepeated(last.Plus(facts.MinuteOfPeers).Rejections);
+        return !isRepeated ? null : new()
+        {
+            Kind = ClusterProblemKinds.RequestsRejected,
+            Severity = ProblemSeverity.Warning,
+            NodeId = facts.NodeId,
+            Title = "Requests are rejected",
+            Detail = $"{facts.NodeId} rejected {Count(last.Rejections, "request")} in the last minute.",
+            Impact = "An application cannot use the cluster.",
+            Remedy = "The portal's traces and the node's log give the status. Give the caller a valid token (401) "
+                + "or the missing right (403), or slow it down (429).",
+        };
+    }
 
     private static ClusterProblem? FindSlowRequests(NodeFacts facts, ActivityCounts last)
     {

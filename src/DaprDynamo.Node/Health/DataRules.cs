@@ -1,14 +1,12 @@
 using DaprDynamo.Contracts.Admin;
-using static DaprDynamo.Node.Health.ProblemText;
+using DaprDynamo.HttpApi.Health;
+using static DaprDynamo.HttpApi.Health.ProblemText;
 
 namespace DaprDynamo.Node.Health;
 
 /// <summary>Finds the threats to a node's data: losses, a lack of space or backups, and work that has been waiting for too long.</summary>
 internal static class DataRules
 {
-    internal const string FreeSpace = "Enlarge the volume, or add nodes. Or find the largest folders with 'daprdynamo du', "
-        + "and delete what you can spare with 'daprdynamo delete --prefix PREFIX'.";
-
     // A few keys that were written during a sweep are always overdue on a busy cluster.
     private const int MaxOverdueTombstonesOfCluster = 10_000;
 
@@ -44,7 +42,7 @@ internal static class DataRules
 
     private static ClusterProblem? FindNearlyFullDisk(NodeFacts facts)
     {
-        if (facts.Diagnostics.Disk?.SpaceBytes is not { Used: { } used, Limit: { } size } space || !ResourceRules.IsNearLimit(space))
+        if (facts.Diagnostics.Disk?.SpaceBytes is not { Used: { } used, Limit: { } size } space || !ProblemLimits.IsNearLimit(space))
         {
             return null;
         }
@@ -56,8 +54,8 @@ internal static class DataRules
             NodeId = facts.NodeId,
             Title = "Disk nearly full",
             Detail = $"The volume of {facts.NodeId} is {Percent(used / size)} full, and has {Size(size - used)} left.",
-            Impact = "Once it is full, the node stores no more writes.",
-            Remedy = FreeSpace,
+            Impact = "Once it is full, the node rejects the writes that need more space.",
+            Remedy = ClusterRules.DescribeHowToFreeSpace(facts),
         };
     }
 

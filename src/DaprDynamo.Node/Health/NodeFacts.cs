@@ -1,21 +1,13 @@
 using System.Collections.Immutable;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 
 namespace DaprDynamo.Node.Health;
 
 /// <summary>The input of <see cref="ProblemRules"/>: a node's own measurements, and its peers' state from heartbeats.</summary>
 internal sealed record NodeFacts(MembersResponse Members, RingResponse Ring, DiagnosticsResponse Diagnostics)
+    : ClusterFacts(Diagnostics.NodeId, Members, Ring)
 {
-    internal string NodeId => Diagnostics.NodeId;
-
-    /// <summary>The partitions of which this node is a replica, but lacks data.</summary>
-    internal IReadOnlyList<int> IncompletePartitions { get; init; } = [];
-
-    internal bool IsClusterTimeKnown { get; init; } = true;
-
-    /// <summary>Whether all nodes run in one process, where zones only demonstrate placement.</summary>
-    internal bool HasSimulatedZones { get; init; }
-
     /// <summary>The hints on this node, by the member that is to receive them.</summary>
     internal IReadOnlyDictionary<string, long> Hints { get; init; } = ImmutableDictionary<string, long>.Empty;
 
@@ -24,7 +16,7 @@ internal sealed record NodeFacts(MembersResponse Members, RingResponse Ring, Dia
 
     internal long UnacknowledgedLostRecords { get; init; }
 
-    /// <summary>Null if no backup has been reported to this node.</summary>
+    /// <summary>Null if no backup has been reported to any member.</summary>
     internal TimeSpan? BackupAge { get; init; }
 
     /// <summary>Zero if backups may have any age.</summary>
@@ -34,4 +26,7 @@ internal sealed record NodeFacts(MembersResponse Members, RingResponse Ring, Dia
 
     /// <summary>The activity in each recent minute, newest first. A node that has just started has fewer entries.</summary>
     internal IReadOnlyList<ActivityCounts> Minutes { get; init; } = [];
+
+    /// <summary>The requests, failures and rejections of all other members together, in the last minute.</summary>
+    internal ActivityCounts MinuteOfPeers { get; init; }
 }

@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 
 namespace DaprDynamo.Node.Health;
 
@@ -11,8 +12,7 @@ internal static class ProblemRules
 {
     internal static List<ClusterProblem> Evaluate(NodeFacts facts) =>
     [
-        .. AvailabilityRules.List(facts),
-        .. MemberRules.List(facts),
+        .. ClusterRules.List(facts),
         .. DataRules.List(facts),
         .. ResourceRules.List(facts),
         .. ActivityRules.List(facts),

@@ -1,5 +1,6 @@
 using DaprDynamo.Contracts.Admin;
-using static DaprDynamo.Node.Health.ProblemText;
+using static DaprDynamo.HttpApi.Health.ProblemLimits;
+using static DaprDynamo.HttpApi.Health.ProblemText;
 
 namespace DaprDynamo.Node.Health;
 
@@ -10,7 +11,6 @@ namespace DaprDynamo.Node.Health;
 internal static class ResourceRules
 {
     private const int MinSampleCount = 3;
-    private const double NearLimitShare = 0.9;
     private const double LongPauseMs = 1000;
     private const double HighPauseTotalMs = 3000;
     private const double HighGcTotalMs = 6000;
@@ -37,8 +37,6 @@ internal static class ResourceRules
             [FindSidecarOutage(node), FindLowMemory(node), FindLowDescriptors(node), .. causes, FindBusyHost(node)];
         return problems.OfType<ClusterProblem>();
     }
-
-    internal static bool IsNearLimit(ResourceUsage? usage) => usage is { Limit: > 0 } && usage.Used >= NearLimitShare * usage.Limit;
 
     private static ClusterProblem? FindSidecarOutage(DiagnosticsResponse node) => node.Sidecar?.OutageReason is null ? null : new()
     {

@@ -1,38 +1,46 @@
 using System.Buffers.Binary;
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Node.Hosting;
 
 namespace DaprDynamo.Node.Telemetry;
 
 /// <summary>
-/// Remembers when the last complete backup that was reported to this node began. The time is kept with the node's data, and not in a key,
-/// so that a backup needs no right to write, and a restore cannot bring an old time into a new cluster. Thread-safe.
+/// Remembers when the cluster's last complete backup began. One node receives the report, and the others adopt it from heartbeats. The time
+/// is kept with each node's data, and not in a key, so that a backup needs no right to write, and a restore cannot bring an old time into a
+/// new cluster. Thread-safe.
 /// </summary>
-internal sealed class LastBackup(RunningNode running)
+internal sealed class LastBackup(RunningNode running, TimeProvider time)
 {
+    // Release 0.4.0 reads this entry too, and accepts only the start time in it.
     private const string MetadataName = "last-backup";
-    private const long NotLoaded = -1;
-    private const long Never = 0;
 
-    private long _unixTimeMs = NotLoaded;
+    private readonly Lock _lock = new();
+    private ReportedBackup? _latest;
+    private volatile ReportedBackup? _stored;
+    private volatile bool _isLoaded;
 
     /// <summary>Null if no backup has been reported, or the time has not been loaded yet.</summary>
-    internal DateTimeOffset? StartedAt =>
-        Interlocked.Read(ref _unixTimeMs) is > Never and var unixTimeMs ? DateTimeOffset.FromUnixTimeMilliseconds(unixTimeMs) : null;
+    internal DateTimeOffset? StartedAt => ReadLatest() is { } backup ? DateTimeOffset.FromUnixTimeMilliseconds(backup.StartedAtMs) : null;
 
-    /// <summary>Reads the time from the store, unless it is known.</summary>
-    internal async Task LoadAsync()
+    /// <summary>Returns the latest report that this node or a responding peer knows; null if there is none.</summary>
+    internal ReportedBackup? ReadLatest() =>
+        Adopt(running.IsRunning ? [.. running.Node.Admin.Reports.ListBulletinsOfPeers().Select(static peer => peer.LastBackup)] : []);
+
+    /// <summary>Loads the stored report once, and stores a later one that came from a peer.</summary>
+    internal async Task SynchronizeStoreAsync()
     {
-        if (Interlocked.Read(ref _unixTimeMs) != NotLoaded)
-        {
-            return;
-        }
-
         try
         {
-            var bytes = await running.Store.ReadMetadataAsync(MetadataName, CancellationToken.None);
-            var stored = bytes is { Length: sizeof(long) } ? BinaryPrimitives.ReadInt64LittleEndian(bytes) : Never;
-            Interlocked.CompareExchange(ref _unixTimeMs, stored, NotLoaded);
+            if (!_isLoaded)
+            {
+                await LoadAsync();
+            }
+
+            if (ReadLatest() is { } latest && latest != _stored)
+            {
+                await StoreAsync(latest);
+            }
         }
         catch (StoreException)
         {
@@ -41,13 +49,41 @@ internal sealed class LastBackup(RunningNode running)
     }
 
     /// <summary>Replaces the time, even with an earlier one, so that a time from a wrong clock does not last.</summary>
-    /// <exception cref="StoreException">The time could not be stored. It is still reported until the node restarts.</exception>
-    internal async Task RecordAsync(DateTimeOffset startedAt)
+    /// <exception cref="StoreException">The time could not be stored yet. It is reported and shared nevertheless.</exception>
+    internal Task RecordAsync(DateTimeOffset startedAt)
     {
-        var unixTimeMs = startedAt.ToUnixTimeMilliseconds();
-        Interlocked.Exchange(ref _unixTimeMs, unixTimeMs);
+        var sequence = Math.Max(time.GetUtcNow().ToUnixTimeMilliseconds(), (ReadLatest()?.Sequence ?? 0) + 1);
+        return StoreAsync(Adopt([new(startedAt.ToUnixTimeMilliseconds(), sequence)])!);
+    }
+
+    private ReportedBackup? Adopt(ReportedBackup?[] reports)
+    {
+        lock (_lock)
+        {
+            _latest = reports.Prepend(_latest).OfType<ReportedBackup>().MaxBy(static report => (report.Sequence, report.StartedAtMs));
+            return _latest;
+        }
+    }
+
+    private async Task LoadAsync()
+    {
+        var bytes = await running.Store.ReadMetadataAsync(MetadataName, CancellationToken.None);
+        if (bytes is { Length: sizeof(long) })
+        {
+            // The start time is a lower bound of the report's sequence number, unless it came from a clock that was ahead.
+            var startedAtMs = BinaryPrimitives.ReadInt64LittleEndian(bytes);
+            _stored = new(startedAtMs, Sequence: startedAtMs <= time.GetUtcNow().ToUnixTimeMilliseconds() ? startedAtMs : 0);
+            Adopt([_stored]);
+        }
+
+        _isLoaded = true;
+    }
+
+    private async Task StoreAsync(ReportedBackup backup)
+    {
         var bytes = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(bytes, unixTimeMs);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes, backup.StartedAtMs);
         await running.Store.WriteMetadataAsync(MetadataName, bytes, CancellationToken.None);
+        _stored = backup;
     }
 }

@@ -94,10 +94,16 @@ internal sealed class RequestStatistics
     internal RequestTotals ReadTotals() =>
         new(from series in _series from bucket in series.Value.ReadBuckets() select (series.Key, bucket.UpToMs, bucket.Count));
 
-    /// <summary>
-    /// Reads the counts of responses. Released programs expect transactions among the batches, so they are added to those. Each counter is
-    /// read once, so that a reader can subtract them again exactly.
-    /// </summary>
+    /// <summary>Returns the number of responses with 401, 403 or 429.</summary>
+    internal long CountRejections()
+    {
+        lock (_errorLock)
+        {
+            return _errors.Where(static error => ResponseStatuses.IsRejected(error.Key.Status)).Sum(static error => error.Value);
+        }
+    }
+
+    /// <summary>Reads the counts of responses. Released programs expect transactions among the batches.</summary>
     /// <param name="aborts">See <see cref="TransactionStatsResponse.Aborts"/>; null for none.</param>
     internal RequestStatsResponse ReadResponses(IReadOnlyDictionary<string, long>? aborts = null)
     {
@@ -108,6 +114,7 @@ internal sealed class RequestStatistics
         }
 
         var operations = _responses.ToDictionary(static pair => pair.Key, static pair => pair.Value.Read(), StringComparer.Ordinal);
+        var batchKinds = operations.Where(static pair => IsBatchKind(pair.Key)).ToDictionary(StringComparer.Ordinal);
         operations.Remove(KeyOperationNames.Transaction, out var transactions);
         if (transactions is not null)
         {
@@ -126,11 +133,11 @@ internal sealed class RequestStatistics
             BatchOperations = Interlocked.Read(ref _batchOperations),
             FailedBatchOperations = Interlocked.Read(ref _failedBatchOperations),
             Transactions = new(
-                transactions ?? NoRequests,
-                errors.FindAll(static error => error.Operation == KeyOperationNames.Transaction),
-                aborts ?? ReadOnlyDictionary<string, long>.Empty),
+                batchKinds, errors.FindAll(static error => IsBatchKind(error.Operation)), aborts ?? ReadOnlyDictionary<string, long>.Empty),
         };
     }
+
+    private static bool IsBatchKind(string operation) => operation is KeyOperationNames.Batch or KeyOperationNames.Transaction;
 
     private static ErrorCountResponse AsBatch(ErrorCountResponse error) =>
         error.Operation == KeyOperationNames.Transaction ? error with { Operation = KeyOperationNames.Batch } : error;

@@ -38,7 +38,7 @@ internal sealed class StoreMetrics : BackgroundService
         Gauge("dynamo.disk.free", "By", "Available space on the volume of the data directory.", static usage => usage.Volume?.FreeBytes);
         Gauge("dynamo.disk.size", "By", "Size of the volume of the data directory.", static usage => usage.Volume?.SizeBytes);
         meter.CreateObservableGauge("dynamo.backup.last_complete", () => lastBackup.StartedAt?.ToUnixTimeSeconds() ?? 0, "s",
-            "When the last complete backup that was reported to this node began, as a Unix time; 0 before the first.");
+            "When the last complete backup that was reported to any member began, as a Unix time; 0 before the first.");
 
         void Gauge(string name, string unit, string description, Func<StoreUsage, long?> read) =>
             meter.CreateObservableGauge(name, () => Measure(read), unit, description);
@@ -53,7 +53,7 @@ internal sealed class StoreMetrics : BackgroundService
         {
             var store = await _running.Store.ReadStatisticsAsync(CancellationToken.None);
             _latestUsage = new StoreUsage(Math.Max(0, store.LiveKeys - _running.Node.Admin.ExpiredKeyCount), store.SizeBytes, ReadVolume());
-            await _lastBackup.LoadAsync();
+            await _lastBackup.SynchronizeStoreAsync();
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidOperationException)
         {

@@ -149,21 +149,17 @@ public sealed record ActivityCounters
     /// <summary>Whether any counter is above zero.</summary>
     internal bool HasActivity => Requests + Repairs.Values.Sum() + Hedges + Forwards + FallbackWrites + HintsDelivered > 0;
 
-    /// <summary>Converts a node's requests, and separates the transactions from the batches among which the node reports them.</summary>
+    /// <summary>Converts a node's requests, with transactions apart from batches if the node distinguishes them.</summary>
     private static ImmutableSortedDictionary<string, OperationCounters> OperationsOf(RequestStatsResponse requests, string? ignoredPortalId)
     {
-        var all = Count(requests.Operations.Select(operation => (operation.Key, operation.Value)), requests.Errors);
-        if (requests.Transactions is not { } stats || all.GetValueOrDefault(KeyOperationNames.Batch) is not { } batches)
-        {
-            return all;
-        }
-
-        var transactions = Count([(KeyOperationNames.Transaction, stats.Requests)], stats.Errors)[KeyOperationNames.Transaction];
-        return all.SetItem(KeyOperationNames.Batch, batches.Since(transactions)).SetItem(KeyOperationNames.Transaction, transactions);
+        var all = Count(requests.Operations, requests.Errors);
+        return requests.Transactions is { } divided
+            ? all.Remove(KeyOperationNames.Batch).SetItems(Count(divided.Operations, divided.Errors))
+            : all;
 
         ImmutableSortedDictionary<string, OperationCounters> Count(
-            IEnumerable<(string Name, RequestCountsResponse Counts)> operations, IEnumerable<ErrorCountResponse> errors) =>
-            SumByOperation(operations.Select(operation => (operation.Name, OperationCounters.Of(operation.Counts))).Concat(
+            IReadOnlyDictionary<string, RequestCountsResponse> operations, IEnumerable<ErrorCountResponse> errors) =>
+            SumByOperation(operations.Select(operation => (operation.Key, OperationCounters.Of(operation.Value))).Concat(
                 from error in errors
                 where error.Portal is null || error.Portal != ignoredPortalId
                 select (error.Operation, OperationCounters.OfErrors(error.Status, error.Count))));

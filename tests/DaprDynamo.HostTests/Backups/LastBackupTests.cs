@@ -42,6 +42,29 @@ public sealed class LastBackupTests
         Assert.Matches($@"(?m)^dynamo_backup_last_complete_seconds(\{{.*\}})? {ofFolder!.Value.ToUnixTimeSeconds()}\b", metrics);
     }
 
+    [Fact]
+    public async Task Latest_report_replaces_a_time_from_a_wrong_clock_and_is_stored_by_all_nodes()
+    {
+        await using var cluster = await TestCluster.StartAsync(2, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" });
+        var now = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds());
+        await ReportAsync(cluster[1], now.AddYears(1), readAt: cluster[2]);
+        await ReportAsync(cluster[2], now, readAt: cluster[1]);
+
+        await cluster[1].Host.Services.GetRequiredService<StoreMetrics>().SampleAsync();
+        await cluster.StopAsync("node-2");
+        await cluster.StopAsync("node-1");
+        var alone = await cluster.RestartAsync("node-1");
+        await alone.Host.Services.GetRequiredService<StoreMetrics>().SampleAsync();
+
+        Assert.Equal(now, await ReadTimeAsync(alone));
+
+        static async Task ReportAsync(TestNode node, DateTimeOffset startedAt, TestNode readAt)
+        {
+            await node.Host.Services.GetRequiredService<LastBackup>().RecordAsync(startedAt);
+            await Poll.UntilAsync(async () => await ReadTimeAsync(readAt) == startedAt, () => $"The peer has not adopted {startedAt}.");
+        }
+    }
+
     private static async Task<DateTimeOffset?> ReadTimeAsync(TestNode node) =>
         (await node.Http.GetFromJsonAsync<StatsResponse>("/admin/stats"))!.LastBackupAt;
 }

@@ -106,13 +106,16 @@ public sealed class AdvertisedAddressTests : IDisposable
         IsSelf = false,
     };
 
-    private static async Task<WebApplication> ServeAsync(Func<HttpRequest, IResult> respond)
+    private static Task<WebApplication> ServeAsync(Func<HttpRequest, IResult> respond) =>
+        ServeAsync(request => Task.FromResult(respond(request)));
+
+    internal static async Task<WebApplication> ServeAsync(Func<HttpRequest, Task<IResult>> respond)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Logging.ClearProviders();
         var server = builder.Build();
-        server.Run(context => respond(context.Request).ExecuteAsync(context));
+        server.Run(async context => await (await respond(context.Request)).ExecuteAsync(context));
         await server.StartAsync();
         return server;
     }

@@ -1,10 +1,15 @@
+using System.Net;
+using System.Net.Http.Json;
 using System.Text.RegularExpressions;
+using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HostTests.ServiceDefaults;
 using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.Node.Telemetry;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
@@ -51,22 +56,52 @@ public sealed partial class StatusCommandTests
         (await tool.RunAsync("backup", tool.Folder)).ShouldSucceed();
 
         await tool.WaitUntilHealthyAsync();
+        foreach (var node in cluster.Nodes.Values)
+        {
+            await Poll.UntilAsync(
+                async () => await node.Http.GetFromJsonAsync<StatsResponse>("/admin/stats") is { LastBackupAt: not null } stats
+                    && stats.Problems!.All(own => own.Kind != ClusterProblemKinds.BackupOld),
+                () => $"{node.Address} does not know of the new backup.");
+        }
     }
 
-    [Fact]
-    public async Task Node_counts_its_failed_and_rejected_requests()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task One_reachable_address_is_enough_for_the_verdict(bool advertisesAppIds)
     {
-        await using var cluster = await TestCluster.StartAsync(1, new Dictionary<string, string?> { ["Dynamo:ApiToken"] = new('a', 32) });
-        using var tool = ToolFor(cluster[1]);
+        await using var cluster = await TestCluster.StartAsync(3, new Dictionary<string, string?> { ["Dynamo:ApiToken"] = new('a', 32) });
+        await using var forward = await ForwardAsync(cluster[1], member => advertisesAppIds
+            ? $"http://{member.NodeId}/"
+            : $"http://127.0.0.1:{LoopbackPorts.FindFreeRange(1)}/");
+        using var tool = new ToolRun((ClusterConnectionSettings.AddressVariable, forward.Urls.Single()));
+        await tool.WaitUntilHealthyAsync();
 
         for (var request = 0; request < 5; request++)
         {
-            using var rejected = await cluster.Http.GetAsync(new Uri(cluster[1].Address, "/v1/key"));
-            cluster[1].Host.Services.GetRequiredService<RequestStatistics>().Add(RequestSeries.Of("list", 503), TimeSpan.Zero);
+            using var rejected = await cluster.Http.GetAsync(new Uri(cluster[3].Address, "/v1/key"));
+            Assert.Equal(HttpStatusCode.Unauthorized, rejected.StatusCode);
+        }
+
+        Assert.Equal("""["node-3"]""", (await tool.WaitForProblemAsync("requests-rejected")).GetProperty("nodeIds").GetRawText());
+        await cluster.StopAsync("node-2");
+        Assert.Equal("""["node-2"]""", (await tool.WaitForProblemAsync("member-down")).GetProperty("nodeIds").GetRawText());
+    }
+
+    [Fact]
+    public async Task Nodes_add_up_their_failed_and_rejected_requests()
+    {
+        await using var cluster = await TestCluster.StartAsync(3, new Dictionary<string, string?> { ["Dynamo:ApiToken"] = new('a', 32) });
+        using var tool = ToolFor(cluster[1]);
+
+        foreach (var node in cluster.Nodes.Values.Concat(cluster.Nodes.Values))
+        {
+            using var rejected = await cluster.Http.GetAsync(new Uri(node.Address, "/v1/key"));
+            node.Host.Services.GetRequiredService<RequestStatistics>().Add(RequestSeries.Of("list", 503), TimeSpan.Zero);
         }
 
         await tool.WaitForProblemAsync("requests-rejected");
-        await tool.WaitForProblemAsync("requests-failing");
+        Assert.Equal("Warning", (await tool.WaitForProblemAsync("requests-failing")).GetProperty("severity").GetString());
     }
 
     [Fact]
@@ -82,7 +117,8 @@ public sealed partial class StatusCommandTests
     [Fact]
     public void Every_command_in_a_remedy_is_one_that_the_tool_accepts()
     {
-        var commands = Directory.GetFiles(Path.Combine(Programs.RepositoryRoot, "src", "DaprDynamo.Node", "Health"))
+        string[] projects = ["DaprDynamo.Node", "DaprDynamo.HttpApi"];
+        var commands = projects.SelectMany(project => Directory.GetFiles(Path.Combine(Programs.RepositoryRoot, "src", project, "Health")))
             .SelectMany(file => QuotedCommand().Matches(File.ReadAllText(file))).Select(match => match.Groups[1].Value).ToList();
 
         Assert.NotEmpty(commands);
@@ -90,6 +126,19 @@ public sealed partial class StatusCommandTests
     }
 
     private static ToolRun ToolFor(TestNode node) => new((ClusterConnectionSettings.AddressVariable, node.Address.ToString()));
+
+    /// <summary>Serves a node's admin API as a port forward would, behind which the members' own addresses are useless.</summary>
+    private static Task<WebApplication> ForwardAsync(TestNode node, Func<MemberResponse, string> addressOf) =>
+        AdvertisedAddressTests.ServeAsync(async request =>
+        {
+            if (request.Path != "/admin/members")
+            {
+                return Results.Text(await node.Http.GetStringAsync(new Uri(request.Path, UriKind.Relative)), "application/json");
+            }
+
+            var members = (await node.Http.GetFromJsonAsync<MembersResponse>("/admin/members"))!;
+            return Results.Json(members with { Members = [.. members.Members.Select(one => one with { Address = addressOf(one) })] });
+        });
 
     private static Task WaitUntilMetricIsOneAsync(TestNode node, string name) => Poll.UntilAsync(
         async () => PrometheusText.Parse(await node.Http.GetStringAsync(new Uri("/metrics", UriKind.Relative)))

@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
@@ -30,6 +31,22 @@ public class ReapingTests
         Assert.Equal(0, RecordsLeft(scenario));
         Assert.Equal(400, scenario.Cluster.Nodes.Sum(node => node.Engine!.Admin.Statistics.TombstonesReaped));
         Assert.All(scenario.Cluster.Nodes, node => Assert.Equal(new(0, 0, 0, 0, 0, 0), node.Engine!.Admin.PendingTombstones));
+    }
+
+    [Theory]
+    [InlineData(true, true, 0)]
+    [InlineData(true, false, 300)]
+    [InlineData(false, true, 300)]
+    public void Deleted_keys_skip_the_default_grace_period_while_any_member_lacks_space(bool isLowOnSpace, bool isAllowed, int left)
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions { ReapsEarlyForSpace = isAllowed }, nodes: 3);
+        scenario.Run(TimeSpan.FromMinutes(1));
+        scenario.Cluster.Nodes[2].Engine!.Admin.Reports.Reporter = new SpaceReporter(isLowOnSpace);
+        DeleteAll(scenario, ManyKeys.Of(100));
+
+        scenario.Run(TimeSpan.FromMinutes(2));
+
+        Assert.Equal(left, RecordsLeft(scenario));
     }
 
     [Fact]
@@ -279,4 +296,11 @@ public class ReapingTests
 
     private static int RecordsAt(SimulatedNode node) =>
         Enumerable.Range(0, 16).Sum(partition => StoredPages.RecordsOf(node.Disk.DurableStore, partition).Count);
+
+    private sealed class SpaceReporter(bool isLowOnSpace) : INodeReporter
+    {
+        public NodeBulletin ReadBulletin() => new(LastBackup: null, isLowOnSpace, Requests: 0, Failures: 0, Rejections: 0);
+
+        public Task<ReadOnlyMemory<byte>> EncodeProblemsAsync() => throw new NotSupportedException();
+    }
 }

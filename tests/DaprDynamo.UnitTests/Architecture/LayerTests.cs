@@ -37,7 +37,7 @@ public partial class LayerTests
         ["DaprDynamo.Backup"] = ["Text", "Edits", "Entries", "Transfer", "Usage", "Files", "Formats"],
         ["DaprDynamo.DaprState"] = ["Keys", "Events", "Values", "Workflows", "Reading"],
         ["DaprDynamo.ServiceDefaults"] = ["Options", "Credentials", "Startup", "Health", "Telemetry", "Logging", "Guard", "Refusals"],
-        ["DaprDynamo.HttpApi"] = ["Guard", "Problems", "Watches", "Requests", "Docs"],
+        ["DaprDynamo.HttpApi"] = ["Health", "Guard", "Problems", "Watches", "Requests", "Docs"],
         ["DaprDynamo.Node"] =
         [
             "Configuration", "Access", "Hosting", "Diagnostics", "Health", "Telemetry", "PublicApi.Problems", "PublicApi.Admission",

@@ -10,7 +10,7 @@ public class ProjectReferenceTests
         ["DaprDynamo.Contracts"] = [],
         ["DaprDynamo.Core"] = [],
         ["DaprDynamo.ServiceDefaults"] = ["DaprDynamo.Contracts"],
-        ["DaprDynamo.HttpApi"] = ["DaprDynamo.Contracts", "DaprDynamo.ServiceDefaults"],
+        ["DaprDynamo.HttpApi"] = ["DaprDynamo.Contracts", "DaprDynamo.Core", "DaprDynamo.ServiceDefaults"],
         ["DaprDynamo.Client"] = ["DaprDynamo.Contracts"],
         ["DaprDynamo.Backup"] = ["DaprDynamo.Contracts", "DaprDynamo.Client"],
         ["DaprDynamo.DaprState"] = ["DaprDynamo.Contracts", "DaprDynamo.Client"],

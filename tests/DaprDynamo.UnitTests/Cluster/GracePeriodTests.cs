@@ -8,7 +8,7 @@ namespace DaprDynamo.UnitTests.Cluster;
 /// <summary>The ranges that the reaper reads from the index must hold exactly the records that are due.</summary>
 public class GracePeriodTests
 {
-    private static readonly GracePeriod Grace = new(LengthMs: 100, WallClockMs: 1_000, ClusterTimeMs: 5_000);
+    private static readonly GracePeriod Grace = new(DeletionMs: 100, ExpiryMs: 200, WallClockMs: 1_000, ClusterTimeMs: 5_000);
 
     [Theory]
     [InlineData(900, true)]
@@ -19,8 +19,8 @@ public class GracePeriodTests
         (isDue, isDue), (Grace.HasPassedFor(Tombstone() with { ChangedAtMs = changedAtMs }), IsRead(Grace, DueKind.Deletion, changedAtMs)));
 
     [Theory]
-    [InlineData(4_900, 5_000L, true)]
-    [InlineData(4_901, 5_000L, false)]
+    [InlineData(4_800, 5_000L, true)]
+    [InlineData(4_801, 5_000L, false)]
     [InlineData(1, null, false)]
     public void Expired_value_is_due_only_by_a_known_cluster_time(long expiresAtMs, long? clusterTimeMs, bool isDue)
     {

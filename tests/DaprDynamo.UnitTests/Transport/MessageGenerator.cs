@@ -166,6 +166,12 @@ internal sealed class MessageGenerator(ulong seed)
         new OperationCoordinated(OperationResult.TooLate(NodeId())),
         new OperationCoordinated(OperationResult.NotExecuted(OperationStatus.Overloaded, NodeId()) with { IsQueued = true }),
         new CountHints(),
+        new ReadProblems(),
+        new ProblemsRead(Value()),
+        new Pong(Echo(), new MemberStatus(0, 0, 0, 0, TransferProgress.None))
+        {
+            Bulletin = new(Maybe(new ReportedBackup(Small(), Small())), Flag(), Small(), Small(), Small()),
+        },
         new ConfirmTombstones(ListOf(Tombstone)) { Cutoff = new(Echo(), Small()) },
         new ReapTombstones(ListOf(Tombstone)) { Cutoff = new(Echo(), Small()) },
         new HintsCounted(Small()) { LostRecords = Small() },

@@ -50,6 +50,7 @@ public sealed class NodeProgramTests : IDisposable
             ["GET /admin/keys?limit=5"] = HttpStatusCode.OK,
             ["GET /admin/stats"] = HttpStatusCode.OK,
             ["GET /admin/diagnostics"] = HttpStatusCode.OK,
+            ["GET /admin/problems"] = HttpStatusCode.OK,
             ["GET /admin/tokens"] = HttpStatusCode.OK,
             ["GET /admin/lost-records"] = HttpStatusCode.OK,
             ["GET /admin/plan?join=node-3"] = HttpStatusCode.OK,

@@ -76,7 +76,8 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
         ArgumentNullException.ThrowIfNull(cluster);
         ArgumentNullException.ThrowIfNull(errors);
         var health = cluster.Error == TokenError ? DescribeRejectedToken() : Of(ReadStatus(cluster, errors), cluster, errors);
-        var isIncomplete = cluster.Members is null || cluster.Nodes.Values.Any(node => node.Feed == FeedState.Connecting);
+        var isIncomplete = cluster.Members is null || cluster.Ring is null
+            || cluster.Nodes.Values.Any(node => node.Feed == FeedState.Connecting);
         return health.Level == HealthLevel.Healthy && isIncomplete ? null : health with { Safety = DataSafety.Of(cluster) };
     }
 
@@ -90,7 +91,7 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
         // One node that has failed quickly says nothing about those whose first response is still awaited.
         var nodes = NodeProblems.ListOf(cluster);
         var isPremature = nodes.Count < cluster.Nodes.Count && nodes.TrueForAll(node => node.IsDown);
-        return ClusterStatus.Of(isPremature ? [] : nodes, cluster.Error, errors.ListProblemsOfPortal());
+        return ClusterStatus.Of(isPremature ? [] : nodes, cluster.Members, cluster.Ring, errors.ListProblemsOfPortal());
     }
 
     private static ClusterHealth DescribeRejectedToken() => new(

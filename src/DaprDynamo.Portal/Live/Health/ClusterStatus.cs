@@ -1,10 +1,12 @@
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 
 namespace DaprDynamo.Portal.Live.Health;
 
 /// <summary>
 /// The nodes' lists of problems as one, for the portal and <c>daprdynamo status</c>. The nodes decide what a problem is. Merging only
-/// drops reports that another node knows better, and derives the verdict from the worst severity.
+/// drops reports that another node knows better, and derives the verdict from the worst severity. For a node without a list, it applies the
+/// nodes' <see cref="ClusterRules"/> to the member list.
 /// </summary>
 /// <param name="Problems">The problems, most severe first.</param>
 public sealed record ClusterStatus(HealthLevel Level, IReadOnlyList<MergedProblem> Problems)
@@ -16,9 +18,11 @@ public sealed record ClusterStatus(HealthLevel Level, IReadOnlyList<MergedProble
 
     /// <summary>Merges the lists.</summary>
     /// <param name="nodes">The result of asking each member.</param>
-    /// <param name="trouble">Why the node that supplied the member list does not serve clients; null if it serves them.</param>
+    /// <param name="members">One node's member list; null if it has not been read yet.</param>
+    /// <param name="ring">That node's ring; null if it has not been read yet.</param>
     /// <param name="observed">Problems that only the caller can see.</param>
-    public static ClusterStatus Of(IReadOnlyList<NodeProblems> nodes, string? trouble, params IEnumerable<ClusterProblem> observed)
+    public static ClusterStatus Of(
+        IReadOnlyList<NodeProblems> nodes, MembersResponse? members, RingResponse? ring, params IEnumerable<ClusterProblem> observed)
     {
         ArgumentNullException.ThrowIfNull(nodes);
         if (nodes.Count > 0 && nodes.All(node => node.IsDown))
@@ -26,8 +30,8 @@ public sealed record ClusterStatus(HealthLevel Level, IReadOnlyList<MergedProble
             return Unreachable(nodes[0].Obstacle!.Detail);
         }
 
-        ClusterProblem[] unlisted = trouble is not null && nodes.All(node => node.Reported is null) ? [DescribeNotServing(trouble)] : [];
-        var problems = Group([.. SelectCredible(nodes), .. observed, .. unlisted]);
+        var completed = members is null || ring is null ? nodes : AddMissingLists(nodes, members, ring);
+        var problems = Group([.. SelectCredible(completed), .. observed]);
         var level = problems.FirstOrDefault()?.Severity switch
         {
             ProblemSeverity.Outage => HealthLevel.Unavailable,
@@ -58,12 +62,10 @@ public sealed record ClusterStatus(HealthLevel Level, IReadOnlyList<MergedProble
         var responding = nodes.Where(node => !node.IsDown).ToList();
         var isAnyServing = !responding.TrueForAll(HasOutage);
         var isAnyConnected = !responding.TrueForAll(IsCutOff);
-        var lastBackupAt = nodes.Max(node => node.LastBackupAt);
         var reported = (
             from node in responding
             from problem in node.Reported ?? []
             where problem.NodeId == node.NodeId || !(isAnyConnected && IsCutOff(node))
-            where problem.Kind != ClusterProblemKinds.BackupOld || node.LastBackupAt == lastBackupAt
             select Rate(problem, isAnyServing)).ToList();
 
         // The observer's own error says more about a node than its peers' missed heartbeats.
@@ -81,16 +83,30 @@ public sealed record ClusterStatus(HealthLevel Level, IReadOnlyList<MergedProble
         return all.Where(problem => problem.Kind != ClusterProblemKinds.SlowLink || !stalledIds.Contains(problem.NodeId));
     }
 
-    // A node that has not found its cluster lists no member that could be asked, and an earlier release publishes no problems.
-    private static ClusterProblem DescribeNotServing(string trouble) => new()
+    /// <summary>
+    /// Gives the nodes without a list the problems that the member list reveals. A node that the list shows as down gets none, because it
+    /// may be on the side of a network partition that still serves.
+    /// </summary>
+    private static IReadOnlyList<NodeProblems> AddMissingLists(
+        IReadOnlyList<NodeProblems> nodes, MembersResponse members, RingResponse ring)
     {
-        Kind = ClusterProblemKinds.NotServing,
-        Severity = ProblemSeverity.Outage,
-        Title = "Not serving clients",
-        Detail = trouble,
-        Impact = "All requests to such a node fail.",
-        Remedy = "Start the other members. If they are running, read the log of each node.",
-    };
+        var upIds = members.Members.Where(member => member.Health == MemberHealth.Up).Select(member => member.NodeId).ToList();
+        var unlisted = nodes.Where(node => node is { IsDown: false, Reported: null } && upIds.Contains(node.NodeId)).ToList();
+        if (unlisted.Count == 0 && nodes.Count > 0)
+        {
+            return nodes;
+        }
+
+        // One node's reason for not serving stands for the others only if nothing else is known about any of them.
+        var view = nodes.Any(node => node.Reported is not null) ? members with { Trouble = null } : members;
+        var viewerId = members.Members.FirstOrDefault(member => member.IsSelf)?.NodeId ?? "The addressed node";
+        var problems = ClusterRules.List(new(viewerId, view, ring)).ToList();
+
+        // A node that has not found its cluster lists no member that could be asked.
+        return nodes.Count == 0
+            ? [NodeProblems.Of(viewerId, problems)]
+            : [.. nodes.Select(node => unlisted.Contains(node) ? node with { Reported = problems } : node)];
+    }
 
     private static bool HasOutage(NodeProblems node) => node.Reported?.Any(problem => problem.Severity == ProblemSeverity.Outage) == true;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 
 namespace DaprDynamo.Portal.Live.Health;
 
@@ -101,7 +102,7 @@ internal static class IncidentRules
     {
         var causes = health.Reasons.Where(reason => reason.ProblemKind is ClusterProblemKinds.NotServing or ClusterProblemKinds.NoQuorum
             or ClusterProblemKinds.NotReady or ClusterProblemKinds.IncompleteCopies or ClusterProblemKinds.ClusterTimeUnknown);
-        return errors.Failures < RecentErrors.MinRepeatedErrors
+        return errors.Failures < ProblemLimits.MinRepeatedErrors
             ? null
             : Join(causes.Select(reason => reason.Text).DefaultIfEmpty(UnknownCause));
     }

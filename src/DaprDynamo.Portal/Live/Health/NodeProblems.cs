@@ -13,23 +13,22 @@ public sealed record NodeProblems
 
     internal string NodeId { get; }
 
-    /// <summary>The node's own list; null if there is an <see cref="Obstacle"/>.</summary>
-    internal IReadOnlyList<ClusterProblem>? Reported { get; private init; }
+    /// <summary>The node's list; null if an <see cref="Obstacle"/> hides it.</summary>
+    internal IReadOnlyList<ClusterProblem>? Reported { get; init; }
 
     internal ClusterProblem? Obstacle { get; private init; }
 
-    internal DateTimeOffset? LastBackupAt { get; private init; }
-
     internal bool IsDown => Obstacle?.Kind == ClusterProblemKinds.MemberDown;
+
+    public static NodeProblems Of(string nodeId, IReadOnlyList<ClusterProblem> problems) => new(nodeId) { Reported = problems };
 
     /// <summary>Takes the list from a node's statistics.</summary>
     public static NodeProblems Of(string nodeId, StatsResponse stats)
     {
         ArgumentNullException.ThrowIfNull(stats);
-        var node = stats.Problems is { } problems
-            ? new(nodeId) { Reported = problems }
+        return stats.Problems is { } problems
+            ? Of(nodeId, problems)
             : Unchecked(nodeId, $"{nodeId} runs release {stats.Version}, which publishes no list of problems.", "Upgrade the node.");
-        return node with { LastBackupAt = stats.LastBackupAt };
     }
 
     /// <summary>Describes a node whose statistics could not be read.</summary>
@@ -59,11 +58,14 @@ public sealed record NodeProblems
     [
         .. cluster.Nodes.Where(node => node.Value.Feed != FeedState.Connecting).Select(node => node.Value switch
         {
-            { Feed: FeedState.Lost } lost => Down(node.Key, lost.Failure, lost.Error) with { LastBackupAt = lost.Stats?.LastBackupAt },
+            { Feed: FeedState.Lost } lost => Down(node.Key, lost.Failure, lost.Error),
             { Stats: { } stats } => Of(node.Key, stats),
             _ => new NodeProblems(node.Key) { Reported = [] },
         }),
     ];
+
+    /// <summary>Describes a node that cannot be asked, and that does not respond to its peers.</summary>
+    public static NodeProblems Down(string nodeId) => Down(nodeId, failure: null, error: null);
 
     private static NodeProblems Down(string nodeId, ReportFailure? failure, string? error)
     {

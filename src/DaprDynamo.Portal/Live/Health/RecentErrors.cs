@@ -1,6 +1,7 @@
 using DaprDynamo.Backup.Text;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HttpApi.Requests;
+using static DaprDynamo.HttpApi.Health.ProblemLimits;
 
 namespace DaprDynamo.Portal.Live.Health;
 
@@ -9,9 +10,6 @@ namespace DaprDynamo.Portal.Live.Health;
 /// <param name="Rejections">The rejected requests, by status.</param>
 public sealed record RecentErrors(long Failures, IReadOnlyList<Rejections> Rejections)
 {
-    /// <summary>Fewer errors per minute are no incident: one mistyped token is not a fault.</summary>
-    internal const int MinRepeatedErrors = 5;
-
     private const int MaxNamedCallers = 3;
 
     /// <summary>An instance without errors.</summary>

@@ -112,7 +112,7 @@ public sealed class RequestStatisticsTests : IDisposable
         var stats = await WaitForStatsAsync(http, stats => stats.Hot!.Contended!.Total == 2 && Describe(stats.Requests!) is ["batch: 3"]);
 
         var transactions = stats.Requests!.Transactions!;
-        Assert.Equal((2, 2), (transactions.Requests.CountWithoutErrors, transactions.Aborts["condition"]));
+        Assert.Equal((2, 2), (transactions.Operations["transaction"].CountWithoutErrors, transactions.Aborts["condition"]));
         Assert.Equal([new HotItemResponse("taken", 2, 0)], stats.Hot!.Contended!.Items);
     }
 
@@ -126,7 +126,7 @@ public sealed class RequestStatisticsTests : IDisposable
 
         var stats = _statistics.ReadResponses();
         Assert.Equal([new ErrorCountResponse("batch", 504, 2, null)], stats.Errors);
-        Assert.Equal([new ErrorCountResponse("transaction", 504, 1, null)], stats.Transactions!.Errors);
+        Assert.Equal([new("batch", 504, 1, null), new ErrorCountResponse("transaction", 504, 1, null)], stats.Transactions!.Errors);
     }
 
     [Fact]

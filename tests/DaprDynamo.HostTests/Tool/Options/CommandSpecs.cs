@@ -40,7 +40,7 @@ internal static partial class CommandSpecs
         ["export"] = Export(),
         ["import"] = Import(),
         ["bench"] = Bench(),
-        ["status"] = new(ForMembers([]), new CommandForm(_ => [], t => t.RequestsTo("/admin/stats").Any())),
+        ["status"] = new(ForMembers([]), new CommandForm(_ => [], t => t.RequestsTo("/admin/problems").Any())),
         ["members"] = new(
             ForMembers(new() { ["--all"] = Flag(t => t.Prints(RecordingNode.FormerMemberId)) }),
             new CommandForm(_ => [], t => t.Prints(Member) && t.Prints(RecordingNode.FormerMemberId) == t.Has("--all"))),
@@ -134,7 +134,7 @@ internal static partial class CommandSpecs
         new CommandForm(_ => [], t => t.Keys.Count == (t.Has("--dry-run") ? 3 : 0))
         {
             Always = ["--prefix", "--yes"],
-            Rejects = ["--if-match", "--clock", "--quorum"],
+            Rejects = ["--if-match", "--clock"],
         })
     {
         Exclusive = [["--if-match", "--clock"], ["--dry-run", "--clock"]],

@@ -45,6 +45,27 @@ public sealed class ClusterHealthTests
     public void Node_of_the_previous_release_is_not_taken_for_healthy() =>
         Assert.Equal("Degraded: unchecked node-2", Report(Three.WithProblems(), "node-2", problems: null).Summarize());
 
+    [Theory]
+    [InlineData(3, 1, "Degraded: member-down node-1, unchecked node-2 node-3")]
+    [InlineData(3, 2, "Unavailable: no-quorum, most-members-down, member-down node-1 node-2, unchecked node-3")]
+    [InlineData(5, 2, "AtRisk: too-few-copies, no-majority, member-down node-1 node-2, unchecked node-3 node-4 node-5")]
+    public void Nodes_of_the_previous_release_are_judged_by_their_member_list(int count, int deadCount, string expected)
+    {
+        var cluster = TestSnapshots.Of(count).WithDead([.. Enumerable.Range(1, deadCount).Select(number => $"node-{number}")]);
+
+        var old = cluster.ReachableNodes.Aggregate(cluster.WithProblems(), (all, node) => Report(all, node.Name, problems: null));
+
+        Assert.Equal(expected, old.Summarize());
+    }
+
+    [Fact]
+    public void Node_of_the_previous_release_shares_the_outage_of_an_upgraded_one()
+    {
+        var full = Three.Nodes.Keys.Aggregate(Three, (all, id) => all.With(id, member => member with { Disk = MemberDisk.Full }));
+
+        Assert.Equal(HealthLevel.Unavailable, Report(full.WithProblems(), "node-2", problems: null).Merge().Level);
+    }
+
     [Fact]
     public void Upgraded_node_that_is_starting_is_no_outage_among_older_ones()
     {
@@ -88,23 +109,6 @@ public sealed class ClusterHealthTests
         var health = Evaluate(hasLists ? cluster.WithProblems() : cluster with { Nodes = cluster.Nodes.Clear() })!;
 
         Assert.Equal((HealthLevel.Unavailable, ReasonKind.Fault), (health.Level, Assert.Single(health.Reasons).Kind));
-    }
-
-    [Theory]
-    [InlineData(1, FeedState.Live, false)]
-    [InlineData(1, FeedState.Lost, false)]
-    [InlineData(30, FeedState.Live, true)]
-    public void Only_the_latest_backup_of_all_nodes_counts(int hoursOnNode2, FeedState feed, bool isOld)
-    {
-        var now = DateTimeOffset.UnixEpoch.AddYears(50);
-        TimeSpan AgeOn(string nodeId) => TimeSpan.FromHours(nodeId == "node-2" ? hoursOnNode2 : 700);
-        var cluster = Three.Nodes.Keys.Aggregate(
-            Three, (all, id) => all.With(id, node => node with { Stats = TestStats.Of(1) with { LastBackupAt = now - AgeOn(id) } }));
-
-        var status = cluster.WithProblems(facts => facts with { BackupAge = AgeOn(facts.NodeId), MaxBackupAge = TimeSpan.FromHours(26) })
-            .With("node-2", node => node with { Feed = feed }).Merge();
-
-        Assert.Equal(isOld, status.Problems.Any(problem => problem.Kind == ClusterProblemKinds.BackupOld));
     }
 
     [Fact]

@@ -42,9 +42,11 @@ public sealed class ProblemRulesTests
         $"Degraded: {kind} node-2",
         Five.With("node-2", member => member with { Disk = disk, IsReady = isReady }).WithProblems().Summarize());
 
-    [Fact]
-    public void Cluster_with_fewer_members_than_replicas_is_degraded() =>
-        Assert.Equal("Degraded: too-few-members", TestSnapshots.Of(2, replicas: 3).WithProblems().Summarize());
+    [Theory]
+    [InlineData(2, false, "Degraded: too-few-members")]
+    [InlineData(1, true, "Healthy: too-few-members")]
+    public void Fewer_members_than_replicas_degrade_all_but_a_local_cluster(int count, bool isLocal, string expected) => Assert.Equal(
+        expected, TestSnapshots.Of(count, replicas: 3).WithProblems(facts => facts with { IsLocalCluster = isLocal }).Summarize());
 
     [Fact]
     public void Two_dead_nodes_put_only_their_shared_partitions_at_risk()
@@ -111,7 +113,7 @@ public sealed class ProblemRulesTests
         var cluster = Three.WithDead("node-2").With("node-3", member => member with { Disk = MemberDisk.Full }).WithProblems();
 
         Assert.Equal("Unavailable: no-quorum, member-down node-2, disk-full node-3", cluster.Summarize());
-        Assert.Equal("Writes fail", cluster.Merge().Problems[0].Title);
+        Assert.Equal("Writes fail for lack of space", cluster.Merge().Problems[0].Title);
     }
 
     [Fact]
@@ -148,7 +150,7 @@ public sealed class ProblemRulesTests
         };
 
         Assert.Equal(
-            expected, OnFirstNode(facts => facts with { Members = facts.Members with { Zones = zones }, HasSimulatedZones = isSimulated }));
+            expected, OnFirstNode(facts => facts with { Members = facts.Members with { Zones = zones }, IsLocalCluster = isSimulated }));
     }
 
     [Theory]
@@ -158,6 +160,15 @@ public sealed class ProblemRulesTests
     [InlineData(1000, 0, 5, "Degraded: requests-rejected node-1")]
     public void Only_repeated_errors_degrade_the_cluster(int requests, int failures, int rejections, string expected) =>
         Assert.Equal(expected, OnFirstNode(facts => facts with { Minutes = [new(requests, failures, rejections)] }));
+
+    [Theory]
+    [InlineData(16, 16, 0, "Degraded: requests-failing node-1")]
+    [InlineData(1000, 4, 0, "Healthy: requests-failing node-1")]
+    [InlineData(16, 0, 3, "Degraded: requests-rejected node-1, requests-failing node-1")]
+    public void Errors_are_repeated_if_they_are_so_in_the_whole_cluster(int requests, int failures, int rejections, string expected) =>
+        Assert.Equal(
+            expected,
+            OnFirstNode(facts => facts with { Minutes = [new(4, 4, rejections)], MinuteOfPeers = new(requests, failures, rejections) }));
 
     [Theory]
     [InlineData(0, "Healthy")]

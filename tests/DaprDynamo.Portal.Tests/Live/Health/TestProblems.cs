@@ -39,7 +39,8 @@ internal static class TestProblems
             (cluster, lost) => cluster.With(lost.NodeId, node => node with { Feed = FeedState.Lost, Failure = lost.Failure }))
         .WithProblems(facts => facts with { Diagnostics = reports.Single(report => report.NodeId == facts.NodeId).Diagnostics! });
 
-    internal static ClusterStatus Merge(this ClusterSnapshot cluster) => ClusterStatus.Of(NodeProblems.ListOf(cluster), cluster.Error);
+    internal static ClusterStatus Merge(this ClusterSnapshot cluster) =>
+        ClusterStatus.Of(NodeProblems.ListOf(cluster), cluster.Members, cluster.Ring);
 
     /// <summary>Returns the verdict and the problems, such as "Degraded: member-down node-2 node-3".</summary>
     internal static string Summarize(this ClusterSnapshot cluster)

@@ -70,7 +70,9 @@ public sealed class MetricsPageTests : PortalTestContext
             Operations = new Dictionary<string, RequestCountsResponse> { ["batch"] = new(47, [new(1, 10), new(8, 40)]) },
             Errors = [new("batch", 504, 3, Portal: null)],
             Transactions = new(
-                new(38, [new(8, 40)]), [new("transaction", 504, 2, Portal: null)], new Dictionary<string, long> { ["condition"] = 30 }),
+                new Dictionary<string, RequestCountsResponse> { ["batch"] = new(9, [new(1, 10)]), ["transaction"] = new(38, [new(8, 40)]) },
+                [new("batch", 504, 1, Portal: null), new("transaction", 504, 2, Portal: null)],
+                new Dictionary<string, long> { ["condition"] = 30 }),
         };
         Activity.Add("node-1", TestStats.Of(100), now.AddSeconds(-12));
         Activity.Add("node-1", TestStats.Of(110) with { Requests = requests }, now.AddSeconds(-2));

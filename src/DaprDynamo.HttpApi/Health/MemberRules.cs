@@ -1,14 +1,14 @@
 using DaprDynamo.Contracts.Admin;
-using static DaprDynamo.Node.Health.ProblemText;
+using static DaprDynamo.HttpApi.Health.ProblemText;
 
-namespace DaprDynamo.Node.Health;
+namespace DaprDynamo.HttpApi.Health;
 
 /// <summary>Finds the members, including this node, whose copies cannot be relied on, and the faults of the ring as a whole.</summary>
 internal static class MemberRules
 {
     private const string FewerCopies = "Its keys have one copy fewer, so another failure may make them unavailable.";
 
-    internal static IEnumerable<ClusterProblem> List(NodeFacts facts)
+    internal static IEnumerable<ClusterProblem> List(ClusterFacts facts, bool hasOutage)
     {
         var members = facts.Members.Members;
         var inCluster = members.Where(member => member.State != MemberState.Left).ToList();
@@ -16,29 +16,28 @@ internal static class MemberRules
         [
             FindLostMajority(facts),
             .. members.Select(FindRemovedButRunning),
-            .. inCluster.Where(member => !member.IsRemoved).Select(member => FindFault(facts, member)),
+            .. inCluster.Where(member => !member.IsRemoved).Select(member => FindFault(facts, member, hasOutage)),
             .. inCluster.Select(FindRingChange),
-            FindTooFewMembers(facts.Ring),
+            FindTooFewMembers(facts),
             FindZoneProblem(facts),
         ];
         return problems.OfType<ClusterProblem>();
     }
 
-    private static ClusterProblem? FindFault(NodeFacts facts, MemberResponse member) => member switch
+    private static ClusterProblem? FindFault(ClusterFacts facts, MemberResponse member, bool hasOutage) => member switch
     {
         { Health: MemberHealth.Suspect } => DescribeDown(facts, member),
         { Disk: MemberDisk.Stalled or MemberDisk.Failing } => DescribeFaultyDisk(facts, member),
-        { Disk: MemberDisk.Full } => DescribeFullDisk(member),
+        { Disk: MemberDisk.Full } => DescribeFullDisk(facts, member),
         { IncompleteCopies: { } copies } => DescribeIncompleteCopies(member, copies.Partitions),
         { IsSelf: true } when facts.IncompletePartitions.Count > 0 => DescribeIncompleteCopies(member, facts.IncompletePartitions.Count),
 
         // Without a quorum no node is ready, which the outage already explains.
-        _ when AvailabilityRules.IsUnexpectedlyNotReady(member) && AvailabilityRules.FindOutage(facts) is null =>
-            DescribeNotReady(facts, member),
+        _ when AvailabilityRules.IsUnexpectedlyNotReady(member) && !hasOutage => DescribeNotReady(facts, member),
         _ => null,
     };
 
-    private static ClusterProblem DescribeDown(NodeFacts facts, MemberResponse member) => new()
+    private static ClusterProblem DescribeDown(ClusterFacts facts, MemberResponse member) => new()
     {
         Kind = ClusterProblemKinds.MemberDown,
         Severity = ProblemSeverity.Warning,
@@ -50,25 +49,25 @@ internal static class MemberRules
             + "or run 'daprdynamo remove NODE'.",
     };
 
-    private static ClusterProblem DescribeFaultyDisk(NodeFacts facts, MemberResponse member) => new()
+    private static ClusterProblem DescribeFaultyDisk(ClusterFacts facts, MemberResponse member) => new()
     {
         Kind = ClusterProblemKinds.DiskFaulty,
         Severity = ProblemSeverity.Warning,
         NodeId = member.NodeId,
         Title = "Disk stalled or failing",
-        Detail = member.IsSelf ? facts.Diagnostics.Disk?.Fault : null,
+        Detail = member.IsSelf ? facts.DiskFault : null,
         Impact = FewerCopies,
         Remedy = "Read the machine's kernel log. If the disk does not recover, stop the node, and start it with an empty volume.",
     };
 
-    private static ClusterProblem DescribeFullDisk(MemberResponse member) => new()
+    private static ClusterProblem DescribeFullDisk(ClusterFacts facts, MemberResponse member) => new()
     {
         Kind = ClusterProblemKinds.DiskFull,
         Severity = ProblemSeverity.Warning,
         NodeId = member.NodeId,
         Title = "Disk full",
-        Impact = "The node stores no more writes. If too few nodes have space, writes fail.",
-        Remedy = DataRules.FreeSpace,
+        Impact = "The node rejects the writes that need more space. If too few nodes have space, writes fail.",
+        Remedy = ClusterRules.DescribeHowToFreeSpace(facts),
     };
 
     private static ClusterProblem DescribeIncompleteCopies(MemberResponse member, int partitionCount) => new()
@@ -82,7 +81,7 @@ internal static class MemberRules
         Remedy = "Keep the other replicas running. Start those that are down, or run 'daprdynamo remove NODE' if they are lost.",
     };
 
-    private static ClusterProblem DescribeNotReady(NodeFacts facts, MemberResponse member) => new()
+    private static ClusterProblem DescribeNotReady(ClusterFacts facts, MemberResponse member) => new()
     {
         Kind = ClusterProblemKinds.NotReady,
         Severity = ProblemSeverity.Warning,
@@ -126,7 +125,7 @@ internal static class MemberRules
     };
 
     /// <summary>Finds out whether no member can be replaced or removed without force, which needs a majority of the others.</summary>
-    private static ClusterProblem? FindLostMajority(NodeFacts facts)
+    private static ClusterProblem? FindLostMajority(ClusterFacts facts)
     {
         var voters = facts.Members.Members
             .Where(member => member is { IsRemoved: false, State: MemberState.Ready or MemberState.Leaving }).ToList();
@@ -144,36 +143,42 @@ internal static class MemberRules
     }
 
     // A node that advertises only its Dapr app ID has no address that the tool can use.
-    private static string DescribeOwnUrl(NodeFacts facts) =>
+    private static string DescribeOwnUrl(ClusterFacts facts) =>
         facts.Members.Members.Where(member => member.IsSelf).Select(member => new Uri(member.Address))
             .FirstOrDefault(url => !url.IsDefaultPort || url.Host != facts.NodeId)?.ToString().TrimEnd('/') ?? "URL-OF-A-SURVIVOR";
 
-    private static ClusterProblem? FindTooFewMembers(RingResponse ring)
+    private static ClusterProblem? FindTooFewMembers(ClusterFacts facts)
     {
+        var ring = facts.Ring;
         var ownerCount = ring.Members.Count(member => member.ReplicaPartitions > 0);
         return ownerCount == 0 || ownerCount >= ring.Replicas ? null : new()
         {
             Kind = ClusterProblemKinds.TooFewMembers,
-            Severity = ProblemSeverity.Warning,
+            Severity = RateMissingRedundancy(facts),
             Title = "Too few members",
             Detail = $"Every key has {Count(ownerCount, "replica")} instead of the configured {ring.Replicas}.",
             Impact = "The failure of one node makes keys unavailable.",
-            Remedy = "Start more nodes with the cluster's seeds. 'daprdynamo join NODE' waits for each.",
+            Remedy = facts.IsLocalCluster
+                ? "To try out failures, add nodes with 'daprdynamo join'."
+                : "Start more nodes with the cluster's seeds. 'daprdynamo join NODE' waits for each.",
         };
     }
 
+    private static ProblemSeverity RateMissingRedundancy(ClusterFacts facts) =>
+        facts.IsLocalCluster ? ProblemSeverity.Info : ProblemSeverity.Warning;
+
     /// <summary>A cluster in one zone was never meant to survive its loss, so that is no problem.</summary>
-    private static ClusterProblem? FindZoneProblem(NodeFacts facts) => facts.Members.Zones switch
+    private static ClusterProblem? FindZoneProblem(ClusterFacts facts) => facts.Members.Zones switch
     {
         { Zones.Count: > 1 } zones when zones.Zones.Any(zone => zone.PartitionsAtRisk > 0) => DescribeZoneRisk(facts, zones),
         { Warning: { } warning } => DescribeZoneSettings(warning),
         _ => null,
     };
 
-    private static ClusterProblem DescribeZoneRisk(NodeFacts facts, ZonesResponse zones) => new()
+    private static ClusterProblem DescribeZoneRisk(ClusterFacts facts, ZonesResponse zones) => new()
     {
         Kind = ClusterProblemKinds.ZoneLossNotSurvived,
-        Severity = facts.HasSimulatedZones ? ProblemSeverity.Info : ProblemSeverity.Warning,
+        Severity = RateMissingRedundancy(facts),
         Title = "The cluster would not survive the loss of a zone",
         Detail = string.Join(' ', zones.Zones.Where(zone => zone.PartitionsAtRisk > 0)
             .Select(zone => $"Without zone {zone.Zone}, {Partitions(zone.PartitionsAtRisk, facts.Ring)} have no majority.")),

@@ -1,23 +1,22 @@
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Core.Ring;
-using static DaprDynamo.Node.Health.ProblemText;
+using static DaprDynamo.HttpApi.Health.ProblemText;
 
-namespace DaprDynamo.Node.Health;
+namespace DaprDynamo.HttpApi.Health;
 
 /// <summary>Finds the requests that fail because of the members' state. <see cref="MemberRules"/> names those members.</summary>
 internal static class AvailabilityRules
 {
     private const string RestoreMembers = "Start or repair the members that have problems; 'daprdynamo members' shows them.";
 
-    internal static IEnumerable<ClusterProblem> List(NodeFacts facts)
+    /// <summary>Finds the requests that fail although there is no outage.</summary>
+    internal static IEnumerable<ClusterProblem> ListRisks(ClusterFacts facts)
     {
-        ClusterProblem?[] problems = FindOutage(facts) is { } outage
-            ? [outage]
-            : [FindTooFewCopies(facts), FindMissingMajorities(facts), FindUnknownTime(facts)];
+        ClusterProblem?[] problems = [FindTooFewCopies(facts), FindMissingMajorities(facts), FindUnknownTime(facts)];
         return problems.OfType<ClusterProblem>();
     }
 
-    internal static ClusterProblem? FindOutage(NodeFacts facts) => FindNotServing(facts) ?? FindLostQuorums(facts);
+    internal static ClusterProblem? FindOutage(ClusterFacts facts) => FindNotServing(facts) ?? FindLostQuorums(facts);
 
     /// <summary>Returns whether a member is not ready although no ring change of its own explains that.</summary>
     internal static bool IsUnexpectedlyNotReady(MemberResponse member) =>
@@ -29,10 +28,10 @@ internal static class AvailabilityRules
 
     private static bool CanWrite(MemberResponse member) => CanRead(member) && member.Disk != MemberDisk.Full;
 
-    private static HashSet<string> SelectIds(NodeFacts facts, Func<MemberResponse, bool> isSelected) =>
+    private static HashSet<string> SelectIds(ClusterFacts facts, Func<MemberResponse, bool> isSelected) =>
         facts.Members.Members.Where(isSelected).Select(member => member.NodeId).ToHashSet(StringComparer.Ordinal);
 
-    private static ClusterProblem? FindNotServing(NodeFacts facts) => facts.Members.Trouble is not { } trouble ? null : new()
+    private static ClusterProblem? FindNotServing(ClusterFacts facts) => facts.Members.Trouble is not { } trouble ? null : new()
     {
         Kind = ClusterProblemKinds.NotServing,
         Severity = ProblemSeverity.Outage,
@@ -44,7 +43,7 @@ internal static class AvailabilityRules
     };
 
     /// <summary>Finds out whether too few members work for any quorum, even with fallbacks.</summary>
-    private static ClusterProblem? FindLostQuorums(NodeFacts facts)
+    private static ClusterProblem? FindLostQuorums(ClusterFacts facts)
     {
         var ownerIds = facts.Ring.Members.Where(member => member.ReplicaPartitions > 0).Select(member => member.NodeId).ToList();
         var readerCount = SelectIds(facts, CanRead).Count(ownerIds.Contains);
@@ -55,7 +54,13 @@ internal static class AvailabilityRules
         {
             (true, true) => Describe("Reads and writes fail", "read", readQuorum, readerCount),
             (true, false) => Describe("Reads fail", "read", readQuorum, readerCount),
-            (false, true) => Describe("Writes fail", "write", writeQuorum, writerCount),
+            (false, true) when readerCount < writeQuorum => Describe("Writes fail", "write", writeQuorum, writerCount),
+            (false, true) => Describe("Writes fail for lack of space", "write", writeQuorum, writerCount) with
+            {
+                Impact = "Overwrites, conditional writes and transactions fail. Other writes succeed only while they fit into the last "
+                    + "free space. Reads and deletes work.",
+                Remedy = "Free space on the members whose disk is full, and start any that are down.",
+            },
             _ => null,
         };
 
@@ -71,7 +76,7 @@ internal static class AvailabilityRules
         };
     }
 
-    private static ClusterProblem? FindTooFewCopies(NodeFacts facts)
+    private static ClusterProblem? FindTooFewCopies(ClusterFacts facts)
     {
         var readyIds = SelectIds(facts, member => CanWrite(member) && !IsUnexpectedlyNotReady(member));
         var quorum = Math.Max(facts.Ring.ReadQuorum, facts.Ring.WriteQuorum);
@@ -92,7 +97,7 @@ internal static class AvailabilityRules
     /// commit needs the write quorum. Fallbacks never count, but a member that is merely not ready does, because it votes while it catches
     /// up. During a ring change, that applies to the old and the new replicas.
     /// </summary>
-    private static ClusterProblem? FindMissingMajorities(NodeFacts facts)
+    private static ClusterProblem? FindMissingMajorities(ClusterFacts facts)
     {
         var ring = facts.Ring;
         var writerIds = SelectIds(facts, CanWrite);
@@ -118,7 +123,7 @@ internal static class AvailabilityRules
     /// <summary>Returns the partitions that have too few complete copies on the given members.</summary>
     /// <param name="neededOf">Returns the number of needed copies for a number of replicas.</param>
     private static IEnumerable<int> FindPartitions(
-        NodeFacts facts, HashSet<string> nodeIds, IReadOnlyList<IReadOnlyList<string>> lists, Func<int, int> neededOf)
+        ClusterFacts facts, HashSet<string> nodeIds, IReadOnlyList<IReadOnlyList<string>> lists, Func<int, int> neededOf)
     {
         // Heartbeats carry only the number of a peer's incomplete copies. Unless that is all of them, the peer must report them itself.
         var emptyIds = SelectIds(facts, member => member.IncompleteCopies is { } copies
@@ -133,7 +138,7 @@ internal static class AvailabilityRules
             usableIds.Contains(nodeId) && !(nodeId == facts.NodeId && incomplete.Contains(partition));
     }
 
-    private static ClusterProblem? FindUnknownTime(NodeFacts facts) => facts.IsClusterTimeKnown ? null : new()
+    private static ClusterProblem? FindUnknownTime(ClusterFacts facts) => facts.IsClusterTimeKnown ? null : new()
     {
         Kind = ClusterProblemKinds.ClusterTimeUnknown,
         Severity = ProblemSeverity.Warning,

@@ -1,0 +1,28 @@
+using DaprDynamo.Contracts.Admin;
+
+namespace DaprDynamo.HttpApi.Health;
+
+/// <summary>
+/// Finds the problems that a member list and a ring reveal. A node applies these rules to its own view. The portal and the tool apply them
+/// on behalf of nodes that publish no problems. The rules are pure.
+/// </summary>
+public static class ClusterRules
+{
+    public static IEnumerable<ClusterProblem> List(ClusterFacts facts)
+    {
+        ArgumentNullException.ThrowIfNull(facts);
+        return AvailabilityRules.FindOutage(facts) is { } outage
+            ? [outage, .. MemberRules.List(facts, hasOutage: true)]
+            : [.. AvailabilityRules.ListRisks(facts), .. MemberRules.List(facts, hasOutage: false)];
+    }
+
+    /// <summary>Returns the remedy for a disk that is full or nearly so.</summary>
+    public static string DescribeHowToFreeSpace(ClusterFacts facts)
+    {
+        ArgumentNullException.ThrowIfNull(facts);
+        var delay = facts.ReapsEarlyForSpace ? "within about two minutes" : "after Dynamo:TombstoneGraceSeconds";
+        return "Enlarge the volume, or add nodes. Or find the largest folders with 'daprdynamo du', and delete what you can spare with "
+            + "'daprdynamo delete --prefix PREFIX'. Large values free their space within seconds. Deleting small ones first takes more "
+            + $"space, which comes back {delay} if all members are up.";
+    }
+}

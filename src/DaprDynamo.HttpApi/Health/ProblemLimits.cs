@@ -1,0 +1,15 @@
+using DaprDynamo.Contracts.Admin;
+
+namespace DaprDynamo.HttpApi.Health;
+
+/// <summary>The thresholds that both the nodes and the portal apply.</summary>
+public static class ProblemLimits
+{
+    /// <summary>Fewer errors per minute are no fault, because one mistyped token or one timeout can cause them.</summary>
+    public const int MinRepeatedErrors = 5;
+
+    /// <summary>The share of its limit from which a resource is nearly exhausted.</summary>
+    public const double NearLimitShare = 0.9;
+
+    public static bool IsNearLimit(ResourceUsage? usage) => usage is { Limit: > 0 } && usage.Used >= NearLimitShare * usage.Limit;
+}
