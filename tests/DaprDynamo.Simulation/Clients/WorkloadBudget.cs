@@ -9,6 +9,13 @@ namespace DaprDynamo.Simulation.Clients;
 /// </summary>
 internal sealed class WorkloadBudget(Simulator simulator, int operations, QuietPhases? quietPhases)
 {
+    /// <summary>
+    /// On a lossy network, one client can spend 20 minutes in timeouts. The heartbeats of a large cluster would then use up the run's
+    /// events, whose limit exists to detect endless loops.
+    /// </summary>
+    private static readonly TimeSpan MaxActiveTime = TimeSpan.FromMinutes(10);
+
+    private readonly TimeSpan _endsAt = simulator.Now + MaxActiveTime + (quietPhases?.Total ?? TimeSpan.Zero);
     private int _startedOperations;
     private TimeSpan _quietUntil;
 
@@ -24,6 +31,6 @@ internal sealed class WorkloadBudget(Simulator simulator, int operations, QuietP
             _quietUntil = simulator.Now + quietPhases.Duration;
         }
 
-        return _startedOperations <= operations;
+        return _startedOperations <= operations && simulator.Now < _endsAt;
     }
 }
