@@ -137,7 +137,7 @@ backup:
     # The URL of an S3-compatible server. If empty, AWS is used.
     endpoint: ""
     region: ""
-    # A secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. If empty, the pod needs a role.
+    # A secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. If empty, the pod needs a role: see serviceAccount.
     existingSecret: ""
     # Server-side encryption: AES256, or aws:kms with an optional key. If empty, the bucket's setting applies.
     encryption: ""

@@ -32,7 +32,7 @@ internal sealed record S3Settings(Func<string, string?> GetVariable)
         try
         {
             var config = CreateConfig();
-            return ReadCredentials() is { } credentials ? new AmazonS3Client(credentials, config) : new AmazonS3Client(config);
+            return new AmazonS3Client(ReadCredentials() ?? new AmbientCredentials(config), config);
         }
         catch (AmazonClientException incomplete)
         {

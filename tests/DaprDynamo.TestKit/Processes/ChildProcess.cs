@@ -12,7 +12,7 @@ public sealed class ChildProcess : IAsyncDisposable
 {
     // Prefixes of environment variables that the child must not inherit, because they would change its behavior.
     private static readonly string[] ExcludedVariablePrefixes =
-        ["ASPNETCORE_", "DOTNET_URLS", "DYNAMO__", "DAPR_", "APP_", "CONSUL_", "OTEL_", "DOTNET_ENVIRONMENT", "URLS"];
+        ["ASPNETCORE_", "DOTNET_URLS", "DYNAMO__", "DAPR_", "APP_", "AWS_", "CONSUL_", "OTEL_", "DOTNET_ENVIRONMENT", "URLS"];
 
     private static readonly ConcurrentDictionary<int, Process> Running = new();
 
