@@ -147,14 +147,13 @@ public static class EntryJson
     private static string ReadKey(ref Utf8JsonReader reader) =>
         reader.TokenType == JsonTokenType.String ? ReadString(ref reader) : throw new JsonException("'key' must be a string.");
 
-    /// <summary>Reads a time or null. A time without an offset is rejected, because its meaning would depend on this machine.</summary>
-    private static DateTimeOffset? ReadExpiry(ref Utf8JsonReader reader) => reader.TokenType switch
+    private static DateTimeOffset? ReadExpiry(ref Utf8JsonReader reader)
     {
-        JsonTokenType.Null => null,
-        JsonTokenType.String when reader.TryGetDateTime(out var time) && time.Kind != DateTimeKind.Unspecified =>
-            reader.GetDateTimeOffset(),
-        _ => throw new JsonException("'expiresAt' must be a time with an offset, such as \"2030-01-31T12:00:00Z\"."),
-    };
+        var text = reader.TokenType == JsonTokenType.String ? ReadString(ref reader) : ReadValue(ref reader).ToString();
+        return reader.TokenType == JsonTokenType.Null || ExpiryParser.MeansNever(text)
+            ? null
+            : ExpiryParser.Parse(text) ?? throw new JsonException($"'expiresAt' must be {ExpiryParser.Expectation}.");
+    }
 
     private static string ReadString(ref Utf8JsonReader reader)
     {

@@ -35,7 +35,7 @@ internal sealed class CsvHeader
     /// <exception cref="ImportException">A column is missing, repeated or ambiguous.</exception>
     internal CsvHeader(CsvRow row, ImportOptions options)
     {
-        row.RequireMatchingQuotes();
+        row.RequireMatchingQuotes(options.Names);
         _line = row.Line;
         _options = options;
         _mayBeExport = row.Cells.Contains(ExportColumns.Key);

@@ -24,10 +24,11 @@ internal sealed record CsvLayout(char Delimiter, CsvRow Header, IReadOnlyList<Cs
         var hint = ReadDelimiterHint(sample.Span);
         var delimiters = (options.Delimiter ?? hint)?.ToString() ?? UsualDelimiters;
         var keyColumn = options.KeyField ?? ExportColumns.Key;
+        var hasQuoting = options.HasQuoting ?? true;
         var candidates = new List<CsvLayout>();
         foreach (var delimiter in delimiters)
         {
-            var rows = await ReadFirstRowsAsync(sample, delimiter, hasHint: hint is not null, cancellationToken);
+            var rows = await ReadFirstRowsAsync(sample, delimiter, hasQuoting, hasHint: hint is not null, cancellationToken);
             candidates.AddRange(rows.Select((row, index) => new CsvLayout(delimiter, row, rows[..index])));
         }
 
@@ -49,10 +50,10 @@ internal sealed record CsvLayout(char Delimiter, CsvRow Header, IReadOnlyList<Cs
     }
 
     private static async Task<List<CsvRow>> ReadFirstRowsAsync(
-        ReadOnlyMemory<byte> sample, char delimiter, bool hasHint, CancellationToken cancellationToken)
+        ReadOnlyMemory<byte> sample, char delimiter, bool hasQuoting, bool hasHint, CancellationToken cancellationToken)
     {
         using var text = new MemoryStream(sample.ToArray());
-        await using var reader = new CsvRowReader(text, delimiter, RecordSizeLimit.ForRecords);
+        await using var reader = new CsvRowReader(text, delimiter, hasQuoting, RecordSizeLimit.ForRecords);
         var rows = new List<CsvRow>();
         try
         {

@@ -12,6 +12,12 @@ internal sealed record CsvRow(long Line, string[] Cells, bool IsTrimmed, int? Mi
     /// <summary>The indexes of the cells that were too large to copy. <see cref="Cells"/> has a placeholder for them.</summary>
     internal IReadOnlyList<int> OversizedCells { get; init; } = [];
 
+    /// <summary>Whether quotes were removed around a cell.</summary>
+    internal bool HasQuotedCell { get; init; }
+
+    /// <summary>Whether a quoted cell contains a quote, the delimiter or a line break.</summary>
+    internal bool NeedsQuotes { get; init; }
+
     /// <summary>The number of cells that are not empty.</summary>
     internal int FilledCount => Cells.Count(cell => cell.Length > 0);
 
@@ -19,14 +25,15 @@ internal sealed record CsvRow(long Line, string[] Cells, bool IsTrimmed, int? Mi
     internal bool IsBlank => Cells is ["\u001A"] || FilledCount == 0;
 
     /// <summary>Throws if the quotes do not match. The row's end is then unknown, so the following rows cannot be trusted.</summary>
-    internal void RequireMatchingQuotes()
+    internal void RequireMatchingQuotes(ImportOptionNames names)
     {
         if (MisquotedCell is { } index)
         {
             throw new ImportException(
                 Line,
                 $"Cell {index + 1} starts with a quote, but does not end with the matching one: {ImportMessage.Quote(Cells[index])}. "
-                + "Add the closing quote, and write each quote inside the cell as two quotes (\"\").");
+                + "Add the closing quote, and write each quote inside the cell as two quotes (\"\"). "
+                + $"If quotes are ordinary text in this file, set {names.Quotes} to 'none'.");
         }
     }
 }
@@ -39,13 +46,16 @@ internal sealed class CsvRowReader : IAsyncDisposable
 
     private readonly CsvReader _csv;
     private readonly RecordSizeLimit _limit;
+    private readonly byte _delimiter;
+    private readonly bool _hasQuoting;
 
     /// <summary>Creates a reader of UTF-8 text, which it does not dispose.</summary>
-    internal CsvRowReader(Stream text, char delimiter, RecordSizeLimit limit)
+    internal CsvRowReader(Stream text, char delimiter, bool hasQuoting, RecordSizeLimit limit)
     {
         var options = new CsvReaderOptions
         {
             Separator = delimiter,
+            Mode = hasQuoting ? CsvMode.Rfc4180 : CsvMode.NoEscape,
             HasHeader = false,
             TrimWhitespace = true,
             TrackLineNumbers = true,
@@ -53,10 +63,15 @@ internal sealed class CsvRowReader : IAsyncDisposable
         };
         _csv = CsvReader.Create(text, options, leaveOpen: true);
         _limit = limit;
+        _delimiter = (byte)delimiter;
+        _hasQuoting = hasQuoting;
     }
 
     /// <summary>The index of the column that holds siblings, whose cells have a limit of their own; null if there is none.</summary>
-    internal int? SiblingsColumn { get; init; }
+    internal int? SiblingsColumn { get; set; }
+
+    /// <summary>The line of the row that has exceeded the size limit; null if none has.</summary>
+    internal long? OversizedLine { get; private set; }
 
     /// <summary>Reads the next row, skipping empty lines.</summary>
     /// <returns>Null at the end of the text.</returns>
@@ -71,19 +86,17 @@ internal sealed class CsvRowReader : IAsyncDisposable
         catch (CsvFormatException tooLarge)
         {
             // The reader recovers from all other malformed input.
-            throw _limit.Exceeded(new RecordPosition(tooLarge.LineNumber), " A closing quote may be missing.");
+            OversizedLine = tooLarge.LineNumber;
+            throw _limit.Exceeded(new RecordPosition(tooLarge.LineNumber), _hasQuoting ? " A closing quote may be missing." : "");
         }
     }
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _csv.DisposeAsync();
 
-    /// <summary>Whether a cell is unquoted, or ends with its closing quote and has only doubled quotes inside.</summary>
-    private static bool HasMatchingQuotes(ReadOnlySpan<byte> cell) => cell switch
-    {
-        [(byte)'"', .. var inner, (byte)'"'] => inner.Count((byte)'"') == 2 * inner.Count("\"\""u8),
-        _ => !cell.StartsWith((byte)'"'),
-    };
+    /// <summary>Whether a quoted cell ends with its closing quote, and has only doubled quotes inside.</summary>
+    private static bool HasMatchingQuotes(ReadOnlySpan<byte> cell) =>
+        cell is [_, .. var inner, (byte)'"'] && inner.Count((byte)'"') == 2 * inner.Count("\"\""u8);
 
     private CsvRow CopyRow()
     {
@@ -94,6 +107,8 @@ internal sealed class CsvRowReader : IAsyncDisposable
 
         var cells = new string[_csv.FieldCount];
         var isTrimmed = false;
+        var hasQuotedCell = false;
+        var needsQuotes = false;
         int? misquotedCell = null;
         List<int>? oversized = null;
 
@@ -104,9 +119,12 @@ internal sealed class CsvRowReader : IAsyncDisposable
             var raw = _csv.GetRawSpan(i);
             var trimmed = raw.Trim(" \t"u8);
             isTrimmed |= trimmed.Length < raw.Length;
-            misquotedCell ??= HasMatchingQuotes(trimmed) ? null : i;
+            var isQuoted = _hasQuoting && trimmed.StartsWith((byte)'"');
+            misquotedCell ??= isQuoted && !HasMatchingQuotes(trimmed) ? i : null;
+            hasQuotedCell |= isQuoted;
+            needsQuotes |= isQuoted && trimmed is [_, .. var inner, _] && inner.ContainsAny([(byte)'"', (byte)'\n', _delimiter]);
 
-            var sizeBytes = trimmed.Length - (trimmed.Count((byte)'"') / 2);
+            var sizeBytes = trimmed.Length - (isQuoted ? trimmed.Count((byte)'"') / 2 : 0);
             if (sizeBytes > (i == SiblingsColumn ? RecordSizeLimit.ForSiblingsCell.SizeBytes : remainingBytes))
             {
                 (oversized ??= []).Add(i);
@@ -118,6 +136,11 @@ internal sealed class CsvRowReader : IAsyncDisposable
             remainingBytes -= i == SiblingsColumn ? 0 : sizeBytes;
         }
 
-        return new CsvRow(_csv.LineNumber, cells, isTrimmed, misquotedCell) { OversizedCells = oversized ?? [] };
+        return new CsvRow(_csv.LineNumber, cells, isTrimmed, misquotedCell)
+        {
+            OversizedCells = oversized ?? [],
+            HasQuotedCell = hasQuotedCell,
+            NeedsQuotes = needsQuotes,
+        };
     }
 }

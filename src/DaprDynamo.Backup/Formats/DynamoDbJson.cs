@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using DaprDynamo.Contracts.PublicApi;
@@ -11,6 +12,9 @@ namespace DaprDynamo.Backup.Formats;
 /// </summary>
 internal static partial class DynamoDbJson
 {
+    // DynamoDB's numbers have 38 digits, and magnitudes from 1E-130 to 1E+126.
+    private const int MaxExponent = 200;
+
     private static readonly JsonWriterOptions WriterOptions = new() { Encoder = ApiJson.Encoder };
 
     [GeneratedRegex(@"^-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][+\-]?[0-9]+)?\z")]
@@ -25,6 +29,25 @@ internal static partial class DynamoDbJson
         Write(json, "M", document.RootElement);
         json.Flush();
         return plain.WrittenMemory;
+    }
+
+    /// <summary>Returns one spelling for all spellings of a JSON number, because DynamoDB compares number keys by value.</summary>
+    /// <returns>Decimal digits without an exponent or needless zeros; null if the number is far outside DynamoDB's range.</returns>
+    internal static string? ToKey(string number)
+    {
+        var parts = number.TrimStart('-').Split('e', 'E');
+        var exponentText = parts is [_, var given] ? given : "0";
+        var isInteger = int.TryParse(exponentText, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var exponent);
+        if (!isInteger || exponent is < -MaxExponent or > MaxExponent)
+        {
+            return null;
+        }
+
+        var padding = new string('0', Math.Abs(exponent));
+        var digits = padding + parts[0].Replace(".", "", StringComparison.Ordinal) + padding;
+        var point = padding.Length + parts[0].Split('.')[0].Length + exponent;
+        var plain = $"{digits[..point].TrimStart('0').PadLeft(1, '0')}.{digits[point..].TrimEnd('0')}".TrimEnd('.');
+        return number.StartsWith('-') && plain != "0" ? $"-{plain}" : plain;
     }
 
     private static void WriteAttribute(Utf8JsonWriter json, JsonElement attribute)

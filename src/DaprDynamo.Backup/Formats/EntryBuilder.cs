@@ -34,13 +34,16 @@ internal sealed class EntryBuilder
     /// <summary>Whether a record without the value's property has the empty string as its value. Otherwise, it is invalid.</summary>
     internal bool AllowsMissingValue { get; init; }
 
+    /// <summary>The rules for the expiry of a DynamoDB item; null for other records.</summary>
+    internal DynamoDbTtl? ItemTtl { get; init; }
+
     /// <param name="key">The key, as the file has it.</param>
     /// <param name="record">The whole record, which is an object.</param>
     internal ParsedRecord Build(RecordPosition position, string key, JsonElement record)
     {
         var (decodedKey, keyProblem) = ReadKey(key);
         var (value, valueProblem) = ReadValue(position.Line, record);
-        var (expiry, expiryProblem) = ReadExpiry(record);
+        var (expiry, expiryProblem) = ReadExpiry(position.Line, record);
         _hasRecords = true;
         return (keyProblem ?? valueProblem ?? expiryProblem) is { } problem
             ? ParsedRecord.Invalid(position, problem)
@@ -115,7 +118,7 @@ internal sealed class EntryBuilder
         return ToJsonString(Encoding.UTF8.GetString(bytes));
     }
 
-    private (DateTimeOffset? Time, string? Problem) ReadExpiry(JsonElement record)
+    private (DateTimeOffset? Time, string? Problem) ReadExpiry(long line, JsonElement record)
     {
         if (_options.ExpiryField is not { } field)
         {
@@ -128,19 +131,29 @@ internal sealed class EntryBuilder
             var similar = record.ValueKind == JsonValueKind.Object
                 ? record.EnumerateObject().Select(static each => each.Name).FirstOrDefault(name => FieldNames.AreSimilar(field, name))
                 : null;
+            if (similar is not null && ItemTtl is not null)
+            {
+                ItemTtl.IgnoreSimilarName(line);
+                return (null, null);
+            }
+
             return (null, similar is null ? null : $"The record has {ImportMessage.Quote(similar)}, not {ImportMessage.Quote(field)}.");
         }
 
         _hasExpiryField = true;
+        if (ItemTtl is not null)
+        {
+            return (ItemTtl.Read(line, found), null);
+        }
+
         var text = JsonPath.Unwrap(found).ToString();
-        if (text is "" or CellConverter.SqlNull)
+        if (ExpiryParser.MeansNever(text))
         {
             return (null, null);
         }
 
         return ExpiryParser.Parse(text) is { } time
             ? (time, null)
-            : (null, $"The expiry {ImportMessage.Quote(text)} is neither a time with an offset, such as 2030-01-31T12:00:00Z, "
-                + "nor a Unix time in seconds or milliseconds.");
+            : (null, $"The expiry {ImportMessage.Quote(text)} is not {ExpiryParser.Expectation}.");
     }
 }

@@ -7,6 +7,8 @@ internal sealed class FileEvidence
 
     internal KeySpellingEvidence KeySpelling { get; } = new();
 
+    internal QuoteEvidence Quotes { get; init; } = new();
+
     /// <summary>Whether a record was read before the evidence that changes its meaning.</summary>
     internal bool HasLateEvidence => DecimalMarks.HasLateEvidence || KeySpelling.HasLateEvidence;
 }

@@ -14,13 +14,14 @@ public sealed class ImportFile : IAsyncDisposable
     private readonly Stream _input;
     private readonly long _start;
     private readonly ImportOptions _options;
-    private readonly FileEvidence _evidence = new();
 
     // All passes compare expiries with the same time, so that they find the same records valid.
     private readonly DateTimeOffset _checkedAt = TimeProvider.System.GetUtcNow();
 
     // The copy of an input that cannot be read twice; otherwise null.
     private readonly Stream? _copy;
+
+    private FileEvidence _evidence = new();
 
     // One bit per record, which is set if an earlier record has the same key.
     private BitArray _duplicates = new(0);
@@ -52,6 +53,13 @@ public sealed class ImportFile : IAsyncDisposable
         {
             var firstPass = new RecordReader(input, options, file._evidence, file._checkedAt, file._copy);
             file.Check = await file.ReadAndCheckAsync(firstPass, onProgress, cancellationToken);
+            if (file._evidence.Quotes.LiteralLine is not null)
+            {
+                // The first pass has stopped early, and its other evidence comes from cells that it has misread.
+                file._evidence = new() { Quotes = file._evidence.Quotes };
+                file.Check = await file.ReadAndCheckAsync(file.Rewind(), onProgress, cancellationToken);
+            }
+
             if (file._evidence.HasLateEvidence)
             {
                 file.Check = await file.ReadAndCheckAsync(file.Rewind(), onProgress, cancellationToken);
@@ -133,7 +141,8 @@ public sealed class ImportFile : IAsyncDisposable
         foreach (var (key, index, position, first) in keys.FindAll(cancellationToken))
         {
             _duplicates[index] = true;
-            AddProblem(index, position.Describe($"The key {ImportMessage.Quote(key)} is also on line {first}."));
+            var advice = KeyPattern.AdviseOnDuplicate(key, _options);
+            AddProblem(index, position.Describe($"The key {ImportMessage.Quote(key)} is also on line {first}.{advice}"));
         }
 
         List<Entry> validPreview = [.. preview.Where(shown => !_duplicates[shown.Index]).Select(shown => shown.Entry)];

@@ -37,6 +37,15 @@ public static class ImportOptionParser
         _ => throw new FormatException($"'{text}' is not a delimiter. Use one punctuation character, such as ';', or 'tab'."),
     };
 
+    /// <summary>Parses <c>double</c> or <c>none</c>, for <see cref="ImportOptions.HasQuoting"/>.</summary>
+    /// <exception cref="FormatException">The text is neither.</exception>
+    public static bool ParseQuotes(string text) => text?.Trim().ToUpperInvariant() switch
+    {
+        "DOUBLE" => true,
+        "NONE" => false,
+        _ => throw new FormatException($"'{text}' does not name the quotes around cells. Use 'double' or 'none'."),
+    };
+
     /// <summary>Checks the name of a column or property. Names match regardless of white space, so none needs a line break.</summary>
     /// <exception cref="FormatException">The name is blank, or contains a control character.</exception>
     public static string ParseName(string text) => string.IsNullOrWhiteSpace(text) || text.Any(char.IsControl)

@@ -50,7 +50,7 @@ public sealed record ImportOptions
     public DataFormat? Format { get; init; }
 
     /// <summary>
-    /// The column or <see cref="JsonPath"/> of each record's key. In JSON, it can be a comma-separated list of the key's parts. Null for a
+    /// The column or <see cref="JsonPath"/> of each record's key. In JSON, it can be a <see cref="KeyPattern"/>. Null for a
     /// file that has the shape of an export, or a <see cref="KnownFormat"/> with keys.
     /// </summary>
     public string? KeyField { get; init; }
@@ -75,6 +75,9 @@ public sealed record ImportOptions
 
     /// <summary>The character between the cells of a CSV file.</summary>
     public char? Delimiter { get; init; }
+
+    /// <summary>Whether double quotes enclose the cells of a CSV file. If not, they are ordinary characters.</summary>
+    public bool? HasQuoting { get; init; }
 
     /// <summary>The CSV columns to import, in the order and spelling that the value's properties get. Empty for all columns.</summary>
     public IReadOnlyList<string> Columns { get; init; } = [];
@@ -110,6 +113,7 @@ public sealed record ImportOptions
 /// <param name="Expiry">The name of <see cref="ImportOptions.ExpiryField"/>.</param>
 /// <param name="Records">The name of <see cref="ImportOptions.RecordsPath"/>.</param>
 /// <param name="Base64">The name of <see cref="ImportOptions.Base64"/>.</param>
+/// <param name="Quotes">The name of <see cref="ImportOptions.HasQuoting"/>.</param>
 public sealed record ImportOptionNames(
     string Key = "--key",
     string Prefix = "--prefix",
@@ -121,4 +125,5 @@ public sealed record ImportOptionNames(
     string Value = "--value",
     string Expiry = "--expiry",
     string Records = "--records",
-    string Base64 = "--base64");
+    string Base64 = "--base64",
+    string Quotes = "--quotes");

@@ -5,11 +5,16 @@ using DaprDynamo.Contracts.PublicApi;
 namespace DaprDynamo.Backup.Formats;
 
 /// <summary>Turns the records of a JSON file into entries. A value keeps its exact numbers and escapes.</summary>
-internal sealed class JsonRecordMapper(ImportOptions options, KnownFormat? format, KeySpellingEvidence keySpelling, ImportNotes notes)
+internal sealed class JsonRecordMapper(
+    ImportOptions options, KnownFormat? format, KeySpellingEvidence keySpelling, ImportNotes notes, DateTimeOffset now)
 {
-    private const char KeyPartSeparator = '/';
+    private readonly EntryBuilder _builder = new(options, notes)
+    {
+        AllowsMissingValue = format is { OmitsEmptyProperties: true },
+        ItemTtl = format is { IsDynamoDb: true } ? new(now, notes) : null,
+    };
 
-    private readonly EntryBuilder _builder = new(options, notes) { AllowsMissingValue = format is { OmitsEmptyProperties: true } };
+    private readonly KeyPattern _keyPattern = KeyPattern.Parse(options.KeyField ?? "");
     private bool _isFirst = true;
 
     // Notes quote only this spelling, so that their number is bounded.
@@ -23,7 +28,7 @@ internal sealed class JsonRecordMapper(ImportOptions options, KnownFormat? forma
         var (position, json) = record;
         try
         {
-            json = format is { HasTypedAttributes: true } ? DynamoDbJson.ToPlain(json) : json;
+            json = format is { IsDynamoDb: true } ? DynamoDbJson.ToPlain(json) : json;
         }
         catch (FormatException untyped)
         {
@@ -48,9 +53,12 @@ internal sealed class JsonRecordMapper(ImportOptions options, KnownFormat? forma
     internal void Complete() => _builder.Complete();
 
     /// <summary>Returns the text of a string or a whole number. 12.0 is rejected, because it would not give the key 12.</summary>
-    private static KeyText ReadKey(string name, JsonElement found) => JsonPath.Unwrap(found) switch
+    /// <remarks>DynamoDB allows every number as a key, and defines which ones are equal.</remarks>
+    private KeyText ReadKey(string name, JsonElement found) => JsonPath.Unwrap(found) switch
     {
         { ValueKind: JsonValueKind.String } text => new(text.GetString(), null),
+        { ValueKind: JsonValueKind.Number } number
+            when format is { IsDynamoDb: true } && DynamoDbJson.ToKey(number.GetRawText()) is { } key => new(key, null),
         { ValueKind: JsonValueKind.Number } number when !number.GetRawText().AsSpan().ContainsAny('.', 'e', 'E') =>
             new(number.GetRawText(), null),
         _ => new(null, $"The key {ImportMessage.Quote(name)} must be a string or a whole number, not {ImportMessage.Describe(found)}."),
@@ -74,17 +82,17 @@ internal sealed class JsonRecordMapper(ImportOptions options, KnownFormat? forma
         var key = FindKey(position, names, keyField) switch
         {
             [var index] => ReadKey(names[index], record.EnumerateObject().ElementAt(index).Value),
-            [] => JoinKeyParts(record, json.Span, keyField),
+            [] => JoinKeyParts(record, json.Span),
             _ => new KeyText(null, $"The record has {ImportMessage.Quote(keyField)} more than once."),
         };
         return key.Text is null ? ParsedRecord.Invalid(position, key.Problem!) : _builder.Build(position, key.Text, record);
     }
 
-    /// <summary>Reads a key that is not one property of the record itself: a path, or a list of paths.</summary>
-    private KeyText JoinKeyParts(JsonElement record, ReadOnlySpan<byte> json, string keyField)
+    /// <summary>Reads a key that is not one property of the record itself: a path, or a <see cref="KeyPattern"/>.</summary>
+    private KeyText JoinKeyParts(JsonElement record, ReadOnlySpan<byte> json)
     {
         var parts = new List<string>();
-        foreach (var path in keyField.Split(',', StringSplitOptions.TrimEntries))
+        foreach (var path in _keyPattern.Paths)
         {
             var part = JsonPath.Find(record, path) is { } found
                 ? ReadKey(path, found)
@@ -97,7 +105,7 @@ internal sealed class JsonRecordMapper(ImportOptions options, KnownFormat? forma
             parts.Add(part.Text);
         }
 
-        return new KeyText(string.Join(KeyPartSeparator, parts), null);
+        return new KeyText(_keyPattern.Join(parts), null);
     }
 
     /// <returns>The indexes of the properties that count as the key.</returns>

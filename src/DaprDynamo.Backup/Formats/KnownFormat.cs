@@ -28,16 +28,16 @@ internal sealed partial record KnownFormat(string Name, Regex Start, ImportOptio
             LostProperty = ("lease", "The key has a lease. The file does not say when it ends, so the key will not expire."),
             ContinuationProperties = ["more"],
         },
-        new("a DynamoDB export", DynamoDbExportStart, new() { RecordsPath = "Item" }) { HasTypedAttributes = true },
+        new("a DynamoDB export", DynamoDbExportStart, new() { RecordsPath = "Item" }) { IsDynamoDb = true },
         new("the output of 'aws dynamodb scan'", DynamoDbScanStart, new() { RecordsPath = "Items" })
         {
-            HasTypedAttributes = true,
+            IsDynamoDb = true,
             ContinuationProperties = ["LastEvaluatedKey", "NextToken"],
         },
     ];
 
-    /// <summary>Whether the records need <see cref="DynamoDbJson"/>.</summary>
-    internal bool HasTypedAttributes { get; init; }
+    /// <summary>Whether the records need <see cref="DynamoDbJson"/>, and have DynamoDB's rules for keys and TTLs.</summary>
+    internal bool IsDynamoDb { get; init; }
 
     /// <summary>Whether the program leaves out an empty value, and an empty list of records.</summary>
     internal bool OmitsEmptyProperties { get; init; }
@@ -71,7 +71,7 @@ internal sealed partial record KnownFormat(string Name, Regex Start, ImportOptio
             return null;
         }
 
-        if (options is { RecordsPath: null, KeyField: { } key } && HasAtTopLevel(sample, key))
+        if (options is { RecordsPath: null, KeyField: { } key } && format.HasAtTopLevel(sample, key))
         {
             if (options.Base64 == Base64Parts.None)
             {
@@ -94,6 +94,7 @@ internal sealed partial record KnownFormat(string Name, Regex Start, ImportOptio
         Base64 = options.Base64 == Base64Parts.None ? Preset.Base64 : options.Base64,
     };
 
-    private static bool HasAtTopLevel(ReadOnlySpan<byte> sample, string path) => JsonOutline.Of(sample.TrimStart(" \t\r\n["u8))
-        .Exists(property => FieldNames.AreSimilar(path, property.Name) || JsonPath.Enter(path, property.Name) is not null);
+    // No property around DynamoDB's items is a key itself, so a name such as 'item' or 'count' means an attribute.
+    private bool HasAtTopLevel(ReadOnlySpan<byte> sample, string path) => JsonOutline.Of(sample.TrimStart(" \t\r\n["u8)).Exists(
+        property => JsonPath.Enter(path, property.Name) is { Length: > 0 } || (!IsDynamoDb && FieldNames.AreSimilar(path, property.Name)));
 }

@@ -6,6 +6,9 @@ namespace DaprDynamo.Backup.Formats;
 /// <summary>Reads a file once from start to end, in any format and encoding, and applies the rules that all formats share.</summary>
 internal sealed class RecordReader(Stream input, ImportOptions options, FileEvidence evidence, DateTimeOffset now, Stream? copy)
 {
+    // An export or a DynamoDB table may contain a key that consists of spaces. In other files, such a key is a missing one.
+    private bool _allowsBlankKey = options.KeyField is null;
+
     /// <summary>What the reader has assumed or changed so far.</summary>
     internal ImportNotes Notes { get; } = new();
 
@@ -61,6 +64,7 @@ internal sealed class RecordReader(Stream input, ImportOptions options, FileEvid
         var csvOption = options switch
         {
             { Delimiter: not null } => names.Delimiter,
+            { HasQuoting: not null } => names.Quotes,
             { Columns.Count: > 0 } => names.Columns,
             { Types.Count: > 0 } => names.Types,
             { DecimalMark: not null } => names.DecimalMark,
@@ -74,7 +78,8 @@ internal sealed class RecordReader(Stream input, ImportOptions options, FileEvid
         var format = KnownFormat.Find(sample.Span, options, Notes);
         var effective = format?.ApplyTo(options) ?? options;
         var splitter = new JsonRecordSplitter(text, effective, format, Notes);
-        var mapper = new JsonRecordMapper(effective, format, evidence.KeySpelling, Notes);
+        var mapper = new JsonRecordMapper(effective, format, evidence.KeySpelling, Notes, now);
+        _allowsBlankKey |= format is { IsDynamoDb: true };
         await foreach (var record in splitter.ReadAsync(cancellationToken))
         {
             yield return mapper.Map(record);
@@ -97,23 +102,35 @@ internal sealed class RecordReader(Stream input, ImportOptions options, FileEvid
             throw new ImportException($"{options.Names.DecimalMark} applies only to number columns. Name them in {options.Names.Types}.");
         }
 
-        var layout = await CsvLayout.FindAsync(sample, options, cancellationToken);
-        var mapper = new CsvRecordMapper(layout, options, evidence.DecimalMarks, Notes);
-        await using var rows = new CsvRowReader(text, layout.Delimiter, RecordSizeLimit.For(options))
+        var effective = options;
+        if (evidence.Quotes.LiteralLine is { } literalLine)
         {
-            SiblingsColumn = mapper.SiblingsIndex,
-        };
+            effective = options with { Delimiter = '\t', HasQuoting = false };
+            Notes.Add(literalLine, "A cell starts with a quote that does not enclose it, so all quotes in the file are ordinary text.");
+        }
+
+        var layout = await CsvLayout.FindAsync(sample, effective, cancellationToken);
+        await using var rows = new CsvRowReader(text, layout.Delimiter, effective.HasQuoting ?? true, RecordSizeLimit.For(options));
+        var isQuotingInDoubt = layout.Delimiter == '\t' && effective.HasQuoting is null;
+        CsvRecordMapper? mapper = null;
 
         // Stay one row behind, because the mapper must know which row is the last.
         CsvRow? previous = null;
-        while (await rows.ReadAsync(cancellationToken) is { } row)
+        while (await (isQuotingInDoubt ? ReadIfQuotedAsync(rows, layout, cancellationToken) : rows.ReadAsync(cancellationToken)) is { } row)
         {
-            if (row.Line <= layout.Header.Line || row.IsBlank)
+            if (row.Line < layout.Header.Line || row.IsBlank)
             {
                 continue;
             }
 
-            row.RequireMatchingQuotes();
+            if (mapper is null)
+            {
+                mapper = new CsvRecordMapper(layout, options, evidence.DecimalMarks, Notes);
+                rows.SiblingsColumn = mapper.SiblingsIndex;
+                continue;
+            }
+
+            row.RequireMatchingQuotes(options.Names);
             if (previous is not null)
             {
                 yield return mapper.Map(previous, isLast: false);
@@ -124,10 +141,47 @@ internal sealed class RecordReader(Stream input, ImportOptions options, FileEvid
 
         if (previous is not null)
         {
-            yield return mapper.Map(previous, isLast: true);
+            yield return mapper!.Map(previous, isLast: true);
         }
 
+        // Rows may have ended early, and the next pass needs the whole copy of a pipe.
+        await text.CopyToAsync(Stream.Null, cancellationToken);
         Description = $"CSV with {NameOf(layout.Delimiter)}";
+    }
+
+    /// <summary>Reads a row of a table whose quotes may turn out to be ordinary text; see <see cref="QuoteEvidence"/>.</summary>
+    /// <returns>Null at the end of the text, and if the file must be read again without quoting.</returns>
+    private async ValueTask<CsvRow?> ReadIfQuotedAsync(CsvRowReader rows, CsvLayout layout, CancellationToken cancellationToken)
+    {
+        CsvRow? row;
+        try
+        {
+            row = await rows.ReadAsync(cancellationToken);
+        }
+        catch (ImportException) when (rows.OversizedLine is { } line && evidence.Quotes.MayBeLiteral)
+        {
+            evidence.Quotes.AddMismatch(line);
+            return null;
+        }
+
+        if (row is null || row.Line < layout.Header.Line)
+        {
+            return row;
+        }
+
+        if (row.MisquotedCell is not null && evidence.Quotes.MayBeLiteral)
+        {
+            evidence.Quotes.AddMismatch(row.Line);
+            return null;
+        }
+
+        evidence.Quotes.AddRow(row, isHeader: row.Line == layout.Header.Line);
+        if (row.HasQuotedCell)
+        {
+            Notes.Add(row.Line, $"Quotes around a cell were removed. If they are part of the text, set {options.Names.Quotes} to 'none'.");
+        }
+
+        return row;
     }
 
     /// <summary>Adds the prefix, and checks the entry against the store's limits.</summary>
@@ -138,8 +192,7 @@ internal sealed class RecordReader(Stream input, ImportOptions options, FileEvid
             return record;
         }
 
-        // An export may contain a key that consists of spaces. In other files, such a key is a missing one.
-        if (options.KeyField is null ? entry.Key.Length == 0 : string.IsNullOrWhiteSpace(entry.Key))
+        if (_allowsBlankKey ? entry.Key.Length == 0 : string.IsNullOrWhiteSpace(entry.Key))
         {
             return ParsedRecord.Invalid(record.Position, "The key is empty.");
         }

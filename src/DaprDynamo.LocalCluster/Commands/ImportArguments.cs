@@ -38,6 +38,11 @@ internal sealed class ImportArguments
         "For CSV: the character between cells, or 'tab'. Default: detected among comma, semicolon, tab and |.",
         "character",
         text => ImportOptionParser.ParseDelimiter(text));
+    private readonly Option<string?> _quotes = new Option<string?>("--quotes")
+    {
+        Description = "For CSV: the quotes around cells. With none, a quote is ordinary text. Default: double; detected for tabs.",
+        HelpName = "double|none",
+    }.Require(text => text is "double" or "none", text => $"--quotes must be double or none, not '{text}'.");
     private readonly Option<Encoding?> _encoding = FormatArguments.CreateParsedOption<Encoding?>(
         "--encoding",
         "The file's encoding, such as windows-1251. Default: detected among UTF-8, UTF-16, UTF-32 and Windows-1252.",
@@ -45,7 +50,7 @@ internal sealed class ImportArguments
         ImportOptionParser.ParseEncoding);
 
     internal IEnumerable<Option> All =>
-        [_key, _value, _expiry, _records, _base64, _prefix, _format, _types, _columns, _decimalMark, _delimiter, _encoding];
+        [_key, _value, _expiry, _records, _base64, _prefix, _format, _types, _columns, _decimalMark, _delimiter, _quotes, _encoding];
 
     internal ImportOptions ToOptions(Invocation run, string path) => new()
     {
@@ -60,6 +65,7 @@ internal sealed class ImportArguments
         Columns = run.ValueOf(_columns) ?? [],
         DecimalMark = run.ValueOf(_decimalMark),
         Delimiter = run.ValueOf(_delimiter),
+        HasQuoting = run.ValueOf(_quotes) is { } quotes ? ImportOptionParser.ParseQuotes(quotes) : null,
         Encoding = run.ValueOf(_encoding),
     };
 

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
 using System.Text;
+using DaprDynamo.Backup.Entries;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.LocalCluster.Keys;
 
@@ -77,9 +78,7 @@ internal static class KeyArguments
     private static DateTimeOffset? ParseFutureTime(ArgumentResult result)
     {
         var text = result.Tokens[0].Value;
-        var withOffset = text.EndsWith('Z') ? $"{text[..^1]}+00:00" : text;
-        string[] formats = ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz", "yyyy-MM-dd'T'HH:mmzzz"];
-        if (!DateTimeOffset.TryParseExact(withOffset, formats, CultureInfo.InvariantCulture, DateTimeStyles.None, out var time))
+        if (ExpiryParser.ParseTime(text) is not { } time)
         {
             result.AddError($"{result.Argument.Name} must be a time with an offset, such as 2030-01-31T12:00:00Z, not '{text}'.");
             return null;

@@ -8,7 +8,7 @@ public sealed record ImportForm
     /// <summary>The labels of the fields, which messages refer to.</summary>
     internal static ImportOptionNames Labels { get; } = new(
         "Key field", "Prefix to add", "Encoding", "Delimiter", "Columns to import", "Column types", "Decimal mark",
-        "Value field", "Expiry field", "Records path", "Decode from base64");
+        "Value field", "Expiry field", "Records path", "Decode from base64", "Quotes around cells");
 
     /// <inheritdoc cref="ImportOptions.KeyField"/>
     public string KeyField { get; init; } = "";
@@ -40,6 +40,9 @@ public sealed record ImportForm
     /// <summary>The text for <see cref="ImportOptionParser.ParseDelimiter"/>.</summary>
     public string Delimiter { get; init; } = "";
 
+    /// <summary>The text for <see cref="ImportOptionParser.ParseQuotes"/>.</summary>
+    public string Quotes { get; init; } = "";
+
     /// <summary>The text for <see cref="ImportOptionParser.ParseEncoding"/>.</summary>
     public string Encoding { get; init; } = "";
 
@@ -60,11 +63,12 @@ public sealed record ImportForm
         Columns = string.IsNullOrWhiteSpace(Columns) ? [] : ImportOptionParser.ParseColumns(Columns),
         DecimalMark = string.IsNullOrWhiteSpace(DecimalMark) ? null : ImportOptionParser.ParseDecimalMark(DecimalMark),
         Delimiter = Delimiter.Length == 0 ? null : ImportOptionParser.ParseDelimiter(Delimiter),
+        HasQuoting = string.IsNullOrWhiteSpace(Quotes) ? null : ImportOptionParser.ParseQuotes(Quotes),
         Encoding = string.IsNullOrWhiteSpace(Encoding) ? null : ImportOptionParser.ParseEncoding(Encoding),
         Names = new(
             $"'{Labels.Key}'", $"'{Labels.Prefix}'", $"'{Labels.Encoding}'", $"'{Labels.Delimiter}'", $"'{Labels.Columns}'",
             $"'{Labels.Types}'", $"'{Labels.DecimalMark}'", $"'{Labels.Value}'", $"'{Labels.Expiry}'", $"'{Labels.Records}'",
-            $"'{Labels.Base64}'"),
+            $"'{Labels.Base64}'", $"'{Labels.Quotes}'"),
         MaxUnpackedSizeMiB = UploadStore.MaxFileSizeMiB,
         TemporaryDirectory = temporaryDirectory,
     };

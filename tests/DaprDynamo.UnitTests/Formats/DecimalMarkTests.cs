@@ -20,7 +20,9 @@ public sealed class DecimalMarkTests
     [InlineData('\t', "1,789 1.75", "1789 1.75", "Line 2: *decimal point, like other cells*set --decimal to 'comma'.")]
     public async Task Ambiguous_number_follows_its_column_and_a_guess_is_noted(char delimiter, string cells, string numbers, string note)
     {
-        var run = await ImportRun.OfAsync(Samples.PipeOf(Encoding.UTF8.GetBytes(TableOf(delimiter, cells))), Options);
+        var table = Samples.PipeOf(Encoding.UTF8.GetBytes(TableOf(delimiter, cells)));
+
+        var run = await ImportRun.OfAsync(table, Options with { HasQuoting = true });
 
         Assert.Equal(numbers.Split(' ').Select((number, id) => $$"""{{id}}={"n":{{number}}}"""), run.Lines);
         Assert.Equal(run.Lines, run.Check.Preview.Select(ImportRun.Format));

@@ -60,6 +60,12 @@ public sealed class RecordMappingTests
     [InlineData("2030-01-31T12:00:00Z", true)]
     [InlineData("2030-01-31 17:30:00+05:30", true)]
     [InlineData("2030-01-31 07:00:00.000-05", true)]
+    [InlineData("2030-01-31 12:00:00+00", true)]
+    [InlineData("2030-01-31T13:00+01:00", true)]
+    [InlineData("2030-01-31T13:00:00.000000000+0100", true)]
+    [InlineData("2030-01-31 17:30:00 +05:30", true)]
+    [InlineData("2030-01-31 12:00:00 UTC", true)]
+    [InlineData("2030-02-30T12:00:00Z", false)]
     [InlineData("1896091200", true)]
     [InlineData("1896091200000.0", true)]
     [InlineData("2030-01-31 12:00:00", false)]
@@ -67,8 +73,18 @@ public sealed class RecordMappingTests
     [InlineData("3600", false)]
     [InlineData("-1", false)]
     [InlineData("1896091200000000", false)]
-    public void Expiry_must_be_an_unambiguous_time(string text, bool isValid) =>
-        Assert.Equal(isValid ? new DateTimeOffset(2030, 1, 31, 12, 0, 0, TimeSpan.Zero) : null, ExpiryParser.Parse(text));
+    public async Task Expiry_must_be_an_unambiguous_time_wherever_it_stands(string text, bool isValid)
+    {
+        DateTimeOffset?[] expected = isValid ? [new DateTimeOffset(2030, 1, 31, 12, 0, 0, TimeSpan.Zero)] : [];
+
+        Assert.All(await ReadExpiriesAsync(text), expiries => Assert.Equal(expected, expiries));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("infinity")]
+    public async Task Expiry_can_say_never_wherever_it_stands(string text) =>
+        Assert.All(await ReadExpiriesAsync(text), expiries => Assert.Null(Assert.Single(expiries)));
 
     [Theory]
     [InlineData(1)]
@@ -95,6 +111,17 @@ public sealed class RecordMappingTests
         var text = new StringBuilder("""{"result":{"rows":[""").AppendJoin(',', rows).Append("]}}").ToString();
 
         Assert.Equal(10, (await ImportRun.OfAsync(text, Wrapped)).Entries.Count);
+    }
+
+    private static async Task<IEnumerable<IEnumerable<DateTimeOffset?>>> ReadExpiriesAsync(string text)
+    {
+        ImportRun[] runs =
+        [
+            await ImportRun.OfAsync($"id,until\na,{text}", ById with { ExpiryField = "until" }),
+            await ImportRun.OfAsync($"key,value,expiresAt\na,1,{text}", new()),
+            await ImportRun.OfAsync($$"""{"key":"a","value":1,"expiresAt":"{{text}}"}""", new()),
+        ];
+        return runs.Select(run => run.Entries.Select(entry => entry.Values[0].ExpiresAt));
     }
 
     private static string Surround(Random random, string name, string json)

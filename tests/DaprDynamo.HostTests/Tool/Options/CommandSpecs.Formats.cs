@@ -44,6 +44,7 @@ internal static partial class CommandSpecs
             ["--prefix"] = Reads(t => t.Prefix),
             ["--format"] = Reads(_ => "csv"),
             ["--delimiter"] = Reads(_ => ":"),
+            ["--quotes"] = Reads(_ => "none"),
             ["--encoding"] = Reads(_ => "windows-1251"),
             ["--type"] = Reads(_ => "n=number"),
             ["--decimal"] = Reads(_ => "comma"),
@@ -90,7 +91,7 @@ internal static partial class CommandSpecs
 
         static string WriteTable(Trial trial)
         {
-            File.WriteAllBytes(trial.File, [.. "id:n:text\na:1,5:"u8, 0xE4, 0xE0, .. "\nz:2:b\n:3:c\n"u8]);
+            File.WriteAllBytes(trial.File, [.. "id:n:text\na:1,5:"u8, 0xE4, 0xE0, .. "\nz:2:\"b\n:3:c\n"u8]);
             return trial.File;
         }
     }

@@ -1,0 +1,73 @@
+using System.Text;
+using System.Text.Json;
+using DaprDynamo.Backup.Formats;
+using DaprDynamo.TestKit.Backups;
+using Xunit;
+
+namespace DaprDynamo.UnitTests.Formats;
+
+/// <summary>Tables with tabs, in which a quote either encloses a cell or is ordinary text.</summary>
+public sealed class TsvQuoteTests
+{
+    private static readonly ImportOptions Names = ImportRun.ById with { ValueField = "name" };
+
+    [Theory]
+    [InlineData("\"Weird Al\" Yankovic", "Bob")]
+    [InlineData("\"unclosed", "Bob")]
+    [InlineData("\"", "Bob")]
+    [InlineData("\"Hello\"", "\"a\" or \"b\"")]
+    [InlineData("\"unclosed", "\"Hello\"")]
+    public async Task Quotes_are_text_in_the_whole_file_if_some_do_not_match(string first, string second)
+    {
+        var content = Encoding.UTF8.GetBytes($"id\tname\n1\t{first}\n2\t{second}\n");
+
+        var run = await ImportRun.OfAsync(Samples.PipeOf(content), Names);
+
+        Assert.Equal([first, second], TextsOf(run));
+        Assert.Single(run.Check.Notes);
+    }
+
+    [Theory]
+    [InlineData("\"a\" b")]
+    [InlineData("\"unclosed")]
+    public async Task Pipe_that_is_larger_than_a_record_is_read_again_to_its_end(string first)
+    {
+        var rows = Enumerable.Range(2, 20).Select(id => $"{id}\t{new string('x', 1_000_000)}\n");
+        var content = Encoding.UTF8.GetBytes($"id\tname\n1\t{first}\n{string.Concat(rows)}");
+
+        var run = await ImportRun.OfAsync(Samples.PipeOf(content), Names);
+
+        Assert.Equal((21, first), (run.Entries.Count, TextsOf(run)[0]));
+    }
+
+    [Fact]
+    public async Task Decimal_mark_of_a_later_row_still_applies()
+    {
+        var options = ImportRun.ById with { ValueField = "n", Types = [("n", CellType.Number)] };
+
+        var run = await ImportRun.OfAsync("id\t\"x\" y\tn\n1\ta\t1.234\n2\tb\t2,5\n", options);
+
+        Assert.Equal(["1=1234", "2=2.5"], run.Lines);
+    }
+
+    [Theory]
+    [InlineData(null, "Hello", 1)]
+    [InlineData(true, "Hello", 0)]
+    [InlineData(false, "\"Hello\"", 0)]
+    public async Task Matching_quotes_are_removed_with_a_note_unless_the_option_decides(bool? hasQuoting, string text, int noteCount)
+    {
+        var run = await ImportRun.OfAsync("id\tname\n1\t\"Hello\"\n", Names with { HasQuoting = hasQuoting });
+
+        Assert.Equal([text], TextsOf(run));
+        Assert.Equal(noteCount, run.Check.Notes.Count);
+    }
+
+    [Theory]
+    [InlineData("id\tname\n1\t\"say \"\"hi\"\"\"\n2\t\"cut of")]
+    [InlineData("\"id\"\t\"name\"\n1\t\"Ann\"\n2\t\"cut of")]
+    public async Task Unclosed_quote_is_an_error_in_a_file_that_quotes_its_cells(string text) =>
+        Assert.StartsWith("Line 3: Cell 2", await ImportRun.FirstErrorAsync(text, Names), StringComparison.Ordinal);
+
+    private static List<string?> TextsOf(ImportRun run) =>
+        [.. run.Entries.Select(entry => JsonElement.Parse(entry.Values[0].Json.Utf8.Span).GetString())];
+}
