@@ -7,78 +7,34 @@ namespace DaprDynamo.LocalCluster.Backups;
 /// <summary>Writes a backup. It calls its argument once, to open the output.</summary>
 internal delegate Task<BackupInfo> BackupWriter(Func<BackupOrigin, Task<Stream>> openOutput);
 
-/// <summary>The locations of the backups that pruning has deleted, or has kept although <c>--keep</c> does not include them.</summary>
-/// <param name="Deleted">The obsolete backups.</param>
-/// <param name="Spared">Complete backups that no later one can replace.</param>
-/// <param name="DatedAhead">Backups whose date is in the future.</param>
-internal sealed record PruneResult(IReadOnlyList<string> Deleted, IReadOnlyList<string> Spared, IReadOnlyList<string> DatedAhead)
+/// <summary>Adds dated backups to a store, and verifies them.</summary>
+/// <param name="report">Shows a warning.</param>
+internal sealed class BackupArchive(IBackupStore store, Func<string, Task> report)
 {
-    internal static PruneResult None { get; } = new([], [], []);
-}
+    // Some servers reject an upload without content.
+    private static readonly byte[] SummaryContent = "This file's name describes a backup for 'daprdynamo backup --keep'.\n"u8.ToArray();
 
-/// <summary>Adds dated backups to a store, verifies them, and prunes older ones.</summary>
-internal sealed class BackupArchive(IBackupStore store)
-{
-    /// <summary>Writes a backup under a new name, and reads it back.</summary>
+    /// <summary>Writes a backup under a new name, reads it back, and saves its summary.</summary>
     /// <exception cref="ToolException">The backup could not be written or verified.</exception>
-    internal async Task<(BackupName Name, BackupInfo Backup)> AddAsync(BackupWriter write, CancellationToken cancellationToken)
+    internal async Task<(BackupSummary Summary, BackupInfo Backup)> AddAsync(BackupWriter write, CancellationToken cancellationToken)
     {
         var (name, backup) = await WriteAsync(write, cancellationToken);
-        var location = store.LocationOf(name.ToString());
+        var summary = BackupSummary.Of(name, backup, await VerifyAsync(name, backup, cancellationToken));
         try
         {
-            if (await ReadIfIntactAsync(name, cancellationToken) is { } stored && stored.StartedAt == backup.StartedAt)
-            {
-                return (name, backup);
-            }
-
-            // A restore would otherwise select the damaged file as the newest backup.
-            await store.DeleteAsync(name.ToString(), cancellationToken);
-            throw new ToolException($"The backup in '{location}' was damaged when it was read back, and has been deleted.");
+            await using var file = await store.CreateAsync(summary.ToString(), cancellationToken);
+            await file.Stream.WriteAsync(SummaryContent, cancellationToken);
+            await file.CommitAsync();
         }
         catch (Exception failure) when (DataFiles.IsStorageFailure(failure))
         {
-            throw new ToolException($"The backup in '{location}' could not be verified. {DataFiles.Explain(failure)}");
+            await report(
+                $"Warning: '{store.LocationOf(summary.ToString())}' could not be written, so --keep will know only the backup's size. "
+                + DataFiles.Explain(failure));
         }
+
+        return (summary, backup);
     }
-
-    /// <summary>
-    /// Deletes the oldest backups of a new backup's series, and what killed backups have left. It never deletes a backup that began after
-    /// the new one, because two concurrent jobs would then delete each other's.
-    /// </summary>
-    /// <param name="added">The name of the new backup, which has been verified.</param>
-    /// <param name="backup">The new backup.</param>
-    /// <param name="keep">The number of backups to keep, including the new one.</param>
-    /// <exception cref="ToolException">A file could not be listed, read or deleted.</exception>
-    internal async Task<PruneResult> PruneAsync(BackupName added, BackupInfo backup, int keep, CancellationToken cancellationToken)
-    {
-        try
-        {
-            var series = BackupName.ParseAll(await store.ListAsync(cancellationToken)).FindAll(name => name.Series == added.Series);
-            var older = series.FindAll(name => name.StartedAt < added.StartedAt);
-            var spared = await FindIrreplaceableAsync(backup, older, keep - 1, cancellationToken);
-            var obsolete = older.Skip(keep - 1).Except(spared).ToList();
-            foreach (var name in obsolete)
-            {
-                await store.DeleteAsync(name.ToString(), cancellationToken);
-            }
-
-            await store.DeleteUnfinishedAsync(
-                text => BackupName.Parse(text) is { } name && name.Series == added.Series && name.StartedAt < added.StartedAt,
-                cancellationToken);
-            return new(LocationsOf(obsolete), LocationsOf(spared), LocationsOf(series.FindAll(static name => name.IsDatedAhead)));
-        }
-        catch (Exception failure) when (DataFiles.IsStorageFailure(failure))
-        {
-            throw new ToolException(
-                $"The backup is in '{store.LocationOf(added.ToString())}', but pruning failed. {DataFiles.Explain(failure)}");
-        }
-    }
-
-    /// <summary>Returns the number of keys that a backup is known to restore completely; 0 if it is damaged or degraded.</summary>
-    private static long CompleteKeyCountOf(BackupInfo? backup) => backup is { IsDegraded: false, OversizedKeys: [] } ? backup.KeyCount : 0;
-
-    private List<string> LocationsOf(List<BackupName> names) => names.ConvertAll(name => store.LocationOf(name.ToString()));
 
     private async Task<(BackupName Name, BackupInfo Backup)> WriteAsync(BackupWriter write, CancellationToken cancellationToken)
     {
@@ -105,41 +61,35 @@ internal sealed class BackupArchive(IBackupStore store)
         }
     }
 
-    /// <summary>Finds the complete backups beyond the retained ones that have far more keys than any later complete backup.</summary>
-    private async Task<List<BackupName>> FindIrreplaceableAsync(
-        BackupInfo added, List<BackupName> olderNewestFirst, int retainedCount, CancellationToken cancellationToken)
+    /// <returns>The size of the stored file, in bytes.</returns>
+    private async Task<long> VerifyAsync(BackupName name, BackupInfo backup, CancellationToken cancellationToken)
     {
-        var irreplaceable = new List<BackupName>();
-        var unreadRetained = new Queue<BackupName>(olderNewestFirst.Take(retainedCount));
-        var laterKeyCount = CompleteKeyCountOf(added);
-        foreach (var name in olderNewestFirst.Skip(retainedCount))
+        var location = store.LocationOf(name.ToString());
+        try
         {
-            var keyCount = CompleteKeyCountOf(await ReadIfIntactAsync(name, cancellationToken));
-
-            // Read the retained backups only as far as needed, because each is a download.
-            while (Shrinkage.IsSuspicious(keyCount, laterKeyCount) && unreadRetained.Count > 0)
+            if (await MeasureIfIntactAsync(name, backup, cancellationToken) is { } sizeBytes)
             {
-                var retained = await ReadIfIntactAsync(unreadRetained.Dequeue(), cancellationToken);
-                laterKeyCount = Math.Max(laterKeyCount, CompleteKeyCountOf(retained));
+                return sizeBytes;
             }
 
-            if (Shrinkage.IsSuspicious(keyCount, laterKeyCount))
-            {
-                irreplaceable.Add(name);
-                laterKeyCount = keyCount;
-            }
+            // A restore would otherwise select the damaged file as the newest backup.
+            await store.DeleteAsync(name.ToString(), cancellationToken);
+            throw new ToolException($"The backup in '{location}' was damaged when it was read back, and has been deleted.");
         }
-
-        return irreplaceable;
+        catch (Exception failure) when (DataFiles.IsStorageFailure(failure))
+        {
+            throw new ToolException($"The backup in '{location}' could not be verified. {DataFiles.Explain(failure)}");
+        }
     }
 
-    /// <returns>Null if the file is damaged, or a concurrent job has pruned it.</returns>
-    private async Task<BackupInfo?> ReadIfIntactAsync(BackupName name, CancellationToken cancellationToken)
+    /// <returns>Null if the file is damaged or missing, or holds another backup.</returns>
+    private async Task<long?> MeasureIfIntactAsync(BackupName name, BackupInfo backup, CancellationToken cancellationToken)
     {
         try
         {
             await using var file = await store.OpenAsync(name.ToString(), cancellationToken);
-            return await new BackupFileReader(file).VerifyAsync(cancellationToken);
+            var stored = await new BackupFileReader(file).VerifyAsync(cancellationToken);
+            return stored.StartedAt == backup.StartedAt ? file.Length : null;
         }
         catch (Exception failure) when (failure is BackupFileException or FileNotFoundException)
         {

@@ -43,9 +43,8 @@ internal sealed record BackupName(DateTime StartedAt, string Series)
             : null;
     }
 
-    /// <summary>Returns the backups among the names of files, newest first.</summary>
-    internal static List<BackupName> ParseAll(IEnumerable<string> names) =>
-        [.. names.Select(Parse).OfType<BackupName>().OrderByDescending(static name => name.StartedAt)];
+    /// <summary>Whether this is an earlier backup of the same series.</summary>
+    internal bool Precedes(BackupName other) => Series == other.Series && StartedAt < other.StartedAt;
 
     public override string ToString() => $"{StartedAt.ToString(TimeFormat, CultureInfo.InvariantCulture)}-{Series}{Extension}";
 }

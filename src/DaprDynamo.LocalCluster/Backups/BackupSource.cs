@@ -67,8 +67,8 @@ internal sealed class BackupSource : IAsyncDisposable
     /// <summary>Never chooses between series. After the loss of a cluster, the newest backup may be of its empty replacement.</summary>
     private async Task<Stream> OpenNewestAsync(Terminal terminal, IBackupStore store, CancellationToken cancellationToken)
     {
-        var all = BackupName.ParseAll(await store.ListAsync(cancellationToken));
-        List<string> newest = [.. all.DistinctBy(static name => name.Series).Select(static name => name.ToString())];
+        var all = StoredBackup.FindAll(await store.ListAsync(cancellationToken));
+        List<string> newest = [.. all.DistinctBy(static each => each.Name.Series).Select(static each => each.Name.ToString())];
         if (newest.Count == 0)
         {
             throw new ToolException($"'{Location}' is no backup, and holds none with a dated name. Name a file.", ExitCodes.BadArguments);
@@ -85,7 +85,7 @@ internal sealed class BackupSource : IAsyncDisposable
             throw new ToolException("Name one backup. 'daprdynamo verify' shows what it contains.", ExitCodes.BadArguments);
         }
 
-        if (await FindDoubtAsync(store, all, cancellationToken) is { } doubt)
+        if (FindDoubt(store, all) is { } doubt)
         {
             throw new ToolException($"{doubt} Name one backup. 'daprdynamo verify' shows what it contains.", ExitCodes.BadArguments);
         }
@@ -96,25 +96,18 @@ internal sealed class BackupSource : IAsyncDisposable
     }
 
     /// <returns>Why the first of the backups may not be the one that the user wants; null if there is no such reason.</returns>
-    private static async Task<string?> FindDoubtAsync(IBackupStore store, List<BackupName> newestFirst, CancellationToken cancellationToken)
+    private static string? FindDoubt(IBackupStore store, List<StoredBackup> newestFirst)
     {
-        var newest = store.LocationOf(newestFirst[0].ToString());
-        if (newestFirst is [{ IsDatedAhead: true }, _, ..])
+        var newest = store.LocationOf(newestFirst[0].Name.ToString());
+        if (newestFirst is [{ Name.IsDatedAhead: true }, _, ..])
         {
             return $"'{newest}' is dated in the future, so it may not be the newest backup.";
         }
 
-        long? newestSizeBytes = null;
-        foreach (var name in newestFirst.Take(MaxComparedBackups).Select(static name => name.ToString()))
-        {
-            await using var file = await store.OpenAsync(name, cancellationToken);
-            newestSizeBytes ??= file.Length;
-            if (Shrinkage.IsSuspicious(file.Length, newestSizeBytes.Value))
-            {
-                return $"The newest backup, '{newest}', has less than half the size of '{store.LocationOf(name)}'.";
-            }
-        }
-
-        return null;
+        var larger = newestFirst.Take(MaxComparedBackups)
+            .FirstOrDefault(each => Shrinkage.IsSuspicious(each.SizeBytes, newestFirst[0].SizeBytes));
+        return larger is null
+            ? null
+            : $"The newest backup, '{newest}', has less than half the size of '{store.LocationOf(larger.Name.ToString())}'.";
     }
 }

@@ -15,8 +15,8 @@ internal sealed class FolderStore(string folder) : IBackupStore
     public Task<Stream> OpenAsync(string name, CancellationToken cancellationToken) =>
         Task.FromResult<Stream>(File.OpenRead(LocationOf(name)));
 
-    public Task<List<string>> ListAsync(CancellationToken cancellationToken) =>
-        Task.FromResult(ListAll().FindAll(static name => !IsPartial(name)));
+    public Task<List<StoredFile>> ListAsync(CancellationToken cancellationToken) =>
+        Task.FromResult<List<StoredFile>>([.. ListAll().Where(static file => !IsPartial(file)).Select(Describe).OfType<StoredFile>()]);
 
     public Task DeleteAsync(string name, CancellationToken cancellationToken)
     {
@@ -24,11 +24,18 @@ internal sealed class FolderStore(string folder) : IBackupStore
         return Task.CompletedTask;
     }
 
-    public Task DeleteUnfinishedAsync(Func<string, bool> isSelected, CancellationToken cancellationToken)
+    public Task<List<UnfinishedFile>> ListUnfinishedAsync(CancellationToken cancellationToken) => Task.FromResult<List<UnfinishedFile>>(
+        [.. ListAll().Where(IsPartial).Select(static file => new UnfinishedFile(file.Name[..^Partial.Length], file.FullName))]);
+
+    public Task DeleteUnfinishedAsync(UnfinishedFile file, CancellationToken cancellationToken)
     {
-        foreach (var name in ListAll().Where(name => IsPartial(name) && isSelected(name[..^Partial.Length])))
+        try
         {
-            DeleteUnlessInUse(LocationOf(name));
+            File.OpenHandle(file.Id, FileMode.Open, FileAccess.Write, FileShare.None, FileOptions.DeleteOnClose).Dispose();
+        }
+        catch (IOException)
+        {
+            // A slower job is still writing the file, or has just finished it.
         }
 
         return Task.CompletedTask;
@@ -38,19 +45,14 @@ internal sealed class FolderStore(string folder) : IBackupStore
     {
     }
 
-    private static void DeleteUnlessInUse(string path)
+    /// <returns>Null if a concurrent job has just deleted the file, or it is a link to nothing.</returns>
+    private static StoredFile? Describe(FileInfo file)
     {
-        try
-        {
-            File.OpenHandle(path, FileMode.Open, FileAccess.Write, FileShare.None, FileOptions.DeleteOnClose).Dispose();
-        }
-        catch (IOException)
-        {
-            // A slower job is still writing the file, or has just finished it.
-        }
+        var content = file.LinkTarget is null ? file : new FileInfo(ReplacementFile.TargetOf(file.FullName));
+        return content.Exists ? new(file.Name, content.Length) : null;
     }
 
-    private static bool IsPartial(string name) => name.EndsWith(Partial, StringComparison.Ordinal);
+    private static bool IsPartial(FileInfo file) => file.Name.EndsWith(Partial, StringComparison.Ordinal);
 
-    private List<string> ListAll() => [.. new DirectoryInfo(folder).EnumerateFiles().Select(static file => file.Name)];
+    private IEnumerable<FileInfo> ListAll() => new DirectoryInfo(folder).EnumerateFiles();
 }

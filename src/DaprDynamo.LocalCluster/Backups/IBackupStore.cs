@@ -2,6 +2,13 @@ using DaprDynamo.Backup.Files;
 
 namespace DaprDynamo.LocalCluster.Backups;
 
+internal sealed record StoredFile(string Name, long SizeBytes);
+
+/// <summary>A file that has not been committed, because its writer is still running or was killed.</summary>
+/// <param name="Name">The name that the file would get.</param>
+/// <param name="Id">Identifies the content within its store.</param>
+internal sealed record UnfinishedFile(string Name, string Id);
+
 /// <summary>A folder or an S3 prefix that holds backups. Its methods report a failure of the storage as an I/O exception.</summary>
 internal interface IBackupStore : IDisposable
 {
@@ -13,11 +20,12 @@ internal interface IBackupStore : IDisposable
     /// <summary>Opens a file as a stream that can seek.</summary>
     Task<Stream> OpenAsync(string name, CancellationToken cancellationToken);
 
-    /// <summary>Returns the names of all committed files, whether or not they are backups. Subfolders are not searched.</summary>
-    Task<List<string>> ListAsync(CancellationToken cancellationToken);
+    /// <summary>Returns all committed files, whether or not they are backups. Subfolders are not searched.</summary>
+    Task<List<StoredFile>> ListAsync(CancellationToken cancellationToken);
 
     Task DeleteAsync(string name, CancellationToken cancellationToken);
 
-    /// <summary>Deletes what killed writers have left of the files with the selected names.</summary>
-    Task DeleteUnfinishedAsync(Func<string, bool> isSelected, CancellationToken cancellationToken);
+    Task<List<UnfinishedFile>> ListUnfinishedAsync(CancellationToken cancellationToken);
+
+    Task DeleteUnfinishedAsync(UnfinishedFile file, CancellationToken cancellationToken);
 }

@@ -30,35 +30,34 @@ internal sealed class S3Store(S3Url folder, S3Settings settings) : IBackupStore
     public async Task<Stream> OpenAsync(string name, CancellationToken cancellationToken) =>
         await OpenIfExistsAsync(folder.Append(name), cancellationToken) ?? throw new FileNotFoundException();
 
-    public Task<List<string>> ListAsync(CancellationToken cancellationToken) => S3Request.SendAsync(async token =>
+    public Task<List<StoredFile>> ListAsync(CancellationToken cancellationToken) => S3Request.SendAsync(async token =>
     {
         var request = new ListObjectsV2Request { BucketName = folder.Bucket, Prefix = _prefix, Delimiter = "/" };
-        var names = new List<string>();
+        var files = new List<StoredFile>();
         do
         {
             var page = await _s3.ListObjectsV2Async(request, token);
-            names.AddRange((page.S3Objects ?? []).Select(each => each.Key[_prefix.Length..]));
+            files.AddRange((page.S3Objects ?? []).Select(each => new StoredFile(each.Key[_prefix.Length..], each.Size ?? 0)));
             request.ContinuationToken = page.IsTruncated == true ? page.NextContinuationToken : null;
         }
         while (request.ContinuationToken is not null);
-        return names;
+        return files;
     }, cancellationToken);
 
     public Task DeleteAsync(string name, CancellationToken cancellationToken) =>
         S3Request.SendAsync(token => _s3.DeleteObjectAsync(folder.Bucket, _prefix + name, token), cancellationToken);
 
-    /// <summary>Aborts uploads, whose parts are invisible but billed. Any beyond the first page of 1,000 wait for the next call.</summary>
-    public async Task DeleteUnfinishedAsync(Func<string, bool> isSelected, CancellationToken cancellationToken)
+    /// <summary>Lists uploads, whose parts are invisible but billed. Any beyond the first page of 1,000 wait for the next call.</summary>
+    public async Task<List<UnfinishedFile>> ListUnfinishedAsync(CancellationToken cancellationToken)
     {
         var request = new ListMultipartUploadsRequest { BucketName = folder.Bucket, Prefix = _prefix };
         var page = await S3Request.SendAsync(token => _s3.ListMultipartUploadsAsync(request, token), cancellationToken);
         var uploads = (page.MultipartUploads ?? []).Where(each => each.Key.StartsWith(_prefix, StringComparison.Ordinal));
-        foreach (var upload in uploads.Where(each => isSelected(each.Key[_prefix.Length..])))
-        {
-            await S3Request.SendAsync(
-                token => _s3.AbortMultipartUploadAsync(folder.Bucket, upload.Key, upload.UploadId, token), cancellationToken);
-        }
+        return [.. uploads.Select(each => new UnfinishedFile(each.Key[_prefix.Length..], each.UploadId))];
     }
+
+    public Task DeleteUnfinishedAsync(UnfinishedFile file, CancellationToken cancellationToken) =>
+        S3Request.SendAsync(token => _s3.AbortMultipartUploadAsync(folder.Bucket, _prefix + file.Name, file.Id, token), cancellationToken);
 
     public void Dispose() => _s3.Dispose();
 

@@ -24,7 +24,7 @@ internal static class BackupCommand
         };
         var keep = new Option<int?>("--keep")
         {
-            Description = "In a folder or S3, keep this many backups of the cluster, and always its newest complete one. Default: all.",
+            Description = "In a folder or S3, keep this many backups of the cluster, and any that no later one can replace. Default: all.",
             HelpName = "count",
         }.InRange(1);
         var transfer = new TransferArguments();
@@ -97,16 +97,6 @@ internal static class BackupCommand
             await run.Terminal.WriteMessageAsync($"Warning: the previous backup was kept as '{kept.Path}', because {kept.Reason}.");
         }
 
-        foreach (var spared in outcome.Pruned.Spared)
-        {
-            await run.Terminal.WriteMessageAsync($"Warning: '{spared}' was kept, because no later complete backup has half as many keys.");
-        }
-
-        foreach (var datedAhead in outcome.Pruned.DatedAhead)
-        {
-            await run.Terminal.WriteMessageAsync($"Warning: '{datedAhead}' is dated in the future. Check the clocks, and delete it.");
-        }
-
         if (backup.IsDegraded)
         {
             await run.Terminal.WriteMessageAsync(
@@ -136,9 +126,9 @@ internal static class BackupCommand
             oversizedKeys = backup.OversizedKeys.Select(static oversized => oversized.Key),
             backup.ClusterId,
             kept = outcome.Kept?.Path,
-            pruned = outcome.Pruned.Deleted,
+            pruned = outcome.Pruned,
         };
-        var pruned = outcome.Pruned.Deleted.Count is > 0 and var count ? $" Deleted {CountText.Of(count, "older backup")}." : "";
+        var pruned = outcome.Pruned.Count is > 0 and var count ? $" Deleted {CountText.Of(count, "older backup")}." : "";
         await run.PrintAsync(json, $"Backed up {keys} to {path}.{pruned}");
     }
 }

@@ -18,7 +18,8 @@ internal sealed record BackupOutcome(string Location, BackupInfo Backup)
     /// <summary>The file that was kept instead of being replaced; null if there is none.</summary>
     internal KeptBackup? Kept { get; init; }
 
-    internal PruneResult Pruned { get; init; } = PruneResult.None;
+    /// <summary>The locations of the older backups that were deleted.</summary>
+    internal IReadOnlyList<string> Pruned { get; init; } = [];
 }
 
 /// <summary>Runs the steps of <c>backup</c> with a progress display.</summary>
@@ -50,11 +51,12 @@ internal sealed class BackupSteps(Invocation run, TransferArguments transfer, Cl
     /// <param name="keep">The number of backups to keep; null to delete nothing.</param>
     internal async Task<BackupOutcome> AddToStoreAsync(IBackupStore store, int? keep)
     {
-        var archive = new BackupArchive(store);
-        var (name, backup) = await archive.AddAsync(WriteAsync, run.Stopping);
+        var archive = new BackupArchive(store, run.Terminal.WriteMessageAsync);
+        var (summary, backup) = await archive.AddAsync(WriteAsync, run.Stopping);
         await ReportIfCompleteAsync(backup);
-        var pruned = keep is { } count ? await archive.PruneAsync(name, backup, count, run.Stopping) : PruneResult.None;
-        return new BackupOutcome(store.LocationOf(name.ToString()), backup) { Pruned = pruned };
+        var pruner = new BackupPruner(store, run.Terminal.WriteMessageAsync);
+        var pruned = keep is { } count ? await pruner.PruneAsync(summary, backup, count, run.Stopping) : [];
+        return new BackupOutcome(store.LocationOf(summary.Name.ToString()), backup) { Pruned = pruned };
     }
 
     /// <summary>A failed report does not fail the command, because the backup is good, and the alert errs on the safe side.</summary>

@@ -11,8 +11,13 @@ namespace DaprDynamo.HostTests.Backups;
 public sealed class BackupArchiveTests : IDisposable
 {
     private readonly ToolRun _tool = new();
+    private readonly List<string> _messages = [];
+    private readonly HashSet<string> _locked = [];
 
-    /// <summary>Each letter is the backup of one day: complete, large, degraded, empty, of another cluster, or of a prefix.</summary>
+    /// <summary>
+    /// Each letter is the backup of one day: complete, large, degraded, empty, of another cluster, of a prefix, or consistent (s, and z if
+    /// it is large). A capital letter is a backup without a summary, as release 0.4.0 wrote it.
+    /// </summary>
     [Theory]
     [InlineData("cccc", 2, "..cc")]
     [InlineData("ccddd", 2, ".c.dd")]
@@ -24,6 +29,16 @@ public sealed class BackupArchiveTests : IDisposable
     [InlineData("ddd", 1, "..d")]
     [InlineData("ccooo", 1, ".c..o")]
     [InlineData("cpp", 1, "c.p")]
+    [InlineData("ssccc", 2, ".s.cc")]
+    [InlineData("sccs", 1, "...s")]
+    [InlineData("sl", 1, "sl")]
+    [InlineData("zlsl", 1, "z.sl")]
+    [InlineData("CCCc", 2, "..Cc")]
+    [InlineData("CDDd", 2, "CDDd")]
+    [InlineData("CDDdc", 2, "...dc")]
+    [InlineData("LCcc", 2, "L.cc")]
+    [InlineData("Ce", 1, "Ce")]
+    [InlineData("cDd", 2, "cDd")]
     public async Task Pruning_keeps_the_newest_complete_backup_of_each_cluster(string history, int keep, string remaining)
     {
         var paths = new List<string>();
@@ -33,6 +48,47 @@ public sealed class BackupArchiveTests : IDisposable
         }
 
         Assert.Equal(remaining, string.Concat(history.Select((kind, day) => File.Exists(paths[day]) ? kind : '.')));
+        Assert.Equal(remaining.Count(kind => kind != '.') + remaining.Count(char.IsLower), Directory.GetFiles(_tool.Folder).Length);
+    }
+
+    [Fact]
+    public async Task Backup_that_cannot_be_deleted_is_a_warning_and_holds_up_no_other()
+    {
+        string[] older = [await AddAsync(day: 0, 'c', keep: 9), await AddAsync(day: 1, 'c', keep: 9), await AddAsync(day: 2, 'c', keep: 9)];
+        _locked.Add(Path.GetFileName(older[1]));
+
+        var added = await AddAsync(day: 3, 'c', keep: 1);
+
+        Assert.Equal([older[1], added], FilesWithoutSummaries());
+        Assert.Contains(older[1], Assert.Single(_messages), StringComparison.Ordinal);
+        _locked.Clear();
+        await AddAsync(day: 4, 'c', keep: 1);
+        Assert.Equal(2, Directory.GetFiles(_tool.Folder).Length);
+    }
+
+    [Theory]
+    [InlineData("ccoo", 2)]
+    [InlineData("cpcpcp", 1)]
+    public async Task Other_series_is_mentioned_only_while_it_gets_no_new_backups(string history, int messageCount)
+    {
+        var series = BackupName.Parse(Path.GetFileName(await AddAsync(day: 0, history[0], keep: 1)))!.Series;
+        foreach (var (day, kind) in history.Index().Skip(1))
+        {
+            await AddAsync(day, kind, keep: 1);
+        }
+
+        Assert.Equal(messageCount, _messages.Count);
+        Assert.All(_messages, message => Assert.Contains(series, message, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Summary_keeps_the_name_that_release_0_5_0_gave_it()
+    {
+        const string Name = "20300131T030000.123Z-5f0c2a9e41d7.backup";
+
+        Assert.Equal(
+            new(BackupName.Parse(Name)!, 12, 345, BackupQuality.Consistent), BackupSummary.Parse($".{Name}_12-keys_345-bytes.consistent"));
+        Assert.Null(BackupSummary.Parse($".{Name}_12-keys_345-bytes.consistent.age"));
     }
 
     [Fact]
@@ -59,7 +115,7 @@ public sealed class BackupArchiveTests : IDisposable
 
         var added = await AddAsync(day: 1, 'c', keep: 1);
 
-        Assert.Equal(others.Append(added).Append(datedAhead).Order(), Directory.GetFiles(_tool.Folder).Order());
+        Assert.Equal(others.Append(added).Append(datedAhead).Order(), FilesWithoutSummaries());
     }
 
     [Fact]
@@ -70,7 +126,7 @@ public sealed class BackupArchiveTests : IDisposable
         var failure = await Assert.ThrowsAsync<ToolException>(() => AddAsync(day: 1, 'c', keep: 1, losesEnd: true));
 
         Assert.Contains("was damaged when it was read back", failure.Message, StringComparison.Ordinal);
-        Assert.Equal([good], Directory.GetFiles(_tool.Folder));
+        Assert.Equal([good], FilesWithoutSummaries());
     }
 
     [Fact]
@@ -116,27 +172,70 @@ public sealed class BackupArchiveTests : IDisposable
 
     public void Dispose() => _tool.Dispose();
 
-    private async Task<string> AddAsync(int day, char kind, int keep, bool losesEnd = false)
+    private IEnumerable<string> FilesWithoutSummaries() =>
+        Directory.GetFiles(_tool.Folder).Where(path => BackupSummary.Parse(Path.GetFileName(path)) is null).Order();
+
+    private Task RecordAsync(string message)
+    {
+        _messages.Add(message);
+        return Task.CompletedTask;
+    }
+
+    private async Task<string> AddAsync(int day, char letter, int keep, bool losesEnd = false)
     {
         using var store = new FolderStore(_tool.Folder);
-        var archive = new BackupArchive(store);
+        var kind = char.ToLowerInvariant(letter);
         var origin = new BackupOrigin(DateTimeOffset.UnixEpoch.AddDays(day), kind == 'p' ? "k" : "", kind == 'o' ? "other" : "first");
-        var (name, backup) = await archive.AddAsync(
+        var (summary, backup) = await new BackupArchive(store, RecordAsync).AddAsync(
             async open =>
             {
                 var output = await open(origin);
                 await using var writer = new BackupFileWriter(output, origin.StartedAt, origin.Prefix, origin.ClusterId);
-                foreach (var number in Enumerable.Range(1000, kind switch { 'e' => 0, 'l' => 500, _ => 1 }))
+                foreach (var number in Enumerable.Range(1000, kind switch { 'e' => 0, 'l' or 'z' => 500, _ => 1 }))
                 {
                     await writer.WriteAsync(EntryOf($"k{number}", Value("1")));
                 }
 
                 var written = await writer.CompleteAsync(kind == 'd' ? ["A node is down."] : []);
                 output.SetLength(output.Length - (losesEnd ? 30 : 0));
-                return written;
+                return written with { ConsistentAt = kind is 's' or 'z' ? origin.StartedAt : null };
             },
             CancellationToken.None);
-        await archive.PruneAsync(name, backup, keep, CancellationToken.None);
-        return store.LocationOf(name.ToString());
+        if (char.IsUpper(letter))
+        {
+            File.Delete(store.LocationOf(summary.ToString()));
+        }
+        else
+        {
+            using var archived = new ArchivedStore(store, _locked);
+            await new BackupPruner(archived, RecordAsync).PruneAsync(summary, backup, keep, CancellationToken.None);
+        }
+
+        return store.LocationOf(summary.Name.ToString());
+    }
+
+    /// <summary>A store in which no file can be read, as in Glacier, and locked ones cannot be deleted.</summary>
+    private sealed class ArchivedStore(FolderStore folder, HashSet<string> locked) : IBackupStore
+    {
+        public string LocationOf(string name) => folder.LocationOf(name);
+
+        public Task<IPendingFile> CreateAsync(string name, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+        public Task<Stream> OpenAsync(string name, CancellationToken cancellationToken) => throw new NotSupportedException();
+
+        public Task<List<StoredFile>> ListAsync(CancellationToken cancellationToken) => folder.ListAsync(cancellationToken);
+
+        public Task DeleteAsync(string name, CancellationToken cancellationToken) =>
+            locked.Contains(name) ? throw new IOException("The object is locked.") : folder.DeleteAsync(name, cancellationToken);
+
+        public Task<List<UnfinishedFile>> ListUnfinishedAsync(CancellationToken cancellationToken) =>
+            folder.ListUnfinishedAsync(cancellationToken);
+
+        public Task DeleteUnfinishedAsync(UnfinishedFile file, CancellationToken cancellationToken) =>
+            folder.DeleteUnfinishedAsync(file, cancellationToken);
+
+        public void Dispose()
+        {
+        }
     }
 }

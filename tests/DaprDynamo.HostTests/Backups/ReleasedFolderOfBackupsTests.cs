@@ -1,5 +1,7 @@
+using DaprDynamo.Backup.Files;
 using DaprDynamo.Client;
 using DaprDynamo.HostTests.Tool;
+using DaprDynamo.LocalCluster.Backups;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.TestKit.Releases;
@@ -37,5 +39,21 @@ public sealed class ReleasedFolderOfBackupsTests
         Assert.Equal(Enumerable.Range(0, 20), plain.Select(each => each.Value.Value).Order());
         Assert.Equal(["one", "other"], (await client.GetAsync<string>("siblings")).Siblings.Order(StringComparer.Ordinal));
         Assert.Equal($"{5:D100000}", (await client.GetAsync<string>("large/5")).Value);
+    }
+
+    [Theory]
+    [MemberData(nameof(Versions))]
+    public async Task Backup_is_pruned_once_a_later_one_of_its_series_is_as_large(string version)
+    {
+        using var folder = new TempFolder();
+        folder.Unpack(Release.Of(version).PathOfFixture("backups.tar.gz"));
+        using var store = new FolderStore(folder.Path);
+        var old = StoredBackup.FindAll(await store.ListAsync(CancellationToken.None))[0];
+        var backup = new BackupInfo(old.Name.StartedAt.AddDays(1), "", KeyCount: 29, []);
+        var added = BackupSummary.Of(old.Name with { StartedAt = backup.StartedAt.UtcDateTime }, backup, old.SizeBytes);
+        var pruner = new BackupPruner(store, _ => Task.CompletedTask);
+
+        Assert.Empty(await pruner.PruneAsync(added with { SizeBytes = old.SizeBytes / 3 }, backup, keep: 1, CancellationToken.None));
+        Assert.Equal([store.LocationOf(old.Name.ToString())], await pruner.PruneAsync(added, backup, keep: 1, CancellationToken.None));
     }
 }

@@ -53,7 +53,7 @@ public sealed partial class RecoveryDrillTests : IAsyncLifetime, IDisposable
                 await load;
             }
 
-            Assert.Equal(2, (await _s3.ListAsync(Prefix)).Count);
+            Assert.Equal(2, (await _s3.ListBackupsAsync(Prefix)).Count);
             Assert.Empty(await _s3.CountPartsOfUploadsAsync(Prefix));
         }
 
@@ -197,14 +197,14 @@ public sealed partial class RecoveryDrillTests : IAsyncLifetime, IDisposable
 
     private async Task KillBackupDuringUploadAsync(ManualShell shell)
     {
-        var before = await _s3.ListAsync(Prefix);
+        var before = await _s3.ListBackupsAsync(Prefix);
 
         // At this rate, the small keys take minutes.
         await using var killed = shell.Start($"{ScheduledBackup} --rate 20");
         await Poll.UntilAsync(async () => await _s3.CountPartsOfUploadsAsync(Prefix) is [> 0], killed.Output.ToString);
         await killed.KillAsync();
 
-        Assert.Equal(before, await _s3.ListAsync(Prefix));
+        Assert.Equal(before, await _s3.ListBackupsAsync(Prefix));
         Assert.Single(await _s3.CountPartsOfUploadsAsync(Prefix));
     }
 }

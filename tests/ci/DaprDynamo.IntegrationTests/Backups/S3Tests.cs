@@ -40,9 +40,14 @@ public sealed class S3Tests(SeaweedServer s3, RecordingNode node) : IClassFixtur
         (await tool.RunAsync(["verify", files[0], .. endpoint])).ShouldEndWith(ExitCodes.BadArguments);
 
         var keys = await s3.ListAsync(_prefix);
-        Assert.Equal(files[1..], keys.Select(key => $"s3://{SeaweedServer.Bucket}/{key}"));
-        var stored = await s3.Client.GetObjectMetadataAsync(SeaweedServer.Bucket, keys[0]);
-        Assert.Equal(ServerSideEncryptionMethod.AES256, stored.ServerSideEncryptionMethod);
+        var summarized = keys.Select(key => BackupSummary.Parse(key[_prefix.Length..])).OfType<BackupSummary>();
+        Assert.Equal(files[1..], summarized.Select(summary => $"{Url}/{summary.Name}"));
+        Assert.Equal(files[1..], (await s3.ListBackupsAsync(_prefix)).Select(key => $"s3://{SeaweedServer.Bucket}/{key}"));
+        foreach (var key in keys)
+        {
+            var stored = await s3.Client.GetObjectMetadataAsync(SeaweedServer.Bucket, key);
+            Assert.Equal(ServerSideEncryptionMethod.AES256, stored.ServerSideEncryptionMethod);
+        }
     }
 
     [Theory]
@@ -59,7 +64,7 @@ public sealed class S3Tests(SeaweedServer s3, RecordingNode node) : IClassFixtur
         Assert.Empty(await store.ListAsync(CancellationToken.None));
         await upload.CommitAsync();
 
-        Assert.Equal(["a b+ü"], await store.ListAsync(CancellationToken.None));
+        Assert.Equal([new("a b+ü", sizeBytes)], await store.ListAsync(CancellationToken.None));
         await using var download = await store.OpenAsync("a b+ü", CancellationToken.None);
         foreach (var _ in Enumerable.Range(0, 2))
         {
@@ -78,7 +83,8 @@ public sealed class S3Tests(SeaweedServer s3, RecordingNode node) : IClassFixtur
         await using var running = await store.CreateAsync("running", CancellationToken.None);
         await (await store.CreateAsync("failed", CancellationToken.None)).DisposeAsync();
 
-        await store.DeleteUnfinishedAsync(name => name == "killed", CancellationToken.None);
+        var unfinished = await store.ListUnfinishedAsync(CancellationToken.None);
+        await store.DeleteUnfinishedAsync(unfinished.Single(file => file.Name == "killed"), CancellationToken.None);
 
         var remaining = await s3.Client.ListMultipartUploadsAsync(SeaweedServer.Bucket, _prefix);
         Assert.Equal($"{_prefix}running", Assert.Single(remaining.MultipartUploads).Key);

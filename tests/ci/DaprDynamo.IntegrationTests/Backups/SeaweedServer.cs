@@ -52,6 +52,9 @@ public sealed class SeaweedServer : IAsyncLifetime, IDisposable
         return (page.S3Objects ?? []).ConvertAll(each => each.Key);
     }
 
+    internal async Task<List<string>> ListBackupsAsync(string prefix) =>
+        (await ListAsync(prefix)).FindAll(key => key.EndsWith(BackupName.Extension, StringComparison.Ordinal));
+
     /// <summary>Returns the number of parts of each upload that is neither completed nor aborted.</summary>
     internal async Task<List<int>> CountPartsOfUploadsAsync(string prefix)
     {

@@ -71,7 +71,7 @@ public sealed class BackupJobTests(SeaweedServer s3) : IClassFixture<SeaweedServ
         }
 
         var spec = job["spec"]!["template"]!["spec"]!;
-        Assert.Single(await s3.ListAsync("shop/"));
+        Assert.Single(await s3.ListBackupsAsync("shop/"));
         Assert.Contains("--s3-encryption=AES256", pod.Arguments);
         Assert.Equal("backup-keys", (string?)spec["containers"]![0]!["envFrom"]![0]!["secretRef"]!["name"]);
         Assert.DoesNotContain("persistentVolumeClaim", spec.ToJsonString(), StringComparison.Ordinal);

@@ -1,0 +1,127 @@
+using DaprDynamo.Backup.Files;
+using DaprDynamo.Backup.Text;
+using DaprDynamo.LocalCluster.Output;
+using DaprDynamo.LocalCluster.Transfers;
+
+namespace DaprDynamo.LocalCluster.Backups;
+
+/// <summary>
+/// Deletes the oldest backups of a new backup's series, and what killed backups have left. It decides from one listing, and reads no file.
+/// It never deletes a backup that began after the new one, because two concurrent jobs would then delete each other's.
+/// </summary>
+/// <param name="report">Shows a warning or a note.</param>
+internal sealed class BackupPruner(IBackupStore store, Func<string, Task> report)
+{
+    /// <param name="added">The summary of the new backup.</param>
+    /// <param name="backup">The new backup.</param>
+    /// <param name="keep">The number of backups to keep, including the new one.</param>
+    /// <returns>The locations of the deleted backups.</returns>
+    /// <exception cref="ToolException">The store could not be listed.</exception>
+    internal async Task<IReadOnlyList<string>> PruneAsync(
+        BackupSummary added, BackupInfo backup, int keep, CancellationToken cancellationToken)
+    {
+        var files = await ListAsync(added.Name, cancellationToken);
+        var all = StoredBackup.FindAll(files);
+        var older = all.FindAll(each => each.Name.Precedes(added.Name));
+
+        // A backup that cannot be restored completely replaces none.
+        List<StoredBackup> kept = [new(added.Name, added.SizeBytes, backup.OversizedKeys is [] ? added : null), .. older.Take(keep - 1)];
+        var deleted = new List<BackupName>();
+        foreach (var old in older.Skip(keep - 1))
+        {
+            if (Retention.FindReasonToKeep(old, kept) is { } reason)
+            {
+                kept.Add(old);
+                await report($"Warning: '{LocationOf(old.Name)}' was kept, because {reason}.");
+                continue;
+            }
+
+            var isDeleted = await TryDeleteAsync(old.Name.ToString(), cancellationToken);
+            if (isDeleted)
+            {
+                deleted.Add(old.Name);
+            }
+        }
+
+        var remaining = older.Select(static each => each.Name).Except(deleted).ToHashSet();
+        var summaries = files.Select(static file => BackupSummary.Parse(file.Name)).OfType<BackupSummary>();
+        foreach (var orphan in summaries.Where(summary => summary.Name.Precedes(added.Name) && !remaining.Contains(summary.Name)))
+        {
+            await TryDeleteAsync(orphan.ToString(), cancellationToken);
+        }
+
+        await DeleteUnfinishedAsync(added.Name, cancellationToken);
+        await MentionIgnoredAsync(all, firstOfSeries: older.LastOrDefault()?.Name ?? added.Name);
+        return deleted.ConvertAll(LocationOf);
+    }
+
+    private string LocationOf(BackupName name) => store.LocationOf(name.ToString());
+
+    private async Task<List<StoredFile>> ListAsync(BackupName added, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await store.ListAsync(cancellationToken);
+        }
+        catch (Exception failure) when (DataFiles.IsStorageFailure(failure))
+        {
+            throw new ToolException($"The backup is in '{LocationOf(added)}', but pruning failed. {DataFiles.Explain(failure)}");
+        }
+    }
+
+    private async Task DeleteUnfinishedAsync(BackupName added, CancellationToken cancellationToken)
+    {
+        List<UnfinishedFile> unfinished = [];
+        await TryAsync(
+            "unfinished backups could not be listed", async () => unfinished = await store.ListUnfinishedAsync(cancellationToken));
+        foreach (var file in unfinished)
+        {
+            if ((BackupName.Parse(file.Name) ?? BackupSummary.Parse(file.Name)?.Name) is { } name && name.Precedes(added))
+            {
+                await TryAsync(
+                    $"the unfinished '{store.LocationOf(file.Name)}' could not be deleted",
+                    () => store.DeleteUnfinishedAsync(file, cancellationToken));
+            }
+        }
+    }
+
+    /// <summary>Names the backups that no run of this job will ever delete.</summary>
+    private async Task MentionIgnoredAsync(List<StoredBackup> newestFirst, BackupName firstOfSeries)
+    {
+        foreach (var series in newestFirst.Select(static each => each.Name).GroupBy(static name => name.Series))
+        {
+            if (series.Key == firstOfSeries.Series)
+            {
+                foreach (var name in series.Where(static name => name.IsDatedAhead))
+                {
+                    await report($"Warning: '{LocationOf(name)}' is dated in the future. Check the clocks, and delete it.");
+                }
+            }
+            else if (series.First().StartedAt < firstOfSeries.StartedAt)
+            {
+                // A series with more recent backups belongs to another job, which prunes it.
+                await report(
+                    $"Note: --keep does not delete {CountText.Of(series.Count(), "backup")} of an earlier cluster or another prefix. "
+                    + $"Delete '{store.LocationOf($"*-{series.Key}{BackupName.Extension}")}' when you no longer need that data.");
+            }
+        }
+    }
+
+    private Task<bool> TryDeleteAsync(string name, CancellationToken cancellationToken) =>
+        TryAsync($"'{store.LocationOf(name)}' could not be deleted", () => store.DeleteAsync(name, cancellationToken));
+
+    /// <summary>Turns a failure into a warning, because the new backup is good, and one locked file must not hold up the others.</summary>
+    private async Task<bool> TryAsync(string failureClause, Func<Task> step)
+    {
+        try
+        {
+            await step();
+            return true;
+        }
+        catch (Exception failure) when (DataFiles.IsStorageFailure(failure))
+        {
+            await report($"Warning: {failureClause}. {DataFiles.Explain(failure)}");
+            return false;
+        }
+    }
+}
