@@ -1,4 +1,5 @@
-// OrderWorkflow.cs for Dapr's JavaScript SDK. NODE_PATH must name a node_modules folder with @dapr/dapr.
+// OrderWorkflow.cs and WaitingWorkflow.cs for Dapr's JavaScript SDK. NODE_PATH must name a node_modules folder with @dapr/dapr.
+const fs = require("node:fs");
 const http = require("node:http");
 const { WorkflowRuntime } = require("@dapr/dapr");
 
@@ -34,6 +35,28 @@ async function* OrderWorkflow(context, order) {
     return parcel;
 }
 
+// The SDK passes an input of 0 as undefined.
+const AddOne = async (_, count) => (count ?? 0) + 1;
+
+async function PassGate(_, gate) {
+    while (!fs.existsSync(gate)) await new Promise((resolve) => setTimeout(resolve, 100));
+    return true;
+}
+
+async function* WaitingWorkflow(context, wait) {
+    const waiting = {
+        event: () => context.waitForExternalEvent("go"),
+        timer: () => context.createTimer(20),
+        activity: () => context.callActivity(PassGate, wait.gate),
+        child: () => context.callChildWorkflow(WaitingWorkflow, { ...wait, for: "activity" }, `${context.getWorkflowInstanceId()}-child`),
+    }[wait.for]?.();
+    let count = 0;
+    while (count < (wait.for === "steps" ? 3 : 1)) count = yield context.callActivity(AddOne, count);
+    context.setCustomStatus("waiting");
+    if (waiting) yield waiting;
+    return yield context.callActivity(AddOne, count);
+}
+
 // The sidecar becomes healthy only once the application's port is open.
 const app = new URL(process.env.ASPNETCORE_URLS);
 http.createServer((_, response) => response.writeHead(404).end()).listen(app.port, app.hostname);
@@ -41,4 +64,5 @@ http.createServer((_, response) => response.writeHead(404).end()).listen(app.por
 const sidecar = new URL(process.env.DAPR_GRPC_ENDPOINT);
 new WorkflowRuntime({ daprHost: sidecar.hostname, daprPort: sidecar.port })
     .registerWorkflow(OrderWorkflow).registerWorkflow(PackWorkflow).registerActivity(ReserveStock).registerActivity(ChargeCard)
+    .registerWorkflow(WaitingWorkflow).registerActivity(AddOne).registerActivity(PassGate)
     .start();

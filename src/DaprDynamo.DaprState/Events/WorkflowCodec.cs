@@ -38,6 +38,10 @@ internal static class WorkflowCodec
     internal static Payload? ToCustomStatus(ReadOnlySpan<byte> value, int maxTextLength) =>
         Parse(StringValue.Parser, value) is { Value.Length: > 0 } stored ? Payload.Of(stored.Value, maxTextLength) : null;
 
+    /// <summary>Returns the start of a turn. Without events after it, it only sets the workflow's clock until the next turn.</summary>
+    internal static byte[] EncodeEmptyTurn(DateTimeOffset at) =>
+        new HistoryEvent { EventId = -1, Timestamp = Timestamp.FromDateTimeOffset(at), WorkflowStarted = new() }.ToByteArray();
+
     /// <summary>Returns a whole value in protobuf's JSON mapping; null if it is corrupt, or of a type that is not decoded.</summary>
     internal static string? ToJson(WorkflowKey key, ReadOnlySpan<byte> value)
     {

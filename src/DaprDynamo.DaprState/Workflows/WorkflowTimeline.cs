@@ -23,6 +23,10 @@ public sealed class WorkflowTimeline
 
     internal bool IsSuspended => _openSuspension is not null;
 
+    /// <summary>The activities, children and timers that have no result yet, with the numbers that their results will have.</summary>
+    internal IEnumerable<(int Id, WorkflowStep Step)> OpenTasks =>
+        _openStepByTaskId.Select(task => (task.Key, Step: _steps[task.Value])).Where(static task => task.Step.State == StepState.Open);
+
     internal void Add(WorkflowEvent next)
     {
         switch (next.Kind)

@@ -9,11 +9,13 @@ using DaprDynamo.LocalCluster.Workflows;
 
 namespace DaprDynamo.LocalCluster.Commands;
 
-/// <summary>The <c>workflows</c> commands: list Dapr's workflow instances, and show one. They only read, and need no sidecar.</summary>
+/// <summary>The <c>workflows</c> commands: list, show and reschedule Dapr's workflow instances. They need no sidecar.</summary>
 internal static class WorkflowsCommand
 {
-    internal static Command Create(CommandSet set) =>
-        new("workflows", "Lists and shows Dapr workflows.") { CreateList(set), CreateShow(set) };
+    internal static Command Create(CommandSet set) => new("workflows", "Lists, shows and reschedules Dapr workflows.")
+    {
+        CreateList(set), CreateShow(set), RescheduleCommand.Create(set),
+    };
 
     private static Option<string?> CreateAppOption() =>
         CreateKeyPartOption("--app", "app-id", "The Dapr app ID. Default: all applications.");

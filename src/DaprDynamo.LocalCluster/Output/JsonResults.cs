@@ -34,6 +34,7 @@ internal static class JsonResults
             [{Workflow},...]
             'status' is one of the values of --status, canceled, or unfinished if a list cannot tell running from suspended.
             """,
+        "workflows reschedule" => """One line per unfinished instance: {"id","steps","resume","problem"}""",
         "workflows show" => $$"""
             {{Workflow}}, plus
             {"input","output","customStatus","failure":{"type","message","stackTrace","cause"},"waitsFor":[{"text","until"}],"warning",

@@ -83,9 +83,9 @@ public sealed partial class CurlExampleTests(ExampleServers servers)
 
     private static bool HasExamples(string path) => BlocksOf(path).Any(block => ShellCommand.MentionsCurl(block.Code));
 
-    // Calls to the cart sample need Dapr. CartRunFileTests sends them.
-    private static IEnumerable<CodeBlock> BlocksOf(string path) =>
-        MarkdownPage.At(path).Blocks.Where(block => !block.Code.Contains(":5070/", StringComparison.Ordinal));
+    // Calls to the cart sample and to workflows need Dapr. CartRunFileTests and DaprRestoreTests send them.
+    private static IEnumerable<CodeBlock> BlocksOf(string path) => MarkdownPage.At(path).Blocks.Where(block =>
+        !block.Code.Contains(":5070/", StringComparison.Ordinal) && !block.Code.Contains("/v1.0/workflows/", StringComparison.Ordinal));
 
     private static List<ShellCommand> CommandsOf(string path) =>
     [

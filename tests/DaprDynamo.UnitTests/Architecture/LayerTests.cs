@@ -35,7 +35,7 @@ public partial class LayerTests
             RootFolder, "Caching", "Admin", "Hosting",
         ],
         ["DaprDynamo.Backup"] = ["Text", "Edits", "Entries", "Transfer", "Usage", "Files", "Formats"],
-        ["DaprDynamo.DaprState"] = ["Keys", "Events", "Values", "Workflows", "Reading"],
+        ["DaprDynamo.DaprState"] = ["Keys", "Events", "Values", "Workflows", "Reading", "Restoring"],
         ["DaprDynamo.ServiceDefaults"] = ["Options", "Credentials", "Startup", "Health", "Telemetry", "Logging", "Guard", "Refusals"],
         ["DaprDynamo.HttpApi"] = ["Health", "Guard", "Problems", "Watches", "Requests", "Docs"],
         ["DaprDynamo.Node"] =

@@ -34,6 +34,9 @@ internal static partial class CommandSpecs
         ["watch"] = Watch(),
         ["workflows list"] = ListWorkflows(),
         ["workflows show"] = ShowWorkflow(),
+        ["workflows reschedule"] = new(
+            ForKeys(new() { ["--namespace"] = new(_ => "default", t => t.Prints("early")), ["--yes"] = Yes }),
+            new CommandForm(_ => ["one"], t => t.Prints("early")) { Always = ["--yes"] }),
         ["backup"] = Backup(),
         ["restore"] = Restore(),
         ["verify"] = Verify(),

@@ -6,13 +6,18 @@ using Xunit;
 
 namespace DaprDynamo.IntegrationTests.Backups;
 
-/// <summary>Runs the commands of <c>backup.md</c> in bash, with the real tool. Variables select the cluster and the S3 server.</summary>
+/// <summary>Runs the manual's commands in bash, with the real tool. Variables select the cluster and the S3 server.</summary>
 internal sealed class ManualShell : IDisposable
 {
     private readonly TempFolder _folder = new();
 
     /// <param name="s3">A server that has been started.</param>
     internal ManualShell(SeaweedServer s3)
+        : this(s3.Variables)
+    {
+    }
+
+    internal ManualShell(Dictionary<string, string> variables)
     {
         Needs.Unix("a POSIX shell");
         var bin = Directory.CreateDirectory(Path.Combine(Folder, "bin")).FullName;
@@ -26,7 +31,7 @@ internal sealed class ManualShell : IDisposable
             File.SetUnixFileMode(Path.Combine(bin, "daprdynamo"), UnixFileMode.UserRead | UnixFileMode.UserExecute);
         }
 
-        Variables = s3.Variables;
+        Variables = variables;
         Variables["PATH"] = $"{bin}:{Environment.GetEnvironmentVariable("PATH")}";
         Variables[SettingsFile.PathVariable] = Path.Combine(Folder, "config.json");
     }
