@@ -65,7 +65,7 @@ internal sealed class ProblemReport(
         var sample = _bulletin;
         if (sample is null || time.GetElapsedTime(sample.TakenAt) > MaxBulletinAge)
         {
-            var minute = _history.ListMinutes(CountActivity(requests.ReadTotals()))[0];
+            var minute = _history.CountLastMinute(CountRequests());
             sample = new(
                 time.GetTimestamp(), new(lastBackup.ReadLatest(), IsLowOnSpace(), minute.Requests, minute.Failures, minute.Rejections));
             _bulletin = sample;
@@ -145,13 +145,18 @@ internal sealed class ProblemReport(
         };
     }
 
-    private ActivityCounts CountActivity(RequestTotals totals) => new(
-        totals.Count,
-        totals.Failures,
-        requests.CountRejections(),
-        totals.Where(series => series.Verb is not null).Latencies
+    private ActivityCounts CountRequests()
+    {
+        var (count, failures, rejections) = requests.CountRequests();
+        return new(count, failures, rejections);
+    }
+
+    private ActivityCounts CountActivity(RequestTotals totals) => CountRequests() with
+    {
+        SlowRequests = totals.Where(series => series.Verb is not null).Latencies
             .Where(bucket => bucket.UpToMs > ActivityRules.SlowRequestMs).Sum(bucket => bucket.Count),
-        droppedLogEvents.Count);
+        DroppedLogEvents = droppedLogEvents.Count,
+    };
 
     // A store can be full on a volume that is not, because it has a size limit or is in memory.
     private bool IsLowOnSpace() => running.Node.Admin.IsDiskFull

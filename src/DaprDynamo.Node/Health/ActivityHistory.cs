@@ -17,6 +17,10 @@ internal sealed class ActivityHistory
 
     internal ActivityHistory With(ActivityCounts sample) => new([sample, .. _newestFirst.Take((SamplesPerMinute * MaxMinutes) - 1)]);
 
+    /// <summary>Returns the first entry of <see cref="ListMinutes"/>.</summary>
+    internal ActivityCounts CountLastMinute(ActivityCounts current) =>
+        current.Since(_newestFirst[Math.Min(SamplesPerMinute, _newestFirst.Length) - 1]);
+
     /// <summary>Returns the counts by minute, newest first. The first minute ends now, and may lack up to one sample interval.</summary>
     internal List<ActivityCounts> ListMinutes(ActivityCounts current)
     {

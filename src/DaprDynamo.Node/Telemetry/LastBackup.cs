@@ -16,7 +16,7 @@ internal sealed class LastBackup(RunningNode running, TimeProvider time)
     private const string MetadataName = "last-backup";
 
     private readonly Lock _lock = new();
-    private ReportedBackup? _latest;
+    private volatile ReportedBackup? _latest;
     private volatile ReportedBackup? _stored;
     private volatile bool _isLoaded;
 
@@ -24,8 +24,15 @@ internal sealed class LastBackup(RunningNode running, TimeProvider time)
     internal DateTimeOffset? StartedAt => ReadLatest() is { } backup ? DateTimeOffset.FromUnixTimeMilliseconds(backup.StartedAtMs) : null;
 
     /// <summary>Returns the latest report that this node or a responding peer knows; null if there is none.</summary>
-    internal ReportedBackup? ReadLatest() =>
-        Adopt(running.IsRunning ? [.. running.Node.Admin.Reports.ListBulletinsOfPeers().Select(static peer => peer.LastBackup)] : []);
+    internal ReportedBackup? ReadLatest()
+    {
+        foreach (var peer in running.IsRunning ? running.Node.Admin.Reports.ListBulletinsOfPeers() : [])
+        {
+            AdoptIfLater(peer.LastBackup);
+        }
+
+        return _latest;
+    }
 
     /// <summary>Loads the stored report once, and stores a later one that came from a peer.</summary>
     internal async Task SynchronizeStoreAsync()
@@ -53,15 +60,17 @@ internal sealed class LastBackup(RunningNode running, TimeProvider time)
     internal Task RecordAsync(DateTimeOffset startedAt)
     {
         var sequence = Math.Max(time.GetUtcNow().ToUnixTimeMilliseconds(), (ReadLatest()?.Sequence ?? 0) + 1);
-        return StoreAsync(Adopt([new(startedAt.ToUnixTimeMilliseconds(), sequence)])!);
+        AdoptIfLater(new(startedAt.ToUnixTimeMilliseconds(), sequence));
+        return StoreAsync(_latest!);
     }
 
-    private ReportedBackup? Adopt(ReportedBackup?[] reports)
+    private void AdoptIfLater(ReportedBackup? report)
     {
         lock (_lock)
         {
-            _latest = reports.Prepend(_latest).OfType<ReportedBackup>().MaxBy(static report => (report.Sequence, report.StartedAtMs));
-            return _latest;
+            var isLater = report is not null
+                && (_latest is null || (report.Sequence, report.StartedAtMs).CompareTo((_latest.Sequence, _latest.StartedAtMs)) > 0);
+            _latest = isLater ? report : _latest;
         }
     }
 
@@ -73,7 +82,7 @@ internal sealed class LastBackup(RunningNode running, TimeProvider time)
             // The start time is a lower bound of the report's sequence number, unless it came from a clock that was ahead.
             var startedAtMs = BinaryPrimitives.ReadInt64LittleEndian(bytes);
             _stored = new(startedAtMs, Sequence: startedAtMs <= time.GetUtcNow().ToUnixTimeMilliseconds() ? startedAtMs : 0);
-            Adopt([_stored]);
+            AdoptIfLater(_stored);
         }
 
         _isLoaded = true;

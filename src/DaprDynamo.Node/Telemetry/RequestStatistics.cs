@@ -94,13 +94,27 @@ internal sealed class RequestStatistics
     internal RequestTotals ReadTotals() =>
         new(from series in _series from bucket in series.Value.ReadBuckets() select (series.Key, bucket.UpToMs, bucket.Count));
 
-    /// <summary>Returns the number of responses with 401, 403 or 429.</summary>
-    internal long CountRejections()
+    /// <summary>Returns the requests since the node started, without reading their latencies. Every heartbeat needs them.</summary>
+    /// <returns>All requests, those that got a 5xx, and those that got 401, 403 or 429.</returns>
+    internal (long Requests, long Failures, long Rejections) CountRequests()
     {
+        var (requests, failures, rejections) = (0L, 0L, 0L);
+        foreach (var (series, histogram) in _series)
+        {
+            var count = histogram.Count;
+            requests += count;
+            failures += series.IsFailure ? count : 0;
+        }
+
         lock (_errorLock)
         {
-            return _errors.Where(static error => ResponseStatuses.IsRejected(error.Key.Status)).Sum(static error => error.Value);
+            foreach (var (error, count) in _errors)
+            {
+                rejections += ResponseStatuses.IsRejected(error.Status) ? count : 0;
+            }
         }
+
+        return (requests, failures, rejections);
     }
 
     /// <summary>Reads the counts of responses. Released programs expect transactions among the batches.</summary>

@@ -32,12 +32,12 @@ public sealed partial class StatusCommandTests
         var text = (await tool.RunAsync("status")).ShouldEndWith(ExitCodes.Unhealthy).Output;
         Assert.StartsWith("Degraded", text, StringComparison.Ordinal);
         (await tool.RunAsync("members")).ShouldSucceed();
-        await WaitUntilMetricIsOneAsync(cluster[1], "dynamo_members_suspect");
+        await Task.WhenAll(Enumerable.Range(1, 3).Select(number => WaitUntilMetricIsOneAsync(cluster, number, "dynamo_members_suspect")));
         (await tool.RunAsync("remove", "node-4", "--yes")).ShouldSucceed();
         await tool.WaitUntilHealthyAsync();
 
         await cluster.RestartAsync("node-4");
-        await WaitUntilMetricIsOneAsync(cluster[1], "dynamo_members_returned");
+        await WaitUntilMetricIsOneAsync(cluster, 1, "dynamo_members_returned");
         await tool.WaitForProblemAsync("removed-member-running");
 
         await cluster.StopAsync("node-4");
@@ -140,10 +140,10 @@ public sealed partial class StatusCommandTests
             return Results.Json(members with { Members = [.. members.Members.Select(one => one with { Address = addressOf(one) })] });
         });
 
-    private static Task WaitUntilMetricIsOneAsync(TestNode node, string name) => Poll.UntilAsync(
-        async () => PrometheusText.Parse(await node.Http.GetStringAsync(new Uri("/metrics", UriKind.Relative)))
-            .Any(sample => sample.Name == name && sample.Labels.ContainsValue("node-1") && $"{sample.Value}" == "1"),
-        () => $"{name} is not 1. {node.Output(20)}");
+    private static Task WaitUntilMetricIsOneAsync(TestCluster cluster, int number, string name) => Poll.UntilAsync(
+        async () => PrometheusText.Parse(await cluster[number].Http.GetStringAsync(new Uri("/metrics", UriKind.Relative)))
+            .Any(sample => sample.Name == name && sample.Labels.ContainsValue($"node-{number}") && $"{sample.Value}" == "1"),
+        () => $"{name} is not 1. {cluster[number].Output(20)}");
 
     [GeneratedRegex("'daprdynamo ([^']+)'")]
     private static partial Regex QuotedCommand();

@@ -190,6 +190,7 @@ public sealed class ProblemRulesTests
         {
             var expected = Enumerable.Range(0, Math.Min(10, elapsed.Minutes + 1)).Select(minute => minute == elapsed.Minutes ? 7L : 0);
             Assert.Equal(expected, history.ListMinutes(counts).Select(minute => minute.Failures));
+            Assert.Equal(history.ListMinutes(counts)[0], history.CountLastMinute(counts));
             history = history.With(counts);
         }
     }
