@@ -69,7 +69,7 @@ internal sealed class BearerHandler(
         var connection = Context.Features.GetRequiredFeature<IConnectionItemsFeature>().Items;
         var isAuthenticatedConnection = AuthenticatedAddresses.TryGetValue(connection, out var authenticatedAddress)
             && authenticatedAddress == address;
-        var mayAttempt = isAuthenticatedConnection || await attempts.WaitAsync(address, Context.RequestAborted);
+        var mayAttempt = isAuthenticatedConnection || await attempts.WaitAsync(address, token, Context.RequestAborted);
         if (!mayAttempt)
         {
             return Reject(Problem.TooManyInvalidTokens(SignInThrottle.MaxDelay));
@@ -85,7 +85,7 @@ internal sealed class BearerHandler(
         }
 
         AuthenticatedAddresses.Remove(connection);
-        attempts.RecordFailure(address);
+        attempts.RecordFailure(address, token);
         if (lookup is { IsAnswered: false })
         {
             return Reject(Problem.NoNodeReachable);

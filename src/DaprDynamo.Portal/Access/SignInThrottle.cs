@@ -5,9 +5,14 @@ namespace DaprDynamo.Portal.Access;
 /// doubles with every further failure, up to four seconds. Concurrent attempts are delayed sequentially, so parallel guessing is no faster.
 /// An attempt with a valid token is delayed too, because a fast response would reveal the token. It is never locked out, because a
 /// legitimate user may share an address with the guesser. The count resets after an hour without failures.
+/// <para>
+/// A token that is too long to guess is neither delayed nor counted, so an application with a revoked token does not slow down others.
+/// </para>
 /// </summary>
 internal sealed class SignInThrottle(TimeProvider time)
 {
+    internal const int MinUnguessableLength = 16;
+
     internal const int MaxTrackedAddresses = 10_000;
 
     /// <summary>The maximum number of queued attempts per address. Further attempts are rejected unchecked.</summary>
@@ -22,10 +27,17 @@ internal sealed class SignInThrottle(TimeProvider time)
     private readonly Lock _lock = new();
     private readonly Dictionary<string, AddressState> _addresses = new(StringComparer.Ordinal);
 
+    internal static bool IsGuessable(string token) => token.Length < MinUnguessableLength;
+
     /// <summary>Waits until the next attempt from an address may be checked.</summary>
     /// <returns>False if too many attempts from the address are already queued.</returns>
-    internal async Task<bool> WaitAsync(string address, CancellationToken cancellationToken)
+    internal async Task<bool> WaitAsync(string address, string token, CancellationToken cancellationToken)
     {
+        if (!IsGuessable(token))
+        {
+            return true;
+        }
+
         AddressState? state;
         TimeSpan wait;
         lock (_lock)
@@ -78,8 +90,13 @@ internal sealed class SignInThrottle(TimeProvider time)
     }
 
     /// <summary>Records an attempt with an invalid token.</summary>
-    internal void RecordFailure(string address)
+    internal void RecordFailure(string address, string token)
     {
+        if (!IsGuessable(token))
+        {
+            return;
+        }
+
         lock (_lock)
         {
             if (!_addresses.TryGetValue(address, out var state))

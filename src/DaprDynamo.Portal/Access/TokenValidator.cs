@@ -10,7 +10,6 @@ namespace DaprDynamo.Portal.Access;
 internal sealed class TokenValidator(PortalTokens tokens)
 {
     private const string TokenHashClaim = "token-hash";
-    private const int MinSafeTokenLength = 16;
 
     /// <summary>
     /// Returns the principal that an access token grants, with the operator or viewer role; null if the token is invalid.
@@ -43,14 +42,14 @@ internal sealed class TokenValidator(PortalTokens tokens)
     /// <summary>Logs a warning for each token that is short enough to guess.</summary>
     internal void WarnAboutShortTokens(ILogger logger)
     {
-        foreach (var token in tokens.Users.All.Where(static token => token.Secret.Length < MinSafeTokenLength))
+        foreach (var token in tokens.Users.All.Where(static token => SignInThrottle.IsGuessable(token.Secret)))
         {
             logger.LogWarning(
                 "{Setting} has only {Length} characters and could be guessed. "
                 + "Use at least {SafeLength} random characters, for example from 'openssl rand -hex 16'",
                 token.Setting,
                 token.Secret.Length,
-                MinSafeTokenLength);
+                SignInThrottle.MinUnguessableLength);
         }
     }
 }

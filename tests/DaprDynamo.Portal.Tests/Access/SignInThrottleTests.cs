@@ -47,10 +47,10 @@ public sealed class SignInThrottleTests
     {
         Fail("a", times: 5);
         var waiting = Enumerable.Range(0, SignInThrottle.MaxQueuedAttemptsPerAddress)
-            .Select(_ => _throttle.WaitAsync("a", CancellationToken.None)).ToList();
+            .Select(_ => _throttle.WaitAsync("a", "guess", CancellationToken.None)).ToList();
         Assert.DoesNotContain(waiting, token => token.IsCompleted);
-        Assert.False(await _throttle.WaitAsync("a", CancellationToken.None));
-        Assert.True(await _throttle.WaitAsync("b", CancellationToken.None));
+        Assert.False(await _throttle.WaitAsync("a", "guess", CancellationToken.None));
+        Assert.True(await _throttle.WaitAsync("b", "guess", CancellationToken.None));
 
         // Waiting attempts are released one at a time, so sending many guesses concurrently does not speed up guessing.
         for (var released = 1; released <= waiting.Count; released++)
@@ -60,7 +60,7 @@ public sealed class SignInThrottleTests
             Assert.Equal(released, waiting.Count(token => token.IsCompleted));
         }
 
-        Assert.False(_throttle.WaitAsync("a", CancellationToken.None).IsCompleted);
+        Assert.False(_throttle.WaitAsync("a", "guess", CancellationToken.None).IsCompleted);
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class SignInThrottleTests
     {
         for (var i = 0; i < times; i++)
         {
-            _throttle.RecordFailure(address);
+            _throttle.RecordFailure(address, "guess");
         }
     }
 }

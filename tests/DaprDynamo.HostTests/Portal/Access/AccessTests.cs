@@ -193,6 +193,29 @@ public sealed class AccessTests
         }
     }
 
+    [Fact]
+    public async Task Token_that_is_too_long_to_guess_is_not_throttled_and_throttles_nobody()
+    {
+        await using var portal = await PortalUnderTest.StartAsync(WithTokens);
+        await SendFiveAsync("a-token-that-was-revoked");
+        Assert.Equal(TimeSpan.Zero, portal.NextSignInDelay);
+        await SendFiveAsync("guess");
+
+        var responses = await Task.WhenAll(Enumerable.Range(0, 3 * SignInThrottle.MaxQueuedAttemptsPerAddress)
+            .Select(_ => SendAsync(portal, HubPath, "operators-secret")));
+
+        Assert.All(responses, response => Assert.Equal(HttpStatusCode.OK, response.StatusCode));
+
+        async Task SendFiveAsync(string token)
+        {
+            for (var attempt = 1; attempt <= 5; attempt++)
+            {
+                using var wrong = await SendAsync(portal, "/v1/cart", token);
+                Assert.Equal(HttpStatusCode.Unauthorized, wrong.StatusCode);
+            }
+        }
+    }
+
     [Theory]
     [InlineData("/v1/cart%2Fada", "delete key cart/ada")]
     [InlineData("/v1?prefix=cart%2F", "delete keys matching ?prefix=cart/")]
