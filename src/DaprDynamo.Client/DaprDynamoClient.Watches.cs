@@ -63,7 +63,7 @@ public sealed partial class DaprDynamoClient
 
     /// <summary>
     /// Gets the current position in the stream of changes. Call this method before you read or list keys, and pass the result to
-    /// <see cref="WatchAsync"/> to watch for later changes.
+    /// <see cref="WatchAsync"/> to watch for later changes. The position is valid for every prefix that the token may read.
     /// </summary>
     /// <param name="cancellationToken">Cancels the request.</param>
     /// <returns>An opaque position that is valid for up to ten minutes.</returns>
@@ -71,7 +71,7 @@ public sealed partial class DaprDynamoClient
     /// The request was rejected, or did not succeed within <see cref="DaprDynamoClientOptions.TimeoutMs"/>.
     /// </exception>
     public Task<string> GetWatchPositionAsync(CancellationToken cancellationToken = default) =>
-        _watchReader.ReadPositionAsync(cancellationToken);
+        ReadablePrefix.UseAsync(prefix => _watchReader.ReadPositionAsync(prefix, cancellationToken));
 
     /// <summary>
     /// Waits until a key's ETag differs from <paramref name="etag"/>. During an outage, the client logs the error and retries.

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using DaprDynamo.Client.Http;
 using DaprDynamo.Client.Keys;
 using DaprDynamo.Client.Routing;
 using DaprDynamo.Client.Watches;
@@ -79,6 +80,7 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
         ArgumentNullException.ThrowIfNull(http);
         _time = time;
         _keyConnection = new(http, options, cluster, _time);
+        ReadablePrefix = cluster.ReadablePrefix;
         _updateMode = options.UpdateMode;
         _watchReader = new(_keyConnection, options, _time);
         Json = options.Json ?? ApiJson.Options;
@@ -88,6 +90,8 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
     /// The serializer options for values. The default is <see cref="DaprDynamoClientOptions.Json"/> or, if that is null, the web defaults.
     /// </summary>
     public JsonSerializerOptions Json { get; init; }
+
+    internal ReadablePrefix ReadablePrefix { get; }
 
     /// <summary>
     /// The underlying connection, which sends raw JSON. The distributed cache and the data-protection key repository use it directly,

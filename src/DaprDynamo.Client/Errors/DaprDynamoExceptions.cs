@@ -45,6 +45,9 @@ public class DaprDynamoException : Exception
     /// <inheritdoc/>
     public override string Message => _message ?? base.Message;
 
+    /// <summary>A prefix that the token may read, if a node has denied a read and named one.</summary>
+    internal string? ReadablePrefix { get; init; }
+
     /// <summary>
     /// Whether the failure may be temporary, so that a watch should retry. This includes 404, which an ingress controller returns while its
     /// route is being replaced.

@@ -14,11 +14,13 @@ internal sealed class ClientHealthCheck(DaprDynamoClient client) : IHealthCheck
     {
         try
         {
-            await client.GetAsync<JsonElement>(Key, cancellationToken: cancellationToken).ConfigureAwait(false);
+            await client.ReadablePrefix.UseAsync(prefix => client.GetAsync<JsonElement>(prefix + Key, cancellationToken: cancellationToken))
+                .ConfigureAwait(false);
             return HealthCheckResult.Healthy();
         }
         catch (DaprDynamoException denied) when (denied.ProblemType == ProblemTypes.MissingRight)
         {
+            // The client may read nothing, or the node runs release 0.4.0, which names no readable prefix.
             return HealthCheckResult.Healthy($"A node accepts the token. To check the quorum too, let this client read the key '{Key}'.");
         }
         catch (DaprDynamoException failure)

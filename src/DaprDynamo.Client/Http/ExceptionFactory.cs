@@ -76,7 +76,12 @@ internal static class ExceptionFactory
             _ when type is ProblemTypes.OutcomeUnknown or ProblemTypes.Unreachable =>
                 new DaprDynamoUnavailableException(detail, status) { ProblemType = type, TraceId = traceId },
             >= HttpStatusCode.BadRequest and < HttpStatusCode.InternalServerError =>
-                new DaprDynamoRequestException(detail, status) { ProblemType = type, TraceId = traceId },
+                new DaprDynamoRequestException(detail, status)
+                {
+                    ProblemType = type,
+                    TraceId = traceId,
+                    ReadablePrefix = problem.ReadablePrefix,
+                },
             _ => new DaprDynamoException(detail, status) { ProblemType = type, TraceId = traceId },
         };
     }

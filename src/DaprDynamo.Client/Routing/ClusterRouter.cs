@@ -54,6 +54,8 @@ internal sealed class ClusterRouter : INodeObserver
 
     internal StreamRouting StreamRouting { get; }
 
+    internal ReadablePrefix ReadablePrefix { get; } = new();
+
     public void OnResponse(NodeAddress node, TimeSpan retryAfter)
     {
         // This node may belong to another cluster than the earlier members, and using both would mix their data.

@@ -29,7 +29,7 @@ internal sealed class WatchReader(KeyConnection store, DaprDynamoClientOptions o
 
     /// <summary>Returns the current position in the stream of changes, by opening a stream and reading its first event ID.</summary>
     /// <exception cref="DaprDynamoException">The request was rejected, or no node sent a position within the timeout.</exception>
-    internal async Task<string> ReadPositionAsync(CancellationToken cancellationToken)
+    internal async Task<string> ReadPositionAsync(string prefix, CancellationToken cancellationToken)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(options.TimeoutMs);
@@ -38,7 +38,7 @@ internal sealed class WatchReader(KeyConnection store, DaprDynamoClientOptions o
         {
             for (var tries = 1; ; tries++)
             {
-                var events = ReadStreamEventsAsync("", from: null, failure => lastFailure = failure, deadline.Token);
+                var events = ReadStreamEventsAsync(prefix, from: null, failure => lastFailure = failure, deadline.Token);
                 await foreach (var received in events.ConfigureAwait(false))
                 {
                     if (received.EventId is { } id)

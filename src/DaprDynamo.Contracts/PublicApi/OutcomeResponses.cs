@@ -24,6 +24,9 @@ public abstract record KeyOutcomeResponse : KeyStateResponse
 
     /// <summary>If the quorum was not reached: the number of replicas that the key has.</summary>
     public int? Replicas { get; init; }
+
+    /// <summary>If a read was denied: a prefix that the caller may read. Absent if there is none, and from nodes before 0.5.0.</summary>
+    public string? ReadablePrefix { get; init; }
 }
 
 /// <summary>Problem details (RFC 9457). A 409 or 412 response also includes the key's current values, clock and ETag.</summary>

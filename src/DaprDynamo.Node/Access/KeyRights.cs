@@ -32,6 +32,9 @@ internal sealed class KeyRights
     /// <summary>Null for <see cref="Unrestricted"/>.</summary>
     internal NamedClient? Client { get; }
 
+    /// <summary>The shortest prefix that the caller may read; null if there is none.</summary>
+    internal string? ReadablePrefix => _readable.MinBy(static prefix => prefix.Length) is { } utf8 ? Encoding.UTF8.GetString(utf8) : null;
+
     internal static KeyRights Of(string name, ClientOptions client) =>
         new(new(name), [.. client.Read.Concat(client.Write).Select(ToUtf8)], [.. client.Write.Select(ToUtf8)]);
 

@@ -10,25 +10,25 @@ using Xunit;
 
 namespace DaprDynamo.HostTests.Documentation;
 
-/// <summary>Runs the recipes of <c>dotnet.md</c>, as they are printed, against real nodes.</summary>
+/// <summary>Runs the recipes of <c>dotnet.md</c>, as they are printed, with the token of a named client.</summary>
 [Collection(ExampleServersCollection.Name)]
 public sealed class RecipeTests(ExampleServers servers) : IAsyncLifetime
 {
-    public Task InitializeAsync() => servers.ClearAsync();
+    public Task InitializeAsync() => Task.CompletedTask;
 
-    public Task DisposeAsync() => Task.CompletedTask;
+    public Task DisposeAsync() => servers.ClearShopAsync();
 
     [Fact]
     public async Task Cart_example_merges_siblings_and_adds_an_item()
     {
-        await servers.Client.CreateAsync("carts/ann", Array.Empty<string>());
-        var clock = (await servers.Client.GetAsync<string[]>("carts/ann")).Clock!;
-        await servers.Client.PutAsync<string[]>("carts/ann", ["milk"], clock);
-        await servers.Client.PutAsync<string[]>("carts/ann", ["eggs"], clock);
+        await servers.Shop.CreateAsync("carts/ann", Array.Empty<string>());
+        var clock = (await servers.Shop.GetAsync<string[]>("carts/ann")).Clock!;
+        await servers.Shop.PutAsync<string[]>("carts/ann", ["milk"], clock);
+        await servers.Shop.PutAsync<string[]>("carts/ann", ["eggs"], clock);
 
-        await new CSharpExample(Recipe("Shopping cart")[0]).RunAsync(servers.Client);
+        await new CSharpExample(Recipe("Shopping cart")[0]).RunAsync(servers.Shop);
 
-        Assert.Equal(["eggs", "milk", "tea"], (await servers.Client.GetAsync<string[]>("carts/ann")).Value.Order(StringComparer.Ordinal));
+        Assert.Equal(["eggs", "milk", "tea"], (await servers.Shop.GetAsync<string[]>("carts/ann")).Value.Order(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -36,9 +36,9 @@ public sealed class RecipeTests(ExampleServers servers) : IAsyncLifetime
     {
         var increments = Recipe("Counter")[..2];
 
-        await Task.WhenAll(increments.Select(code => new CSharpExample(code).RunAsync(servers.Client)));
+        await Task.WhenAll(increments.Select(code => new CSharpExample(code).RunAsync(servers.Shop)));
 
-        Assert.Equal(2, (await servers.Client.GetAsync<long>("visits")).Value);
+        Assert.Equal(2, (await servers.Shop.GetAsync<long>("visits")).Value);
     }
 
     [Fact]
@@ -54,32 +54,43 @@ public sealed class RecipeTests(ExampleServers servers) : IAsyncLifetime
 
             """;
 
-        Assert.Equal(2L, await new CSharpExample(caller + Recipe("Counter")[2]).RunAsync(servers.Client));
+        Assert.Equal(2L, await new CSharpExample(caller + Recipe("Counter")[2]).RunAsync(servers.Shop));
     }
 
     [Fact]
     public async Task Batch_example_creates_an_order()
     {
-        await new CSharpExample(Recipe("Batches")[0]).RunAsync(servers.Client);
+        await new CSharpExample(Recipe("Batches")[0]).RunAsync(servers.Shop);
 
-        Assert.Equal("carts/ann", (await servers.Client.GetAsync<string>("orders/4711")).Value);
+        Assert.Equal("carts/ann", (await servers.Shop.GetAsync<string>("orders/4711")).Value);
     }
 
     [Fact]
     public async Task Transaction_recipes_transfer_index_and_publish()
     {
-        await servers.Client.OverwriteAsync("accounts/ann", 15);
-        await servers.Client.OverwriteAsync("accounts/bo", 0);
+        await servers.Shop.OverwriteAsync("accounts/ann", 15);
+        await servers.Shop.OverwriteAsync("accounts/bo", 0);
 
         foreach (var example in Recipe("Transactions").Select(static code => new CSharpExample(code)))
         {
-            await example.RunAsync(servers.Client);
-            await example.RunAsync(servers.Client);
+            await example.RunAsync(servers.Shop);
+            await example.RunAsync(servers.Shop);
         }
 
-        Assert.Equal(10, (await servers.Client.GetAsync<int>("accounts/bo")).Value);
-        Assert.Equal(17, (await servers.Client.GetAsync<int>("emails/ann@example.com")).Value);
-        Assert.Equal("All is well.", (await servers.Client.GetAsync<string>("reports/latest")).Value);
+        Assert.Equal(10, (await servers.Shop.GetAsync<int>("accounts/bo")).Value);
+        Assert.Equal(17, (await servers.Shop.GetAsync<int>("emails/ann@example.com")).Value);
+        Assert.Equal("All is well.", (await servers.Shop.GetAsync<string>("reports/latest")).Value);
+    }
+
+    [Fact]
+    public async Task Watch_recipe_reports_a_change_during_the_listing()
+    {
+        await servers.Shop.OverwriteAsync("orders/1", "listed");
+        var code = Recipe("List and watch")[0]
+            .Replace("Console.WriteLine(key);", """await client.OverwriteAsync("orders/2", "late");""", StringComparison.Ordinal)
+            .Replace("Console.WriteLine(", """if ((testResult = current.Value) is "late") break; _ = (""", StringComparison.Ordinal);
+
+        Assert.Equal("late", await new CSharpExample(code).RunAsync(servers.Shop));
     }
 
     [Fact]
@@ -132,7 +143,8 @@ public sealed class RecipeTests(ExampleServers servers) : IAsyncLifetime
         builder.Logging.ClearProviders();
         builder.Services.AddLongConnectTimeout().AddDaprDynamoClient(options =>
         {
-            options.Nodes = [servers.Cluster[1].Address.ToString()];
+            options.Nodes = [servers.SecuredAddress.ToString()];
+            options.BearerToken = ExampleServers.ShopToken;
             options.TimeoutMs = LongTimeouts.ClientTimeoutMs;
         });
         return builder;

@@ -33,5 +33,10 @@ internal static class CallerRights
         StatusCodes.Status403Forbidden,
         ProblemTypes.MissingRight,
         $"The client '{rights.Client?.Name}' has no {right} right for {target}. Nothing was changed. "
-        + $"An operator can grant it in {NodeOptions.Section}:{nameof(NodeOptions.Clients)}:{rights.Client?.Name}:{right}.");
+        + $"An operator can grant it in {NodeOptions.Section}:{nameof(NodeOptions.Clients)}:{rights.Client?.Name}:{right}.")
+    {
+        WriteExtraJsonProperties = right == KeyRight.Read && rights.ReadablePrefix is { } prefix
+            ? writer => writer.WriteString("readablePrefix", prefix)
+            : null,
+    };
 }

@@ -4,6 +4,7 @@ using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.HostTests.Node.Contract;
 using DaprDynamo.HostTests.Tool;
 using DaprDynamo.LocalCluster.Output;
+using DaprDynamo.TestKit.InProcess;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -82,6 +83,24 @@ public sealed class ClientRightsTests(ScopedCluster cluster)
 
         Assert.Equal((ProblemTypes.MissingRight, OperationOutcome.NotApplied), (denied.ProblemType, denied.Outcome));
         Assert.Equal(HealthStatus.Healthy, (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status);
+    }
+
+    [Fact]
+    public async Task Health_check_of_a_named_client_needs_a_quorum()
+    {
+        await using var node = await TestNode.StartAsync(new Dictionary<string, string?>
+        {
+            ["Dynamo:Clients:cart:Tokens:0"] = "cart",
+            ["Dynamo:Clients:cart:Read:0"] = "cart/",
+            ["Dynamo:Seeds:0"] = "node-2=http://127.0.0.1:1",
+        });
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Configuration.AddInMemoryCollection([new("ConnectionStrings:store", $"Endpoints={node.Address};Token=cart")]);
+        builder.Services.AddLongConnectTimeout();
+        builder.AddDaprDynamoClient("store");
+        using var host = builder.Build();
+
+        Assert.Equal(HealthStatus.Unhealthy, (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status);
     }
 
     [Fact]
