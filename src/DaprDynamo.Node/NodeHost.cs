@@ -70,7 +70,7 @@ public static class NodeHost
             builder.Configuration.AddInMemoryCollection(settings);
         }
 
-        builder.Configuration.AddSecretFiles(NodeOptions.Section);
+        builder.Configuration.AddSecretFiles<NodeOptions>(NodeOptions.Section);
         builder.Configuration.AddSecretStore(NodeOptions.Section);
         DaprIdentity.ApplySidecarEnvironment(builder.Configuration);
         builder.AddReloadingCredentials<NodeOptions, NodeTokens>(NodeOptions.Section);

@@ -87,7 +87,7 @@ public static class PortalHost
             builder.Configuration.AddInMemoryCollection(settings);
         }
 
-        builder.Configuration.AddSecretFiles(PortalOptions.Section);
+        builder.Configuration.AddSecretFiles<PortalOptions>(PortalOptions.Section);
         builder.Configuration.AddSecretStore(PortalOptions.Section);
         builder.AddReloadingCredentials<PortalOptions, PortalTokens>(PortalOptions.Section);
         builder.AddServiceDefaults(new ServiceIdentity("daprdynamo-portal", "portal", Version), configureDefaults);

@@ -102,6 +102,12 @@ public static class ClusterProblemKinds
     /// <summary>The node has recently dropped log events.</summary>
     public const string LogEventsDropped = "log-events-dropped";
 
+    /// <summary>A secret file, a named client or an edit of the node's tokens is invalid, and not in effect.</summary>
+    public const string SecretsInvalid = "secrets-invalid";
+
+    /// <summary>The node has named clients, but its admin API needs no token.</summary>
+    public const string AdminApiOpen = "admin-api-open";
+
     /// <summary>All kinds, in the order in which lists show problems of equal severity.</summary>
     public static IReadOnlyList<string> All { get; } =
     [
@@ -109,5 +115,6 @@ public static class ClusterProblemKinds
         SidecarUnavailable, DiskFaulty, DiskFull, DiskNearlyFull, NotReady, IncompleteCopies, ClusterTimeUnknown, RingChange,
         TooFewMembers, ZoneLossNotSurvived, ZoneSettings, BackupOld, MemoryLow, FileDescriptorsLow, ProcessStalled, SlowDisk, SlowLink,
         HostBusy, TransactionStuck, RequestsFailing, RequestsRejected, RequestsSlow, HintsPending, ReapingOverdue, LogEventsDropped,
+        SecretsInvalid, AdminApiOpen,
     ];
 }

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace DaprDynamo.Contracts.Admin;
 
 /// <summary>The tokens that one node or portal accepts, and their use: the response of <c>GET /admin/tokens</c>.</summary>
@@ -8,6 +10,10 @@ public sealed record TokensResponse
 
     /// <summary>One entry for each accepted value. No entry contains the value itself.</summary>
     public required IReadOnlyList<TokenUsage> Tokens { get; init; }
+
+    /// <summary>Why secret files, clients or an edit are not in effect; null from the portal, and from nodes before 0.5.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Errors { get; init; }
 }
 
 /// <summary>The use of one accepted value since the process started or loaded it.</summary>

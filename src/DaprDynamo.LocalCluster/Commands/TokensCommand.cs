@@ -35,6 +35,14 @@ internal static class TokensCommand
                 run.Terminal.Write(CreateTable(lines, reports.Count));
             }
 
+            foreach (var report in reports)
+            {
+                foreach (var error in report.Response.Errors ?? [])
+                {
+                    await run.Terminal.WriteMessageAsync($"Invalid on {report.NodeId}: {PlainText.EscapeControlCharacters(error)}.");
+                }
+            }
+
             return ExitCodes.Success;
         });
     }

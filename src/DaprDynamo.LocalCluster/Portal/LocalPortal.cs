@@ -95,7 +95,7 @@ internal sealed class LocalPortal : IAsyncDisposable
         // Read the nodes' tokens as the nodes do, so that the portal sends the tokens that they expect.
         using var configuration = new ConfigurationManager();
         configuration.AddEnvironmentVariables();
-        configuration.AddSecretFiles(NodeOptions.Section);
+        configuration.AddSecretFiles<NodeOptions>(NodeOptions.Section);
         var environment = configuration.GetSection(NodeOptions.Section);
         var settings = new Dictionary<string, string?>
         {

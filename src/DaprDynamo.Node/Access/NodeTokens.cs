@@ -14,15 +14,25 @@ internal sealed class NodeTokens : IHostTokens<NodeOptions>, IDisposable
     private static readonly object Granted = new();
 
     private readonly string _nodeId;
+    private readonly SecretErrors _errors;
+    private readonly ILogger _logger;
     private readonly CancellationTokenSource _anonymousAccessEnded = new();
     private CancellationTokenSource _ownTokenReplaced = new();
     private volatile LinkTokens? _links;
 
-    public NodeTokens(NodeOptions options)
+    public NodeTokens(NodeOptions options, IConfiguration configuration, SecretErrors errors, ILogger<NodeTokens> logger)
     {
         _nodeId = options.NodeId;
+        _errors = errors;
+        _logger = logger;
         RequiresClusterToken = options.ClusterToken.Length > 0;
-        Replace(options);
+        Replace(options, configuration);
+
+        // The file may hold the only clients.
+        if (configuration.HasInvalidSecretFiles())
+        {
+            _anonymousAccessEnded.Cancel();
+        }
     }
 
     internal TokenSet<KeyRights> Api { get; } = new(static (before, after) => after.CanReadAllOf(before));
@@ -35,6 +45,12 @@ internal sealed class NodeTokens : IHostTokens<NodeOptions>, IDisposable
     internal bool RequiresClusterToken { get; }
 
     internal bool HasClients => Api.All.Any(static token => token.Grant.Client is not null);
+
+    /// <summary>Whether callers can bypass the clients' rights, because the admin API shows keys and values to anyone.</summary>
+    internal bool HasClientsWithoutClusterToken => !RequiresClusterToken && HasClients;
+
+    /// <summary>Why files, clients or a whole edit are not in effect.</summary>
+    internal IReadOnlyList<string> Errors => _errors.All;
 
     internal bool RequiresApiToken => _anonymousAccessEnded.IsCancellationRequested;
 
@@ -52,22 +68,23 @@ internal sealed class NodeTokens : IHostTokens<NodeOptions>, IDisposable
         or nameof(NodeOptions.ApiToken) or nameof(NodeOptions.AcceptedApiTokens)
         or nameof(NodeOptions.MetricsToken) or nameof(NodeOptions.AcceptedMetricsTokens);
 
-    public string? Apply(NodeOptions options)
+    public TokenUpdate Apply(NodeOptions options, IConfiguration configuration)
     {
-        // A file that was emptied by mistake must not open the node to everyone.
-        if (RequiresApiToken && !options.RequiresApiToken)
+        // A file that was emptied by mistake must neither open the node to everyone, nor lock everyone out.
+        if (RequiresApiToken && !HasApiCredentials(options, configuration) && !configuration.HasInvalidSecretFiles())
         {
-            return $"without {Section}:ApiToken and {Section}:Clients, anyone could use the key API. "
-                + "To revoke the last client's tokens, keep the client and remove only its tokens";
+            return TokenUpdate.Rejected(
+                $"without {Section}:ApiToken and {Section}:Clients, anyone could use the key API. "
+                + "To revoke the last client's tokens, keep the client and remove only its tokens");
         }
 
         if (RequiresClusterToken != options.ClusterToken.Length > 0)
         {
-            return $"adding or removing {Section}:ClusterToken needs a restart";
+            return TokenUpdate.Rejected($"adding or removing {Section}:ClusterToken needs a restart");
         }
 
-        Replace(options);
-        return null;
+        var clients = Replace(options, configuration);
+        return new(Rejection: null, clients.Errors);
     }
 
     public void Dispose()
@@ -77,7 +94,7 @@ internal sealed class NodeTokens : IHostTokens<NodeOptions>, IDisposable
     }
 
     internal TokensResponse ReadUsage() =>
-        new() { NodeId = _nodeId, Tokens = [.. Cluster.ReadUsage(), .. Metrics.ReadUsage(), .. Api.ReadUsage()] };
+        new() { NodeId = _nodeId, Tokens = [.. Cluster.ReadUsage(), .. Metrics.ReadUsage(), .. Api.ReadUsage()], Errors = Errors };
 
     private static LinkToken ToLinkToken(AcceptedToken<object> token) => new(
         token.Secret,
@@ -88,11 +105,15 @@ internal sealed class NodeTokens : IHostTokens<NodeOptions>, IDisposable
         },
         token.Revoked);
 
-    private void Replace(NodeOptions options)
+    /// <summary>An invalid client counts too, so that a mistake never leaves the key API open.</summary>
+    private static bool HasApiCredentials(NodeOptions options, IConfiguration configuration) =>
+        options.ApiToken.Length > 0 || ClientTokens.ListSections(configuration).Any();
+
+    private ClientTokens Replace(NodeOptions options, IConfiguration configuration)
     {
-        var clients = options.Clients.SelectMany(static client =>
-            client.Value.TokenSettingOf(client.Key).Define(Section, KeyRights.Of(client.Key, client.Value)));
-        Api.Replace(options.ApiTokenSetting.Define(Section, KeyRights.Unrestricted).Concat(clients));
+        var wasWarned = HasClientsWithoutClusterToken;
+        var clients = ClientTokens.Read(options, configuration, Api.All);
+        Api.Replace(options.ApiTokenSetting.Define(Section, KeyRights.Unrestricted).Concat(clients.Definitions));
         Metrics.Replace(options.MetricsTokenSetting.Define(Section, Granted));
         Cluster.Replace(options.ClusterTokenSetting.Define(Section, Granted));
         if (RequiresClusterToken)
@@ -100,10 +121,17 @@ internal sealed class NodeTokens : IHostTokens<NodeOptions>, IDisposable
             ReplaceLinkTokens(options.ClusterToken);
         }
 
-        if (options.RequiresApiToken)
+        if (HasApiCredentials(options, configuration))
         {
             _ = _anonymousAccessEnded.CancelAsync();
         }
+
+        if (HasClientsWithoutClusterToken && !wasWarned)
+        {
+            _logger.LogWarning("Named clients are configured, but /admin shows all keys and values to anyone. Set Dynamo:ClusterToken");
+        }
+
+        return clients;
     }
 
     private void ReplaceLinkTokens(string own)

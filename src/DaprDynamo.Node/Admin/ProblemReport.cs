@@ -6,6 +6,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Node.Access;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Diagnostics;
 using DaprDynamo.Node.Health;
@@ -24,7 +25,7 @@ namespace DaprDynamo.Node.Admin;
 internal sealed class ProblemReport(
     NodeOptions options, RunningNode running, Rebalancing rebalancing, DiagnosticsReport diagnostics, ProcessMonitor process,
     StoreMetrics store, LastBackup lastBackup, RequestStatistics requests, DroppedLogEvents droppedLogEvents, IMeterFactory meters,
-    ServiceIdentity identity, TimeProvider time) : BackgroundService, INodeReporter
+    ServiceIdentity identity, NodeTokens tokens, TimeProvider time) : BackgroundService, INodeReporter
 {
     // It is below the share that is a problem, so that reaping does not stop where the next write raises the warning again.
     private const double LowOnSpaceShare = 0.8;
@@ -138,6 +139,8 @@ internal sealed class ProblemReport(
             UnacknowledgedLostRecords = admin.LostRecords.Unacknowledged,
             BackupAge = time.GetUtcNow() - lastBackup.StartedAt,
             MaxBackupAge = TimeSpan.FromHours(options.MaxBackupAgeHours),
+            SecretErrors = tokens.Errors,
+            HasClientsWithoutClusterToken = tokens.HasClientsWithoutClusterToken,
             OldestIntentAge = admin.Transactions.OldestIntentAge,
             Minutes = _history.ListMinutes(CountActivity(totals)),
             MinuteOfPeers = admin.Reports.ListBulletinsOfPeers()

@@ -26,8 +26,19 @@ public sealed partial class ClientOptions
 
     internal TokenSetting TokenSettingOf(string name) => new(Name: "", Value: "", $"{PathOf(name)}:{nameof(Tokens)}", Tokens);
 
-    internal IEnumerable<ValidationResult> Validate(string name)
+    internal IEnumerable<ValidationResult> Validate(string name, IReadOnlySet<string> sharedSecrets)
     {
+        var tokens = TokenSettingOf(name);
+        foreach (var error in tokens.Validate())
+        {
+            yield return error;
+        }
+
+        foreach (var (setting, _) in tokens.Values.Where(each => sharedSecrets.Contains(each.Secret)))
+        {
+            yield return new("this token must differ from those of other clients, and from the node's own", [setting]);
+        }
+
         if (!ValidName().IsMatch(name))
         {
             yield return new("a client's name must have 1 to 63 letters, digits, hyphens, dots and underscores", [PathOf(name)]);
@@ -47,7 +58,7 @@ public sealed partial class ClientOptions
     private static string? FindPrefixProblem(string? prefix) => prefix switch
     {
         _ when string.IsNullOrWhiteSpace(prefix) => $"a prefix is empty; to grant all keys, set it to '{AllKeys}'",
-        [_, .., '*'] => $"a prefix is not a pattern; remove the '*' at the end of '{prefix}'",
+        [_, .., '*'] => "a prefix is not a pattern; remove the '*' at its end",
         _ when Encoding.UTF8.GetByteCount(prefix) > Key.MaxSizeBytes => "a prefix is longer than 1,024 bytes, so no key can have it",
         _ => null,
     };

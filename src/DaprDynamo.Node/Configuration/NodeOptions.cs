@@ -303,8 +303,6 @@ public sealed record NodeOptions : IValidatableObject
     internal TokenSetting MetricsTokenSetting =>
         new(nameof(MetricsToken), MetricsToken, nameof(AcceptedMetricsTokens), AcceptedMetricsTokens);
 
-    internal bool RequiresApiToken => ApiToken.Length > 0 || Clients.Count > 0;
-
     /// <summary>The configured data directory, or its default.</summary>
     internal string EffectiveDataDirectory => DataDirectory.Length > 0 ? DataDirectory : Path.Combine("data", NodeId);
 

@@ -104,14 +104,12 @@ internal static class NodeOptionsRules
     private static IEnumerable<ValidationResult> ValidateTokens(NodeOptions options)
     {
         var (cluster, api, metrics) = (options.ClusterTokenSetting, options.ApiTokenSetting, options.MetricsTokenSetting);
-        TokenSetting[] clients = [.. options.Clients.Select(static client => client.Value.TokenSettingOf(client.Key))];
-        TokenSetting[] all = [cluster, api, metrics, new(nameof(options.ConsulToken), options.ConsulToken), .. clients];
+        TokenSetting[] all = [cluster, api, metrics, new(nameof(options.ConsulToken), options.ConsulToken)];
         return
         [
             .. all.SelectMany(static token => token.Validate()),
             .. metrics.ValidateGuarded(cluster.Value.Length > 0, cluster.Name),
-            .. TokenSetting.ValidateDistinct([cluster, api], [metrics, .. clients]),
-            .. options.Clients.SelectMany(static client => client.Value.Validate(client.Key)),
+            .. TokenSetting.ValidateDistinct([cluster, api], [metrics]),
         ];
     }
 

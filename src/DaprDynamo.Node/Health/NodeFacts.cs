@@ -22,6 +22,11 @@ internal sealed record NodeFacts(MembersResponse Members, RingResponse Ring, Dia
     /// <summary>Zero if backups may have any age.</summary>
     internal TimeSpan MaxBackupAge { get; init; }
 
+    /// <summary>Why secret files, clients or an edit of the tokens are not in effect.</summary>
+    internal IReadOnlyList<string> SecretErrors { get; init; } = [];
+
+    internal bool HasClientsWithoutClusterToken { get; init; }
+
     internal TimeSpan OldestIntentAge { get; init; }
 
     /// <summary>The activity in each recent minute, newest first. A node that has just started has fewer entries.</summary>

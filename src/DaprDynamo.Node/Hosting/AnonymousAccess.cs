@@ -1,16 +1,17 @@
+using DaprDynamo.Node.Access;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.ServiceDefaults.Startup;
 
 namespace DaprDynamo.Node.Hosting;
 
 /// <summary>Prevents a node from listening on a non-loopback address without tokens, unless the operator allows anonymous access.</summary>
-internal sealed class AnonymousAccess(NodeOptions options, ILogger<AnonymousAccess> logger)
+internal sealed class AnonymousAccess(NodeOptions options, NodeTokens tokens, ILogger<AnonymousAccess> logger)
 {
     /// <summary>Checks that the node may listen on a non-loopback address. Logs a warning if anonymous access is allowed.</summary>
     /// <exception cref="StartupFailureException">A token is missing, and anonymous access is not allowed.</exception>
     internal void CheckNonLoopbackAddress(string address)
     {
-        var (missing, exposure) = (options.ClusterToken.Length > 0, options.RequiresApiToken) switch
+        var (missing, exposure) = (tokens.RequiresClusterToken, tokens.RequiresApiToken) switch
         {
             (false, false) => (
                 $"{SettingKey(nameof(NodeOptions.ClusterToken))} and {SettingKey(nameof(NodeOptions.ApiToken))}",

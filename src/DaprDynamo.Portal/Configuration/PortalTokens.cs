@@ -34,16 +34,17 @@ internal sealed class PortalTokens : IHostTokens<PortalOptions>
     public bool Reloads(string setting) =>
         setting.EndsWith("Token", StringComparison.Ordinal) || setting.EndsWith("Tokens", StringComparison.Ordinal);
 
-    public string? Apply(PortalOptions options)
+    public TokenUpdate Apply(PortalOptions options, IConfiguration configuration)
     {
         // The portal's guards and pages are set up once, for the tokens that exist at startup.
         if (Presence(options) != Presence(_initial))
         {
-            return $"adding or removing one of {PortalOptions.Section}:Token, ApiToken and ClusterToken needs a restart";
+            return TokenUpdate.Rejected(
+                $"adding or removing one of {PortalOptions.Section}:Token, ApiToken and ClusterToken needs a restart");
         }
 
         Replace(options);
-        return null;
+        return new(Rejection: null, SkippedParts: []);
     }
 
     internal TokensResponse ReadUsage() => new() { NodeId = "portal", Tokens = [.. Users.ReadUsage(), .. Scrapers.ReadUsage()] };

@@ -12,15 +12,20 @@ namespace DaprDynamo.ServiceDefaults.Credentials;
 public static class CredentialsExtensions
 {
     /// <summary>Adds the files that a section's <c>SecretsPath</c> names, if it is set. They override the sources before them.</summary>
-    /// <exception cref="Microsoft.Extensions.Options.OptionsValidationException">The files cannot be read, or are invalid.</exception>
-    public static void AddSecretFiles(this IConfigurationManager configuration, string section)
+    /// <exception cref="Microsoft.Extensions.Options.OptionsValidationException">A file that the host may need is invalid.</exception>
+    public static void AddSecretFiles<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] TOptions>(
+        this IConfigurationManager configuration, string section)
     {
         ArgumentNullException.ThrowIfNull(configuration);
         if (configuration[$"{section}:{Secrets.PathSetting}"] is { Length: > 0 } path)
         {
-            configuration.Add(new SecretFiles(section, Path.GetFullPath(path)));
+            var settingNames = SettingShape.SettingsOf(typeof(TOptions)).Select(static setting => setting.Name);
+            configuration.Add(new SecretFiles(section, Path.GetFullPath(path), [.. settingNames]));
         }
     }
+
+    /// <summary>Returns whether a secret file was invalid when the configuration was loaded, so that its clients may be missing.</summary>
+    public static bool HasInvalidSecretFiles(this IConfiguration configuration) => SecretFiles.ListErrorsIn(configuration).Any();
 
     /// <summary>
     /// Registers <typeparamref name="TTokens"/>, and keeps it and the TLS certificates up to date with their files. Call it before
@@ -36,11 +41,13 @@ public static class CredentialsExtensions
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
         services.AddSingleton<TTokens>();
+        services.AddSingleton<SecretErrors>();
         services.AddSingleton<IReloadable>(provider => new TokenReloader<TOptions>(
             section,
             [.. builder.Configuration.Sources],
             provider.GetRequiredService<TOptions>(),
             provider.GetRequiredService<TTokens>(),
+            provider.GetRequiredService<SecretErrors>(),
             provider.GetRequiredService<ILogger<FileMonitor>>()));
         services.AddSingleton<RenewedCertificates>();
         services.AddSingleton<IReloadable>(static provider => provider.GetRequiredService<RenewedCertificates>());

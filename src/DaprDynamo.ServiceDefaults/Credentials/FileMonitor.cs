@@ -45,17 +45,29 @@ internal sealed class FileMonitor(IEnumerable<IReloadable> credentials, TimeProv
         {
             foreach (var file in credential.ListFiles())
             {
-                using var content = File.OpenRead(file);
                 hash.AppendData(Encoding.UTF8.GetBytes(file));
-                hash.AppendData(SHA256.HashData(content));
+                hash.AppendData(DigestOf(file));
             }
 
             return Convert.ToHexString(hash.GetCurrentHash());
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            // An unreadable file is a change too. The reload reports the cause.
             return failure.Message;
+        }
+    }
+
+    private static byte[] DigestOf(string file)
+    {
+        try
+        {
+            using var content = File.OpenRead(file);
+            return SHA256.HashData(content);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            // An unreadable file is a change too, but must not hide the changes of other files. The reload reports the cause.
+            return Encoding.UTF8.GetBytes(failure.Message);
         }
     }
 

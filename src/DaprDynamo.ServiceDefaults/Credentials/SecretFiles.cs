@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.RegularExpressions;
 using DaprDynamo.ServiceDefaults.Options;
 using Microsoft.Extensions.Configuration;
@@ -7,115 +6,98 @@ using Microsoft.Extensions.Options;
 namespace DaprDynamo.ServiceDefaults.Credentials;
 
 /// <summary>
-/// A configuration source for mounted secrets: a JSON file, or a folder. In a folder, each <c>.json</c> file holds several settings, and
-/// every other file holds the one setting that it is named after, such as <c>Dynamo__ApiToken</c>. Error messages never quote a file's
-/// content.
+/// A configuration source for mounted secrets: a JSON file, or a folder of <see cref="SecretFile"/>s. An invalid file holds up no other.
+/// It keeps the settings that it had when it was last valid. At startup it has none, so the start fails if the host may depend on it.
 /// </summary>
-internal sealed partial class SecretFiles(string section, string path) : IConfigurationSource
+/// <param name="section">The host's section.</param>
+/// <param name="path">The file or folder.</param>
+/// <param name="settingNames">The names that are valid directly below the section.</param>
+internal sealed partial class SecretFiles(string section, string path, IReadOnlyCollection<string> settingNames) : IConfigurationSource
 {
-    // A wrong path must not make the host read a large file once a second.
-    private const int MaxFileSizeBytes = 4 * 1024 * 1024;
-
     // Nodes and a portal can share the files. Each takes only its own section.
     private static readonly string[] Sections = ["Dynamo", "Portal"];
 
+    // Null until the first load has succeeded.
+    private Dictionary<string, SecretFile>? _lastValidByPath;
+
     public IConfigurationProvider Build(IConfigurationBuilder builder) => new Provider(this);
 
-    /// <summary>Lists the files, except those of editors and Kubernetes. A backup copy can hold a revoked token.</summary>
+    /// <summary>Returns why files were skipped when the configuration was loaded.</summary>
+    internal static IEnumerable<string> ListErrorsIn(IConfiguration configuration) =>
+        ((IConfigurationRoot)configuration).Providers.OfType<Provider>().SelectMany(static provider => provider.Errors);
+
+    /// <summary>Lists the files, except documentation and those of editors and Kubernetes. A backup can hold a revoked token.</summary>
     internal IEnumerable<string> List() => Directory.Exists(path)
-        ? Directory.EnumerateFiles(path).Where(static file => !HiddenOrBackup().IsMatch(Path.GetFileName(file)))
-            .Order(StringComparer.Ordinal)
+        ? Directory.EnumerateFiles(path).Where(static file => !IgnoredName().IsMatch(Path.GetFileName(file))).Order(StringComparer.Ordinal)
         : [path];
 
-    private Dictionary<string, string?> ReadSettings()
+    private static bool IsIn(string section, string key) => key.Split(':')[0].Equals(section, StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Rejects both files that set a key, because either may be the mistake.</summary>
+    private static List<SecretFile> RejectDuplicates(List<SecretFile> files)
     {
-        var settings = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
+        var duplicates = files.SelectMany(static file => file.Settings)
+            .CountBy(static setting => setting.Key, StringComparer.OrdinalIgnoreCase)
+            .Where(static uses => uses.Value > 1).Select(static uses => uses.Key).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        return files.ConvertAll(file => file.Settings.Select(static setting => setting.Key).FirstOrDefault(duplicates.Contains) is { } key
+            ? file.Reject($"sets '{key}', which is set in two files")
+            : file);
+    }
+
+    private (Dictionary<string, string?> Settings, List<string> Errors) Load()
+    {
+        var files = RejectDuplicates(ReadFiles());
+        if (_lastValidByPath is null && files.Find(static file => file is { Error: not null, MayHoldHostSettings: true }) is { } needed)
+        {
+            throw Invalid(needed.Error!);
+        }
+
+        _lastValidByPath = files.Select(file => file.Error is null ? file : _lastValidByPath?.GetValueOrDefault(file.Path))
+            .OfType<SecretFile>().ToDictionary(static file => file.Path, StringComparer.Ordinal);
+        var settings = _lastValidByPath.Values.SelectMany(static file => file.Settings).Where(setting => IsIn(section, setting.Key))
+            .DistinctBy(static setting => setting.Key, StringComparer.OrdinalIgnoreCase);
+        return (new(settings, StringComparer.OrdinalIgnoreCase), [.. files.Select(static file => file.Error).OfType<string>()]);
+    }
+
+    private List<SecretFile> ReadFiles()
+    {
         try
         {
-            foreach (var (key, value) in List().SelectMany(Read))
-            {
-                if (!Array.Exists(Sections, known => IsIn(known, key)))
-                {
-                    throw Invalid($"'{path}' has a setting outside the sections {string.Join(" and ", Sections)}");
-                }
-
-                var isNew = settings.TryAdd(key, value);
-                if (!isNew)
-                {
-                    throw Invalid($"'{key}' is set in two files of '{path}'");
-                }
-            }
+            return [.. List().Select(file => SecretFile.Read(file, isJson: file == path || HasJsonExtension(file))).Select(CheckKeys)];
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw Invalid($"'{path}' cannot be read: {failure.Message.TrimEnd('.')}");
         }
 
-        return new(settings.Where(setting => IsIn(section, setting.Key)), StringComparer.OrdinalIgnoreCase);
+        static bool HasJsonExtension(string file) => file.EndsWith(".json", StringComparison.OrdinalIgnoreCase);
     }
 
-    private static bool IsIn(string section, string key) => key.Split(':')[0].Equals(section, StringComparison.OrdinalIgnoreCase);
+    private SecretFile CheckKeys(SecretFile file) =>
+        file.Settings.Select(setting => FindKeyError(setting.Key)).OfType<string>().FirstOrDefault() is { } error
+            ? file.Reject(error)
+            : file;
 
-    private IEnumerable<KeyValuePair<string, string?>> Read(string file)
+    private string? FindKeyError(string key) => key.Split(':') switch
     {
-        using var content = File.OpenRead(file);
-        if (!content.CanSeek || content.Length > MaxFileSizeBytes)
-        {
-            throw Invalid($"'{file}' must be a regular file of at most 4 MiB");
-        }
+        _ when !Array.Exists(Sections, known => IsIn(known, key)) => $"has a setting outside the sections {string.Join(" and ", Sections)}",
+        [_, var name, ..] when IsIn(section, key) && !settingNames.Contains(name, StringComparer.OrdinalIgnoreCase) =>
+            $"has the {SectionBinding.DescribeUnknownSetting($"{section}:{name}", settingNames)}",
+        _ => null,
+    };
 
-        if (file == path || file.EndsWith(".json", StringComparison.OrdinalIgnoreCase))
-        {
-            return ReadJson(file, content);
-        }
-
-        var key = Path.GetFileName(file).Replace("__", ConfigurationPath.KeyDelimiter, StringComparison.Ordinal);
-        if (!SettingKey().IsMatch(key))
-        {
-            throw Invalid($"'{file}' must end in .json, or be named after a setting, such as {section}__ApiToken");
-        }
-
-        // An empty file is more likely a failed command than a wish to turn authentication off.
-        using var reader = new StreamReader(content);
-        var value = reader.ReadToEnd().TrimEnd('\r', '\n');
-        return value.Length > 0 && !value.AsSpan().ContainsAny('\r', '\n')
-            ? [new(key, value)]
-            : throw Invalid($"'{file}' must contain exactly one line; to unset the setting, delete the file");
-    }
-
-    private List<KeyValuePair<string, string?>> ReadJson(string file, Stream content)
-    {
-        try
-        {
-            var provider = new JsonLeaves();
-            provider.Load(content);
-            return [.. provider.Settings.Select(static setting => KeyValuePair.Create(ToConfigurationKey(setting.Key), setting.Value))];
-        }
-        catch (JsonException malformed)
-        {
-            throw Invalid($"'{file}' is not valid JSON, see line {malformed.LineNumber + 1}");
-        }
-        catch (FormatException)
-        {
-            throw Invalid($"'{file}' must contain one JSON object, without duplicate names");
-        }
-
-        static string ToConfigurationKey(string name) => name.Replace("__", ConfigurationPath.KeyDelimiter, StringComparison.Ordinal);
-    }
-
-    [GeneratedRegex(@"^[.#]|(~|\.(bak|old|orig|save|swp|tmp))\z", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex HiddenOrBackup();
-
-    // The last part is a name or an index. A suffix after an index would make a copy of a file another item of its list.
-    [GeneratedRegex(@":([A-Za-z]+|[0-9]+)\z")]
-    private static partial Regex SettingKey();
+    [GeneratedRegex(
+        @"^([.#]|README(\.txt)?\z)|(~|\.(bak|old|orig|save|swp|tmp|md))\z", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex IgnoredName();
 
     private OptionsValidationException Invalid(string reason) =>
         new(section, typeof(SecretFiles), [$"'{section}:{Secrets.PathSetting}': {reason}"]);
 
     private sealed class Provider(SecretFiles source) : ConfigurationProvider
     {
-        public override void Load() => Data = source.ReadSettings();
+        internal List<string> Errors { get; private set; } = [];
+
+        public override void Load() => (Data, Errors) = source.Load();
 
         // .NET merges lists by index, so a longer list in the environment would keep tokens and rights that the files have removed.
         public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath)
@@ -126,11 +108,5 @@ internal sealed partial class SecretFiles(string section, string path) : IConfig
         }
 
         private static bool IsIndex(string key) => key.All(char.IsAsciiDigit);
-    }
-
-    /// <summary>Exposes what .NET's JSON provider has parsed. Enumerating it through a configuration takes quadratic time.</summary>
-    private sealed class JsonLeaves() : Microsoft.Extensions.Configuration.Json.JsonStreamConfigurationProvider(new())
-    {
-        internal IDictionary<string, string?> Settings => Data;
     }
 }

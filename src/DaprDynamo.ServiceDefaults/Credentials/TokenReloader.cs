@@ -14,8 +14,18 @@ public interface IHostTokens<in TOptions>
     bool Reloads(string setting);
 
     /// <summary>Starts to use the tokens in valid settings.</summary>
-    /// <returns>Why the change needs a restart, in which case nothing has changed; null on success.</returns>
-    string? Apply(TOptions options);
+    /// <param name="options">The bound settings.</param>
+    /// <param name="configuration">Their source, which also has the named sections that could not be bound.</param>
+    TokenUpdate Apply(TOptions options, IConfiguration configuration);
+}
+
+/// <summary>The result of a reload of tokens.</summary>
+/// <param name="Rejection">Why nothing has changed; null if the edit was applied.</param>
+/// <param name="SkippedParts">Why files or clients were left out of an edit that was applied.</param>
+public sealed record TokenUpdate(string? Rejection, IReadOnlyList<string> SkippedParts)
+{
+    /// <summary>Creates the result of an edit that has changed nothing.</summary>
+    public static TokenUpdate Rejected(string reason) => new(reason, SkippedParts: []);
 }
 
 /// <summary>
@@ -23,8 +33,8 @@ public interface IHostTokens<in TOptions>
 /// one would publish an edit before it is validated.
 /// </summary>
 internal sealed class TokenReloader<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] TOptions>(
-    string section, IReadOnlyList<IConfigurationSource> sources, TOptions initial, IHostTokens<TOptions> tokens, ILogger logger)
-    : IReloadable
+    string section, IReadOnlyList<IConfigurationSource> sources, TOptions initial, IHostTokens<TOptions> tokens, SecretErrors errors,
+    ILogger logger) : IReloadable
     where TOptions : class, new()
 {
     public string Description => "tokens";
@@ -39,28 +49,47 @@ internal sealed class TokenReloader<[DynamicallyAccessedMembers(DynamicallyAcces
 
     public string? Reload()
     {
+        var update = Apply();
+        foreach (var reason in update.SkippedParts.Except(errors.All))
+        {
+            logger.LogWarning("Ignoring an invalid part of the tokens: {Reason}", reason);
+        }
+
+        errors.All = update.Rejection is { } rejection ? [$"No edit takes effect: {rejection}"] : update.SkippedParts;
+        return update.Rejection;
+    }
+
+    private TokenUpdate Apply()
+    {
         try
         {
             // The configuration is not disposed, because that would dispose the sources that it shares with the host.
-            var configuration = sources.Aggregate(new ConfigurationBuilder() as IConfigurationBuilder, static (all, one) => all.Add(one));
+            var builder = sources.Aggregate(new ConfigurationBuilder() as IConfigurationBuilder, static (all, one) => all.Add(one));
+            var configuration = builder.Build();
             var options = new TOptions();
-            SectionBinding.Bind(configuration.Build().GetSection(section), options);
-            var error = new AnnotationValidation<TOptions>(section).Validate(name: null, options).FailureMessage ?? tokens.Apply(options);
-            if (error is null)
+            SectionBinding.Bind(configuration.GetSection(section), options);
+            if (new AnnotationValidation<TOptions>(section).Validate(name: null, options).FailureMessage is { } failure)
             {
-                WarnAboutOtherChanges(options);
+                return TokenUpdate.Rejected(failure);
             }
 
-            return error;
+            var update = tokens.Apply(options, configuration);
+            if (update.Rejection is not null)
+            {
+                return update;
+            }
+
+            WarnAboutOtherChanges(options);
+            return update with { SkippedParts = [.. SecretFiles.ListErrorsIn(configuration), .. update.SkippedParts] };
         }
         catch (OptionsValidationException invalid)
         {
-            return invalid.Message;
+            return TokenUpdate.Rejected(invalid.Message);
         }
         catch (Exception unreadable) when (unreadable is InvalidDataException or IOException or UnauthorizedAccessException)
         {
             // The message names the file. The inner exceptions can quote its content.
-            return unreadable.Message;
+            return TokenUpdate.Rejected(unreadable.Message);
         }
     }
 

@@ -5,13 +5,16 @@ using Microsoft.Extensions.Options;
 namespace DaprDynamo.ServiceDefaults.Options;
 
 /// <summary>Binds a configuration section, and rejects keys and values that the standard binder would silently ignore.</summary>
-internal static class SectionBinding
+public static class SectionBinding
 {
-    /// <summary>Binds the section's values to the options object.</summary>
+    /// <summary>
+    /// Binds the section's values to the options object. Named sections have different authors, so a mistake in one is no error here: the
+    /// host checks each with <see cref="FindErrorInNamedSection"/>.
+    /// </summary>
     /// <exception cref="OptionsValidationException">Keys are unknown, or a value cannot be read.</exception>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = SettingShape.MembersAreKept)]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = SettingShape.MembersAreKept)]
-    public static void Bind<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] T>(IConfigurationSection section, T options)
+    internal static void Bind<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] T>(IConfigurationSection section, T options)
         where T : class
     {
         List<string> failures = [.. FindErrorsInSection(section, typeof(T))];
@@ -31,13 +34,28 @@ internal static class SectionBinding
         throw new OptionsValidationException(Microsoft.Extensions.Options.Options.DefaultName, typeof(T), failures);
     }
 
+    /// <summary>Returns the first key or value of a named section that does not fit <typeparamref name="T"/>; null if all do.</summary>
+    public static string? FindErrorInNamedSection<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] T>(
+        IConfigurationSection named)
+    {
+        ArgumentNullException.ThrowIfNull(named);
+
+        // The binder skips a name without settings.
+        return string.IsNullOrEmpty(named.Value) && !named.GetChildren().Any()
+            ? $"'{named.Path}' is empty"
+            : FindErrorsInSetting(named, typeof(T)).FirstOrDefault();
+    }
+
+    internal static string DescribeUnknownSetting(string path, IEnumerable<string> knownNames) => $"unknown setting '{path}' "
+        + $"(did you mean '{knownNames.MinBy(name => EditDistance.Between(ConfigurationPath.GetSectionKey(path), name))}'?)";
+
     private static IEnumerable<string> FindErrorsInSection(IConfigurationSection section, Type options)
     {
         var settings = SettingShape.SettingsOf(options)
             .ToDictionary(static property => property.Name, static property => property.PropertyType, StringComparer.OrdinalIgnoreCase);
         return section.GetChildren().SelectMany(key => settings.TryGetValue(key.Key, out var type)
             ? FindErrorsInSetting(key, type)
-            : [$"unknown setting '{key.Path}' (did you mean '{settings.Keys.MinBy(name => EditDistance.Between(key.Key, name))}'?)"]);
+            : [DescribeUnknownSetting(key.Path, settings.Keys)]);
     }
 
     private static IEnumerable<string> FindErrorsInSetting(IConfigurationSection key, Type type)
@@ -50,8 +68,8 @@ internal static class SectionBinding
                 : key.GetChildren().Where(static item => item.Value is null).SelectMany(item => FindErrorsInSetting(item, typeof(string)));
         }
 
-        var namedSectionType = SettingShape.NamedSectionTypeOf(type);
-        if (namedSectionType is null && !SettingShape.IsSection(type))
+        var hasNamedSections = SettingShape.NamedSectionTypeOf(type) is not null;
+        if (!hasNamedSections && !SettingShape.IsSection(type))
         {
             return key.GetChildren().Any() ? [$"'{key.Path}' is a single value, not a section"] : [];
         }
@@ -61,14 +79,6 @@ internal static class SectionBinding
             return [$"'{key.Path}' is a section, not a single value"];
         }
 
-        return namedSectionType is null
-            ? FindErrorsInSection(key, type)
-            : key.GetChildren().SelectMany(named => FindErrorsInNamedSection(named, namedSectionType));
+        return hasNamedSections ? [] : FindErrorsInSection(key, type);
     }
-
-    // The binder would skip a name without settings.
-    private static IEnumerable<string> FindErrorsInNamedSection(IConfigurationSection named, Type options) =>
-        string.IsNullOrEmpty(named.Value) && !named.GetChildren().Any()
-            ? [$"'{named.Path}' is empty"]
-            : FindErrorsInSetting(named, options);
 }

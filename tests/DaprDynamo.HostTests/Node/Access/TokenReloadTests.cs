@@ -82,6 +82,44 @@ public sealed class TokenReloadTests : IDisposable
     }
 
     [Fact]
+    public async Task Mistakes_of_other_teams_block_no_revocation_and_grant_nothing()
+    {
+        _secrets.Write(
+            ("cart.json", Client("cart", """["cart-1"]""", """["cart/"]""")),
+            ("typo.json", Client("typo", """["typo-1", "typo-2"]""", """["typo/"]""")),
+            ("torn.json", Client("torn", """["torn-1"]""", """["torn/"]""")));
+        await using var node = await StartAsync();
+
+        _secrets.Write(
+            ("typo.json", Client("typo", """["typo-2", "typo-3"]""", """["typo/*", "cart/"]""")),
+            ("torn.json", Client("torn", """["torn-2"]""", """["torn/" """)),
+            ("a-copy.json", Client("copy", """["copy-1"]""", "\"*\"")),
+            ("notes", "Rotate in May."),
+            ("cart.json", Client("cart", """["cart-2"]""", """["cart/"]""")));
+
+        await Poll.ForValueAsync(() => ReadAsync("cart-2 cart/"), status => status == 404, "The token is not reloaded.");
+        string[] reads = ["cart-1 cart/", "typo-1 typo/", "typo-2 typo/", "typo-2 cart/", "typo-3 typo/", "torn-1 torn/", "copy-1 cart/"];
+        var statuses = await Task.WhenAll(reads.Select(ReadAsync));
+        Assert.Equal([401, 401, 404, 403, 401, 404, 401], statuses);
+        await Poll.ForValueAsync(CountErrorsAsync, count => count == 4, "The errors are not listed.");
+        using var tool = new ToolRun();
+        var listed = await tool.RunAsync("tokens", "--address", node.Address.ToString());
+        Assert.Contains("torn.json", listed.Messages, StringComparison.Ordinal);
+
+        _secrets.Write(("typo.json", null), ("torn.json", null), ("a-copy.json", null), ("notes", null));
+        await Poll.ForValueAsync(CountErrorsAsync, count => count == 0, "The errors remain.");
+        Assert.Equal(401, await ReadAsync("torn-1 torn/"));
+
+        static string Client(string name, string tokens, string write) =>
+            $$"""{ "Dynamo": { "Clients": { "{{name}}": { "Tokens": {{tokens}}, "Write": {{write}} } } } }""";
+
+        async Task<int> ReadAsync(string tokenAndKey) =>
+            (await node.Http.CallAsync($"GET /v1/{tokenAndKey[7..]}", body: null, $"Authorization: Bearer {tokenAndKey[..6]}")).Status;
+
+        async Task<int> CountErrorsAsync() => (await node.Http.CallAsync("GET /admin/tokens")).Json["errors"]!.AsArray().Count;
+    }
+
+    [Fact]
     public async Task Clock_stays_valid_while_its_cluster_token_is_accepted()
     {
         _secrets.Write(("Dynamo__ClusterToken", "old"));

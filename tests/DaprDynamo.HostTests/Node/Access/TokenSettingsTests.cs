@@ -1,3 +1,4 @@
+using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HostTests.Node.Contract;
 using DaprDynamo.Node;
 using DaprDynamo.Node.Hosting;
@@ -22,23 +23,45 @@ public sealed class TokenSettingsTests
     [InlineData("a.json", """{"Dynamo":{"Clients":{"a":"top-secret-value"}}}""", "'Dynamo:Clients:a' is a section")]
     [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{}}}}""", "'Dynamo:Clients:a' is empty")]
     [InlineData("a.json", """{"Dynamo":{"Clients":{"a b":{"Read":["*"]}}}}""", "a client's name")]
-    [InlineData(
-        "a.json",
-        """{"Dynamo":{"Clients":{"a":{"Tokens":["top-secret-value"]},"b":{"Tokens":["top-secret-value"]}}}}""",
-        "must differ from Clients:a:Tokens:0")]
-    [InlineData(
-        "a.json",
-        """{"Dynamo":{"ClusterToken":"top-secret-value","Clients":{"a":{"Tokens":["top-secret-value"]}}}}""",
-        "from ClusterToken")]
+    [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Tokens":["top-secret-value"]},"b":{"Tokens":["top-secret-value"]}}}}""", "differ")]
+    [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Tokens":["the-cluster-token"]}}}}""", "must differ")]
     [InlineData("a.json", """{"Clients":{"a":{"Read":["*"]}}}""", "outside the sections")]
-    [InlineData("a.json", "{\n\"Dynamo\":{\"ApiToken\":top-secret-value}}", "not valid JSON, see line 2")]
-    [InlineData("Dynamo__AcceptedApiTokens__0", Secret, "no effect without ApiToken")]
+    [InlineData("a.json", """{"Dynamo":{"Client":{"a":{"Read":["*"]}}}}""", "did you mean 'Clients'")]
+    [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Tokens":["top-secret-value"] "Read":["cart:"]}}}}""", "not valid JSON")]
     [InlineData("Dynamo__Clients__a__Tokens__0", " ", "the value is blank")]
+    [InlineData("Dynamo__Clients__a__Tokens__0.copy", Secret, "named after a setting")]
+    [InlineData("a.jsn", Secret, "named after a setting")]
+    public async Task Invalid_client_gains_nothing_and_is_a_problem_of_a_node_that_starts(string name, string content, string expected)
+    {
+        using var secrets = new SecretsFolder((name, content), ("Dynamo__ClusterToken", "the-cluster-token"), ("README", "Ask first."));
+        await using var node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:SecretsPath"] = secrets.Path });
+        using var admin = new HttpClient { BaseAddress = node.Address, Timeout = TestTimeout.Max };
+        admin.DefaultRequestHeaders.Authorization = new("Bearer", "the-cluster-token");
+
+        await Poll.ForValueAsync(
+            () => admin.GetStringAsync("/admin/stats"),
+            text => text.Contains(ClusterProblemKinds.SecretsInvalid, StringComparison.Ordinal),
+            "The problem is not listed.");
+
+        var stats = await admin.CallAsync("GET /admin/stats");
+        var problem = stats.Json["problems"]!.AsArray().Single(each => (string)each!["kind"]! == ClusterProblemKinds.SecretsInvalid)!;
+        Assert.Contains(expected, (string)problem["detail"]!, StringComparison.Ordinal);
+        Assert.DoesNotContain(Secret, stats.Text + node.Output(100), StringComparison.Ordinal);
+        Assert.Equal(401, (await node.Http.CallAsync("GET /v1/cart/1")).Status);
+        Assert.Equal(401, (await node.Http.CallAsync("GET /v1/cart/1", body: null, $"Authorization: Bearer {Secret}")).Status);
+    }
+
+    [Theory]
+    [InlineData("a.json", "{\n\"Dynamo\":{\"ApiToken\":top-secret-value}}", "not valid JSON, see line 2")]
+    [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Read":["*"]}} 'ClusterToken':'top-secret-value'}}""", "not valid JSON")]
+    [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Read":["*"]}} "Replicas":5}}""", "not valid JSON")]
+    [InlineData("a.json", """{"Dynamo":{"ApiTokn":"top-secret-value"}}""", "did you mean 'ApiToken'")]
+    [InlineData("Dynamo__AcceptedApiTokens__0", Secret, "no effect without ApiToken")]
     [InlineData("Dynamo__ApiToken", "", "exactly one line")]
     [InlineData("Dynamo__ApiToken", "first\nsecond", "exactly one line")]
-    [InlineData("Dynamo__Clients__a__Tokens__0.copy", Secret, "named after a setting")]
+    [InlineData("Dynamo__ClusterToken.txt", Secret, "named after a setting")]
     [InlineData("api-token", Secret, "named after a setting")]
-    public async Task Invalid_secret_file_fails_the_start_without_quoting_a_token(string name, string content, string expected)
+    public async Task Invalid_setting_of_the_node_fails_the_start_without_quoting_a_token(string name, string content, string expected)
     {
         using var secrets = new SecretsFolder((name, content));
         using var error = new StringWriter();
@@ -86,5 +109,6 @@ public sealed class TokenSettingsTests
 
         Assert.Equal(401, (await node.Http.CallAsync("GET /v1/in/a")).Status);
         Assert.Equal(404, (await node.Http.CallAsync("GET /v1/in/a", body: null, $"Authorization: Bearer {Secret}")).Status);
+        Assert.Contains(ClusterProblemKinds.AdminApiOpen, (await node.Http.CallAsync("GET /admin/stats")).Text, StringComparison.Ordinal);
     }
 }
