@@ -1,3 +1,4 @@
+using DaprDynamo.Cluster.Backups;
 using DaprDynamo.Cluster.Gossip;
 using DaprDynamo.Cluster.Health;
 using DaprDynamo.Cluster.Listing;
@@ -23,6 +24,7 @@ internal sealed class PeerRequestHandler(
     LocalReplica local,
     RecordMemory memory,
     Acceptor acceptor,
+    PauseResponder pauses,
     KeyLister lister,
     HintCounter hintCounter,
     ChangeLogServer changes,
@@ -134,6 +136,8 @@ internal sealed class PeerRequestHandler(
                 ListKeys list => local.RejectIfStillCopyingPartitions(list) ?? await lister.ListAsync(list, deadline, cancellationToken),
                 CountHints => await hintCounter.CountLocallyAsync(),
                 ReadChanges read => await changes.ReadAsync(read, deadline, cancellationToken),
+                PauseWrites pause => await pauses.PauseAsync(pause),
+                ResumeWrites resume => pauses.Resume(resume),
 
                 // Anti-entropy and tombstone reaping.
                 CompareRoots roots => maintenance.ExchangeResponder.CompareTreeRoots(roots),

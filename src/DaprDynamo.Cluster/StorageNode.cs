@@ -1,3 +1,4 @@
+using DaprDynamo.Cluster.Backups;
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Gossip;
 using DaprDynamo.Cluster.Listing;
@@ -69,14 +70,16 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var reads = new ReadCoordinator(node, replicas, peers.Detector, memory, _background);
         var writes = new WriteCoordinator(
             node, replicas, peers.Detector, local.Records, local.Hints, epochs, maintenance.CorruptRecordRepair, _background);
-        var acceptor = new Acceptor(node, local.Records, local.Registers, local.Pending);
+        var writeGate = new WriteGate(node);
+        var votes = new VoteMonitor(writeGate, local.Registers, node.Time);
+        var acceptor = new Acceptor(node, local.Records, local.Registers, local.Pending, votes);
         var acceptors = new AcceptorClient(node, acceptor, replicas);
         var forProposals = new Random(random.Next());
         var loader = new LocalCopyLoader(node, local.Records, local.Registers, epochs, acceptor);
         _proposer = new(new(node, ringEpochs, acceptors, replicas, peers.Detector, loader, new(node.Clock.ProcessRunId)), forProposals);
         var operations = new KeyOperationCoordinator(node, reads, writes, _proposer, new VoteReader(node, acceptors, peers.Detector));
         var selector = new CoordinatorSelector(node, peers.Detector, peers.Statuses, peers.Links);
-        var localCoordinator = new LocalCoordinator(node, operations, localReplica, memory);
+        var localCoordinator = new LocalCoordinator(node, operations, localReplica, memory, writeGate);
         var coordinators = new CoordinatorClient(node, replicas, memory);
         var writeRouter = new QuorumWriteRouter(node, selector, localCoordinator, coordinators);
         var proposerRouter = new ProposerRouter(node, selector, localCoordinator, coordinators);
@@ -94,10 +97,12 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
             node, local.Records.Index, local.Hints, local.Losses, peers, ring, maintenance, _health, _gossip.RemovedMembers);
         _changeLog = changeLog;
         Watches = new WatchService(node, ringEpochs, local.Records, changeLog, peers, memory, router, () => NotServingReason is null);
+        var pauses = new PauseResponder(node, writeGate, votes, local.Pending, local.Losses);
+        Backups = new BackupService(node, replicas, new(node, replicas, peers.Detector, Watches.ChangeLogServer), writeGate, pauses);
 
         var gate = new RingEpochGate(node.Members, ringEpochs);
         _peerRequestHandler = new PeerRequestHandler(
-            gate, router, new BundleResponder(node, replicas, memory), peers.Reports, localReplica, memory, acceptor,
+            gate, router, new BundleResponder(node, replicas, memory), peers.Reports, localReplica, memory, acceptor, pauses,
             lister, hintCounter, Watches.ChangeLogServer, _gossip, sync, recovery.Watermarks, ring, maintenance, _health.Readiness);
         var proposalRecovery = new ProposalRecovery(node, local.Registers, local.Pending, _proposer, peers.Detector, steps);
         var heartbeats = new HeartbeatSender(node, replicas, peers.Detector, peers.RoundTrips, forHeartbeats);
@@ -116,6 +121,9 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
 
     /// <summary>Serves long polls and change streams.</summary>
     public WatchService Watches { get; }
+
+    /// <summary>Makes backups consistent.</summary>
+    public BackupService Backups { get; }
 
     /// <summary>Changes the ring and reports the node's state.</summary>
     public AdminService Admin { get; }

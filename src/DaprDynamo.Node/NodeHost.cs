@@ -113,6 +113,7 @@ public static class NodeHost
         var access = app.Services.GetRequiredService<PublicAccess>();
         app.Services.GetRequiredService<NodesEndpoint>().Map(app, access);
         app.Services.GetRequiredService<BackupReportEndpoint>().Map(app, access);
+        app.Services.GetRequiredService<BackupChangesEndpoint>().Map(app, access);
         app.Services.GetRequiredService<KeyEndpoints>().Map(app, access);
         var api = app.MapGroup(KeyApi.Path).AddEndpointFilter(access);
         api.AddEndpointFilter(app.Services.GetRequiredService<HttpRequestRecorder>());
@@ -204,6 +205,7 @@ public static class NodeHost
         services.AddSingleton<KeyListBuilder>();
         services.AddSingleton<PrefixDeleter>();
         services.AddSingleton<ListEndpoints>();
+        services.AddSingleton<BackupChangesEndpoint>();
         services.AddSingleton<BatchRequestParser>();
         services.AddSingleton<BatchResponseWriter>();
         services.AddSingleton<BatchEndpoint>();

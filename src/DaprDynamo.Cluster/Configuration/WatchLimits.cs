@@ -43,4 +43,7 @@ public sealed record WatchLimits
 
     /// <summary>How many changed keys one stream reads concurrently.</summary>
     public int MaxConcurrentReadsPerStream { get; init; } = 64;
+
+    /// <summary>How many changed keys a consistent backup gets in one round. It pauses writes only if at most half as many wait.</summary>
+    public int MaxKeysPerBackupRound { get; init; } = 2000;
 }

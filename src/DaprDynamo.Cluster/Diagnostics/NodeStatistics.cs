@@ -20,6 +20,8 @@ public sealed class NodeStatistics
     private long _orphanedRecordsTransferred;
     private long _readsWithSiblings;
     private long _recordsLost;
+    private long _writePauses;
+    private long _writePauseTicks;
 
     /// <summary>The number of read repairs: records that were sent to a replica because a read found it stale.</summary>
     public long ReadRepairs => Interlocked.Read(ref _readRepairs);
@@ -77,6 +79,18 @@ public sealed class NodeStatistics
 
     /// <summary>Client reads that returned siblings, which are concurrent writes that no client has resolved yet.</summary>
     public long ReadsWithSiblings => Interlocked.Read(ref _readsWithSiblings);
+
+    /// <summary>How often a consistent backup has paused this node's linearizable writes.</summary>
+    public long WritePauses => Interlocked.Read(ref _writePauses);
+
+    /// <summary>The total duration of the <see cref="WritePauses"/>.</summary>
+    public TimeSpan WritePauseTime => TimeSpan.FromTicks(Interlocked.Read(ref _writePauseTicks));
+
+    internal void CountWritePause(TimeSpan duration)
+    {
+        Interlocked.Add(ref _writePauseTicks, duration.Ticks);
+        Interlocked.Increment(ref _writePauses);
+    }
 
     internal void CountReadWithSiblings() => Interlocked.Increment(ref _readsWithSiblings);
 

@@ -19,6 +19,7 @@ public sealed class TransactionStatistics
     private readonly long[] _aborts = new long[Enum.GetValues<AbortReason>().Length];
     private readonly TimeProvider _time;
     private volatile Intents _intents = new(Count: 0, OldestSeenAt: 0);
+    private long _multiKeyWrites;
 
     internal TransactionStatistics(TimeProvider time) => _time = time;
 
@@ -28,8 +29,13 @@ public sealed class TransactionStatistics
     /// <summary>The age of the oldest intent or decision, from the poll that first found it; zero if no key is locked.</summary>
     public TimeSpan OldestIntentAge => _intents is { Count: > 0 } intents ? _time.GetElapsedTime(intents.OldestSeenAt) : TimeSpan.Zero;
 
+    /// <summary>The transactions with writes and several keys that the node has committed since it started.</summary>
+    internal long MultiKeyWrites => Interlocked.Read(ref _multiKeyWrites);
+
     /// <summary>Returns the number of attempts that were aborted for a reason since the node started.</summary>
     public long AbortsOf(AbortReason reason) => Interlocked.Read(ref _aborts[(int)reason]);
+
+    internal void CountMultiKeyWrite() => Interlocked.Increment(ref _multiKeyWrites);
 
     internal void CountAbort(AbortReason reason) => Interlocked.Increment(ref _aborts[(int)reason]);
 

@@ -27,6 +27,7 @@ internal sealed class HintCounter(
             [.. view.MemberIds.Where((_, index) => responses[index] is not HintsCounted)])
         {
             LostRecords = responses.OfType<HintsCounted>().Sum(static response => response.LostRecords),
+            Transactions = responses.OfType<HintsCounted>().Sum(static response => response.Transactions),
         };
     }
 
@@ -43,7 +44,11 @@ internal sealed class HintCounter(
 
         try
         {
-            return new HintsCounted((await hints.CountAsync()).Values.Sum()) { LostRecords = losses.Current.Unacknowledged };
+            return new HintsCounted((await hints.CountAsync()).Values.Sum())
+            {
+                LostRecords = losses.Current.Unacknowledged,
+                Transactions = node.Transactions.MultiKeyWrites,
+            };
         }
         catch (StoreException failure)
         {

@@ -85,7 +85,9 @@ public abstract record PeerResponse
         ?? VariantField(ref f, 22, m as ReceiptsPulled, (ref f, m) =>
             new(f.List(1, m?.Receipts, PositionedReceiptFields), f.Flag(2, m?.IsLastPage)))
         ?? VariantField(ref f, 23, m as HintsCounted, (ref f, m) =>
-            new(f.Number(1, m?.Count)) { LostRecords = f.Number(2, m?.LostRecords) })
+            new(f.Number(1, m?.Count)) { LostRecords = f.Number(2, m?.LostRecords), Transactions = f.Number(3, m?.Transactions) })
+        ?? VariantField(ref f, 36, m as WritesPaused, (ref f, m) => new(f.Fixed64(1, m?.ProcessRunId), f.Number(2, m?.Mark)))
+        ?? VariantField(ref f, 37, m as WritesResumed, (ref f, m) => new())
         ?? VariantField(ref f, 38, m as ProblemsRead, (ref f, m) => new(f.Bytes(1, m?.Problems)))
         ?? VariantField(ref f, 40, m as RecordTooLarge, (ref f, m) => new(f.Number(1, m?.SizeBytes)))
         ?? throw new InvalidDataException("Unknown response from a peer.");

@@ -72,6 +72,9 @@ internal sealed record HintsCounted(long Count) : PeerResponse
 {
     /// <summary>The number of the node's lost records that no operator has acknowledged.</summary>
     public long LostRecords { get; init; }
+
+    /// <inheritdoc cref="Diagnostics.TransactionStatistics.MultiKeyWrites"/>
+    public long Transactions { get; init; }
 }
 
 /// <summary>The response to <see cref="ReadProblems"/>.</summary>

@@ -9,4 +9,7 @@ public sealed record PendingHintCount(long Count, ImmutableArray<string> Unrespo
 {
     /// <summary>The sum of the unacknowledged lost records on the members that reported their hints.</summary>
     public long LostRecords { get; init; }
+
+    /// <summary>The transactions with writes and several keys that those members have committed since they started.</summary>
+    public long Transactions { get; init; }
 }

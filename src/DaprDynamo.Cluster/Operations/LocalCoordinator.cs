@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Replication;
 using DaprDynamo.Cluster.Scheduling;
@@ -13,12 +14,26 @@ namespace DaprDynamo.Cluster.Operations;
 /// <see cref="NeedsMemory"/> before it changes anything if that is wrong. An operation that begins with a quorum
 /// read learns the size from the replicas. Any other one looks up the local record.
 /// </summary>
-internal sealed class LocalCoordinator(NodeContext node, KeyOperationCoordinator operations, LocalReplica local, RecordMemory memory)
+internal sealed class LocalCoordinator(
+    NodeContext node, KeyOperationCoordinator operations, LocalReplica local, RecordMemory memory, WriteGate gate)
 {
     /// <summary>The size that is assumed if the disk is too slow to report the real one: the default limit of a value.</summary>
     internal const int AssumedRecordSizeBytes = 1024 * 1024;
 
     internal Task<AttemptResult> CoordinateAsync(RunningOperation operation, CancellationToken cancellationToken)
+    {
+        // A parked write must hold no memory, because the commits for which the pause waits may need it.
+        var passing = gate.PassAsync(operation.Operation, operation.Deadline);
+        return passing.IsCompleted ? StartAsync(operation, cancellationToken) : StartAfterAsync(passing, operation, cancellationToken);
+    }
+
+    private async Task<AttemptResult> StartAfterAsync(Task passing, RunningOperation operation, CancellationToken cancellationToken)
+    {
+        await passing;
+        return await StartAsync(operation, cancellationToken);
+    }
+
+    private Task<AttemptResult> StartAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
         var sizeBytes = Math.Max(operation.RecordSizeBytes, operation.Operation.ValuesSizeBytes);
         return sizeBytes > memory.SmallSizeBytes

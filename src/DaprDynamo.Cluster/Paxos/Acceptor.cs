@@ -14,7 +14,7 @@ namespace DaprDynamo.Cluster.Paxos;
 /// the store, and one response, which leaves only when every vote in it is durable. Readers learn only that a key has an accepted proposal
 /// (<see cref="PendingProposals"/>), and see its write once that is committed to the key's record.
 /// </summary>
-internal sealed class Acceptor(NodeContext node, LocalRecords records, RegisterStore registers, PendingProposals pending)
+internal sealed class Acceptor(NodeContext node, LocalRecords records, RegisterStore registers, PendingProposals pending, VoteMonitor votes)
 {
     /// <summary>
     /// The response to a new value on a full disk. Its commit would have to use the space that is reserved for deletes, and reads of the
@@ -34,7 +34,16 @@ internal sealed class Acceptor(NodeContext node, LocalRecords records, RegisterS
         var (changes, diskReads) = Begin(message, responses, await IsDiskFullAsync());
         if (changes is not null)
         {
-            await registers.ChangeAllAsync(changes);
+            votes.Begin(message);
+            try
+            {
+                await registers.ChangeAllAsync(changes);
+            }
+            finally
+            {
+                votes.End(message);
+            }
+
             foreach (var change in changes)
             {
                 AddIfPending(ref diskReads, RespondAsync(change, responses));

@@ -15,7 +15,10 @@ internal sealed class PendingProposals(RegisterStore registers, IRecordIndex ind
     private readonly bool[] _isLoaded = new bool[space.Count];
 
     /// <summary>Returns whether all proposals of a partition are known, and would be found again after a restart.</summary>
-    internal bool IsTracking(int partition) => _hasMarks && Volatile.Read(ref _isLoaded[partition]) && IsIndexed(partition);
+    internal bool IsTracking(int partition) => _hasMarks && IsLoaded(partition) && IsIndexed(partition);
+
+    /// <summary>Returns whether <see cref="RegisterStore.InProgress"/> includes a partition's proposals from before the restart.</summary>
+    internal bool IsLoaded(int partition) => Volatile.Read(ref _isLoaded[partition]);
 
     /// <summary>Returns whether a key has a proposal, or may have one because its register is unreadable.</summary>
     internal ValueTask<bool> MayExistForAsync(Key key)

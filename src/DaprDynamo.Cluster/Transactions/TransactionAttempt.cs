@@ -262,6 +262,11 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     {
         MayHaveApplied = true;
         _records.Add(Anchor, decided);
+        if (_id != 0)
+        {
+            node.Transactions.CountMultiKeyWrite();
+        }
+
         var isFinishing = decided.Step!.NeedsNoCommit && TryFinishInBackground();
         if (isFinishing)
         {

@@ -15,6 +15,15 @@ public static class KeyApi
     /// <summary>The path to which a program reports that it has stored a complete backup of all keys.</summary>
     public const string BackupsPath = "/backups";
 
+    /// <summary>The path from which a consistent backup gets the keys that have changed; see <see cref="BackupChangesResponse"/>.</summary>
+    public const string BackupChangesPath = BackupsPath + "/changes";
+
+    /// <summary>The query parameter of <see cref="BackupChangesPath"/> with the last key that the backup has listed so far.</summary>
+    public const string UpToParameter = "upTo";
+
+    /// <summary>The query parameter of <see cref="BackupChangesPath"/> that, if <c>true</c>, allows a brief pause of writes.</summary>
+    public const string PauseParameter = "pause";
+
     /// <summary>The maximum size of a key, in bytes of UTF-8.</summary>
     public const int MaxKeySizeBytes = 1024;
 

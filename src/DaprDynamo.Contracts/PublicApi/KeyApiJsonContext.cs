@@ -27,4 +27,5 @@ namespace DaprDynamo.Contracts.PublicApi;
 [JsonSerializable(typeof(PositionEventData))]
 [JsonSerializable(typeof(GapEventData))]
 [JsonSerializable(typeof(NodesResponse))]
+[JsonSerializable(typeof(BackupChangesResponse))]
 public sealed partial class KeyApiJsonContext : JsonSerializerContext;

@@ -112,6 +112,15 @@ public sealed record ReplicaCoverageResponse
     /// </summary>
     public long LostRecords { get; init; }
 
+    /// <summary>
+    /// A count of the transactions that have written several keys, with any prefix, taken before the page was read. If it grows during a
+    /// listing, the listing may show only part of one. A restart lowers it, and nodes before release 0.5.0 count none.
+    /// </summary>
+    public long TransactionsBefore { get; init; }
+
+    /// <summary>The same count, taken after the page was read.</summary>
+    public long TransactionsAfter { get; init; }
+
     /// <summary>Whether all replicas of some partition are among the unread nodes, so that its keys are missing from the page.</summary>
     public required bool HasUnreadPartitions { get; init; }
 

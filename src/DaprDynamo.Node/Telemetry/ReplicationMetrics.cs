@@ -52,6 +52,11 @@ internal sealed class ReplicationMetrics : IDisposable
             "{request}",
             "Reads that returned siblings (more than one value).",
             statistics => statistics.ReadsWithSiblings);
+        AddCounter(
+            "dynamo.backup.pauses", "{pause}", "Pauses of writes for consistent backups.", statistics => statistics.WritePauses);
+        _meter.CreateObservableCounter(
+            "dynamo.backup.paused", () => _running.IsRunning ? _running.Node.Admin.Statistics.WritePauseTime.TotalSeconds : 0, "s",
+            "The total time for which consistent backups have paused linearizable writes.");
         AddCounter("dynamo.hedges", "{request}",
             "Requests that were also sent to another node because a replica was slow.",
             statistics => statistics.HedgedRequests);

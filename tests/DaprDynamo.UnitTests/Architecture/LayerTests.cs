@@ -24,7 +24,7 @@ public partial class LayerTests
         [
             "Scheduling", "Configuration", "Messages", "Diagnostics", "Records", "Membership", "Peers",
             "Replication", "Paxos", "Transfers", "AntiEntropy", "Reaping", "Recovery", "Gossip", "Rebalancing", "Health", "Listing",
-            "Watches", "Operations", "Transactions",
+            "Watches", "Operations", "Transactions", "Backups",
         ],
         ["DaprDynamo.Storage"] = ["Configuration", "Disk", "Counts", "Commits", "Database", "Memory", "Log", "Maintenance", "Listing"],
         ["DaprDynamo.Transport"] = ["Configuration", "Protocol", "Frames", "Links", "Carriers", "Discovery"],
@@ -34,7 +34,7 @@ public partial class LayerTests
             "Configuration", "Errors", "Diagnostics", "Http", "Routing", "Keys", "Updates", "Batches", "Transactions", "Watches", "Locks",
             RootFolder, "Caching", "Admin", "Hosting",
         ],
-        ["DaprDynamo.Backup"] = ["Text", "Edits", "Entries", "Transfer", "Usage", "Files", "Formats"],
+        ["DaprDynamo.Backup"] = ["Text", "Edits", "Entries", "Transfer", "Consistency", "Usage", "Files", "Formats"],
         ["DaprDynamo.DaprState"] = ["Keys", "Events", "Values", "Workflows", "Reading", "Restoring"],
         ["DaprDynamo.ServiceDefaults"] = ["Options", "Credentials", "Startup", "Health", "Telemetry", "Logging", "Guard", "Refusals"],
         ["DaprDynamo.HttpApi"] = ["Health", "Guard", "Problems", "Watches", "Requests", "Docs"],

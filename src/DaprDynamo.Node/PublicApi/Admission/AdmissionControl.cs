@@ -1,12 +1,13 @@
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Node.Configuration;
+using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.Telemetry;
 
 namespace DaprDynamo.Node.PublicApi.Admission;
 
 /// <summary>Applies <see cref="AdmissionPolicy"/> to HTTP requests. Handlers use it through an <see cref="AdmissionScope"/>.</summary>
 internal sealed class AdmissionControl(
-    NodeOptions options, MemoryBudget responses, RejectionPacer rejections, HotSpots hotSpots, TimeProvider time)
+    NodeOptions options, MemoryBudget responses, RejectionPacer rejections, HotSpots hotSpots, RunningNode running, TimeProvider time)
 {
     private readonly AdmissionPolicy _policy = new(options.MaxConcurrentRequests, TimeSpan.FromMilliseconds(options.RequestTimeoutMs));
     private readonly long _createdAt = time.GetTimestamp();
@@ -14,6 +15,8 @@ internal sealed class AdmissionControl(
 
     /// <summary>The time since this object was created.</summary>
     internal TimeSpan Now => time.GetElapsedTime(_createdAt);
+
+    private bool AreWritesPaused => running.IsRunning && running.Node.Backups.AreWritesPaused;
 
     internal AdmissionScope Begin(HttpContext context) => new(this, context, responses.CreateLease());
 
@@ -29,6 +32,7 @@ internal sealed class AdmissionControl(
         var client = ClientOf(context);
         lock (_lock)
         {
+            _policy.AreWritesPaused = AreWritesPaused;
             _policy.ReclaimPermitsOfBlocked(Now);
             return !_policy.Small.HasRoomFor(client);
         }
@@ -48,11 +52,19 @@ internal sealed class AdmissionControl(
 
         var permit = new Permit(this, ClientOf(context), demand);
         TicketState state;
+        bool mustEndPause;
         lock (_lock)
         {
+            _policy.AreWritesPaused = AreWritesPaused;
             _policy.Enter(permit, Now);
             state = permit.State;
+            mustEndPause = _policy.MustEndPause;
             permit.Dequeued = permit.IsQueued ? new(TaskCreationOptions.RunContinuationsAsynchronously) : null;
+        }
+
+        if (mustEndPause)
+        {
+            running.Node.Backups.EndPause();
         }
 
         if (permit.Dequeued is not null)
@@ -94,6 +106,7 @@ internal sealed class AdmissionControl(
         List<Ticket>? dequeued;
         lock (_lock)
         {
+            _policy.AreWritesPaused = AreWritesPaused;
             dequeued = _policy.Leave(ticket, Now);
         }
 

@@ -50,7 +50,7 @@ internal class Ticket(ClientId client, Demand demand)
     /// <summary>Whether other requests on the same keys may follow this one.</summary>
     internal bool IsLeader { get; set; }
 
-    /// <summary>Whether a key was in use when the request started, so that its latency includes a wait.</summary>
+    /// <summary>Whether the request's latency includes a wait: a key was in use when it started, or writes were paused.</summary>
     internal bool IsContended { get; set; }
 }
 
@@ -63,7 +63,7 @@ internal class Ticket(ClientId client, Demand demand)
 /// <item>A key costs one permit, however many requests use it. Up to <see cref="KeyWindow"/> of them run, so that they can share proposals,
 /// and the others queue here. A hot key therefore fills neither its proposer's queue nor the link to it.</item>
 /// <item>The proposer does not report that a request from elsewhere has locked a key, so a request that could be locked out counts as
-/// blocked after twice the target latency.</item>
+/// blocked after twice the target latency. While a backup pauses writes, it does so at once.</item>
 /// </list>
 /// Peer requests are not limited here: they belong to operations that another node has admitted.
 /// </summary>
@@ -106,6 +106,12 @@ internal sealed class AdmissionPolicy
         _lanes[(int)WorkClass.LargeTransaction] = new(KeyApi.MaxTransactionOperations / Demand.OperationsPerPermit, maxConcurrentRequests);
     }
 
+    /// <summary>Whether a backup is pausing writes. Parked requests cause no load, so they keep no permit and lower no limit.</summary>
+    internal bool AreWritesPaused { get; set; }
+
+    /// <summary>Whether so many requests wait that the pause must end, before further ones are rejected.</summary>
+    internal bool MustEndPause => AreWritesPaused && (IsHalfFull(_waitingForKeys) || IsHalfFull(_lanes[(int)WorkClass.Bulk].Waiting));
+
     internal PermitPool Small => PermitsOf(WorkClass.Small);
 
     internal bool IsEmpty => _lanes.Sum(static lane => lane.Running.InUse + lane.Waiting.InUse) + _waitingForKeys.InUse + _keys.Count == 0;
@@ -144,18 +150,22 @@ internal sealed class AdmissionPolicy
     internal void ReclaimPermitsOfBlocked(TimeSpan now)
     {
         while (_mayBecomeBlocked.First?.Value is { } oldest
-            && now - oldest.Since > _blockedAfter && _blockedPermits < Small.Limit && _waitingForKeys.HasRoomFor(oldest.Client))
+            && (AreWritesPaused || (now - oldest.Since > _blockedAfter && _blockedPermits < Small.Limit))
+            && _waitingForKeys.HasRoomFor(oldest.Client))
         {
+            oldest.IsContended |= AreWritesPaused;
             Move(oldest, TicketState.Blocked, oldest.Since);
         }
     }
+
+    private static bool IsHalfFull(PermitPool pool) => pool.InUse > pool.Limit / 2;
 
     private Lane LaneOf(Ticket ticket) => _lanes[(int)ticket.Demand.Class];
 
     private void Place(Ticket ticket, TimeSpan now)
     {
         var (fullKey, isContended, hasLeader) = InspectKeys(ticket.Demand);
-        ticket.IsContended = isContended;
+        ticket.IsContended = isContended || (AreWritesPaused && ticket.Demand.MayWaitForLock);
         if (fullKey is not null)
         {
             QueueForKey(ticket, fullKey.Value, now);

@@ -111,7 +111,7 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
         if (page.Coverage is { } coverage)
         {
             // Reading the page may itself have revealed a loss, and no later page may follow to report it.
-            coverage.AddLostRecords(await pages.CountHintsAsync(pages.NewDeadline(), cancellationToken));
+            coverage.AddRecount(await pages.CountHintsAsync(pages.NewDeadline(), cancellationToken));
             writer.WritePropertyName("coverage");
             JsonSerializer.Serialize(writer, coverage.ToResponse(), ApiJson.Context.ReplicaCoverageResponse);
         }

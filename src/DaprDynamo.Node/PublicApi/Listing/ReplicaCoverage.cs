@@ -13,6 +13,7 @@ internal sealed class ReplicaCoverage(string clusterId, PendingHintCount hints)
     private bool _hasUnreadPartitions;
     private Key? _unreadKey;
     private long _lostRecords = hints.LostRecords;
+    private long _transactionsAfter = hints.Transactions;
 
     /// <summary>The members that have failed to respond so far.</summary>
     internal IReadOnlySet<string> UnreadNodeIds => _unreadNodeIds;
@@ -24,9 +25,10 @@ internal sealed class ReplicaCoverage(string clusterId, PendingHintCount hints)
     }
 
     /// <summary>Adds a count that was taken after the page was read. A member that missed it may have lost a record meanwhile.</summary>
-    internal void AddLostRecords(PendingHintCount recount)
+    internal void AddRecount(PendingHintCount recount)
     {
         _lostRecords = Math.Max(_lostRecords, recount.LostRecords);
+        _transactionsAfter = recount.Transactions;
         AddUnreadNodes(recount.UnresponsiveNodeIds);
     }
 
@@ -46,6 +48,8 @@ internal sealed class ReplicaCoverage(string clusterId, PendingHintCount hints)
         OutdatedNodes = [],
         PendingHints = hints.Count,
         LostRecords = _lostRecords,
+        TransactionsBefore = hints.Transactions,
+        TransactionsAfter = _transactionsAfter,
         HasUnreadPartitions = _hasUnreadPartitions,
         UnreadKey = _unreadKey?.ToString(),
     };

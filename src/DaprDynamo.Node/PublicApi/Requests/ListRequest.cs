@@ -173,7 +173,7 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
     /// other keys than the client meant.
     /// </summary>
     /// <returns>False if a parameter is repeated.</returns>
-    private static bool TryReadParameters(string? query, out Dictionary<string, string> parameters, out string repeated)
+    internal static bool TryReadParameters(string? query, out Dictionary<string, string> parameters, out string repeated)
     {
         parameters = new(StringComparer.OrdinalIgnoreCase);
         repeated = "";
@@ -192,7 +192,7 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
     }
 
     /// <summary>Decodes an optional query parameter as a key. An empty value counts as absent.</summary>
-    private static bool TryReadKey(Dictionary<string, string> parameters, string name, out Key? key)
+    internal static bool TryReadKey(Dictionary<string, string> parameters, string name, out Key? key)
     {
         key = null;
         var text = parameters.GetValueOrDefault(name, "");
@@ -206,14 +206,14 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
             || (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out limit) && limit is >= 1 and <= KeyApi.MaxPageLimit);
     }
 
-    private static bool TryReadFlag(Dictionary<string, string> parameters, string name, out bool isSet)
+    internal static bool TryReadFlag(Dictionary<string, string> parameters, string name, out bool isSet)
     {
         var text = parameters.GetValueOrDefault(name);
         isSet = text == "true";
         return text is null or "true" or "false";
     }
 
-    private static Problem BadKey(string name) => Problem.BadKey($"'{name}' must be at most 1,024 bytes of UTF-8, percent-encoded.");
+    internal static Problem BadKey(string name) => Problem.BadKey($"'{name}' must be at most 1,024 bytes of UTF-8, percent-encoded.");
 
-    private static Problem BadFlag(string name) => Problem.BadRequest($"'{name}' must be 'true' or 'false'.");
+    internal static Problem BadFlag(string name) => Problem.BadRequest($"'{name}' must be 'true' or 'false'.");
 }

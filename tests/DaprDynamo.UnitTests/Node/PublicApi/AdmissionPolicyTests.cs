@@ -20,6 +20,34 @@ public sealed class AdmissionPolicyTests
     private int _keyCount;
 
     [Fact]
+    public void Writes_that_a_backup_has_parked_reject_nothing_and_lower_no_limit()
+    {
+        var parked = EnterMany(InitialLimit, () => Demand.Of(Write()));
+        _policy.AreWritesPaused = true;
+        parked.AddRange(EnterMany(8 * InitialLimit, () => Demand.Of(Write())));
+        _now += TimeSpan.FromMilliseconds(750);
+        _policy.AreWritesPaused = false;
+
+        Assert.DoesNotContain(parked, ticket => ticket.State is not (TicketState.Running or TicketState.Blocked));
+        Assert.All(EnterMany(InitialLimit - 1, () => Demand.Of(Read())), ticket => Assert.True(IsRunning(ticket)));
+        parked.ForEach(ticket => _policy.Leave(ticket, _now));
+        Assert.Equal(InitialLimit, _policy.Small.Limit);
+    }
+
+    [Fact]
+    public void Pause_must_end_well_before_a_parked_write_is_rejected()
+    {
+        _policy.AreWritesPaused = true;
+        var parked = EnterMany(1024, () => Demand.Of(Write()));
+        Assert.False(_policy.MustEndPause);
+
+        parked.AddRange(EnterMany(512, () => Demand.Of(Write())));
+
+        Assert.True(_policy.MustEndPause);
+        Assert.DoesNotContain(parked, ticket => ticket.State is not (TicketState.Running or TicketState.Blocked));
+    }
+
+    [Fact]
     public void Random_requests_keep_the_bounds_and_every_queued_one_gets_a_verdict()
     {
         var random = new Random(TestSeed.Value);
