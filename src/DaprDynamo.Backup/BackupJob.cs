@@ -7,6 +7,8 @@ namespace DaprDynamo.Backup;
 /// <summary>Backs up a serving cluster: it streams the entries of a listing into a backup file.</summary>
 public static class BackupJob
 {
+    private const string TransactionsReason = "Transactions ran meanwhile, so it may hold only a part of one.";
+
     /// <summary>Writes a backup. If it fails, the output lacks its end, and no reader takes it for a complete backup.</summary>
     /// <param name="client">The client of the cluster.</param>
     /// <param name="output">The destination, which the caller disposes of. Nothing is written to it before the first page is read.</param>
@@ -29,12 +31,22 @@ public static class BackupJob
     /// <param name="options">The keys to back up. The scope must not be <see cref="ReadScope.Quorum"/>, which can miss writes.</param>
     /// <param name="onProgress">Called after each key with the number of keys so far.</param>
     /// <param name="cancellationToken">Cancels the backup.</param>
-    public static async Task<BackupInfo> RunAsync(
+    public static Task<BackupInfo> RunAsync(
         IDaprDynamoClient client,
         Func<BackupOrigin, Task<Stream>> openOutput,
         SourceOptions options,
         Action<long>? onProgress = null,
-        CancellationToken cancellationToken = default)
+        CancellationToken cancellationToken = default) =>
+        RunPlainAsync(client, openOutput, options, notConsistentReason: null, onProgress, cancellationToken);
+
+    /// <summary>Writes a backup that is not of one moment. The reason is null unless the caller wanted one that is.</summary>
+    internal static async Task<BackupInfo> RunPlainAsync(
+        IDaprDynamoClient client,
+        Func<BackupOrigin, Task<Stream>> openOutput,
+        SourceOptions options,
+        string? notConsistentReason,
+        Action<long>? onProgress,
+        CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(openOutput);
         ArgumentNullException.ThrowIfNull(options);
@@ -54,6 +66,7 @@ public static class BackupJob
             hasEntry = await entries.MoveNextAsync();
         }
 
+        file.NotConsistentReason = notConsistentReason ?? (source.HaveTransactionsRun ? TransactionsReason : null);
         return await file.CompleteAsync(source.Warnings, cancellationToken);
     }
 }

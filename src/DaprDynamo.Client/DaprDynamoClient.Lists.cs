@@ -130,6 +130,11 @@ public sealed partial class DaprDynamoClient
         return new PrefixOperations(_keyConnection).DeleteAsync(prefix, quorum: null, isDryRun, cancellationToken);
     }
 
+    /// <inheritdoc cref="PrefixOperations.ReadBackupChangesAsync"/>
+    internal Task<BackupChangesResponse> ReadBackupChangesAsync(
+        string prefix, string from, string upTo, bool mayPause, CancellationToken cancellationToken) =>
+        new PrefixOperations(_keyConnection).ReadBackupChangesAsync(prefix, from, upTo, mayPause, cancellationToken);
+
     /// <inheritdoc cref="PrefixOperations.ReadSizePageAsync"/>
     internal Task<KeyNamePageResponse> ListSizesAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
     {

@@ -92,7 +92,7 @@ public sealed class BackupFileReader(Stream input)
             throw Corrupt("its last bytes are missing or wrong");
         }
 
-        Info = BackupInfo.Of(_header, KeyCount, end.Warnings);
+        Info = BackupInfo.Of(_header, end);
     }
 
     private static List<Entry> ParseEntries(ReadOnlyMemory<byte> block)

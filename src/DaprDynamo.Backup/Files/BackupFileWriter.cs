@@ -29,15 +29,28 @@ public sealed class BackupFileWriter : IAsyncDisposable
     /// <param name="prefix">The prefix of the keys; empty for all keys.</param>
     /// <param name="clusterId">The ID of the cluster; null if it is unknown.</param>
     public BackupFileWriter(Stream output, DateTimeOffset startedAt, string prefix, string? clusterId = null)
+        : this(output, new BackupOrigin(startedAt, prefix, clusterId))
     {
+    }
+
+    /// <summary>Creates a writer for a backup that may be of one moment.</summary>
+    public BackupFileWriter(Stream output, BackupOrigin origin)
+    {
+        ArgumentNullException.ThrowIfNull(origin);
         _gzip = new GZipStream(output, CompressionLevel.Optimal, leaveOpen: true);
-        _header = new HeaderRecord(BackupFormat.Name, BackupFormat.Version, startedAt, prefix, ClientVersion.Current, clusterId);
+        _header = new(BackupFormat.Name, BackupFormat.Version, origin.StartedAt, origin.Prefix, ClientVersion.Current, origin.ClusterId)
+        {
+            ConsistentAt = origin.ConsistentAt,
+        };
         AppendLine(JsonSerializer.SerializeToUtf8Bytes(_header, BackupJsonContext.Default.HeaderRecord));
         AppendChecksum();
     }
 
     /// <summary>The number of entries that have been written.</summary>
     public long KeyCount { get; private set; }
+
+    /// <inheritdoc cref="BackupInfo.NotConsistentReason"/>
+    public string? NotConsistentReason { get; set; }
 
     /// <summary>Appends an entry, even if it is too large to restore; see <see cref="BackupInfo.OversizedKeys"/>.</summary>
     /// <exception cref="IOException">The destination could not be written, or the entry is too large for the format.</exception>
@@ -69,10 +82,11 @@ public sealed class BackupFileWriter : IAsyncDisposable
     public async Task<BackupInfo> CompleteAsync(IReadOnlyList<string> warnings, CancellationToken cancellationToken = default)
     {
         AppendChecksum();
-        AppendLine(JsonSerializer.SerializeToUtf8Bytes(new EndRecord(new(KeyCount, warnings)), BackupJsonContext.Default.EndRecord));
+        var end = new EndTotals(KeyCount, warnings) { NotConsistentReason = NotConsistentReason };
+        AppendLine(JsonSerializer.SerializeToUtf8Bytes(new EndRecord(end), BackupJsonContext.Default.EndRecord));
         await WriteBlockAsync(cancellationToken);
         await _gzip.DisposeAsync();
-        return BackupInfo.Of(_header, KeyCount, warnings) with { OversizedKeys = _oversized.Keys };
+        return BackupInfo.Of(_header, end) with { OversizedKeys = _oversized.Keys };
     }
 
     /// <inheritdoc/>

@@ -40,14 +40,23 @@ internal static class BackupFormat
 internal sealed record HeaderRecord(
     string Format, int Version, DateTimeOffset StartedAt, string Prefix, string Release, string? ClusterId = null)
 {
-    internal BackupOrigin ToOrigin() => new(StartedAt, Prefix, ClusterId);
+    /// <summary>Only a backup of one moment has it. Releases before 0.5.0 ignore it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? ConsistentAt { get; init; }
+
+    internal BackupOrigin ToOrigin() => new(StartedAt, Prefix, ClusterId) { ConsistentAt = ConsistentAt };
 }
 
 /// <summary>The line that follows the last entry. Only a complete backup has it.</summary>
 internal sealed record EndRecord(EndTotals End);
 
 /// <summary>The number of entries in a backup file, and the reasons why the backup may lack writes.</summary>
-internal sealed record EndTotals(long Keys, IReadOnlyList<string> Warnings);
+internal sealed record EndTotals(long Keys, IReadOnlyList<string> Warnings)
+{
+    /// <inheritdoc cref="BackupInfo.NotConsistentReason"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? NotConsistentReason { get; init; }
+}
 
 /// <summary>Serializes the lines of a backup file that are not entries.</summary>
 [JsonSourceGenerationOptions(

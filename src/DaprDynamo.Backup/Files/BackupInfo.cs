@@ -15,6 +15,15 @@ public sealed record BackupInfo(DateTimeOffset StartedAt, string Prefix, long Ke
     /// <summary>The moment whose state the backup holds, or <see langword="null"/> if the backup is not of one moment.</summary>
     public DateTimeOffset? ConsistentAt { get; init; }
 
+    /// <summary>
+    /// Why the backup is not of one moment, in sentences. Null if it is, and for a plain backup during which no transaction is known to
+    /// have run.
+    /// </summary>
+    public string? NotConsistentReason { get; init; }
+
+    /// <summary>How long the backup has paused writes, in milliseconds. Only the writer of a file knows it.</summary>
+    public int PauseMs { get; init; }
+
     /// <summary>Whether the backup may lack acknowledged writes.</summary>
     public bool IsDegraded => Warnings.Count > 0;
 
@@ -29,8 +38,12 @@ public sealed record BackupInfo(DateTimeOffset StartedAt, string Prefix, long Ke
     public IEnumerable<string> DescribeOversizedKeys(Func<string, string> formatKey) => OversizedKeys.Select(oversized =>
         $"'{formatKey(oversized.Key)}' is in the backup, but cannot be restored. {oversized.Reason} Merge them, and back up again.");
 
-    internal static BackupInfo Of(HeaderRecord header, long keyCount, IReadOnlyList<string> warnings) =>
-        new(header.StartedAt, header.Prefix, keyCount, warnings) { ClusterId = header.ClusterId };
+    internal static BackupInfo Of(HeaderRecord header, EndTotals end) => new(header.StartedAt, header.Prefix, end.Keys, end.Warnings)
+    {
+        ClusterId = header.ClusterId,
+        ConsistentAt = header.ConsistentAt,
+        NotConsistentReason = end.NotConsistentReason,
+    };
 }
 
 /// <summary>A file is not a backup, has a newer format, or is truncated or corrupt. The message names the cause.</summary>

@@ -21,6 +21,7 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
     private string? _firstSkippedKey;
     private long _skippedKeyCount;
     private long _lostRecordCount;
+    private long? _lastTransactionCount;
 
     /// <summary>
     /// The ID of the cluster that every page must come from. Unless it is set in advance, the first page sets it. It stays null for a
@@ -39,21 +40,39 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
         }
     }
 
+    /// <summary>Whether a transaction has written several keys, with any prefix, during a reading of all replicas.</summary>
+    internal bool HaveTransactionsRun { get; private set; }
+
     /// <summary>Reads the entries.</summary>
     /// <exception cref="DegradedClusterException">Not every replica could be read, or hints remained, until the retry timeout.</exception>
     /// <exception cref="DaprDynamoException">A request failed permanently, or kept failing until the retry timeout.</exception>
-    public async IAsyncEnumerable<Entry> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public IAsyncEnumerable<Entry> ReadAsync(CancellationToken cancellationToken = default) =>
+        ReadPagesAsync(cancellationToken).SelectMany(static page => page.Entries);
+
+    /// <summary>Reads the pages. Each is requested only after the caller has asked for it.</summary>
+    /// <inheritdoc cref="ReadAsync" path="/exception"/>
+    internal async IAsyncEnumerable<EntryPage> ReadPagesAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
         for (var after = ""; after is not null;)
         {
             var page = await ReadPageAsync(after, cancellationToken);
             await _rate.WaitAsync(page.Entries.Count, cancellationToken);
-            foreach (var (key, siblings) in page.Entries)
-            {
-                yield return new Entry(key, [.. siblings.Select(static sibling => new EntryValue(sibling.Value, sibling.ExpiresAt))]);
-            }
-
+            NoteTransactions(page.Coverage);
+            yield return new(page.Entries.Select(ToEntry), page.Next, IsDegraded: Warnings.Count > 0);
             after = page.Next;
+        }
+    }
+
+    private static Entry ToEntry(KeyEntry<RawJson> entry) =>
+        new(entry.Key, [.. entry.Siblings.Select(static sibling => new EntryValue(sibling.Value, sibling.ExpiresAt))]);
+
+    /// <summary>Compares only the counts to which all members have contributed.</summary>
+    private void NoteTransactions(ReplicaCoverageResponse? coverage)
+    {
+        if (coverage is { UnreadNodes: [], TransactionsBefore: var before, TransactionsAfter: var after })
+        {
+            HaveTransactionsRun |= before > _lastTransactionCount || after > before;
+            _lastTransactionCount = after;
         }
     }
 

@@ -247,7 +247,7 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
             return JsonContent(JsonSerializer.SerializeToUtf8Bytes(Siblings, ApiJson.Context.KeySiblingsRequest), KeyApi.SiblingsMediaType);
         }
 
-        if (Method == HttpMethod.Post)
+        if (Method == HttpMethod.Post && MultiKeyPathAndQuery is null)
         {
             var create = new KeyCreateRequest { Value = Value };
             return JsonContent(JsonSerializer.SerializeToUtf8Bytes(create, ApiJson.Context.KeyCreateRequest));

@@ -128,6 +128,22 @@ internal sealed class PrefixOperations(KeyConnection store)
             cancellationToken);
     }
 
+    /// <summary>Runs one round of a consistent backup. It is never hedged, because two pauses would refuse each other.</summary>
+    internal async Task<BackupChangesResponse> ReadBackupChangesAsync(
+        string prefix, string from, string upTo, bool mayPause, CancellationToken cancellationToken)
+    {
+        var request = CreateRequest(
+            HttpMethod.Post,
+            KeyApi.BackupChangesPath,
+            (KeyApi.PrefixParameter, prefix),
+            (KeyApi.FromParameter, from),
+            (KeyApi.UpToParameter, upTo),
+            (KeyApi.PauseParameter, mayPause ? "true" : ""));
+        using var response =
+            await store.SendAtMostOnceAsync(request with { IsReadOnlyDespiteMethod = true }, cancellationToken).ConfigureAwait(false);
+        return response.ReadBody(ApiJson.Context.BackupChangesResponse);
+    }
+
     /// <summary>Deletes the keys with a prefix or, in a dry run, only counts them. A null quorum is the cluster's default.</summary>
     /// <returns>The number of keys.</returns>
     internal Task<long> DeleteAsync(string prefix, int? quorum, bool isDryRun, CancellationToken cancellationToken) =>
@@ -169,7 +185,10 @@ internal sealed class PrefixOperations(KeyConnection store)
     }
 
     /// <summary>Creates a request that lists or deletes keys by prefix. Query parameters with an empty value are omitted.</summary>
-    private static KeyRequest CreateRequest(HttpMethod method, params ReadOnlySpan<(string Name, string Value)> parameters)
+    private static KeyRequest CreateRequest(HttpMethod method, params ReadOnlySpan<(string Name, string Value)> parameters) =>
+        CreateRequest(method, KeyApi.Path, parameters);
+
+    private static KeyRequest CreateRequest(HttpMethod method, string path, params ReadOnlySpan<(string Name, string Value)> parameters)
     {
         var query = new List<string>();
         foreach (var (name, value) in parameters)
@@ -180,7 +199,7 @@ internal sealed class PrefixOperations(KeyConnection store)
             }
         }
 
-        return new KeyRequest(method, "", Quorum: null) { MultiKeyPathAndQuery = $"{KeyApi.Path}?{string.Join('&', query)}" };
+        return new KeyRequest(method, "", Quorum: null) { MultiKeyPathAndQuery = $"{path}?{string.Join('&', query)}" };
     }
 
     private Task<KeyResponse> ReadPageAsync(

@@ -74,6 +74,7 @@ internal static class PreviousBackup
         _ when previous.ClusterId != next.ClusterId => "it is of another cluster",
         _ when !previous.Prefix.StartsWith(next.Prefix, StringComparison.Ordinal) => "it has keys outside the new backup's prefix",
         _ when next.IsDegraded && !previous.IsDegraded => "it is complete and the new backup is degraded",
+        { ConsistentAt: not null } when next.ConsistentAt is null => "it is consistent and the new backup is not",
         _ when Shrinkage.IsSuspicious(previous.KeyCount, next.KeyCount) => "it has more than twice as many keys",
         _ => null,
     };

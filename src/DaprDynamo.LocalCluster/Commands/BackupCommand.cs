@@ -22,6 +22,11 @@ internal static class BackupCommand
         {
             Description = "Back up what can be read despite lost records, or nodes that are down or older. The file is marked as degraded.",
         };
+        var consistent = new Option<bool>("--consistent")
+        {
+            Description = "Save the state of one moment. It pauses linearizable writes briefly, and needs the right to write the keys. "
+                + "--rate does not limit the reading of keys that change meanwhile.",
+        };
         var keep = new Option<int?>("--keep")
         {
             Description = "In a folder or S3, keep this many backups of the cluster, and any that no later one can replace. Default: all.",
@@ -31,7 +36,7 @@ internal static class BackupCommand
         var s3 = new S3Arguments();
         var command = new Command("backup", "Writes all keys to a compressed file while the cluster keeps serving.")
         {
-            file, prefix, allowDegraded, keep, transfer.Rate, transfer.Timeout, s3.Endpoint, s3.Encryption, s3.KmsKey,
+            file, prefix, consistent, allowDegraded, keep, transfer.Rate, transfer.Timeout, s3.Endpoint, s3.Encryption, s3.KmsKey,
         };
         return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
@@ -44,9 +49,13 @@ internal static class BackupCommand
 
             using var cluster = await run.ConnectAsync();
             var scope = run.ValueOf(allowDegraded) ? ReadScope.ReachableReplicas : ReadScope.AllReplicas;
-            var steps = new BackupSteps(run, transfer, cluster, run.ValueOf(prefix) ?? "", scope);
+            var steps = new BackupSteps(run, transfer, cluster, run.ValueOf(prefix) ?? "", scope)
+            {
+                IsConsistent = run.ValueOf(consistent),
+                OutputFolder = FindOutputFolder(path, store),
+            };
             var outcome = store is null ? await steps.WriteToPathAsync(path) : await steps.AddToStoreAsync(store, run.ValueOf(keep));
-            await PrintAsync(run, outcome);
+            await PrintAsync(run, outcome, run.ValueOf(consistent));
             return ExitCodes.Success;
         });
     }
@@ -69,6 +78,15 @@ internal static class BackupCommand
         return Path.EndsInDirectorySeparator(path) ? throw new ToolException($"The folder '{path}' does not exist. Create it.") : null;
     }
 
+    /// <returns>Null for S3, a pipe or a device.</returns>
+    private static string? FindOutputFolder(string path, IBackupStore? store) => store switch
+    {
+        FolderStore => path,
+        null when path != DataFiles.StandardStream && (!Path.Exists(path) || DataFiles.WouldReplaceContent(path)) =>
+            Path.GetDirectoryName(Path.GetFullPath(path)),
+        _ => null,
+    };
+
     private static Task RejectUnusablePathAsync(Invocation run, string path, bool hasKeepOption)
     {
         if (hasKeepOption)
@@ -89,7 +107,7 @@ internal static class BackupCommand
         return PreviousBackup.RejectOtherFileAsync(run.Terminal, path, run.Stopping);
     }
 
-    private static async Task PrintAsync(Invocation run, BackupOutcome outcome)
+    private static async Task PrintAsync(Invocation run, BackupOutcome outcome, bool wantsConsistency)
     {
         var (path, backup) = outcome;
         if (outcome.Kept is { } kept)
@@ -103,15 +121,23 @@ internal static class BackupCommand
                 $"Warning: the backup is marked as degraded, and may lack acknowledged writes. {string.Join(' ', backup.Warnings)}");
         }
 
+        if (backup.NotConsistentReason is { } reason)
+        {
+            await run.Terminal.WriteMessageAsync(wantsConsistency
+                ? $"Warning: the backup was saved, but is not consistent. {reason}"
+                : $"Note: the backup is not consistent. {reason} To save one moment, add --consistent.");
+        }
+
         foreach (var warning in backup.DescribeOversizedKeys(KeyText.Format))
         {
             await run.Terminal.WriteMessageAsync($"Warning: {warning}");
         }
 
         var keys = CountText.OfKeys(backup.KeyCount) + KeyText.DescribePrefix(backup.Prefix);
+        var consistency = backup.ConsistentAt is null ? "" : $" It is consistent, and paused writes for {backup.PauseMs} ms.";
         if (path == DataFiles.StandardStream)
         {
-            await run.Terminal.WriteMessageAsync($"Backed up {keys}.");
+            await run.Terminal.WriteMessageAsync($"Backed up {keys}.{consistency}");
             return;
         }
 
@@ -125,10 +151,13 @@ internal static class BackupCommand
             backup.Warnings,
             oversizedKeys = backup.OversizedKeys.Select(static oversized => oversized.Key),
             backup.ClusterId,
+            backup.ConsistentAt,
+            backup.NotConsistentReason,
+            backup.PauseMs,
             kept = outcome.Kept?.Path,
             pruned = outcome.Pruned,
         };
         var pruned = outcome.Pruned.Count is > 0 and var count ? $" Deleted {CountText.Of(count, "older backup")}." : "";
-        await run.PrintAsync(json, $"Backed up {keys} to {path}.{pruned}");
+        await run.PrintAsync(json, $"Backed up {keys} to {path}.{consistency}{pruned}");
     }
 }

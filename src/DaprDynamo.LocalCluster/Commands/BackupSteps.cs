@@ -28,6 +28,12 @@ internal sealed class BackupSteps(Invocation run, TransferArguments transfer, Cl
     // How many times faster than --rate the keys are counted. Listing a key costs a small fraction of reading it from all replicas.
     private const double CountingRateFactor = 20;
 
+    /// <summary>Whether the backup should be of one moment.</summary>
+    internal bool IsConsistent { get; init; }
+
+    /// <inheritdoc cref="ConsistentBackupJob.OutputFolder"/>
+    internal string? OutputFolder { get; init; }
+
     /// <summary>Writes a file or a pipe.</summary>
     internal async Task<BackupOutcome> WriteToPathAsync(string path)
     {
@@ -89,7 +95,10 @@ internal sealed class BackupSteps(Invocation run, TransferArguments transfer, Cl
 
         try
         {
-            return await BackupJob.RunAsync(cluster.Keys, openOutput, options, progress.Report, run.Stopping);
+            return IsConsistent
+                ? await new ConsistentBackupJob(cluster.Keys, options) { OutputFolder = OutputFolder, OnProgress = progress.Report }
+                    .RunAsync(openOutput, run.Stopping)
+                : await BackupJob.RunAsync(cluster.Keys, openOutput, options, progress.Report, run.Stopping);
         }
         catch (DegradedClusterException degraded)
         {

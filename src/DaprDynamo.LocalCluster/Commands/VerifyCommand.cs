@@ -59,13 +59,19 @@ internal static class VerifyCommand
             (_, []) => ("complete", ""),
             _ => ("degraded", $", so it may lack acknowledged writes. {string.Join(' ', warnings)}"),
         };
-        var json = new { file = location, state, startedAt, clusterId, prefix, keys = reader.KeyCount, warnings, damage };
+        var (consistentAt, notConsistentReason) = (reader.Info?.ConsistentAt, reader.Info?.NotConsistentReason);
+        var consistency = consistentAt is { } moment
+            ? $"consistent as of {moment.ToString("u", CultureInfo.InvariantCulture)}"
+            : $"not consistent. {notConsistentReason ?? (damage is null ? "It was made without --consistent." : "It is damaged.")}";
+        var keys = reader.KeyCount;
+        var json = new { file = location, state, startedAt, clusterId, prefix, keys, warnings, damage, consistentAt, notConsistentReason };
         string[] lines =
         [
             $"Started: {startedAt.ToString("u", CultureInfo.InvariantCulture)}",
             $"Cluster: {clusterId ?? "not recorded"}",
             $"Keys:    {reader.KeyCount:N0}{KeyText.DescribePrefix(prefix)}",
             $"State:   {state}{explanation}",
+            $"Moment:  {consistency}",
         ];
         foreach (var line in run.IsJson ? [JsonOutput.ToSingleLineJson(json)] : lines)
         {

@@ -41,9 +41,12 @@ internal static class JsonResults
             "events","steps":[{"kind","name","state","startedAt","endedAt","dueAt","child","error","firstEvent","lastEvent"}]}
             'input', 'output' and 'customStatus' are strings, as in Dapr's API. 'parent' and 'child' are {"app","namespace","id"}.
             """,
-        "backup" => """{"file","keys","prefix","startedAt","degraded","warnings","oversizedKeys","clusterId","kept","pruned"}""",
+        "backup" => """
+            {"file","keys","prefix","startedAt","degraded","warnings","oversizedKeys","clusterId","kept","pruned",
+             "consistentAt","notConsistentReason","pauseMs"}
+            """,
         "verify" => """
-            {"file","state","startedAt","clusterId","prefix","keys","warnings","damage"}
+            {"file","state","startedAt","clusterId","prefix","keys","warnings","damage","consistentAt","notConsistentReason"}
             'state' is complete, degraded or damaged.
             """,
         "restore" => """

@@ -27,8 +27,9 @@ internal sealed class NamedClients(FailoverHandler nodes, LiveCluster cluster, P
     private bool MayExist => cluster.Current.Members?.HasClients ?? (options.RequiresSignIn && options.ApiToken.Length > 0);
 
     // The typed client also sends its token to /nodes, which the portal does not serve.
-    public bool MayHaveSent(HttpContext context) =>
-        MayExist && (RequestDescription.Of(context.Request).IsForKeyApi || context.Request.Path == KeyApi.NodesPath);
+    public bool MayHaveSent(HttpContext context) => MayExist
+        && (RequestDescription.Of(context.Request).IsForKeyApi
+            || context.Request.Path == KeyApi.NodesPath || context.Request.Path == KeyApi.BackupChangesPath);
 
     public async Task<ClientLookup> IdentifyAsync(string token, CancellationToken cancellationToken)
     {

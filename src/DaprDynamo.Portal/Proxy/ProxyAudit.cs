@@ -18,7 +18,8 @@ internal sealed class ProxyAudit(AuditSummarizer writes, RenewalAudit renewals)
     /// </summary>
     internal void WriteBulkReadBeforeResponse(HttpContext context)
     {
-        if (!IsBulkRead(context) || context.User.Identity?.Name is not { } who)
+        var isBackupRound = context.Request.Path == KeyApi.BackupChangesPath;
+        if (!(IsBulkRead(context) || isBackupRound) || context.User.Identity?.Name is not { } who)
         {
             return;
         }
@@ -26,10 +27,15 @@ internal sealed class ProxyAudit(AuditSummarizer writes, RenewalAudit renewals)
         // Count further pages as a separate kind of action, so that one long list does not crowd out the caller's other lists.
         var query = context.Request.Query;
         var isFirstPage = query[KeyApi.AfterParameter].ToString().Length == 0;
-        var kind = isFirstPage ? "list values through the API" : "list further pages of values through the API";
         var prefix = query[KeyApi.PrefixParameter].ToString();
         var keys = prefix.Length == 0 ? "all keys" : $"keys with prefix {AuditLog.TruncateKey(prefix)}";
-        var what = isFirstPage ? $"list values of {keys}" : $"list further values of {keys}";
+        var (kind, what) = (isBackupRound, isFirstPage) switch
+        {
+            (true, _) when query[KeyApi.PauseParameter] == "true" => ("pause writes for a backup", $"pause writes to {keys} for a backup"),
+            (true, _) => ("read changes for a backup", $"read changes of {keys} for a backup"),
+            (_, true) => ("list values through the API", $"list values of {keys}"),
+            _ => ("list further pages of values through the API", $"list further values of {keys}"),
+        };
         var from = ClientOrigin.GetIpAddress(context.User);
         context.Response.OnStarting(() => writes.WriteAsync(who, from, kind, what, OutcomeOf(context, "done")));
     }

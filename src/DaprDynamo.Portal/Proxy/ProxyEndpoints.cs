@@ -75,6 +75,7 @@ internal sealed class ProxyEndpoints(
         var proxied = routes.MapGroup("").AllowAnonymous();
         proxied.Map(RawTargetRouting.KeyRoutePattern, HandleAsync).WithMetadata(new RequestSizeLimitAttribute(KeyApi.MaxBodySizeBytes));
         proxied.Map(KeyApi.Path, HandleAsync).WithMetadata(new RequestSizeLimitAttribute(KeyApi.MaxBatchSizeBytes));
+        proxied.MapPost(KeyApi.BackupChangesPath, HandleAsync).WithMetadata(new RequestSizeLimitAttribute(KeyApi.MaxBodySizeBytes));
     }
 
     private async Task HandleAsync(HttpContext context)
@@ -179,7 +180,7 @@ internal sealed class ProxyEndpoints(
     /// <returns>The rejection; null if the request may continue.</returns>
     private async Task<Problem?> CheckHeadersAsync(HttpContext context)
     {
-        if (!RequestDescription.Of(context.Request).IsForKeyApi)
+        if (!RequestDescription.Of(context.Request).IsForKeyApi && context.Request.Path != KeyApi.BackupChangesPath)
         {
             return Problem.NoSuchPath;
         }

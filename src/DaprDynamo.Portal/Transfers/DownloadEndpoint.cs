@@ -119,10 +119,13 @@ internal sealed class DownloadEndpoint(
 
         var scope = request.AcceptsDegradedCluster ? ReadScope.ReachableReplicas : ReadScope.AllReplicas;
         var backup = await BackupJob.RunAsync(keys.Client, response.Body, options with { Scope = scope }, Report, cancellationToken);
+        string[] inconsistency = backup.NotConsistentReason is { } reason
+            ? [$"The backup is not consistent. {reason} To save one moment, run 'daprdynamo backup --consistent'."]
+            : [];
         var mark = backup.Warnings.Count > 0 ? ", marked as degraded" : "";
         return new TransferOutcome(null, CountText.OfKeys(backup.KeyCount) + mark)
         {
-            Warnings = [.. backup.Warnings, .. backup.DescribeOversizedKeys(AuditLog.TruncateKey)],
+            Warnings = [.. backup.Warnings, .. inconsistency, .. backup.DescribeOversizedKeys(AuditLog.TruncateKey)],
         };
 
         void Report(long keyCount) => download.Status = $"{CountText.OfKeys(keyCount)} sent";

@@ -19,7 +19,8 @@ public sealed class VerifyCommandTests : IDisposable
         var result = (await _tool.RunAsync("verify", path)).ShouldSucceed();
 
         Assert.Equal(
-            "Started: 2026-12-26 19:13:50Z\nCluster: not recorded\nKeys:    6\nState:   complete\n",
+            "Started: 2026-12-26 19:13:50Z\nCluster: not recorded\nKeys:    6\nState:   complete\n"
+                + "Moment:  not consistent. It was made without --consistent.\n",
             result.Output.ReplaceLineEndings("\n"));
     }
 

@@ -32,7 +32,7 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
         AssertTable(
             """
             operator
-                POST /v1, POST /v1/{key}
+                POST /backups/changes, POST /v1, POST /v1/{key}
             operator, other page
                 GET /admin/tokens
             stranger, viewer, operator
@@ -95,7 +95,7 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
                 POST /events, POST /hubs/cluster/negotiate, POST /sign-out, socket /_blazor
                 socket /hubs/cluster
             operator
-                GET /admin/tokens, POST /v1, POST /v1/{key}
+                GET /admin/tokens, POST /backups/changes, POST /v1, POST /v1/{key}
             stranger, monitor, viewer, operator
                 GET /docs/favicon.svg, GET /docs/scalar.aspnetcore.js, GET /docs/scalar.js, GET /not-found
                 GET /sign-in, GET /sign-in/oidc, GET /{**path:file}, HEAD /{**path:file}
@@ -146,7 +146,7 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
                 GET /docs/favicon.svg, GET /docs/scalar.aspnetcore.js, GET /docs/scalar.js, GET /docs/{documentName?}
                 GET /openapi/{documentName}.json, GET /v1, GET /v1/{key}
             user, sidecar
-                POST /v1, POST /v1/{key}
+                POST /backups/changes, POST /v1, POST /v1/{key}
             """,
             await probe.ReadTableAsync(
                 portal.Host,
@@ -172,8 +172,8 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
             """
             client, team
                 DELETE /v1, DELETE /v1/{key}, GET /nodes, GET /v1
-                GET /v1/{key}, POST /backups, POST /v1, POST /v1/{key}
-                PUT /v1/{key}
+                GET /v1/{key}, POST /backups, POST /backups/changes, POST /v1
+                POST /v1/{key}, PUT /v1/{key}
             member
                 GET /admin/diagnostics, GET /admin/keys, GET /admin/lost-records, GET /admin/members
                 GET /admin/ok-to-stop, GET /admin/plan, GET /admin/problems, GET /admin/replica
@@ -212,8 +212,8 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
                 GET /v1, GET /v1/{key}
             user, sidecar
                 DELETE /v1, DELETE /v1/{key}, POST /admin/leave, POST /admin/lost-records/acknowledge
-                POST /admin/members/{id}/remove, POST /admin/rebalance, POST /backups, POST /metrics
-                POST /v1, POST /v1/{key}, PUT /v1/{key}
+                POST /admin/members/{id}/remove, POST /admin/rebalance, POST /backups, POST /backups/changes
+                POST /metrics, POST /v1, POST /v1/{key}, PUT /v1/{key}
             """,
             await probe.ReadTableAsync(
                 node.Host,

@@ -9,6 +9,7 @@ internal static partial class CommandSpecs
         ForKeys(new()
         {
             ["--prefix"] = new(t => t.Prefix, t => t.SentQuery($"prefix={t.Prefix}")),
+            ["--consistent"] = Flag(t => t.SentQuery("pause=true")),
             ["--allow-degraded"] = FaultFlag,
             ["--rate"] = new(_ => "500", t => t.SentQuery("limit=50")),
             ["--timeout"] = FaultFlag with { Value = _ => "5m" },

@@ -1,5 +1,8 @@
 using System.Collections.Concurrent;
+using System.Text.Json;
+using DaprDynamo.Backup.Entries;
 using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.TestKit;
 using Xunit;
 using Xunit.Abstractions;
@@ -18,7 +21,31 @@ internal sealed class BankLoad(DaprDynamoClient client, ITestOutputHelper output
     private readonly ConcurrentBag<string> _acknowledged = [];
     private readonly ConcurrentBag<string> _notApplied = [];
     private int _auditCount;
+    private int _failureCount;
     private List<Task> _tasks = [];
+
+    /// <summary>The number of transfers that have failed.</summary>
+    internal int FailureCount => Volatile.Read(ref _failureCount);
+
+    /// <summary>Asserts that the balances in a backup are exactly those that its ledger explains.</summary>
+    /// <returns>The number of transfers in the backup.</returns>
+    internal static int AssertBackupMatchesLedger(IReadOnlyList<Entry> backup)
+    {
+        var expected = Accounts.ToDictionary(static account => account, static _ => OpeningBalance);
+        var ledger = backup.Where(static entry => entry.Key.StartsWith("ledger/", StringComparison.Ordinal)).ToList();
+        foreach (var transfer in ledger.Select(ValueOf<Transfer>))
+        {
+            expected[transfer.From] -= transfer.Amount;
+            expected[transfer.To] += transfer.Amount;
+        }
+
+        var balances = backup.Where(static entry => Accounts.Contains(entry.Key)).ToDictionary(static entry => entry.Key, ValueOf<int>);
+        Assert.Equal(Accounts.Length * OpeningBalance, balances.Values.Sum());
+        Assert.Equal(expected, balances);
+        return ledger.Count;
+
+        static T ValueOf<T>(Entry entry) => JsonSerializer.Deserialize<T>(Assert.Single(entry.Values).Json.Utf8.Span, ApiJson.Options)!;
+    }
 
     /// <summary>Opens the accounts, and runs transfers and audits until the action completes.</summary>
     internal async Task RunDuringAsync(Func<Task> action)
@@ -68,6 +95,7 @@ internal sealed class BankLoad(DaprDynamoClient client, ITestOutputHelper output
             catch (DaprDynamoException failure)
             {
                 output.WriteLine($"{entry}: {failure.Outcome}, {failure.Message}");
+                Interlocked.Increment(ref _failureCount);
                 if (failure.Outcome == OperationOutcome.NotApplied)
                 {
                     _notApplied.Add(entry);

@@ -1,0 +1,175 @@
+using System.Text.Json;
+using DaprDynamo.Backup;
+using DaprDynamo.Backup.Entries;
+using DaprDynamo.Backup.Files;
+using DaprDynamo.Backup.Transfer;
+using DaprDynamo.Client;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.HostTests.Node.Access;
+using DaprDynamo.HostTests.Tool;
+using DaprDynamo.LocalCluster.Clients;
+using DaprDynamo.Node.Access;
+using DaprDynamo.Node.Hosting;
+using DaprDynamo.Node.PublicApi.Admission;
+using DaprDynamo.Node.Telemetry;
+using DaprDynamo.TestKit.InProcess;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Xunit;
+using static DaprDynamo.TestKit.Backups.Samples;
+
+namespace DaprDynamo.HostTests.Backups;
+
+/// <summary>Tests <c>backup --consistent</c> through HTTP: its rights, its fallbacks, and what the file says.</summary>
+public sealed class ConsistentBackupTests(ScopedCluster cluster) : IClassFixture<ScopedCluster>
+{
+    private readonly string _prefix = $"in/{NewPrefix()}";
+
+    private DaprDynamoClient Client => field ??= new(cluster.As("api"), LongTimeouts.Client with { BaseAddress = cluster.Node.Address });
+
+    private SourceOptions Options => new() { Prefix = _prefix, Scope = ReadScope.AllReplicas };
+
+    [Theory]
+    [InlineData("writer", false, true)]
+    [InlineData("writer", true, true)]
+    [InlineData("operator", true, true)]
+    [InlineData("reader", false, false)]
+    [InlineData("reader", true, false)]
+    public async Task Backup_is_consistent_if_the_token_may_write_and_else_says_why(string name, bool isThroughPortal, bool isConsistent)
+    {
+        await Client.OverwriteAsync($"{_prefix}a", 1);
+        using var tool = new ToolRun(
+            (ClusterConnectionSettings.AddressVariable, (isThroughPortal ? cluster.PortalAddress : cluster.Node.Address).ToString()),
+            (ClusterConnectionSettings.ApiTokenVariable, ScopedCluster.TokenOf(name)));
+
+        var backup = (await tool.RunAsync("backup", tool.Folder, "--prefix", _prefix, "--consistent", "--json")).ShouldSucceed();
+        var verified = (await tool.RunAsync("verify", tool.Folder, "--json")).ShouldSucceed();
+
+        Assert.Equal(!isConsistent, backup.Messages.Contains("not consistent", StringComparison.Ordinal));
+        Assert.All([backup.Json, verified.Json], json => Assert.Equal(
+            (1, isConsistent, !isConsistent),
+            (json.GetProperty("keys").GetInt32(), Has(json, "consistentAt"), Has(json, "notConsistentReason"))));
+
+        static bool Has(JsonElement json, string property) => json.GetProperty(property).ValueKind != JsonValueKind.Null;
+    }
+
+    [Theory]
+    [InlineData("writer", "prefix=in%2F", 200)]
+    [InlineData("writer", "", 403)]
+    [InlineData("stranger", "prefix=in%2F", 403)]
+    [InlineData("writer", "prefix=in%2F&from=nonsense", 400)]
+    [InlineData("writer", "prefix=in%2F&pause=true", 400)]
+    [InlineData("writer", "prefix=in%2F&pause=", 400)]
+    [InlineData("everything", "prefx=in%2F", 400)]
+    public async Task Round_needs_valid_parameters_and_the_right_to_write_its_prefix(string name, string query, int status)
+    {
+        using var response = await cluster.As(name).PostAsync(new Uri($"{KeyApi.BackupChangesPath}?{query}", UriKind.Relative), null);
+
+        Assert.Equal(status, (int)response.StatusCode);
+    }
+
+    [Fact]
+    public async Task Changes_after_the_scan_reach_the_file_with_their_siblings_and_expiries()
+    {
+        await Client.OverwriteAsync($"{_prefix}deleted", 1);
+        await Client.OverwriteAsync($"{_prefix}kept", 1);
+        using var file = new MemoryStream();
+        var job = new ConsistentBackupJob(Client, Options) { OnProgress = _ => Task.Run(ChangeAsync).GetAwaiter().GetResult() };
+
+        var backup = await job.RunAsync(_ => Task.FromResult<Stream>(file));
+
+        Assert.NotNull(backup.ConsistentAt);
+        Assert.Equal(await ReadClusterAsync(Client, _prefix), await ReadFileAsync(file.ToArray()));
+        Assert.Equal(3, backup.KeyCount);
+        var statistics = cluster.Node.Host.Services.GetRequiredService<RunningNode>().Node.Admin.Statistics;
+        Assert.True(statistics is { WritePauses: > 0, WritePauseTime.Ticks: > 0 });
+
+        async Task ChangeAsync()
+        {
+            await Client.DeleteAsync($"{_prefix}deleted");
+            Entry[] entries = [EntryOf($"{_prefix}é", Value("null", Tomorrow)), EntryOf($"{_prefix}2", Value("1", Tomorrow), Value("2"))];
+            await new EntryWriter(Client, new WriteOptions()).WriteAsync(entries.ToAsyncEnumerable());
+        }
+    }
+
+    [Fact]
+    public async Task Without_temporary_space_a_plain_backup_is_saved()
+    {
+        await Client.OverwriteAsync($"{_prefix}a", 1);
+        using var file = new MemoryStream();
+        var missing = Path.Combine(Path.GetTempPath(), NewPrefix());
+
+        await new ConsistentBackupJob(Client, Options) { OutputFolder = missing }.RunAsync(_ => Task.FromResult<Stream>(file));
+
+        var saved = await new BackupFileReader(new MemoryStream(file.ToArray())).VerifyAsync();
+        Assert.Equal((1, null), (saved.KeyCount, saved.ConsistentAt));
+        Assert.Contains(missing, saved.NotConsistentReason, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Plain_backup_has_a_note_only_if_a_transaction_ran_meanwhile(bool runsMeanwhile)
+    {
+        await TransferAsync();
+
+        // At this rate, each key has its own page.
+        var backup = await BackupJob.RunAsync(Client, OpenAsync, Options with { MaxKeysPerSecond = 19 });
+
+        Assert.Equal((null, runsMeanwhile), (backup.ConsistentAt, backup.NotConsistentReason is not null));
+
+        async Task<Stream> OpenAsync(BackupOrigin origin)
+        {
+            await (runsMeanwhile ? TransferAsync() : Client.OverwriteAsync($"{_prefix}a", 2));
+            return Stream.Null;
+        }
+    }
+
+    [Fact]
+    public async Task Consistent_file_is_kept_when_a_plain_backup_replaces_it()
+    {
+        await TransferAsync();
+        using var tool = new ToolRun(
+            (ClusterConnectionSettings.AddressVariable, cluster.Node.Address.ToString()),
+            (ClusterConnectionSettings.ApiTokenVariable, ScopedCluster.ApiToken));
+        string[] backup = ["backup", Path.Combine(tool.Folder, "a.backup"), "--prefix", _prefix, "--json"];
+        (await tool.RunAsync([.. backup, "--consistent"])).ShouldSucceed();
+
+        var kept = (await tool.RunAsync(backup)).ShouldSucceed().Json.GetProperty("kept").GetString()!;
+
+        Assert.Contains("consistent as of", (await tool.RunAsync("verify", kept)).Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Node_ends_a_pause_that_would_make_it_reject_writes()
+    {
+        await using var node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:MaxConcurrentRequests"] = "16" });
+        await node.WaitUntilReadyAsync();
+        var engine = node.Host.Services.GetRequiredService<RunningNode>().Node;
+        var admission = node.Host.Services.GetRequiredService<AdmissionControl>();
+        var pause = new PauseWrites(new(Session: 1, Number: 1), Prefix: null, engine.Membership.Current.RingDigest);
+        await Poll.UntilAsync(async () => await engine.HandleAsync(pause, Deadline.Never, default) is WritesPaused, () => node.Output(20));
+
+        foreach (var number in Enumerable.Range(0, 12))
+        {
+            var context = new DefaultHttpContext();
+            PublicRequest.Attach(context, KeyRights.Unrestricted);
+            var write = WriteKey.Linearizable(Key.FromText($"{number}"), quorum: null, value: null, Condition.None);
+            Assert.NotNull(await admission.EnterAsync(context, Demand.Of(write), Deadline.Never));
+        }
+
+        Assert.False(engine.Backups.AreWritesPaused);
+    }
+
+    private async Task TransferAsync()
+    {
+        var transaction = new KeyTransaction();
+        transaction.Overwrite($"{_prefix}a", 1);
+        transaction.Overwrite($"{_prefix}b", -1);
+        await Client.TransactAsync(transaction);
+    }
+}
