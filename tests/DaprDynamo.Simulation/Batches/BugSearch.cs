@@ -1,3 +1,4 @@
+using DaprDynamo.Simulation.Backups;
 using DaprDynamo.Simulation.Checkers;
 using DaprDynamo.Simulation.Runs;
 using DaprDynamo.Simulation.Transactions;
@@ -79,6 +80,11 @@ internal sealed record BugSearch(InjectedBug Bug, string Checker)
         new(InjectedBug.RemovesDecisionEarly, nameof(TransactionsAreAtomic)),
         new(InjectedBug.UnlocksChecksEarly, nameof(TransactionsAreSerializable)),
         new(InjectedBug.IgnoresChangesBetweenPasses, nameof(TransactionsAreSerializable)),
+        new(InjectedBug.SkipsDrainInPause, nameof(BackupsAreConsistent)),
+        new(InjectedBug.OverlooksEndOfPause, nameof(BackupsAreConsistent)),
+        new(InjectedBug.HidesDeletesFromBackups, nameof(BackupsAreConsistent)),
+        new(InjectedBug.HidesRenewalsFromBackups, nameof(BackupsAreConsistent)),
+        new(InjectedBug.HidesGapsFromBackups, nameof(BackupsAreConsistent)),
     ];
 
     /// <summary>Runs one seed with the bug injected.</summary>

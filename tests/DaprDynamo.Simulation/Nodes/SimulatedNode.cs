@@ -7,6 +7,7 @@ using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Backups;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Runs;
@@ -257,6 +258,7 @@ internal sealed class SimulatedNode(
     {
         InjectedBug.None => engine,
         var bug when FaultyChangeSource.Injects(bug) => new FaultyChangeSource(engine, disk, bug),
+        var bug when options.Backups is not null => new FaultyBackupHandler(engine, bug),
         var bug when options.Transactions is not null => new FaultyStepHandler(engine, disk, bug),
         var bug => new FaultyRequestHandler(engine, disk, Clock!, bug),
     };

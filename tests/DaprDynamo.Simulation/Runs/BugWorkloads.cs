@@ -20,6 +20,13 @@ internal static class BugWorkloads
         InjectedBug.AbortsAfterRead or InjectedBug.ForgetsRejectedTransactions or InjectedBug.RepeatsTransactions
             or InjectedBug.RemovesDecisionEarly or InjectedBug.UnlocksChecksEarly or InjectedBug.IgnoresChangesBetweenPasses =>
             Baseline(seed) with { Transactions = new(Clients: 6, Accounts: 4, ThinkTimeMean: Ms(10), Timeout: Ms(2_000)) },
+        InjectedBug.SkipsDrainInPause => Baseline(seed).WithBackups().WithSlowDisks(),
+        InjectedBug.OverlooksEndOfPause or InjectedBug.HidesDeletesFromBackups => Baseline(seed).WithBackups(),
+        InjectedBug.HidesRenewalsFromBackups => Baseline(seed).WithBackups().WithExpiry(share: 0),
+
+        // With more replicas, the others have logged what a crash erases.
+        InjectedBug.HidesGapsFromBackups =>
+            Baseline(seed).WithBackups(pageLimit: 2).With(FaultKind.Crash, everyMs: 400, maxForMs: 20) with { Quorum = OneCopy },
         InjectedBug.AcknowledgesBeforeSync =>
             Baseline(seed).WithWriteWorkload(everyMs: 10).With(FaultKind.CrashAll, everyMs: 300, maxForMs: 100),
         InjectedBug.DropsHintsOnRestart =>

@@ -233,4 +233,19 @@ internal enum InjectedBug
 
     /// <summary>An atomic read does not notice that a key has changed between its two passes.</summary>
     IgnoresChangesBetweenPasses,
+
+    /// <summary>A member pauses its writes for a backup, but responds before those in flight are committed.</summary>
+    SkipsDrainInPause,
+
+    /// <summary>A member resumes its writes during a backup's pause, and confirms the pause nevertheless.</summary>
+    OverlooksEndOfPause,
+
+    /// <summary>The changes that a backup reads lack the deletes.</summary>
+    HidesDeletesFromBackups,
+
+    /// <summary>The changes that a backup reads lack the renewals, as those of a watch do.</summary>
+    HidesRenewalsFromBackups,
+
+    /// <summary>A member does not tell a backup that a crash has erased its change log.</summary>
+    HidesGapsFromBackups,
 }

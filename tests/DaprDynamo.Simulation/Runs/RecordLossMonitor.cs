@@ -1,6 +1,7 @@
 using System.Globalization;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Backups;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Faults;
 using DaprDynamo.Simulation.Nodes;
@@ -59,7 +60,7 @@ internal sealed class RecordLossMonitor(Simulator simulator, SimulatedCluster cl
 
     private void CheckRemoval(SimulatedNode node, Key key, DottedVersionVectorSet removed)
     {
-        var isDeletedInEveryRun = Account.GroupKeys.Contains(key) || ProgressCheck.IsProbeKey(key);
+        var isDeletedInEveryRun = Account.GroupKeys.Contains(key) || ProgressCheck.IsProbeKey(key) || SequentialWriter.IsOwnKey(key);
         if (!isDeletedInEveryRun && node.Engine?.Membership.Current is { ReadPlacement.Members.IsEmpty: false } view
             && !RecordsOnOtherOwners(node, view.PreferenceListOf(key).ReplicaIds, key).Exists(held => held.Merge(removed).Equals(held)))
         {

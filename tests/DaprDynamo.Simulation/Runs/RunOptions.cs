@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Quorum;
+using DaprDynamo.Simulation.Backups;
 using DaprDynamo.Simulation.Clients;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Faults;
@@ -67,6 +68,9 @@ internal sealed record RunOptions
     /// <summary>The transactions; null for none.</summary>
     public TransactionOptions? Transactions { get; init; }
 
+    /// <summary>The consistent backups; null for none.</summary>
+    public BackupOptions? Backups { get; init; }
+
     /// <summary>When the run checks that requests succeed.</summary>
     public ProgressOptions Progress { get; init; } = ProgressOptions.None;
 
@@ -103,6 +107,7 @@ internal sealed record RunOptions
         Lists?.ToString() ?? "no lists",
         Mirrors?.ToString() ?? "no mirrors",
         Transactions?.ToString() ?? "no transactions",
+        Backups?.ToString() ?? "no backups",
         $"{Progress}",
         QuietPhases?.ToString() ?? "no quiet phases",
         SeedLists is null ? "preformed cluster" : "the nodes bootstrap the cluster",

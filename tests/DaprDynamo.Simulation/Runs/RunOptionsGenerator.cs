@@ -1,6 +1,7 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Quorum;
+using DaprDynamo.Simulation.Backups;
 using DaprDynamo.Simulation.Clients;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Faults;
@@ -22,8 +23,9 @@ internal static class RunOptionsGenerator
         [FaultKind.DiskLost, FaultKind.BitRot, FaultKind.OlderCopy, FaultKind.RunningCopy];
 
     /// <summary>Generates a run's complete options from its seed: either a run with pairs of faults, or a general one.</summary>
-    internal static RunOptions Of(long seed) => MayHoldUpgrade(ZoneChangeGenerator.AddTo(ProgressOptions.AddTo(TransactionOptions.AddTo(
-        FaultPairGenerator.FocusOf(seed) is { } focus ? FaultPairGenerator.Of(seed, focus) : General(seed), isForced: false))));
+    internal static RunOptions Of(long seed) => BackupOptions.AddTo(MayHoldUpgrade(ZoneChangeGenerator.AddTo(ProgressOptions.AddTo(
+        TransactionOptions.AddTo(
+            FaultPairGenerator.FocusOf(seed) is { } focus ? FaultPairGenerator.Of(seed, focus) : General(seed), isForced: false)))));
 
     /// <summary>Keeps some runs on the previous release's protocols, such as reaping with fences. Zones need a final upgrade.</summary>
     private static RunOptions MayHoldUpgrade(RunOptions run) =>
@@ -56,7 +58,8 @@ internal static class RunOptionsGenerator
     /// </summary>
     internal static RunOptions Of(long seed, InjectedBug bug, PairFocus? focus = null) => (bug, focus) switch
     {
-        (InjectedBug.None, { } chosen) => ZoneChangeGenerator.AddTo(ProgressOptions.AddTo(FaultPairGenerator.Of(seed, chosen))),
+        (InjectedBug.None, { } chosen) =>
+            BackupOptions.AddTo(ZoneChangeGenerator.AddTo(ProgressOptions.AddTo(FaultPairGenerator.Of(seed, chosen)))),
         (_, { } chosen) => FaultPairGenerator.Of(seed, chosen) with { Bug = bug },
         (InjectedBug.None, _) => Of(seed),
         _ => BugWorkloads.Of(bug, seed) with { Bug = bug },

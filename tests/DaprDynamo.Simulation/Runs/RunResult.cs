@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Simulation.Backups;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Faults;
 using DaprDynamo.Simulation.Network;
@@ -23,6 +24,8 @@ internal sealed record RunResult(RunOptions Options)
     internal required IReadOnlyList<(OperationStatus? Status, int Count)> Operations { get; init; }
 
     internal IReadOnlyList<TransactionEntry> Transactions { get; init; } = [];
+
+    internal IReadOnlyList<TakenBackup> Backups { get; init; } = [];
 
     /// <summary>The requests of the progress check, and how many further attempts they needed.</summary>
     internal (int Count, int Retries) Probes { get; init; }

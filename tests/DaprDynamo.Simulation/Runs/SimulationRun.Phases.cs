@@ -94,6 +94,7 @@ internal sealed partial class SimulationRun
         _lister.Start();
         _mirrors.Start();
         _transactions?.Start();
+        _backups?.Start();
         foreach (var client in _clients)
         {
             client.Start();
@@ -107,6 +108,7 @@ internal sealed partial class SimulationRun
             MaxWorkTime + (_options.QuietPhases?.Total ?? TimeSpan.Zero),
             _options.MaxEvents);
         _transactions?.Clients.Stop();
+        _backups?.Stop();
         _faults.Stop();
         _operator.StopStartingChanges();
         _stepFaults.End();

@@ -1,4 +1,5 @@
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Simulation.Backups;
 using DaprDynamo.Simulation.Checkers;
 using DaprDynamo.Simulation.Clients;
 using DaprDynamo.Simulation.Faults;
@@ -39,6 +40,7 @@ internal sealed partial class SimulationRun
     private readonly SimulatedLister _lister;
     private readonly MirrorMonitor _mirrors;
     private readonly TransactionMonitor? _transactions;
+    private readonly BackupsAreConsistent? _backups;
     private readonly ProgressCheck _progress;
     private readonly IReadOnlyList<Key> _keys;
     private readonly Auditor _auditor;
@@ -68,12 +70,13 @@ internal sealed partial class SimulationRun
         _lister = new SimulatedLister(_simulator, _cluster, options.Lists, streams.Open("lister"));
         _mirrors = new MirrorMonitor(_simulator, _cluster, options, streams);
         _transactions = options.Transactions is null ? null : new(_simulator, _cluster, options, streams.Open("transaction clients"));
+        _backups = options.Backups is null ? null : new(_simulator, _cluster, options, streams);
         _progress = new ProgressCheck(_simulator, _cluster, _faults, options, streams.Open("progress"));
         _keys = keys;
         var hasLock = options.Clients.Expiry is { LockContenders: > 0 };
         _auditor = new Auditor(_simulator, _cluster, _transport, _monitors.DroppedValues, hasLock ? [.. keys, LockContender.LockKey] : keys)
         {
-            OtherKeys = _progress.Keys.Concat(_transactions?.Keys ?? []),
+            OtherKeys = _progress.Keys.Concat(_transactions?.Keys ?? []).Concat(_backups?.Writer.Keys ?? []),
         };
         _clients =
         [
@@ -128,6 +131,7 @@ internal sealed partial class SimulationRun
         {
             _violations.AddRange(AllCheckers.Check(toCheck));
             _violations.AddRange(_transactions?.Check(ReadsSeeAcknowledgedWrites.MayReadsMissWrites(toCheck)) ?? []);
+            _violations.AddRange(_backups?.Check(_transactions!.Log, _transactions.Keys) ?? []);
         }
 
         return new RunResult(_options)
@@ -142,6 +146,7 @@ internal sealed partial class SimulationRun
                     .GroupBy(entry => entry.Result?.Status).Select(group => (group.Key, group.Count())),
             ],
             Transactions = _transactions?.Clients.History ?? [],
+            Backups = _backups?.Backups ?? [],
             Probes = (_progress.ProbeCount, _progress.RetryCount),
             Faults = _faults.Counts,
             Network = _cluster.Network.Counts,
@@ -177,7 +182,7 @@ internal sealed partial class SimulationRun
     private CheckedRun ToCheckedRun() => new()
     {
         History = _history.Entries,
-        OtherDeletes = [.. _progress.Deletes, .. _transactions?.Clients.Deletes ?? []],
+        OtherDeletes = [.. _progress.Deletes, .. _transactions?.Clients.Deletes ?? [], .. _backups?.Writer.Deletes ?? []],
         Snapshots = _snapshots,
         PrimariesOf = key => _cluster.View.PreferenceListOf(key).ReplicaIds,
         PartitionOf = _cluster.View.Settings.Space.PartitionOf,

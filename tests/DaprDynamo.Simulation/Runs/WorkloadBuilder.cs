@@ -114,6 +114,15 @@ internal static class WorkloadBuilder
     internal static RunOptions With(this RunOptions run, OperatorAction kind, double everyMs = 500) =>
         run with { Changes = new RingChangeOptions([kind], Ms(everyMs), MaxCount: 3) };
 
+    /// <summary>Takes one consistent backup after another, during transfers and single writes.</summary>
+    internal static RunOptions WithBackups(this RunOptions run, int pageLimit = 8) => run with
+    {
+        Transactions = new(Clients: 4, Accounts: 12, ThinkTimeMean: Ms(30), Timeout: Ms(2_000)) { Requests = 200 },
+        Backups = new(IntervalMean: Ms(20), pageLimit, PageDelayMean: Ms(10)) { CatchUpInterval = Ms(100) },
+    };
+
+    internal static RunOptions WithSlowDisks(this RunOptions run) => run with { Disks = run.Disks with { MaxSyncDelay = Ms(60) } };
+
     internal static RunOptions WithMessageLoss(this RunOptions run, double share) =>
         run with { Network = run.Network with { LossProbability = share } };
 

@@ -21,6 +21,8 @@ internal sealed class TransactionMonitor(Simulator simulator, SimulatedCluster c
 
     internal TransactionClients Clients { get; } = new(simulator, cluster, options, random);
 
+    internal TransactionRunLog Log => new(Clients.History, [.. _stored.Values]);
+
     internal void Start()
     {
         cluster.OnNodeAdded += Watch;
@@ -35,7 +37,7 @@ internal sealed class TransactionMonitor(Simulator simulator, SimulatedCluster c
     /// <summary>Checks a run that has ended.</summary>
     internal IEnumerable<string> Check(bool mayReadsMissWrites)
     {
-        var run = new TransactionRunLog(Clients.History, [.. _stored.Values]) { MayReadsMissWrites = mayReadsMissWrites };
+        var run = Log with { MayReadsMissWrites = mayReadsMissWrites };
         return
         [
             .. TransactionsAreAtomic.Check(run).Select(violation => $"{nameof(TransactionsAreAtomic)}: {violation}"),

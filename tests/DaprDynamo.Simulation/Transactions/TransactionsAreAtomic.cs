@@ -65,7 +65,7 @@ internal static class TransactionsAreAtomic
         }
     }
 
-    private static IEnumerable<string> CheckRead(TransactionRunLog run, TransactionEntry read)
+    internal static IEnumerable<string> CheckRead(TransactionRunLog run, TransactionEntry read)
     {
         var records = read.Result!.Records;
         foreach (var (key, _) in records.Where(pair => pair.Value.Siblings.Length > 1))
