@@ -293,6 +293,13 @@ Command backup = new(
 backup.SetAction((parsed, _) =>
     new BackupRun(new BackupOptions(parsed.GetValue(backupKeys), parsed.GetValue(valueSize), parsed.GetValue(loadRate))).RunAsync());
 
+Command consistentBackup = new(
+    "consistent-backup", "Take a consistent backup at half the peak write rate; exit code 1 if that or a write fails, or the memory grows")
+{
+    backupKeys, valueSize,
+};
+consistentBackup.SetAction((parsed, _) => new ConsistentBackupRun(parsed.GetValue(backupKeys), parsed.GetValue(valueSize)).RunAsync());
+
 Option<int> reads = new("--reads") { Description = "How many replica reads each measurement takes", DefaultValueFactory = _ => 200_000 };
 Command peers = new("peers", "Measure the CPU cost of a replica read on each carrier, without a store") { reads };
 peers.SetAction((parsed, _) => new PeerRun(parsed.GetValue(reads)).RunAsync());
@@ -328,7 +335,7 @@ bare.SetAction((parsed, _) => BareEndpoint.ServeAsync(parsed.GetValue(port), par
 RootCommand root = new("Benchmarks and load tests of DaprDynamo, against real node processes on this machine.")
 {
     load, compare, growth, replication, overload, tail, rates, deletes, expiry, absent, pages, cpuComparison, peers, routing, watchers,
-    listing, neighbours, coldStart, backup, codecs, bare,
+    listing, neighbours, coldStart, backup, consistentBackup, codecs, bare,
     RestoreCpuRun.CreateCommand(valueSize),
     ActorsRun.CreateCommand(), NamedClientsRun.CreateCommand(), FairnessRun.CreateCommand(),
     StateStoreRun.CreateCommand(), ScaleRun.CreateCommand(), FailoverRun.CreateCommand(threeNodes, etcdPrograms),

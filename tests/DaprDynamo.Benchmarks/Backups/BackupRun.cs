@@ -22,7 +22,7 @@ internal sealed record BackupOptions(int Keys, int ValueSizeBytes, int LoadRate)
 internal sealed class BackupRun(BackupOptions options)
 {
     private const double MinRateRatio = 0.5;
-    private const double MaxMemoryRatio = 1.25;
+    internal const double MaxMemoryRatio = 1.25;
     private const int LoadConnections = 8;
     private const int ConcurrentBatches = 4;
 
@@ -81,12 +81,12 @@ internal sealed class BackupRun(BackupOptions options)
         }
 
         return await tool.WaitForExitAsync() == 0
-            ? new ToolCost(Stopwatch.GetElapsedTime(started), peakSizeBytes)
+            ? new ToolCost(Stopwatch.GetElapsedTime(started), peakSizeBytes, tool.Output.ToString())
             : throw new InvalidOperationException($"'{string.Join(' ', arguments)}' failed.\n{tool.Output}");
     }
 
     /// <summary>Writes the keys. Those without siblings are created unconditionally, which is several times faster.</summary>
-    private static Task FillAsync(DaprDynamoClient client, IEnumerable<Entry> all)
+    internal static Task FillAsync(DaprDynamoClient client, IEnumerable<Entry> all)
     {
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = ConcurrentBatches };
         var overwriting = new WriteOptions { Overwrites = true, OnRetry = reason => Announce($"retrying: {reason}") };
@@ -230,7 +230,7 @@ internal sealed class BackupRun(BackupOptions options)
         return rate >= referenceRate * MinRateRatio && large.PeakSizeBytes <= small.PeakSizeBytes * MaxMemoryRatio;
     }
 
-    internal readonly record struct ToolCost(TimeSpan Elapsed, long PeakSizeBytes);
+    internal readonly record struct ToolCost(TimeSpan Elapsed, long PeakSizeBytes, string Output);
 
     /// <summary>The costs of a command for a tenth of the keys and for all, and the keys per second of its reference operation.</summary>
     private readonly record struct Measurement(ToolCost Small, ToolCost Large, double ReferenceRate);

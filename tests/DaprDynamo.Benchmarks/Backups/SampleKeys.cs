@@ -31,6 +31,8 @@ internal sealed class SampleKeys(string prefix, int count, int valueSizeBytes)
     /// <summary>Returns a random one of the keys that the foreground load uses.</summary>
     internal string PickChangingKey() => KeyOf((Random.Shared.Next(count / KeysPerGroup) * KeysPerGroup) + ChangingKeyInGroup);
 
+    internal string PickKey() => KeyOf(Random.Shared.Next(count));
+
     internal Entry EntryOf(int number)
     {
         var random = new Random(number);
