@@ -142,6 +142,9 @@ backup:
     # Server-side encryption: AES256, or aws:kms with an optional key. If empty, the bucket's setting applies.
     encryption: ""
     kmsKey: ""
+  # Whether to save the state of one moment, which pauses writes briefly. It does not apply to images before 0.5.0. A backup to S3 then
+  # needs ephemeral storage of its own size, so with a limit on that, add "--consistent" to the arguments yourself.
+  consistent: true
   # The number of backups to keep. The newest complete one always stays. If 0, the job never deletes a backup.
   keep: 0
   schedule: "0 3 * * *"

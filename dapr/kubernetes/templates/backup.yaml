@@ -15,6 +15,12 @@
 {{- end }}
 {{- /* Without pruning, a file on the volume is named after its job, which ends with its time in minutes since 1970. */}}
 {{- $arguments := list "backup" ($s3.url | default (ternary "/backups/$(JOB_NAME).backup" "/backups" (empty $backup.keep))) }}
+{{- /* Leave the option out where it would fail the job: older tools reject it, and a pod that exceeds its storage limit is evicted. */}}
+{{- $isOlderTool := regexMatch "^v?0\\.[0-4]\\." (.Values.image.tag | default "" | toString) }}
+{{- $hasStorageLimit := and $s3.url (get (($backup.resources).limits | default dict) "ephemeral-storage") }}
+{{- if not (or (eq (toString $backup.consistent) "false") $isOlderTool $hasStorageLimit) }}
+{{- $arguments = append $arguments "--consistent" }}
+{{- end }}
 {{- with $backup.keep }}
 {{- $arguments = append $arguments (printf "--keep=%d" (int .)) }}
 {{- end }}

@@ -44,7 +44,9 @@ public sealed class BackupJobTests(SeaweedServer s3) : IClassFixture<SeaweedServ
         Assert.Null(container["command"]);
         Assert.True(await tool.WaitForExitAsync() == 0, tool.Output.ToString());
         await using var file = File.OpenRead(Path.Combine(volume.Path, "nightly-1.backup"));
-        var entry = Assert.Single(await new BackupFileReader(file).ReadAsync().ToListAsync());
+        var reader = new BackupFileReader(file);
+        var entry = Assert.Single(await reader.ReadAsync().ToListAsync());
+        Assert.NotNull(reader.Info!.ConsistentAt);
         Assert.Equal(("cart", "7"), (entry.Key, entry.Values[0].Json.ToString()));
     }
 
@@ -84,6 +86,21 @@ public sealed class BackupJobTests(SeaweedServer s3) : IClassFixture<SeaweedServ
 
         var pod = new Pod(chart, chart.One("CronJob", $"{Name}-backup")["spec"]!["jobTemplate"]!, "pod") { JobName = "job" };
 
-        Assert.Equal(["backup", "/backups", "--keep=14"], pod.Arguments);
+        Assert.Equal(["backup", "/backups", "--consistent", "--keep=14"], pod.Arguments);
+    }
+
+    [Theory]
+    [InlineData("backup.consistent=null", true)]
+    [InlineData("image.tag=0.10.0", true)]
+    [InlineData("backup.consistent=false", false)]
+    [InlineData("image.tag=0.4.0", false)]
+    [InlineData("backup.resources.limits.ephemeral-storage=1Gi", false)]
+    public async Task Job_asks_for_a_consistent_backup_unless_that_could_fail_it(string value, bool isConsistent)
+    {
+        var chart = await RenderedChart.RenderAsync("backup.enabled=true", "backup.s3.url=s3://backups/shop", value);
+
+        var pod = new Pod(chart, chart.One("CronJob", $"{Name}-backup")["spec"]!["jobTemplate"]!, "pod") { JobName = "job" };
+
+        Assert.Equal(isConsistent, pod.Arguments.Contains("--consistent"));
     }
 }
