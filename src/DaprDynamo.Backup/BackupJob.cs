@@ -37,11 +37,11 @@ public static class BackupJob
         SourceOptions options,
         Action<long>? onProgress = null,
         CancellationToken cancellationToken = default) =>
-        RunPlainAsync(client, openOutput, options, notConsistentReason: null, onProgress, cancellationToken);
+        RunPlainAsync(new(client, options), openOutput, options, notConsistentReason: null, onProgress, cancellationToken);
 
     /// <summary>Writes a backup that is not of one moment. The reason is null unless the caller wanted one that is.</summary>
     internal static async Task<BackupInfo> RunPlainAsync(
-        IDaprDynamoClient client,
+        EntrySource source,
         Func<BackupOrigin, Task<Stream>> openOutput,
         SourceOptions options,
         string? notConsistentReason,
@@ -52,7 +52,6 @@ public static class BackupJob
         ArgumentNullException.ThrowIfNull(options);
         ArgumentOutOfRangeException.ThrowIfEqual(options.Scope, ReadScope.Quorum);
         var startedAt = options.Time.GetUtcNow();
-        var source = new EntrySource(client, options);
         await using var entries = source.ReadAsync(cancellationToken).GetAsyncEnumerator(cancellationToken);
 
         // Read the first page before creating the writer, so that a caller can still send an error instead of the file.

@@ -34,8 +34,16 @@ public sealed class ConsistentBackupJob(DaprDynamoClient client, SourceOptions o
     {
         ArgumentNullException.ThrowIfNull(openOutput);
         ArgumentOutOfRangeException.ThrowIfEqual(options.Scope, ReadScope.Quorum);
-        var (backup, reason) = await TryWithSpoolAsync(openOutput, cancellationToken);
-        return backup ?? await BackupJob.RunPlainAsync(client, openOutput, options, reason, OnProgress, cancellationToken);
+
+        // Read one key first, to wait for a node that is down, or to fail, exactly as a plain backup does.
+        var probe = new EntrySource(client, options with { MaxKeysPerSecond = 1 });
+        var firstPage = await probe.ReadPagesAsync(cancellationToken).FirstAsync(cancellationToken);
+        var (backup, reason) = firstPage.IsDegraded
+            ? (null, ChangeFollower.DegradedReason)
+            : await TryWithSpoolAsync(CreateSource(), openOutput, cancellationToken);
+        return backup ?? await BackupJob.RunPlainAsync(CreateSource(), openOutput, options, reason, OnProgress, cancellationToken);
+
+        EntrySource CreateSource() => new(client, options) { ClusterId = probe.ClusterId, HasReachedCluster = true };
     }
 
     private static string DescribePermanent(DaprDynamoException failure) => failure.Status switch
@@ -47,17 +55,9 @@ public sealed class ConsistentBackupJob(DaprDynamoClient client, SourceOptions o
 
     /// <returns>The backup; or why a plain one must be made instead, if the output has not been opened.</returns>
     private async Task<(BackupInfo? Backup, string? Reason)> TryWithSpoolAsync(
-        Func<BackupOrigin, Task<Stream>> openOutput, CancellationToken cancellationToken)
+        EntrySource source, Func<BackupOrigin, Task<Stream>> openOutput, CancellationToken cancellationToken)
     {
-        // Read one key first, to wait for a node that is down, or to fail, exactly as a plain backup does.
         var startedAt = options.Time.GetUtcNow();
-        var probe = new EntrySource(client, options with { MaxKeysPerSecond = 1 });
-        var firstPage = await probe.ReadPagesAsync(cancellationToken).FirstAsync(cancellationToken);
-        if (firstPage.IsDegraded)
-        {
-            return (null, ChangeFollower.DegradedReason);
-        }
-
         var isOutputOpen = false;
         try
         {
@@ -69,7 +69,6 @@ public sealed class ConsistentBackupJob(DaprDynamoClient client, SourceOptions o
                 return (null, reason);
             }
 
-            var source = new EntrySource(client, options) { ClusterId = probe.ClusterId };
             await follower.RunAsync(ReportProgress(source.ReadPagesAsync(cancellationToken)), cancellationToken);
             ThrowUnlessOutputFits(spool);
             isOutputOpen = true;

@@ -17,7 +17,6 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
 
     private readonly RateLimit _rate = new(options);
     private readonly List<string> _warnings = [];
-    private bool _hasReachedCluster;
     private string? _firstSkippedKey;
     private long _skippedKeyCount;
     private long _lostRecordCount;
@@ -39,6 +38,9 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
             return [.. _warnings.Append(lost).Append(skipped).OfType<string>()];
         }
     }
+
+    /// <summary>Whether any request has succeeded, so that a failed connection is worth a retry.</summary>
+    internal bool HasReachedCluster { get; set; }
 
     /// <summary>Whether a transaction has written several keys, with any prefix, during a reading of all replicas.</summary>
     internal bool HaveTransactionsRun { get; private set; }
@@ -89,13 +91,13 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
                 page = await client.ListPageAsync<RawJson>(
                     options.Prefix, after, _rate.KeysPerRequest(KeyApi.MaxPageLimit), readsAllReplicas, cancellationToken);
             }
-            catch (DaprDynamoException failure) when (RetryWindow.IsTransient(failure, _hasReachedCluster) && !retries.IsClosed)
+            catch (DaprDynamoException failure) when (RetryWindow.IsTransient(failure, HasReachedCluster) && !retries.IsClosed)
             {
                 await retries.WaitAsync(failure.Message, cancellationToken);
                 continue;
             }
 
-            _hasReachedCluster = true;
+            HasReachedCluster = true;
             RequireSameCluster(page.Coverage?.ClusterId);
             var gaps = readsAllReplicas ? CoverageGap.Of(page.Coverage, isFirstPage: after.Length == 0) : [];
             gaps.RemoveAll(gap => options.IgnoresLostRecords && gap.Kind == CoverageGapKind.LostRecords);

@@ -134,7 +134,7 @@ internal static class BackupCommand
         }
 
         var keys = CountText.OfKeys(backup.KeyCount) + KeyText.DescribePrefix(backup.Prefix);
-        var consistency = backup.ConsistentAt is null ? "" : $" It is consistent, and paused writes for {backup.PauseMs} ms.";
+        var consistency = backup.ConsistentAt is null ? "" : $" It is consistent, and paused writes for {backup.PauseMs} ms in total.";
         if (path == DataFiles.StandardStream)
         {
             await run.Terminal.WriteMessageAsync($"Backed up {keys}.{consistency}");
