@@ -71,17 +71,24 @@ internal sealed class ConsistentBackupRun(int keyCount, int valueSizeBytes)
         return (backup.ConsistentAt is not null && backup.KeyCount == keys.Count && failedCount == 0, peakSizeBytes);
     }
 
-    /// <summary>Starts writes at a fixed rate, without waiting for earlier ones, so that they pile up in a pause as real ones do.</summary>
+    /// <summary>
+    /// Starts writes at a fixed rate, so that they pile up in a pause as real ones do. It skips writes while those of a whole second are in
+    /// flight, because a machine that has slowed down would otherwise never recover.
+    /// </summary>
     /// <returns>Each write's latency; null if it has failed.</returns>
     private async Task<TimeSpan?[]> WriteDuringAsync(Task running, DaprDynamoClient client, SampleKeys keys, double rate)
     {
         var startedAt = Stopwatch.GetTimestamp();
         var writes = new List<Task<TimeSpan?>>();
+        var (dueCount, endedCount) = (0, 0);
         while (!running.IsCompleted)
         {
-            while (writes.Count < Stopwatch.GetElapsedTime(startedAt).TotalSeconds * rate)
+            for (; dueCount < Stopwatch.GetElapsedTime(startedAt).TotalSeconds * rate; dueCount++)
             {
-                writes.Add(Task.Run(TimeWriteAsync));
+                if (writes.Count - Volatile.Read(ref endedCount) < rate)
+                {
+                    writes.Add(Task.Run(TimeWriteAsync));
+                }
             }
 
             await Task.Delay(SendInterval);
@@ -92,7 +99,9 @@ internal sealed class ConsistentBackupRun(int keyCount, int valueSizeBytes)
         async Task<TimeSpan?> TimeWriteAsync()
         {
             var sentAt = Stopwatch.GetTimestamp();
-            return await TryWriteAsync(client, keys) ? Stopwatch.GetElapsedTime(sentAt) : null;
+            var isWritten = await TryWriteAsync(client, keys);
+            Interlocked.Increment(ref endedCount);
+            return isWritten ? Stopwatch.GetElapsedTime(sentAt) : null;
         }
     }
 

@@ -12,7 +12,7 @@ namespace DaprDynamo.IntegrationTests.StateStore;
 [Trait("Check", "Release")]
 public sealed class DaprRestoreTests : IDisposable
 {
-    private const string BackupCommand = "daprdynamo backup shop.backup";
+    private const string BackupCommand = "daprdynamo backup shop.backup --consistent";
 
     private static readonly string[] Busy = [.. Enumerable.Range(0, 100).Select(static number => $"busy-{number}")];
     private static readonly string[] Waiting = ["event", "inbox", "suspended", "activity", "child", "child-child", "timer"];
@@ -107,8 +107,6 @@ public sealed class DaprRestoreTests : IDisposable
         Task starting = TryStartAsync("pending", "nothing");
         await WaitForAsync("pending", "PENDING");
 
-        // A plain backup is of one moment only while nothing writes.
-        _app.Sidecar.Process.Freeze();
         await _shell.RunAsync(BackupCommand);
 
         await _app.Sidecar.Process.KillAsync();
