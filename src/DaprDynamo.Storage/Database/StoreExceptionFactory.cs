@@ -22,10 +22,13 @@ internal sealed class StoreExceptionFactory(string folder, string file)
 
     /// <summary>
     /// Creates the exception for corrupt data. <paramref name="what"/> is a clause that describes the corruption, and
-    /// <paramref name="key"/> is set if it affects only that key's record.
+    /// <paramref name="key"/> is set if it affects only that key's record. A node repairs such a record by itself, so it needs no advice.
     /// </summary>
     public StoreCorruptException Corrupt(string what, Exception? cause = null, Key? key = null) =>
-        new($"The database '{file}' is corrupt: {what.TrimEnd('.')}. {CorruptionRecoveryAdvice}", cause) { Key = key };
+        new($"The database '{file}' is corrupt: {what.TrimEnd('.')}.{(key is null ? $" {CorruptionRecoveryAdvice}" : "")}", cause)
+        {
+            Key = key,
+        };
 
     /// <summary>Creates the exception for a failed fsync of a log, after which the log's content on disk is unknown.</summary>
     public static StoreCorruptException SyncFailed(string log, IOException error) =>

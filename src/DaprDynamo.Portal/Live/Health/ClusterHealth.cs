@@ -147,7 +147,7 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
     private static string HrefOf(MergedProblem problem) => problem switch
     {
         { Kind: ClusterProblemKinds.RequestsFailing or ClusterProblemKinds.RequestsRejected } => "traces?failures=1",
-        { NodeIds: [var nodeId] } => HealthWording.PathOf(nodeId),
+        { Kind: not ClusterProblemKinds.RecordsLost, NodeIds: [var nodeId] } => HealthWording.PathOf(nodeId),
         _ => ClusterPagePath,
     };
 }

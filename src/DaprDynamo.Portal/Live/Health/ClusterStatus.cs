@@ -80,7 +80,13 @@ public sealed record ClusterStatus(HealthLevel Level, IReadOnlyList<MergedProble
         var stalledIds = all.Where(problem => problem.Kind
             is ClusterProblemKinds.ProcessStalled or ClusterProblemKinds.MemberDown or ClusterProblemKinds.SidecarUnavailable)
             .Select(problem => problem.NodeId).ToList();
-        return all.Where(problem => problem.Kind != ClusterProblemKinds.SlowLink || !stalledIds.Contains(problem.NodeId));
+        var fullIds = all.Where(problem => problem.Kind == ClusterProblemKinds.DiskFull).Select(problem => problem.NodeId).ToList();
+        return all.Where(problem => problem.Kind switch
+        {
+            ClusterProblemKinds.SlowLink => !stalledIds.Contains(problem.NodeId),
+            ClusterProblemKinds.DiskNearlyFull => !fullIds.Contains(problem.NodeId),
+            _ => true,
+        });
     }
 
     /// <summary>

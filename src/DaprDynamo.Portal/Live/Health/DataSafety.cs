@@ -78,7 +78,9 @@ public sealed record DataSafety(SafetyLevel Level, string Headline, string Detai
         var fewest = shortages.Min();
         var count = shortages.Count(copies => copies == fewest);
         var shortage = $"{CountText.Of(count, "partition")} {(count == 1 ? "has" : "have")} {HealthWording.Copies(fewest)}";
-        return new(SafetyLevel.Critical, $"Do not stop any node: {shortage} available", "Recent writes may exist nowhere else.");
+        return evidence.Cluster.Members!.Members.Any(member => member.Disk == MemberDisk.Full)
+            ? new(SafetyLevel.Critical, $"Do not stop any node: {shortage} available for writes", "Copies on a full disk can be read.")
+            : new(SafetyLevel.Critical, $"Do not stop any node: {shortage} available", "Recent writes may exist nowhere else.");
     }
 
     private static DataSafety? FindRingChange(Evidence evidence)

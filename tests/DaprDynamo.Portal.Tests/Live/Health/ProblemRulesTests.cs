@@ -16,6 +16,13 @@ public sealed class ProblemRulesTests
     public void Stable_cluster_is_healthy() => Assert.Equal("Healthy", Five.WithProblems().Summarize());
 
     [Fact]
+    public void Full_disk_is_not_also_listed_as_nearly_full() => Assert.Equal(
+        "Degraded: disk-full node-2",
+        Five.With("node-2", member => member with { Disk = MemberDisk.Full })
+            .WithProblems("node-2", facts => facts with { Diagnostics = facts.Diagnostics with { Disk = new(new(99, 100), null, null) } })
+            .Summarize());
+
+    [Fact]
     public void Metric_has_a_series_for_every_kind() => Assert.Equal(
         typeof(ClusterProblemKinds).GetFields().Select(field => (string?)field.GetRawConstantValue()), ClusterProblemKinds.All);
 
