@@ -22,10 +22,17 @@ internal sealed partial record SecretFile(string Path)
     /// <summary>Whether the file may hold more than named clients, so that a host must not start without it.</summary>
     internal bool MayHoldHostSettings { get; init; } = true;
 
+    /// <summary>The names that may be those of clients, which are found even if the file is invalid.</summary>
+    internal IReadOnlyList<string> PossibleClientNames { get; init; } = [];
+
     internal static SecretFile Read(string path, bool isJson)
     {
         var name = ToConfigurationKey(System.IO.Path.GetFileName(path));
-        var file = new SecretFile(path) { MayHoldHostSettings = isJson || HostSettingName().IsMatch(name) };
+        var file = new SecretFile(path)
+        {
+            MayHoldHostSettings = isJson || HostSettingName().IsMatch(name),
+            PossibleClientNames = FindClientNames(name),
+        };
         try
         {
             using var content = File.OpenRead(path);
@@ -36,7 +43,9 @@ internal sealed partial record SecretFile(string Path)
 
             using var reader = new StreamReader(content);
             var text = reader.ReadToEnd();
-            return isJson ? (file with { MayHoldHostSettings = !HoldsOnlyClients(text) }).ParseJson(text) : file.ParseValue(name, text);
+            return isJson
+                ? (file with { MayHoldHostSettings = !HoldsOnlyClients(text), PossibleClientNames = FindClientNames(text) }).ParseJson(text)
+                : file.ParseValue(name, text);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -50,6 +59,9 @@ internal sealed partial record SecretFile(string Path)
 
     /// <summary>Judges by the text, which may not be valid JSON. In doubt, the file holds more.</summary>
     private static bool HoldsOnlyClients(string json) => ClientProperty().IsMatch(json) && !HostProperty().IsMatch(json);
+
+    private static List<string> FindClientNames(string text) =>
+        [.. SectionName().Matches(ToConfigurationKey(text)).Select(static match => match.Groups["name"].Value)];
 
     private SecretFile ParseValue(string key, string text)
     {
@@ -95,12 +107,15 @@ internal sealed partial record SecretFile(string Path)
     [GeneratedRegex("^(?!Dynamo:Clients:)(Dynamo|Portal|.*token)", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex HostSettingName();
 
-    [GeneratedRegex("""(\b|_)Clients?(\b|_)""", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    [GeneratedRegex("""(\b|_)(Clients?|Tokens)(\b|_)""", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex ClientProperty();
 
-    // A name such as ApiToken, however it is quoted, or a property that is neither a section nor one of a client's lists.
+    [GeneratedRegex("""Clients:(?<name>[\w.-]+)|["'](?<name>[\w.-]+)["']\s*:?\s*\{""", RegexOptions.IgnoreCase)]
+    private static partial Regex SectionName();
+
+    // One of the node's tokens, however it is quoted; the portal's section; or a value that is not one of a client's lists.
     [GeneratedRegex(
-        """[a-z]Token\b|"(?!(Tokens?|Read|Write)"|Dynamo(:|__)Clients)[\w:]+"\s*:\s*[^\s{]""",
+        """(Api|Cluster|Metrics|Consul)Token|"Portal["_:]|"(?!(Clients|Tokens?|Read|Write)"|Dynamo(:|__)Clients)[\w:]+"\s*:\s*[^\s{]""",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex HostProperty();
 

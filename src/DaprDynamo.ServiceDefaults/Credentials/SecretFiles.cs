@@ -14,6 +14,8 @@ namespace DaprDynamo.ServiceDefaults.Credentials;
 /// <param name="settingNames">The names that are valid directly below the section.</param>
 internal sealed partial class SecretFiles(string section, string path, IReadOnlyCollection<string> settingNames) : IConfigurationSource
 {
+    private const string ClientsName = "Clients";
+
     // Nodes and a portal can share the files. Each takes only its own section.
     private static readonly string[] Sections = ["Dynamo", "Portal"];
 
@@ -31,20 +33,32 @@ internal sealed partial class SecretFiles(string section, string path, IReadOnly
         ? Directory.EnumerateFiles(path).Where(static file => !IgnoredName().IsMatch(Path.GetFileName(file))).Order(StringComparer.Ordinal)
         : [path];
 
-    private static bool IsIn(string section, string key) => key.Split(':')[0].Equals(section, StringComparison.OrdinalIgnoreCase);
+    private static bool IsIn(string section, string key) => AreEqual(key.Split(':')[0], section);
 
-    /// <summary>Rejects both files that set a key, because either may be the mistake.</summary>
-    private static List<SecretFile> RejectDuplicates(List<SecretFile> files)
+    private static bool AreEqual(string key, string other) => key.Equals(other, StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Rejects the files that set the same key, except its clear owner: a copy must not disable its original.</summary>
+    private List<SecretFile> RejectDuplicates(List<SecretFile> files)
     {
-        var duplicates = files.SelectMany(static file => file.Settings)
-            .CountBy(static setting => setting.Key, StringComparer.OrdinalIgnoreCase)
-            .Where(static uses => uses.Value > 1).Select(static uses => uses.Key).ToHashSet(StringComparer.OrdinalIgnoreCase);
-        return files.ConvertAll(file => file.Settings.Select(static setting => setting.Key).FirstOrDefault(duplicates.Contains) is { } key
-            ? file.Reject($"sets '{key}', which is set in two files")
-            : file);
+        var contested = files.SelectMany(static file => file.Settings, static (file, setting) => (setting.Key, File: file))
+            .GroupBy(static use => use.Key, static use => use.File, StringComparer.OrdinalIgnoreCase)
+            .Where(static setters => setters.Count() > 1);
+        var keysByPath = contested
+            .SelectMany(setters => setters.Except(FindOwner(setters)), static (setters, file) => (file.Path, setters.Key))
+            .ToLookup(static use => use.Path, static use => use.Key, StringComparer.Ordinal);
+        return files.ConvertAll(file =>
+            keysByPath[file.Path].FirstOrDefault() is { } key ? file.Reject($"sets '{key}', which is set in two files") : file);
     }
 
-    private (Dictionary<string, string?> Settings, List<string> Errors) Load()
+    /// <returns>The file that has set the key so far or, at startup, is named after its client; empty if there is none.</returns>
+    private IEnumerable<SecretFile> FindOwner(IGrouping<string, SecretFile> setters) => setters.Where(file => _lastValidByPath is null
+        ? IsOfClient(setters.Key, Path.GetFileNameWithoutExtension(file.Path))
+        : _lastValidByPath.GetValueOrDefault(file.Path)?.Settings.Any(setting => AreEqual(setting.Key, setters.Key)) == true).Take(1);
+
+    private bool IsOfClient(string key, string name) =>
+        key.StartsWith($"{section}:{ClientsName}:{name}:", StringComparison.OrdinalIgnoreCase);
+
+    private (Dictionary<string, string?> Settings, List<SecretFile> Invalid) Load()
     {
         var files = RejectDuplicates(ReadFiles());
         if (_lastValidByPath is null && files.Find(static file => file is { Error: not null, MayHoldHostSettings: true }) is { } needed)
@@ -56,7 +70,7 @@ internal sealed partial class SecretFiles(string section, string path, IReadOnly
             .OfType<SecretFile>().ToDictionary(static file => file.Path, StringComparer.Ordinal);
         var settings = _lastValidByPath.Values.SelectMany(static file => file.Settings).Where(setting => IsIn(section, setting.Key))
             .DistinctBy(static setting => setting.Key, StringComparer.OrdinalIgnoreCase);
-        return (new(settings, StringComparer.OrdinalIgnoreCase), [.. files.Select(static file => file.Error).OfType<string>()]);
+        return (new(settings, StringComparer.OrdinalIgnoreCase), files.FindAll(static file => file.Error is not null));
     }
 
     private List<SecretFile> ReadFiles()
@@ -74,15 +88,16 @@ internal sealed partial class SecretFiles(string section, string path, IReadOnly
     }
 
     private SecretFile CheckKeys(SecretFile file) =>
-        file.Settings.Select(setting => FindKeyError(setting.Key)).OfType<string>().FirstOrDefault() is { } error
+        file.Settings.Select(setting => FindError(setting.Key, setting.Value)).OfType<string>().FirstOrDefault() is { } error
             ? file.Reject(error)
             : file;
 
-    private string? FindKeyError(string key) => key.Split(':') switch
+    private string? FindError(string key, string? value) => key.Split(':') switch
     {
         _ when !Array.Exists(Sections, known => IsIn(known, key)) => $"has a setting outside the sections {string.Join(" and ", Sections)}",
         [_, var name, ..] when IsIn(section, key) && !settingNames.Contains(name, StringComparer.OrdinalIgnoreCase) =>
             $"has the {SectionBinding.DescribeUnknownSetting($"{section}:{name}", settingNames)}",
+        [_, var name] when AreEqual(name, ClientsName) && !string.IsNullOrEmpty(value) => $"sets '{key}', a section, to a single value",
         _ => null,
     };
 
@@ -95,17 +110,26 @@ internal sealed partial class SecretFiles(string section, string path, IReadOnly
 
     private sealed class Provider(SecretFiles source) : ConfigurationProvider
     {
-        internal List<string> Errors { get; private set; } = [];
+        private List<SecretFile> _invalid = [];
 
-        public override void Load() => (Data, Errors) = source.Load();
+        internal IEnumerable<string> Errors => _invalid.Select(static file => file.Error!);
+
+        public override void Load() => (Data, _invalid) = source.Load();
 
         // .NET merges lists by index, so a longer list in the environment would keep tokens and rights that the files have removed.
         public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath)
         {
             var own = base.GetChildKeys([], parentPath).ToList();
             var isList = own.Count > 0 ? own.TrueForAll(IsIndex) : parentPath is not null && Data.ContainsKey(parentPath);
-            return own.Concat(earlierKeys.Where(key => !isList || !IsIndex(key))).Order(ConfigurationKeyComparer.Instance);
+            var inherited = MayBeOverriddenBySkippedFile(parentPath) ? [] : earlierKeys.Where(key => !isList || !IsIndex(key));
+            return own.Concat(inherited).Order(ConfigurationKeyComparer.Instance);
         }
+
+        // Without the file, a token or a right that it has replaced would be valid again.
+        private bool MayBeOverriddenBySkippedFile(string? listPath) => listPath is not null && _invalid
+            .Where(file => !source._lastValidByPath!.ContainsKey(file.Path))
+            .SelectMany(static file => file.PossibleClientNames)
+            .Any(name => source.IsOfClient(listPath, name));
 
         private static bool IsIndex(string key) => key.All(char.IsAsciiDigit);
     }

@@ -1,11 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Text.RegularExpressions;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Options;
 
 namespace DaprDynamo.ServiceDefaults.Options;
 
 /// <summary>Binds a configuration section, and rejects keys and values that the standard binder would silently ignore.</summary>
-public static class SectionBinding
+public static partial class SectionBinding
 {
     /// <summary>
     /// Binds the section's values to the options object. Named sections have different authors, so a mistake in one is no error here: the
@@ -39,6 +40,12 @@ public static class SectionBinding
         IConfigurationSection named)
     {
         ArgumentNullException.ThrowIfNull(named);
+
+        // A token or a prefix in place of a name would make its value, such as "true" or "*", a token or a right. Do not quote it.
+        if (named.AsEnumerable(makePathsRelative: true).Any(static setting => !PlainNames().IsMatch(setting.Key)))
+        {
+            return $"'{named.Path}' has a value where a name belongs; write each list as \"Name\": [\"value\"]";
+        }
 
         // The binder skips a name without settings.
         return string.IsNullOrEmpty(named.Value) && !named.GetChildren().Any()
@@ -81,4 +88,7 @@ public static class SectionBinding
 
         return hasNamedSections ? [] : FindErrorsInSection(key, type);
     }
+
+    [GeneratedRegex(@"^[\w.-]{1,20}(:[\w.-]{1,20})*\z")]
+    private static partial Regex PlainNames();
 }

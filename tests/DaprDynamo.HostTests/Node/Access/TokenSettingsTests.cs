@@ -28,6 +28,10 @@ public sealed class TokenSettingsTests
     [InlineData("a.json", """{"Clients":{"a":{"Read":["*"]}}}""", "outside the sections")]
     [InlineData("a.json", """{"Dynamo":{"Client":{"a":{"Read":["*"]}}}}""", "did you mean 'Clients'")]
     [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Tokens":["top-secret-value"] "Read":["cart:"]}}}}""", "not valid JSON")]
+    [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Tokens":["top-secret-value"],"Write":{"cart/":"*"}}}}}""", "where a name belongs")]
+    [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"top-secret-value-of-the-client":["cart/"]}}}}""", "where a name belongs")]
+    [InlineData("a.json", """{"Dynamo":{"Clients":"a"}}""", "to a single value")]
+    [InlineData("a.json", """{"Dynamo":{"Cleints":{"a":{"Tokens":["top-secret-value"],"Read":["refreshToken/"]}}}}""", "'Clients'")]
     [InlineData("Dynamo__Clients__a__Tokens__0", " ", "the value is blank")]
     [InlineData("Dynamo__Clients__a__Tokens__0.copy", Secret, "named after a setting")]
     [InlineData("a.jsn", Secret, "named after a setting")]
@@ -97,6 +101,29 @@ public sealed class TokenSettingsTests
             tokens.Select(token => node.Http.CallAsync("GET /v1/b/1", null, $"Authorization: Bearer {token}")));
 
         Assert.Equal([403, 401, 401, 401, 403], replies.Select(reply => reply.Status));
+    }
+
+    [Fact]
+    public async Task Skipped_file_revives_nothing_that_it_had_replaced_and_a_copy_disables_nobody()
+    {
+        using var secrets = new SecretsFolder(
+            ("a.json", """{"Dynamo":{"Clients":{"a":{"Tokens":["new"],"Write":["a/"]}}}"""),
+            ("b-copy.json", """{"Dynamo":{"Clients":{"b":{"Tokens":["copy"],"Write":["*"]}}}}"""),
+            ("b.json", """{"Dynamo":{"Clients":{"b":{"Tokens":["original"],"Write":["b/"]}}}}"""));
+        await using var node = await TestNode.StartAsync(new Dictionary<string, string?>
+        {
+            ["Dynamo:SecretsPath"] = secrets.Path,
+            ["Dynamo:Clients:a:Tokens:0"] = "old",
+            ["Dynamo:Clients:a:Write:0"] = "*",
+            ["Dynamo:Clients:c:Tokens:0"] = "untouched",
+        });
+        await node.WaitUntilReadyAsync();
+
+        string[] tokens = ["old", "new", "copy", "original", "untouched"];
+        var replies = await Task.WhenAll(
+            tokens.Select(token => node.Http.CallAsync("GET /v1/b/1", null, $"Authorization: Bearer {token}")));
+
+        Assert.Equal([401, 401, 401, 404, 403], replies.Select(reply => reply.Status));
     }
 
     [Fact]
