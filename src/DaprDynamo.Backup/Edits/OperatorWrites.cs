@@ -195,7 +195,7 @@ public sealed class OperatorWrites(DaprDynamoClient client)
             using var response = await client.KeyConnection.SendIdempotentAsync(read, cancellationToken);
             if (response.ProblemType != ProblemTypes.NoMajority || probes == MaxProbes)
             {
-                return response.ProblemType == ProblemTypes.Forbidden ? null : response.ToRawGetResult();
+                return response.ProblemType == ProblemTypes.MissingRight ? null : response.ToRawGetResult();
             }
         }
     }

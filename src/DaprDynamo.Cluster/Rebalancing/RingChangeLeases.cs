@@ -33,7 +33,7 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
         // This precedes the validation, which sees the change once it is saved.
         if (Volatile.Read(ref _ownChangesBeingSaved) > 0 && request.SenderId != table.SelfId)
         {
-            return Approval.Denied($"{table.SelfId} is already starting a ring change.");
+            return Approval.Denied($"{table.SelfId} is saving a ring change. If this lasts, its disk has stalled: stop that node.");
         }
 
         var validation = ValidateProposedRingChange(request);

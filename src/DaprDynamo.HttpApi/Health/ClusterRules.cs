@@ -23,6 +23,6 @@ public static class ClusterRules
         var delay = facts.ReapsEarlyForSpace ? "within about two minutes" : "after Dynamo:TombstoneGraceSeconds";
         return "Enlarge the volume, or add nodes. Or find the largest folders with 'daprdynamo du', and delete what you can spare with "
             + "'daprdynamo delete --prefix PREFIX'. Large values free their space within seconds. Deleting small ones first takes more "
-            + $"space, which comes back {delay} if all members are up.";
+            + $"space, and can fill the disk. That space comes back {delay} if all members are up.";
     }
 }

@@ -6,6 +6,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Node.Access;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Diagnostics;
@@ -139,6 +140,7 @@ internal sealed class ProblemReport(
             UnacknowledgedLostRecords = admin.LostRecords.Unacknowledged,
             BackupAge = time.GetUtcNow() - lastBackup.StartedAt,
             MaxBackupAge = TimeSpan.FromHours(options.MaxBackupAgeHours),
+            HasMemberOfPreviousRelease = view.MemberIds.Any(nodeId => !UpgradeState.IsUpgraded(view.Members[nodeId])),
             SecretErrors = tokens.Errors,
             HasClientsWithoutClusterToken = tokens.HasClientsWithoutClusterToken,
             OldestIntentAge = admin.Transactions.OldestIntentAge,

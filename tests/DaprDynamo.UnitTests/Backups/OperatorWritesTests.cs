@@ -147,7 +147,9 @@ public sealed class OperatorWritesTests : IDisposable
             "unknown" => ScriptedNodes.Problem(504, ProblemTypes.QuorumNotReached),
             "old node" => ScriptedNodes.Problem(400, ProblemTypes.BadRequest),
             "Read denied" or "Write denied" => ScriptedNodes.CreateResponse(
-                HttpStatusCode.Forbidden, $$"""{"type":"{{ProblemTypes.Forbidden}}","detail":"{{name}}"}""", "application/problem+json"),
+                HttpStatusCode.Forbidden,
+                $$"""{"type":"{{ProblemTypes.MissingRight}}","detail":"{{name}}"}""",
+                "application/problem+json"),
             "full" => ScriptedNodes.Problem(507, ProblemTypes.StoreFull),
             "full after 3 keys" => ScriptedNodes.CreateResponse(
                 HttpStatusCode.InsufficientStorage, $$"""{"type":"{{ProblemTypes.StoreFull}}","count":3}""", "application/problem+json"),

@@ -103,15 +103,17 @@ public sealed class ClientRightsTests(ScopedCluster cluster)
         Assert.Equal(HealthStatus.Unhealthy, (await host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Status);
     }
 
-    [Fact]
-    public async Task Tool_exits_as_unauthorized_if_its_token_lacks_the_right()
+    [Theory]
+    [InlineData("get", "Read")]
+    [InlineData("delete", "Write")]
+    public async Task Tool_exits_as_unauthorized_if_its_token_lacks_the_right(string command, string right)
     {
         using var tool = new ToolRun(("DAPRDYNAMO_API_TOKEN", ScopedCluster.TokenOf("stranger")));
 
-        var result = await tool.RunAsync("get", "in/a", "--address", cluster.Node.Address.ToString());
+        var result = await tool.RunAsync(command, "in/a", "--address", cluster.Node.Address.ToString());
 
         Assert.Equal(ExitCodes.Unauthorized, result.ExitCode);
-        Assert.Contains("Dynamo:Clients:stranger:Read", result.Messages, StringComparison.Ordinal);
+        Assert.Contains($"Dynamo:Clients:stranger:{right}", result.Messages, StringComparison.Ordinal);
     }
 
     [Theory]
