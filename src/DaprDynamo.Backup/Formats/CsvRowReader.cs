@@ -18,6 +18,9 @@ internal sealed record CsvRow(long Line, string[] Cells, bool IsTrimmed, int? Mi
     /// <summary>Whether a quoted cell contains a quote, the delimiter or a line break.</summary>
     internal bool NeedsQuotes { get; init; }
 
+    /// <summary>Whether the text ends within a quoted cell, on the line on which that cell starts.</summary>
+    internal bool IsCutOff { get; init; }
+
     /// <summary>The number of cells that are not empty.</summary>
     internal int FilledCount => Cells.Count(cell => cell.Length > 0);
 
@@ -141,6 +144,7 @@ internal sealed class CsvRowReader : IAsyncDisposable
             OversizedCells = oversized ?? [],
             HasQuotedCell = hasQuotedCell,
             NeedsQuotes = needsQuotes,
+            IsCutOff = misquotedCell is { } index && !_csv.GetRawSpan(index).Trim(" \t"u8)[1..].ContainsAny("\"\n"u8),
         };
     }
 }

@@ -12,11 +12,15 @@ internal sealed partial record KeyPattern(IReadOnlyList<string> Paths, IReadOnly
     [GeneratedRegex(@"\{([^{}]+)\}")]
     private static partial Regex Placeholder { get; }
 
+    /// <exception cref="ImportException">A template has a brace without its counterpart.</exception>
     internal static KeyPattern Parse(string text)
     {
         if (Placeholder.Split(text) is { Length: > 1 } pieces)
         {
-            return new([.. pieces.Where((_, index) => index % 2 == 1)], [.. pieces.Where((_, index) => index % 2 == 0)]);
+            List<string> texts = [.. pieces.Where((_, index) => index % 2 == 0)];
+            return texts.Exists(static between => between.AsSpan().ContainsAny('{', '}'))
+                ? throw new ImportException($"The key template {ImportMessage.Quote(text)} has a brace that encloses no property.")
+                : new([.. pieces.Where((_, index) => index % 2 == 1)], texts);
         }
 
         var paths = text.Split(',', StringSplitOptions.TrimEntries);

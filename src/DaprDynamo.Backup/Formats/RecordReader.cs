@@ -169,10 +169,16 @@ internal sealed class RecordReader(Stream input, ImportOptions options, FileEvid
             return row;
         }
 
-        if (row.MisquotedCell is not null && evidence.Quotes.MayBeLiteral)
+        if (evidence.Quotes.ShowsLiteralQuotes(row))
         {
             evidence.Quotes.AddMismatch(row.Line);
             return null;
+        }
+
+        if (evidence.Quotes.IsAmbiguous(row))
+        {
+            throw new ImportException(
+                row.Line, $"A quoted cell has lines that look like rows. Set {options.Names.Quotes} to say whether quotes enclose cells.");
         }
 
         evidence.Quotes.AddRow(row, isHeader: row.Line == layout.Header.Line);

@@ -1,4 +1,3 @@
-using DaprDynamo.Backup.Files;
 using DaprDynamo.Backup.Text;
 using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.LocalCluster.Transfers;
@@ -13,19 +12,15 @@ namespace DaprDynamo.LocalCluster.Backups;
 internal sealed class BackupPruner(IBackupStore store, Func<string, Task> report)
 {
     /// <param name="added">The summary of the new backup.</param>
-    /// <param name="backup">The new backup.</param>
     /// <param name="keep">The number of backups to keep, including the new one.</param>
     /// <returns>The locations of the deleted backups.</returns>
     /// <exception cref="ToolException">The store could not be listed.</exception>
-    internal async Task<IReadOnlyList<string>> PruneAsync(
-        BackupSummary added, BackupInfo backup, int keep, CancellationToken cancellationToken)
+    internal async Task<IReadOnlyList<string>> PruneAsync(BackupSummary added, int keep, CancellationToken cancellationToken)
     {
         var files = await ListAsync(added.Name, cancellationToken);
         var all = StoredBackup.FindAll(files);
         var older = all.FindAll(each => each.Name.Precedes(added.Name));
-
-        // A backup that cannot be restored completely replaces none.
-        List<StoredBackup> kept = [new(added.Name, added.SizeBytes, backup.OversizedKeys is [] ? added : null), .. older.Take(keep - 1)];
+        List<StoredBackup> kept = [new(added.Name, added.SizeBytes, added), .. older.Take(keep - 1)];
         var deleted = new List<BackupName>();
         foreach (var old in older.Skip(keep - 1))
         {

@@ -92,6 +92,12 @@ internal sealed class BackupSource : IAsyncDisposable
 
         Location = store.LocationOf(newest[0]);
         await terminal.WriteMessageAsync($"Using the newest backup, {Location}.");
+        if (all.FindIndex(static each => each.Summary is { Quality: BackupQuality.Consistent }) is > 0 and var index)
+        {
+            await terminal.WriteMessageAsync(
+                $"Warning: it is not known to be consistent. The newest that is: {store.LocationOf(all[index].Name.ToString())}.");
+        }
+
         return await store.OpenAsync(newest[0], cancellationToken);
     }
 

@@ -5,6 +5,7 @@ namespace DaprDynamo.LocalCluster.Backups;
 
 internal enum BackupQuality
 {
+    /// <summary>It may lack acknowledged writes, or has keys that a restore cannot write.</summary>
     Degraded,
     Complete,
 
@@ -26,7 +27,7 @@ internal sealed record BackupSummary(BackupName Name, long KeyCount, long SizeBy
         sizeBytes,
         backup switch
         {
-            { IsDegraded: true } => BackupQuality.Degraded,
+            { IsDegraded: true } or { OversizedKeys: [_, ..] } => BackupQuality.Degraded,
             { ConsistentAt: null } => BackupQuality.Complete,
             _ => BackupQuality.Consistent,
         });

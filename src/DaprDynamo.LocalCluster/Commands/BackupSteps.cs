@@ -61,7 +61,7 @@ internal sealed class BackupSteps(Invocation run, TransferArguments transfer, Cl
         var (summary, backup) = await archive.AddAsync(WriteAsync, run.Stopping);
         await ReportIfCompleteAsync(backup);
         var pruner = new BackupPruner(store, run.Terminal.WriteMessageAsync);
-        var pruned = keep is { } count ? await pruner.PruneAsync(summary, backup, count, run.Stopping) : [];
+        var pruned = keep is { } count ? await pruner.PruneAsync(summary, count, run.Stopping) : [];
         return new BackupOutcome(store.LocationOf(summary.Name.ToString()), backup) { Pruned = pruned };
     }
 

@@ -98,6 +98,11 @@ internal static class RestoreCommand
                 $"Warning: the backup was made of a degraded cluster, and may lack acknowledged writes. {string.Join(' ', warnings)}");
         }
 
+        if (backup is { NotConsistentReason: { } reason })
+        {
+            await terminal.WriteMessageAsync($"Warning: the backup is not of one moment, and may hold part of a transaction. {reason}");
+        }
+
         if (outcome.ExpiringKeysWarning is { } warning)
         {
             await terminal.WriteMessageAsync(warning);

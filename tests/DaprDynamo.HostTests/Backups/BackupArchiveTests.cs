@@ -16,11 +16,12 @@ public sealed class BackupArchiveTests : IDisposable
 
     /// <summary>
     /// Each letter is the backup of one day: complete, large, degraded, empty, of another cluster, of a prefix, or consistent (s, and z if
-    /// it is large). A capital letter is a backup without a summary, as release 0.4.0 wrote it.
+    /// it is large). An x has a key that cannot be restored. A capital letter is a backup without a summary, as release 0.4.0 wrote it.
     /// </summary>
     [Theory]
     [InlineData("cccc", 2, "..cc")]
     [InlineData("ccddd", 2, ".c.dd")]
+    [InlineData("cxxx", 2, "c.xx")]
     [InlineData("cddc", 1, "...c")]
     [InlineData("cee", 1, "c.e")]
     [InlineData("lccc", 2, "l.cc")]
@@ -186,7 +187,7 @@ public sealed class BackupArchiveTests : IDisposable
         using var store = new FolderStore(_tool.Folder);
         var kind = char.ToLowerInvariant(letter);
         var origin = new BackupOrigin(DateTimeOffset.UnixEpoch.AddDays(day), kind == 'p' ? "k" : "", kind == 'o' ? "other" : "first");
-        var (summary, backup) = await new BackupArchive(store, RecordAsync).AddAsync(
+        var (summary, _) = await new BackupArchive(store, RecordAsync).AddAsync(
             async open =>
             {
                 var output = await open(origin);
@@ -198,7 +199,11 @@ public sealed class BackupArchiveTests : IDisposable
 
                 var written = await writer.CompleteAsync(kind == 'd' ? ["A node is down."] : []);
                 output.SetLength(output.Length - (losesEnd ? 30 : 0));
-                return written with { ConsistentAt = kind is 's' or 'z' ? origin.StartedAt : null };
+                return written with
+                {
+                    ConsistentAt = kind is 's' or 'z' ? origin.StartedAt : null,
+                    OversizedKeys = kind == 'x' ? [new("k1000", Line: null, "It has too many siblings.")] : [],
+                };
             },
             CancellationToken.None);
         if (char.IsUpper(letter))
@@ -208,7 +213,7 @@ public sealed class BackupArchiveTests : IDisposable
         else
         {
             using var archived = new ArchivedStore(store, _locked);
-            await new BackupPruner(archived, RecordAsync).PruneAsync(summary, backup, keep, CancellationToken.None);
+            await new BackupPruner(archived, RecordAsync).PruneAsync(summary, keep, CancellationToken.None);
         }
 
         return store.LocationOf(summary.Name.ToString());

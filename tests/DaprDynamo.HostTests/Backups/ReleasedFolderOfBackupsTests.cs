@@ -53,7 +53,7 @@ public sealed class ReleasedFolderOfBackupsTests
         var added = BackupSummary.Of(old.Name with { StartedAt = backup.StartedAt.UtcDateTime }, backup, old.SizeBytes);
         var pruner = new BackupPruner(store, _ => Task.CompletedTask);
 
-        Assert.Empty(await pruner.PruneAsync(added with { SizeBytes = old.SizeBytes / 3 }, backup, keep: 1, CancellationToken.None));
-        Assert.Equal([store.LocationOf(old.Name.ToString())], await pruner.PruneAsync(added, backup, keep: 1, CancellationToken.None));
+        Assert.Empty(await pruner.PruneAsync(added with { SizeBytes = old.SizeBytes / 3 }, keep: 1, CancellationToken.None));
+        Assert.Equal([store.LocationOf(old.Name.ToString())], await pruner.PruneAsync(added, keep: 1, CancellationToken.None));
     }
 }

@@ -65,8 +65,19 @@ public sealed class TsvQuoteTests
     [Theory]
     [InlineData("id\tname\n1\t\"say \"\"hi\"\"\"\n2\t\"cut of")]
     [InlineData("\"id\"\t\"name\"\n1\t\"Ann\"\n2\t\"cut of")]
+    [InlineData("id\tname\n1\t\"Smith, Ann\"\n2\t\"cut of")]
     public async Task Unclosed_quote_is_an_error_in_a_file_that_quotes_its_cells(string text) =>
         Assert.StartsWith("Line 3: Cell 2", await ImportRun.FirstErrorAsync(text, Names), StringComparison.Ordinal);
+
+    [Fact]
+    public async Task Rows_between_two_quotes_need_the_option()
+    {
+        const string Table = "id\tname\n1\t\"unclosed\n2\tplain\n3\tscreen 12\"\n4\tlast\n";
+
+        Assert.StartsWith("Line 2:", await ImportRun.FirstErrorAsync(Table, Names), StringComparison.Ordinal);
+        Assert.Equal(4, (await ImportRun.OfAsync(Table, Names with { HasQuoting = false })).Entries.Count);
+        Assert.Equal(2, (await ImportRun.OfAsync(Table, Names with { HasQuoting = true })).Entries.Count);
+    }
 
     private static List<string?> TextsOf(ImportRun run) =>
         [.. run.Entries.Select(entry => JsonElement.Parse(entry.Values[0].Json.Utf8.Span).GetString())];
