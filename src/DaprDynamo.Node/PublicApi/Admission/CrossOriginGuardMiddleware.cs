@@ -28,5 +28,7 @@ internal sealed class CrossOriginGuardMiddleware(RequestDelegate next, NodeToken
     }
 
     private bool IsRouteProtectedByToken(HttpRequest request) =>
-        request.Path.StartsWithSegments("/v1", StringComparison.OrdinalIgnoreCase) ? tokens.RequiresApiToken : tokens.RequiresClusterToken;
+        request.Path.StartsWithSegments(KeyApi.Path) || request.Path.StartsWithSegments(KeyApi.BackupsPath)
+            ? tokens.RequiresApiToken
+            : tokens.RequiresClusterToken;
 }

@@ -83,7 +83,9 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
             .ToHashSet();
 
         Assert.NotEmpty(constants);
-        Assert.Subset(options.ToHashSet(), constants);
+
+        // POST /backups/changes counts as a write whatever its options, so the tests of whole routes cover it.
+        Assert.Subset(options.Concat([KeyApi.UpToParameter, KeyApi.PauseParameter]).ToHashSet(), constants);
     }
 
     /// <summary>
