@@ -154,7 +154,9 @@ internal static class MemberRules
         return ownerCount == 0 || ownerCount >= ring.Replicas ? null : new()
         {
             Kind = ClusterProblemKinds.TooFewMembers,
-            Severity = RateMissingRedundancy(facts),
+
+            // A single local node is a choice. Two are more likely what remains of a larger cluster.
+            Severity = ownerCount == 1 ? RateMissingRedundancy(facts) : ProblemSeverity.Warning,
             Title = "Too few members",
             Detail = $"Every key has {Count(ownerCount, "replica")} instead of the configured {ring.Replicas}.",
             Impact = "The failure of one node makes keys unavailable.",

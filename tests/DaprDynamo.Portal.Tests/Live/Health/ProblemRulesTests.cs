@@ -51,8 +51,9 @@ public sealed class ProblemRulesTests
 
     [Theory]
     [InlineData(2, false, "Degraded: too-few-members")]
+    [InlineData(2, true, "Degraded: too-few-members")]
     [InlineData(1, true, "Healthy: too-few-members")]
-    public void Fewer_members_than_replicas_degrade_all_but_a_local_cluster(int count, bool isLocal, string expected) => Assert.Equal(
+    public void Fewer_members_than_replicas_degrade_all_but_one_local_node(int count, bool isLocal, string expected) => Assert.Equal(
         expected, TestSnapshots.Of(count, replicas: 3).WithProblems(facts => facts with { IsLocalCluster = isLocal }).Summarize());
 
     [Fact]
