@@ -61,6 +61,7 @@ public class NodeOptionsTests
                 int number => number + 1,
                 long number => number + 1,
                 bool isSet => !isSet,
+                null when setting.PropertyType == typeof(int?) => 1,
                 var other => other,
             };
             setting.SetValue(options, changed);

@@ -139,7 +139,9 @@ public sealed class SqliteFaultTests : IDisposable
         await FillAsync();
         Flip(_folder.DatabasePath, "value-k42");
         await using var store = await OpenAsync(new() { Folder = _folder.FullPath });
-        AssertNamesRemedy(await Assert.ThrowsAsync<StoreCorruptException>(() => store.ReadAsync(Key("k42"), None).AsTask()));
+        var error = await Assert.ThrowsAsync<StoreCorruptException>(() => store.ReadAsync(Key("k42"), None).AsTask());
+        Assert.Equal(Key("k42"), error.Key);
+        Assert.DoesNotContain("delete this node's data directory", error.Message, StringComparison.Ordinal);
         Assert.True(await store.HasRecordAsync(Key("k42"), None));
         await Assert.ThrowsAsync<StoreCorruptException>(() => store.ReadPageAsync(0, Key("k40"), 10, None).AsTask());
         await Assert.ThrowsAsync<StoreCorruptException>(() => store.ReadHintAsync("node-2", Key("k42"), None).AsTask());

@@ -136,7 +136,7 @@ public sealed class NodeProgramTests : IDisposable
     [Theory]
     [InlineData("--Dynamo:Replicas=0", "Dynamo:Replicas")]
     [InlineData("--Dynamo:Storage=Tape", "Dynamo:Storage")]
-    [InlineData("--Dynamo:Clients:shop:Raed:0=cart", "'Read'")]
+    [InlineData("--Dynamo:Cleints:shop:Read:0=cart", "'Clients'")]
     [InlineData("--Serilog:Using:0=Serilog.Sinks.Elasticsearch", "Serilog.Sinks.Elasticsearch")]
     [InlineData("--Serilog:MinimumLevel:Default=Loud", "Loud")]
     public async Task Invalid_setting_ends_the_start_with_one_line_that_names_it(string argument, string name)
