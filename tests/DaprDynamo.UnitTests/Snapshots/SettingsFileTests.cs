@@ -14,13 +14,14 @@ public class SettingsFileTests
     public void Node_settings_documentation_is_up_to_date_with_NodeOptions() =>
         Snapshot.AssertUpToDate(
             "src/docs/node-settings.md",
-            TextOf<NodeOptions>("a storage node", NodeOptions.Section, "NodeId", "node-1"));
+            TextOf<NodeOptions>("a storage node", NodeOptions.Section, "NodeId", "node-1") + SharedTable());
 
     [Fact]
     public void Portal_settings_documentation_is_up_to_date_with_PortalOptions() =>
         Snapshot.AssertUpToDate(
             "src/docs/portal-settings.md",
-            TextOf<PortalOptions>("the portal", PortalOptions.Section, "ReadOnly", "true"));
+            TextOf<PortalOptions>("the portal", PortalOptions.Section, "ReadOnly", "true")
+            + "\nThe settings for [web access, logs and Dapr](node-settings.md#web-access-logs-and-dapr) apply to the portal too.\n");
 
     [Fact]
     public void Every_setting_is_documented() => Assert.All(
@@ -56,7 +57,12 @@ public class SettingsFileTests
             text.Append(row.Replace("  ", " ", StringComparison.Ordinal));
         }
 
-        text.Append("""
+        return text.ToString();
+    }
+
+    private static string SharedTable()
+    {
+        var text = new StringBuilder().Append("""
 
             ## Web access, logs and Dapr
 
