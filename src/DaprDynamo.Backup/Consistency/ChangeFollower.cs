@@ -1,5 +1,6 @@
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Transfer;
+using DaprDynamo.Client.Keys;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Backup.Consistency;
@@ -85,10 +86,7 @@ internal sealed class ChangeFollower(BackupRoundSender send, EntrySpool spool, T
     internal IEnumerable<Entry> ReadEntries() => ConsistentAt is { } moment ? spool.ReadStateAt(moment) : spool.ReadScan();
 
     private static Entry ToEntry(KeyEntryResponse change) => new(
-        change.Key, [.. (change.Value ?? []).Select((value, i) => new EntryValue(value, ExpiryOf(change, i)))]);
-
-    private static DateTimeOffset? ExpiryOf(KeyEntryResponse change, int index) =>
-        change.Expiries is { } expiries ? expiries[index] : change.ExpiresAt;
+        change.Key, [.. (change.Value ?? []).Zip(PrefixOperations.ExpiriesOf(change), static (json, at) => new EntryValue(json, at))]);
 
     /// <summary>It does not wait for an obstacle to pass, because the scan can continue meanwhile.</summary>
     private async Task CatchUpDuringScanAsync(string upTo, CancellationToken cancellationToken)

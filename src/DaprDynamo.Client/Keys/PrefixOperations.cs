@@ -89,11 +89,17 @@ internal sealed class PrefixOperations(KeyConnection store)
 
         KeyEntry<T> ToEntry(KeyEntryResponse entry)
         {
-            // Without a list of expiries, the key's expiry applies to every value.
             var values = response.ReadEntry<T>(entry, json).Siblings;
-            var expiries = entry.Expiries?.Count == values.Count ? entry.Expiries : Enumerable.Repeat(entry.ExpiresAt, values.Count);
+            var expiries = ExpiriesOf(entry);
             return new(entry.Key, [.. values.Zip(expiries, static (value, expiry) => new SiblingValue<T>(value, expiry))]);
         }
+    }
+
+    /// <summary>Returns when each value expires. Without a list of expiries, the key's expiry applies to every value.</summary>
+    internal static IEnumerable<DateTimeOffset?> ExpiriesOf(KeyEntryResponse entry)
+    {
+        var count = entry.Value?.Count ?? 0;
+        return entry.Expiries?.Count == count ? entry.Expiries : Enumerable.Repeat(entry.ExpiresAt, count);
     }
 
     /// <summary>

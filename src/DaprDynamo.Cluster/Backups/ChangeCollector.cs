@@ -67,8 +67,7 @@ internal sealed class ChangeCollector(
         return obstacle;
     }
 
-    private bool IsWanted(Key key) =>
-        (request.Prefix is null || key.Utf8.Span.StartsWith(request.Prefix.Utf8.Span)) && (request.UpTo is null || key <= request.UpTo);
+    private bool IsWanted(Key key) => key.StartsWith(request.Prefix) && (request.UpTo is null || key <= request.UpTo);
 
     /// <summary>Takes keys from the logs in turn, because a write is read again unless all logs that have it pass it together.</summary>
     private IEnumerable<Key> ListKeys() => _backlogs

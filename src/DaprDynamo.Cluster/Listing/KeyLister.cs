@@ -60,7 +60,7 @@ internal sealed class KeyLister(
         ImmutableArray<ListedKey> listed =
         [
             .. keys.Where(key => key > request.After && (upTo is null || key <= upTo))
-                .Where(key => request.Prefix is null || key.Utf8.Span.StartsWith(request.Prefix.Utf8.Span))
+                .Where(key => key.StartsWith(request.Prefix))
                 .Order()
                 .Take(request.Limit)
                 .Select(key => new ListedKey(key, SiblingCount: 1, SizeBytes: 0, nowMs)),

@@ -46,7 +46,7 @@ internal sealed class WritePause(OperationId id, Key? prefix)
         _ => false,
     };
 
-    private bool Includes(Key key) => prefix is null || key.Utf8.Span.StartsWith(prefix.Utf8.Span);
+    private bool Includes(Key key) => key.StartsWith(prefix);
 
     private bool Includes(Key anchor, ImmutableArray<IntentReference> intents) =>
         Includes(anchor) || intents.Any(intent => Includes(intent.Key));

@@ -75,6 +75,9 @@ public sealed class Key : IEquatable<Key>, IComparable<Key>
     /// <summary>Orders keys by their UTF-8 bytes, which is the order in which stores list them.</summary>
     public int CompareTo(Key? other) => other is null ? 1 : _utf8.AsSpan().SequenceCompareTo(other._utf8);
 
+    /// <summary>Returns whether the key's bytes begin with a prefix. Every key begins with null.</summary>
+    public bool StartsWith(Key? prefix) => prefix is null || _utf8.AsSpan().StartsWith(prefix._utf8);
+
     /// <summary>
     /// Returns the ring position of the key's group, which is the text before its third <c>||</c>. Dapr names an actor's keys
     /// <c>app||type||id||name</c>, and reads and writes them together.

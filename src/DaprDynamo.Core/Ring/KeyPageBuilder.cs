@@ -132,7 +132,7 @@ public sealed class KeyPageBuilder<T>
         Next = FolderOf(position) == position ? Next : position;
     }
 
-    private bool IsInLastFolder(Key key) => _lastFolder is not null && key.Utf8.Span.StartsWith(_lastFolder.Utf8.Span);
+    private bool IsInLastFolder(Key key) => _lastFolder is not null && key.StartsWith(_lastFolder);
 
     /// <returns>Null if the key is in no folder below the prefix.</returns>
     private Key? FolderOf(Key key)

@@ -24,9 +24,6 @@ internal static class KeyScanner
     /// <summary>Returns the key at which the sequence for a query must start; null for the lowest key.</summary>
     public static Key? FirstKeyOf(KeyScanQuery query) => query.After > query.Prefix ? query.After : query.Prefix;
 
-    /// <summary>Returns whether a key starts with the query's prefix; true if the query has none.</summary>
-    public static bool HasPrefix(KeyScanQuery query, Key key) => query.Prefix is null || key.Utf8.Span.StartsWith(query.Prefix.Utf8.Span);
-
     /// <summary>Reads as much of a sequence as the query needs.</summary>
     /// <param name="candidates">The keys in byte order, from <see cref="FirstKeyOf"/> on. Keys without a value are skipped.</param>
     public static KeyScan Scan(KeyScanQuery query, PartitionSpace space, IEnumerable<ListedKey> candidates)
@@ -46,7 +43,7 @@ internal static class KeyScanner
                 continue;
             }
 
-            if (!HasPrefix(query, listed.Key))
+            if (!listed.Key.StartsWith(query.Prefix))
             {
                 break;
             }

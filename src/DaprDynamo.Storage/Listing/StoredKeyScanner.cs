@@ -75,7 +75,7 @@ internal sealed class StoredKeyScanner(
         await RecordKeyMerger.FillAsync(batch, query.Partitions, readers, cancellationToken).ConfigureAwait(false);
         var candidates = OverlayAll(newestFirst, batch.ToSortedList(), batch.First, deleted: []);
         var scan = KeyScanner.Scan(query, space, candidates.TakeWhile(listed => !batch.EndsBefore(listed.Key)));
-        var isRangeUnfinished = batch.Last is not null && KeyScanner.HasPrefix(query, batch.Last);
+        var isRangeUnfinished = batch.Last is not null && batch.Last.StartsWith(query.Prefix);
         return isRangeUnfinished ? scan with { ScannedUpTo = scan.ScannedUpTo ?? batch.Last } : scan;
     }
 
