@@ -14,6 +14,9 @@ public sealed record BackupRoundRequest(Key? Prefix, BackupPosition? From, long 
 
     /// <summary>Whether to pause writes and end the backup, if few changes are left.</summary>
     public bool MayPause { get; init; }
+
+    /// <summary>The named client that sends the request; null for any other caller.</summary>
+    public string? Client { get; init; }
 }
 
 /// <summary>Why a round has stopped early.</summary>

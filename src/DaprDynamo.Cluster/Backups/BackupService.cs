@@ -76,13 +76,13 @@ public sealed class BackupService
             return collector.ToRound(obstacle ?? await collector.ReadKeysAsync(deadline));
         }
 
-        if (!_gate.MayClose)
+        if (!_gate.MayCloseFor(request.Client))
         {
             return collector.ToRound(await collector.ReadKeysAsync(deadline) ?? new("Writes have been paused too often recently."));
         }
 
         var number = Interlocked.Increment(ref _lastPauseNumber);
-        var pause = new PauseWrites(new(_node.Clock.ProcessRunId, number), request.Prefix, view.RingDigest);
+        var pause = new PauseWrites(new(_node.Clock.ProcessRunId, number), request.Prefix, view.RingDigest, request.Client);
         var startedAt = _node.Time.GetTimestamp();
         try
         {

@@ -16,7 +16,7 @@ internal sealed class PauseResponder(NodeContext node, WriteGate gate, VoteMonit
             return Refuse(obstacle);
         }
 
-        var pause = gate.Close(request.Id, request.Prefix);
+        var pause = gate.Close(request);
         if (pause is null)
         {
             return Refuse("has used up its time for pauses");

@@ -9,7 +9,8 @@ namespace DaprDynamo.Cluster.Messages;
 /// <param name="Id">Identifies the pause. A pause that has ended does not begin again.</param>
 /// <param name="Prefix">The keys' prefix; null for all keys.</param>
 /// <param name="RingDigest">The ring that the backup relies on.</param>
-internal sealed record PauseWrites(OperationId Id, Key? Prefix, ulong RingDigest)
+/// <param name="Client">The named client that asks for the pause; null for any other caller.</param>
+internal sealed record PauseWrites(OperationId Id, Key? Prefix, ulong RingDigest, string? Client = null)
     : PeerRequest(RequestPriority.Client, readsStoredData: true);
 
 /// <summary>

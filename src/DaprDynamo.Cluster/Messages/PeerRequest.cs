@@ -208,8 +208,11 @@ public abstract record PeerRequest
                     ?? throw FieldCodec.CreateMissingFieldException("step"),
                 new(f.Fixed64(2, m?.Id.Session), f.Number(3, m?.Id.Number)),
                 f.PeerClockReading(4, m?.ReceiverClockReading)))
-            ?? VariantField(ref f, 36, m as PauseWrites, (ref f, m) =>
-                new(new(f.Fixed64(1, m?.Id.Session), f.Number(2, m?.Id.Number)), f.OptionalKey(3, m?.Prefix), f.Fixed64(4, m?.RingDigest)))
+            ?? VariantField(ref f, 36, m as PauseWrites, (ref f, m) => new(
+                new(f.Fixed64(1, m?.Id.Session), f.Number(2, m?.Id.Number)),
+                f.OptionalKey(3, m?.Prefix),
+                f.Fixed64(4, m?.RingDigest),
+                f.OptionalText(5, m?.Client)))
             ?? VariantField(ref f, 37, m as ResumeWrites, (ref f, m) =>
                 new(new OperationId(f.Fixed64(1, m?.Id.Session), f.Number(2, m?.Id.Number))))
             ?? VariantField(ref f, 38, m as ReadProblems, (ref f, m) => new())

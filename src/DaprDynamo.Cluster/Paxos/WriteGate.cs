@@ -24,34 +24,37 @@ internal sealed class WriteGate(NodeContext node)
     /// <summary>With less time left, a pause would probably end too early.</summary>
     private static readonly TimeSpan MinAllowance = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>Exceeds <see cref="MinAllowance"/>, because a timer may end a pause late.</summary>
+    private static readonly TimeSpan ReserveForOthers = TimeSpan.FromMilliseconds(300);
+
     /// <summary>Bounds the number of pauses in the window.</summary>
     private static readonly TimeSpan MinCharge = TimeSpan.FromMilliseconds(10);
 
     private readonly Lock _lock = new();
     private readonly List<EndedPause> _recent = [];
     private volatile WritePause? _current;
+    private string? _client;
     private long _closedAt;
     private ITimer? _timer;
 
     /// <summary>The pause in progress; null if the gate is open.</summary>
     internal WritePause? Current => _current;
 
-    /// <summary>Whether a new pause could begin now.</summary>
-    internal bool MayClose
+    /// <summary>Returns whether a new pause could begin now.</summary>
+    /// <param name="client">See <see cref="PauseWrites.Client"/>.</param>
+    internal bool MayCloseFor(string? client)
     {
-        get
+        lock (_lock)
         {
-            lock (_lock)
-            {
-                return _current is null && ComputeAllowance() >= MinAllowance;
-            }
+            return _current is null && ComputeAllowance(client) >= MinAllowance;
         }
     }
 
     /// <summary>Begins a pause, unless it has begun already.</summary>
     /// <returns>Null if that pause has ended, another one is in progress, or the gate was closed for too long recently.</returns>
-    internal WritePause? Close(OperationId id, Key? prefix)
+    internal WritePause? Close(PauseWrites request)
     {
+        var id = request.Id;
         lock (_lock)
         {
             if (_current is { } current)
@@ -59,13 +62,14 @@ internal sealed class WriteGate(NodeContext node)
                 return current.Id == id ? current : null;
             }
 
-            var allowance = ComputeAllowance();
+            var allowance = ComputeAllowance(request.Client);
             if (allowance < MinAllowance || _recent.Exists(ended => ended.Id == id))
             {
                 return null;
             }
 
-            _current = new(id, prefix);
+            _current = new(id, request.Prefix);
+            _client = request.Client;
             _closedAt = node.Time.GetTimestamp();
             _timer = node.Time.CreateTimer(_ => Open(id), state: null, allowance, Timeout.InfiniteTimeSpan);
             return _current;
@@ -84,7 +88,7 @@ internal sealed class WriteGate(NodeContext node)
 
             var duration = node.Time.GetElapsedTime(_closedAt);
             _recent.RemoveAll(ended => !IsInWindow(ended));
-            _recent.Add(new(id, node.Time.GetTimestamp(), duration > MinCharge ? duration : MinCharge));
+            _recent.Add(new(id, _client, node.Time.GetTimestamp(), duration > MinCharge ? duration : MinCharge));
             node.Statistics.CountWritePause(duration);
             _timer!.Dispose();
             _current = null;
@@ -107,9 +111,15 @@ internal sealed class WriteGate(NodeContext node)
         return ResponseSignal.WaitForAsync(pause.Ended.Task, until, node.TimeoutTimer);
     }
 
-    private TimeSpan ComputeAllowance() => _recent.Where(IsInWindow).Aggregate(MaxClosedTime, static (left, ended) => left - ended.Charge);
+    /// <summary>A named client's repeated pauses leave time for another client's, so that its retries cannot hold up other backups.</summary>
+    private TimeSpan ComputeAllowance(string? client)
+    {
+        var left = _recent.Where(IsInWindow).Aggregate(MaxClosedTime, static (rest, ended) => rest - ended.Charge);
+        var isRepeated = client is not null && _recent.Exists(ended => ended.Client == client && IsInWindow(ended));
+        return isRepeated ? left - ReserveForOthers : left;
+    }
 
     private bool IsInWindow(EndedPause pause) => node.Time.GetElapsedTime(pause.EndedAt) < Window;
 
-    private readonly record struct EndedPause(OperationId Id, long EndedAt, TimeSpan Charge);
+    private readonly record struct EndedPause(OperationId Id, string? Client, long EndedAt, TimeSpan Charge);
 }

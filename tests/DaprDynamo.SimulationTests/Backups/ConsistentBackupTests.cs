@@ -84,6 +84,24 @@ public sealed class ConsistentBackupTests : IDisposable
         Assert.All(writes, write => Assert.True(write.HasWritten));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(190)]
+    public void Repeated_pauses_of_one_client_leave_time_for_the_backup_of_another(int firstHoldMs)
+    {
+        var start = Run(from: null).Position;
+        var pause = NewPause() with { Client = "cart" };
+        for (var holdMs = firstHoldMs; _scenario.Send(Nodes[1], pause) is WritesPaused; holdMs *= 3)
+        {
+            _scenario.Run(TimeSpan.FromMilliseconds(holdMs));
+            _scenario.Send(Nodes[1], new ResumeWrites(pause.Id));
+            pause = NewPause() with { Client = "cart" };
+        }
+
+        Assert.Null(Run(start, mayPause: true, client: "cart").ConsistentAtMs);
+        Assert.NotNull(Run(start, mayPause: true, client: "billing").ConsistentAtMs);
+    }
+
     [Fact]
     public void Write_with_little_time_passes_the_gate_and_voids_the_pause()
     {
@@ -203,7 +221,10 @@ public sealed class ConsistentBackupTests : IDisposable
         return _scenario.Now - startedAt;
     }
 
-    private BackupRound Run(BackupPosition? from, bool mayPause = false) => _scenario.Invoke(Nodes[0], node =>
-        node.Engine!.Backups.RunRoundAsync(
-            new(Prefix, from, MaxSizeBytes: 1_000_000) { MayPause = mayPause }, Deadline.After(ClientTimeout, node.Clock!), default));
+    private BackupRound Run(BackupPosition? from, bool mayPause = false, string? client = null)
+    {
+        var request = new BackupRoundRequest(Prefix, from, MaxSizeBytes: 1_000_000) { MayPause = mayPause, Client = client };
+        return _scenario.Invoke(
+            Nodes[0], node => node.Engine!.Backups.RunRoundAsync(request, Deadline.After(ClientTimeout, node.Clock!), default));
+    }
 }

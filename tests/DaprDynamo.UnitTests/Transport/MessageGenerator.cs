@@ -175,7 +175,7 @@ internal sealed class MessageGenerator(ulong seed)
         new ConfirmTombstones(ListOf(Tombstone)) { Cutoff = new(Echo(), Small()) },
         new ReapTombstones(ListOf(Tombstone)) { Cutoff = new(Echo(), Small()) },
         new HintsCounted(Small()) { LostRecords = Small(), Transactions = Small() },
-        new PauseWrites(Id(), Flag() ? Key() : null, Number()),
+        new PauseWrites(Id(), Flag() ? Key() : null, Number(), Flag() ? NodeId() : null),
         new WritesPaused(Number(), Small()),
         new ResumeWrites(Id()),
         new WritesResumed(),

@@ -3,6 +3,7 @@ using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Node.Access;
 using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Problems;
+using DaprDynamo.Node.Telemetry;
 
 namespace DaprDynamo.Node.PublicApi.Requests;
 
@@ -36,7 +37,7 @@ internal static class BackupRoundParser
 
         // Every round needs the right to pause, so that a caller without it learns that before it has listed all keys.
         problem ??= request.HttpContext.GetRights().CheckPrefix(KeyRight.Write, parsed!.Prefix);
-        return problem is null ? (parsed, null) : (null, problem);
+        return problem is null ? (parsed! with { Client = PublicRequest.Of(request.HttpContext).Client?.Name }, null) : (null, problem);
     }
 
     private static (BackupRoundRequest? Request, Problem? Problem) Parse(Dictionary<string, string> parameters)
