@@ -15,6 +15,11 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
     // How often a degraded reading tries a key that no replica could read. The replicas may only have been overloaded.
     private const int MaxAttemptsPerUnreadKey = 5;
 
+    // On a cluster that is always busy, a reading still continues at a quarter of its speed.
+    private const int BusyPauseFactor = 3;
+
+    private static readonly TimeSpan MaxBusyPause = TimeSpan.FromSeconds(2);
+
     private readonly RateLimit _rate = new(options);
     private readonly List<string> _warnings = [];
     private string? _firstSkippedKey;
@@ -57,7 +62,9 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
     {
         for (var after = ""; after is not null;)
         {
+            var startedAt = options.Time.GetTimestamp();
             var page = await ReadPageAsync(after, cancellationToken);
+            await YieldIfBusyAsync(page, options.Time.GetElapsedTime(startedAt), cancellationToken);
             await _rate.WaitAsync(page.Entries.Count, cancellationToken);
             NoteTransactions(page.Coverage);
             yield return new(page.Entries.Select(ToEntry), page.Next, IsDegraded: Warnings.Count > 0);
@@ -67,6 +74,15 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
 
     private static Entry ToEntry(KeyEntry<RawJson> entry) =>
         new(entry.Key, [.. entry.Siblings.Select(static sibling => new EntryValue(sibling.Value, sibling.ExpiresAt))]);
+
+    /// <summary>Lets a node catch up with other clients' requests, before it has to reject them.</summary>
+    private Task YieldIfBusyAsync(KeyEntryPage<RawJson> page, TimeSpan readTime, CancellationToken cancellationToken)
+    {
+        var pause = readTime * BusyPauseFactor;
+        return page is { Coverage.IsNodeBusy: true, Next: not null }
+            ? Task.Delay(pause < MaxBusyPause ? pause : MaxBusyPause, options.Time, cancellationToken)
+            : Task.CompletedTask;
+    }
 
     /// <summary>Compares only the counts to which all members have contributed.</summary>
     private void NoteTransactions(ReplicaCoverageResponse? coverage)

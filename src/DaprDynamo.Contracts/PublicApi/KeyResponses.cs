@@ -129,6 +129,12 @@ public sealed record ReplicaCoverageResponse
     /// entries, and the next page starts after this key.
     /// </summary>
     public string? UnreadKey { get; init; }
+
+    /// <summary>
+    /// Whether other clients' requests were piling up at the node when it finished the page. A caller that can wait should do so before the
+    /// next page, or those requests may be rejected. Nodes before release 0.5.0 never report it.
+    /// </summary>
+    public bool IsNodeBusy { get; init; }
 }
 
 /// <summary>The result of a delete by prefix.</summary>

@@ -112,8 +112,9 @@ internal sealed class ConsistentBackupRun(int keyCount, int valueSizeBytes)
             await client.OverwriteAsync(keys.PickKey(), _value);
             return true;
         }
-        catch (DaprDynamoException)
+        catch (DaprDynamoException failure)
         {
+            BackupRun.Announce($"a write failed: {failure.Message}");
             return false;
         }
     }

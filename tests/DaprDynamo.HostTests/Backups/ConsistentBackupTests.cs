@@ -48,8 +48,10 @@ public sealed class ConsistentBackupTests(ScopedCluster cluster) : IClassFixture
 
         var backup = (await tool.RunAsync("backup", tool.Folder, "--prefix", _prefix, "--consistent", "--json")).ShouldSucceed();
         var verified = (await tool.RunAsync("verify", tool.Folder, "--json")).ShouldSucceed();
+        var restored = await tool.RunAsync("restore", tool.Folder, "--dry-run");
 
         Assert.Equal(!isConsistent, backup.Messages.Contains("not consistent", StringComparison.Ordinal));
+        Assert.Equal(!isConsistent, restored.Messages.Contains("may not pause writes", StringComparison.Ordinal));
         Assert.All([backup.Json, verified.Json], json => Assert.Equal(
             (1, isConsistent, !isConsistent),
             (json.GetProperty("keys").GetInt32(), Has(json, "consistentAt"), Has(json, "notConsistentReason"))));
@@ -150,19 +152,40 @@ public sealed class ConsistentBackupTests(ScopedCluster cluster) : IClassFixture
         await using var node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:MaxConcurrentRequests"] = "16" });
         await node.WaitUntilReadyAsync();
         var engine = node.Host.Services.GetRequiredService<RunningNode>().Node;
-        var admission = node.Host.Services.GetRequiredService<AdmissionControl>();
         var pause = new PauseWrites(new(Session: 1, Number: 1), Prefix: null, engine.Membership.Current.RingDigest);
         await Poll.UntilAsync(async () => await engine.HandleAsync(pause, Deadline.Never, default) is WritesPaused, () => node.Output(20));
 
-        foreach (var number in Enumerable.Range(0, 12))
+        await AdmitAsync(node, count: 12, static key => WriteKey.Linearizable(key, quorum: null, value: null, Condition.None));
+
+        Assert.False(engine.Backups.AreWritesPaused);
+    }
+
+    [Theory]
+    [InlineData(4, false)]
+    [InlineData(5, true)]
+    public async Task Page_says_whether_requests_pile_up_at_its_node(int runningCount, bool isBusy)
+    {
+        await using var node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:MaxConcurrentRequests"] = "16" });
+        await node.WaitUntilReadyAsync();
+        using var http = new HttpClient();
+        var client = new DaprDynamoClient(http, LongTimeouts.Client with { BaseAddress = node.Address });
+        await AdmitAsync(node, runningCount, static key => new ReadKey(key, Quorum: null));
+
+        var page = await client.ListPageAsync<RawJson>(prefix: "", after: "", limit: 1, readsAllReplicas: true, default);
+
+        Assert.Equal(isBusy, page.Coverage!.IsNodeBusy);
+    }
+
+    /// <summary>Takes permits for requests that never end.</summary>
+    private static async Task AdmitAsync(TestNode node, int count, Func<Key, KeyOperation> operationOf)
+    {
+        var admission = node.Host.Services.GetRequiredService<AdmissionControl>();
+        foreach (var number in Enumerable.Range(0, count))
         {
             var context = new DefaultHttpContext();
             PublicRequest.Attach(context, KeyRights.Unrestricted);
-            var write = WriteKey.Linearizable(Key.FromText($"{number}"), quorum: null, value: null, Condition.None);
-            Assert.NotNull(await admission.EnterAsync(context, Demand.Of(write), Deadline.Never));
+            Assert.NotNull(await admission.EnterAsync(context, Demand.Of(operationOf(Key.FromText($"{number}"))), Deadline.Never));
         }
-
-        Assert.False(engine.Backups.AreWritesPaused);
     }
 
     private async Task TransferAsync()

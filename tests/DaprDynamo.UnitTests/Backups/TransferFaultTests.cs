@@ -221,6 +221,23 @@ public sealed class TransferFaultTests
         Assert.Equal((21, 2, 6), (_store.Values.Count, afterReading.TotalSeconds, _clock.Skipped.TotalSeconds));
     }
 
+    [Theory]
+    [InlineData(false, 100, 0)]
+    [InlineData(true, 100, 300)]
+    [InlineData(true, 5_000, 2_000)]
+    public async Task Source_yields_to_a_busy_node_for_a_bounded_time(bool isBusy, int readMs, int pauseMs)
+    {
+        _store.Pages.Enqueue(() =>
+        {
+            _clock.Advance(TimeSpan.FromMilliseconds(readMs));
+            return Page("a", "a", Complete with { IsNodeBusy = isBusy });
+        });
+        _store.Pages.Enqueue(() => Page("b", null, Complete));
+
+        Assert.Equal(["a", "b"], await ReadKeysAsync(Source(ReadScope.AllReplicas)));
+        Assert.Equal(readMs + pauseMs, _clock.Skipped.TotalMilliseconds);
+    }
+
     private static KeyEntryPage<RawJson> Page(string key, string? next, ReplicaCoverageResponse? coverage) =>
         new([new(key, [new(Value("1").Json)])], next, coverage);
 

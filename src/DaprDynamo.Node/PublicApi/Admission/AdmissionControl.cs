@@ -16,7 +16,9 @@ internal sealed class AdmissionControl(
     /// <summary>The time since this object was created.</summary>
     internal TimeSpan Now => time.GetElapsedTime(_createdAt);
 
-    private bool AreWritesPaused => running.IsRunning && running.Node.Backups.AreWritesPaused;
+    /// <inheritdoc cref="AdmissionPolicy.IsBusy"/>
+    /// <remarks>It is only a hint, so it takes no lock.</remarks>
+    internal bool IsBusy => _policy.IsBusy;
 
     internal AdmissionScope Begin(HttpContext context) => new(this, context, responses.CreateLease());
 
@@ -30,9 +32,8 @@ internal sealed class AdmissionControl(
         }
 
         var client = ClientOf(context);
-        lock (_lock)
+        using (LockPolicy())
         {
-            _policy.AreWritesPaused = AreWritesPaused;
             _policy.ReclaimPermitsOfBlocked(Now);
             return !_policy.Small.HasRoomFor(client);
         }
@@ -53,9 +54,8 @@ internal sealed class AdmissionControl(
         var permit = new Permit(this, ClientOf(context), demand);
         TicketState state;
         bool mustEndPause;
-        lock (_lock)
+        using (LockPolicy())
         {
-            _policy.AreWritesPaused = AreWritesPaused;
             _policy.Enter(permit, Now);
             state = permit.State;
             mustEndPause = _policy.MustEndPause;
@@ -81,6 +81,15 @@ internal sealed class AdmissionControl(
         return request.Client is { } client ? new(client.Name) : new(Name: null, request.CallerLabel.GetHashCode(StringComparison.Ordinal));
     }
 
+    /// <summary>Takes the policy's lock, and tells it whether writes are paused.</summary>
+    private Lock.Scope LockPolicy()
+    {
+        var areWritesPaused = running.IsRunning && running.Node.Backups.AreWritesPaused;
+        var scope = _lock.EnterScope();
+        _policy.AreWritesPaused = areWritesPaused;
+        return scope;
+    }
+
     private async ValueTask<IDisposable?> RejectAsync(HttpContext context)
     {
         await rejections.WaitAsync(context);
@@ -104,9 +113,8 @@ internal sealed class AdmissionControl(
     private void Leave(Ticket ticket)
     {
         List<Ticket>? dequeued;
-        lock (_lock)
+        using (LockPolicy())
         {
-            _policy.AreWritesPaused = AreWritesPaused;
             dequeued = _policy.Leave(ticket, Now);
         }
 

@@ -112,6 +112,9 @@ internal sealed class AdmissionPolicy
     /// <summary>Whether so many requests wait that the pause must end, before further ones are rejected.</summary>
     internal bool MustEndPause => AreWritesPaused && (IsHalfFull(_waitingForKeys) || IsHalfFull(_lanes[(int)WorkClass.Bulk].Waiting));
 
+    /// <summary>Whether scans should yield. It leaves room for the requests that pile up during one more page.</summary>
+    internal bool IsBusy => Small.InUse > Small.Limit / 4;
+
     internal PermitPool Small => PermitsOf(WorkClass.Small);
 
     internal bool IsEmpty => _lanes.Sum(static lane => lane.Running.InUse + lane.Waiting.InUse) + _waitingForKeys.InUse + _keys.Count == 0;

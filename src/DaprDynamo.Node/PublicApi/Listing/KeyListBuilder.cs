@@ -7,6 +7,7 @@ using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Node.Hosting;
+using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.Node.PublicApi.Requests;
 using DaprDynamo.Node.PublicApi.Responses;
@@ -15,7 +16,7 @@ using OperationStatus = DaprDynamo.Cluster.Messages.OperationStatus;
 namespace DaprDynamo.Node.PublicApi.Listing;
 
 /// <summary>Builds the response to a list request: one page of keys, optionally with their values or sizes.</summary>
-internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, KeyStateWriter states)
+internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, KeyStateWriter states, AdmissionControl admission)
 {
     private const int MaxConcurrentReads = 32;
 
@@ -113,7 +114,8 @@ internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, K
             // Reading the page may itself have revealed a loss, and no later page may follow to report it.
             coverage.AddRecount(await pages.CountHintsAsync(pages.NewDeadline(), cancellationToken));
             writer.WritePropertyName("coverage");
-            JsonSerializer.Serialize(writer, coverage.ToResponse(), ApiJson.Context.ReplicaCoverageResponse);
+            var response = coverage.ToResponse() with { IsNodeBusy = admission.IsBusy };
+            JsonSerializer.Serialize(writer, response, ApiJson.Context.ReplicaCoverageResponse);
         }
 
         writer.WriteEndObject();
