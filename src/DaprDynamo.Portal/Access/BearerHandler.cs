@@ -29,10 +29,10 @@ internal sealed class BearerHandler(
     private const string QueryParameter = "access_token";
 
     /// <summary>
-    /// Maps each open connection to the client address that last sent a valid token on it. The address is needed because several clients
-    /// can share one connection behind a proxy.
+    /// Maps each open connection to its last attempt, if that had a valid token. The address is needed because several clients can share
+    /// one connection behind a proxy.
     /// </summary>
-    private static readonly ConditionalWeakTable<object, string> AuthenticatedAddresses = [];
+    private static readonly ConditionalWeakTable<object, Attempt> ValidAttempts = [];
 
     /// <summary>Returns the request's bearer token, or null if it has none.</summary>
     internal static string? GetToken(HttpContext context)
@@ -63,13 +63,19 @@ internal sealed class BearerHandler(
             return AuthenticateResult.Fail("The token has already been rejected for this request.");
         }
 
-        // Skip the brute-force throttle if this client address has already authenticated on this connection. API clients send their token
-        // with every request, and must not be delayed by the failed attempts of other clients at the same address.
+        // Skip the brute-force throttle if this request repeats the connection's valid attempt. API clients send their token with every
+        // request, and must not be delayed by the failed attempts of other clients at the same address. Any other token ends the exemption
+        // before it waits, so that a fast response cannot confirm a guess.
         var address = ClientAddress.Normalize(Context.Connection.RemoteIpAddress).ToString();
         var connection = Context.Features.GetRequiredFeature<IConnectionItemsFeature>().Items;
-        var isAuthenticatedConnection = AuthenticatedAddresses.TryGetValue(connection, out var authenticatedAddress)
-            && authenticatedAddress == address;
-        var mayAttempt = isAuthenticatedConnection || await attempts.WaitAsync(address, token, Context.RequestAborted);
+        var attempt = new Attempt(address, token);
+        var isRepeated = ValidAttempts.TryGetValue(connection, out var valid) && valid == attempt;
+        if (!isRepeated)
+        {
+            ValidAttempts.Remove(connection);
+        }
+
+        var mayAttempt = isRepeated || await attempts.WaitAsync(address, token, Context.RequestAborted);
         if (!mayAttempt)
         {
             return Reject(Problem.TooManyInvalidTokens(SignInThrottle.MaxDelay));
@@ -80,11 +86,11 @@ internal sealed class BearerHandler(
         user ??= AuthenticateClient(lookup?.Name, token);
         if (user is not null)
         {
-            AuthenticatedAddresses.AddOrUpdate(connection, address);
+            ValidAttempts.AddOrUpdate(connection, attempt);
             return AuthenticateResult.Success(new AuthenticationTicket(user, SchemeName));
         }
 
-        AuthenticatedAddresses.Remove(connection);
+        ValidAttempts.Remove(connection);
         attempts.RecordFailure(address, token);
         if (lookup is { IsAnswered: false })
         {
@@ -121,6 +127,8 @@ internal sealed class BearerHandler(
         Context.Features.Set(new TokenRejection(problem));
         return AuthenticateResult.Fail(problem.Detail);
     }
+
+    private sealed record Attempt(string Address, string Token);
 
     /// <summary>A request feature that records that the request's token was rejected, and how to respond.</summary>
     private sealed record TokenRejection(Problem Problem);

@@ -4,7 +4,9 @@ using System.Text;
 using DaprDynamo.Portal.Access;
 using DaprDynamo.ServiceDefaults.Guard;
 using DaprDynamo.ServiceDefaults.Startup;
+using DaprDynamo.TestKit.Backups;
 using DaprDynamo.TestKit.InProcess;
+using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Portal.Access;
@@ -191,6 +193,20 @@ public sealed class AccessTests
             using var response = await first;
             Assert.Equal(HttpStatusCode.TooManyRequests, response.StatusCode);
         }
+    }
+
+    [Fact]
+    public async Task Valid_token_exempts_no_other_token_on_its_connection_from_the_throttle()
+    {
+        var time = new SkippingClock();
+        await using var portal = await PortalUnderTest.StartAsync(services => services.AddSingleton(new SignInThrottle(time)), WithTokens);
+        for (var attempt = 1; attempt <= 6; attempt++)
+        {
+            using var valid = await SendAsync(portal, HubPath, "operators-secret");
+            using var wrong = await SendAsync(portal, HubPath, "guess");
+        }
+
+        Assert.NotEqual(TimeSpan.Zero, time.Skipped);
     }
 
     [Fact]
