@@ -29,6 +29,8 @@ public sealed class OidcUserMapperTests
     [InlineData("email", """{"email": "dba", "email_verified": "false"}""", null, null)]
     [InlineData("email", """{"email": "dba", "email_verified": false}""", """{"email": "dba"}""", null)]
     [InlineData("email", """{"email": "own", "email_verified": true}""", """{"email": "dba", "email_verified": false}""", null)]
+    [InlineData("email", """{"email": "dba", "xms_edov": false}""", null, null)]
+    [InlineData("profile.email", """{"profile": {"email": "dba", "email_verified": false}}""", null, null)]
     [InlineData("phone_number", """{"phone_number": "dba", "phone_number_verified": false}""", null, null)]
     [InlineData("groups", """{"groups": "dba", "email_verified": false}""", null, "operator")]
     public void Role_comes_from_the_first_source_that_grants_one(string roleClaim, string idToken, string? userInfo, string? role)
@@ -44,10 +46,18 @@ public sealed class OidcUserMapperTests
     [InlineData("""{"sub": "s", "name": "n", "email": "e", "preferred_username": "p"}""", null, "p")]
     [InlineData("""{"sub": "s", "name": "n", "email": "e"}""", """{"preferred_username": "p"}""", "p")]
     [InlineData("""{"sub": "s", "name": "n", "email": "e", "preferred_username": " "}""", null, "e")]
-    [InlineData("""{"sub": "s", "name": "n", "email": "e", "email_verified": false}""", null, "n")]
+    [InlineData("""{"sub": "s", "name": "n", "email": "e", "email_verified": false}""", null, "n [s]")]
     [InlineData("""{"sub": "s"}""", "{}", "s")]
     public void Name_falls_back_to_the_address_the_full_name_and_the_subject(string idToken, string? userInfo, string name) =>
         Assert.Equal($"{name} (viewer)", new OidcUserMapper(new PortalOptions()).NameOf(CreateAccount(idToken, userInfo), "viewer"));
+
+    [Fact]
+    public void Unverified_address_is_no_name_even_if_it_is_the_name_claim()
+    {
+        var mapper = new OidcUserMapper(new PortalOptions { Oidc = new() { NameClaim = "email" } });
+
+        Assert.Equal("s (viewer)", mapper.NameOf(CreateAccount("""{"sub": "s", "email": "e", "email_verified": false}""", null), "viewer"));
+    }
 
     [Fact]
     public void Description_of_many_claims_is_one_line_of_limited_length()

@@ -19,18 +19,33 @@ internal sealed record OidcAccount(OidcClaims IdToken)
     /// <summary>The sets of claims, in order of precedence.</summary>
     internal IReadOnlyList<OidcClaims> Sources => UserInfo is null ? [IdToken] : [IdToken, UserInfo];
 
-    /// <summary>Returns the claim that states whether the provider has verified another one; null if OpenID Connect defines none.</summary>
-    internal static string? VerificationClaimOf(string claim) => claim is "email" or "phone_number" ? $"{claim}_verified" : null;
-
     /// <summary>
     /// Returns whether the provider marks a claim as unverified, so that the user may have entered any value. A missing mark does not
-    /// count, because Entra ID never sends one. Some providers send the mark as a string.
+    /// count, because Entra ID sends none by default. Some providers send the mark as a string.
     /// </summary>
-    internal bool IsUnverified(string claim) => VerificationClaimOf(claim) is { } mark
-        && Sources.SelectMany(source => source.ValuesOf(mark)).Any(value => value.ToUpperInvariant() is not ("TRUE" or "1"));
+    internal bool IsUnverified(string claim) => MarksOf(claim).Any(value => value.ToUpperInvariant() is not ("TRUE" or "1"));
+
+    /// <summary>Returns whether a claim could have a mark that says whether it is verified, but no source has one.</summary>
+    internal bool LacksMarkOf(string claim) => VerificationClaimsOf(claim).Length > 0 && !MarksOf(claim).Any();
+
+    /// <summary>Returns the claim's first value that is not blank; null if there is none, or the claim is unverified.</summary>
+    internal string? FindText(string claim) => IsUnverified(claim)
+        ? null
+        : Sources.SelectMany(source => source.ValuesOf(claim)).FirstOrDefault(value => !string.IsNullOrWhiteSpace(value));
 
     /// <summary>Lists the claims' names for the log. Their values are personal data.</summary>
     internal string DescribeClaims() => $"ID token: {Describe(IdToken)}; UserInfo: {(HasUserInfoFailed ? "failed" : Describe(UserInfo))}";
+
+    /// <summary>Returns the claims that can state whether another one is verified. Entra ID has its own, which is optional.</summary>
+    private static string[] VerificationClaimsOf(string claim) => claim.Split('.')[^1] switch
+    {
+        "email" => [$"{claim}_verified", "xms_edov"],
+        "phone_number" => [$"{claim}_verified"],
+        _ => [],
+    };
+
+    private IEnumerable<string> MarksOf(string claim) =>
+        VerificationClaimsOf(claim).SelectMany(mark => Sources.SelectMany(source => source.ValuesOf(mark)));
 
     private static string Describe(OidcClaims? claims)
     {

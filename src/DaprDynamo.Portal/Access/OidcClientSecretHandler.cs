@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using Microsoft.AspNetCore.Authentication.OpenIdConnect;
@@ -7,24 +8,66 @@ using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 namespace DaprDynamo.Portal.Access;
 
 /// <summary>
-/// Moves the client secret from a request's form into its <c>Authorization</c> header, if the provider's discovery document offers only
-/// that method. ASP.NET Core always uses the form, both for tokens and for pushed authorization requests.
+/// Sends the client secret by a method that the provider accepts: in a request's form, as ASP.NET Core does for tokens and for pushed
+/// authorization requests, or in its <c>Authorization</c> header. A provider that offers both may accept only the one that was registered
+/// for this client, which its discovery document does not state. So a refused request is sent once more, by the other method.
 /// </summary>
 internal sealed class OidcClientSecretHandler(OpenIdConnectOptions options) : DelegatingHandler(new HttpClientHandler())
 {
+    internal const string FormMethod = "client_secret_post";
+    internal const string HeaderMethod = "client_secret_basic";
+
+    private const int MaxErrorSizeBytes = 1 << 20;
+
+    private volatile string _preferredMethod = FormMethod;
+
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        if (request.Content is FormUrlEncodedContent form && options.ClientSecret is { } secret)
+        if (request.Content is not FormUrlEncodedContent form || options.ClientSecret is null)
         {
-            var provider = await options.ConfigurationManager!.GetConfigurationAsync(cancellationToken);
-            var methods = provider.TokenEndpointAuthMethodsSupported;
-            if (methods.Contains("client_secret_basic") && !methods.Contains("client_secret_post"))
-            {
-                request.Content = RemoveCredentials(await form.ReadAsStringAsync(cancellationToken));
-                request.Headers.Authorization = CreateHeader(options.ClientId!, secret);
-            }
+            return await base.SendAsync(request, cancellationToken);
         }
 
+        var provider = await options.ConfigurationManager!.GetConfigurationAsync(cancellationToken);
+        var methods = ListMethods(provider.TokenEndpointAuthMethodsSupported);
+        var response = await SendByAsync(methods[0], request, form, cancellationToken);
+        if (methods is not [_, var other] || !await IsClientRefusedAsync(response, cancellationToken))
+        {
+            return response;
+        }
+
+        response.Dispose();
+        response = await SendByAsync(other, request, form, cancellationToken);
+        _preferredMethod = response.IsSuccessStatusCode ? other : methods[0];
+        return response;
+    }
+
+    private static async Task<bool> IsClientRefusedAsync(HttpResponseMessage response, CancellationToken cancellationToken)
+    {
+        if (response.StatusCode != HttpStatusCode.BadRequest)
+        {
+            return response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden;
+        }
+
+        await response.Content.LoadIntoBufferAsync(MaxErrorSizeBytes, cancellationToken);
+        var error = await response.Content.ReadAsStringAsync(cancellationToken);
+        return error.Contains("invalid_client", StringComparison.Ordinal)
+            || error.Contains("unauthorized_client", StringComparison.Ordinal);
+    }
+
+    /// <summary>Returns the methods to try, in order. Both are worth a try if the provider lists neither.</summary>
+    private string[] ListMethods(ICollection<string> offered)
+    {
+        string[] both = _preferredMethod == FormMethod ? [FormMethod, HeaderMethod] : [HeaderMethod, FormMethod];
+        return both.Any(offered.Contains) ? [.. both.Where(offered.Contains)] : both;
+    }
+
+    private async Task<HttpResponseMessage> SendByAsync(
+        string method, HttpRequestMessage request, FormUrlEncodedContent form, CancellationToken cancellationToken)
+    {
+        var usesHeader = method == HeaderMethod;
+        request.Content = usesHeader ? RemoveCredentials(await form.ReadAsStringAsync(cancellationToken)) : form;
+        request.Headers.Authorization = usesHeader ? CreateHeader(options.ClientId!, options.ClientSecret!) : null;
         return await base.SendAsync(request, cancellationToken);
     }
 

@@ -37,7 +37,7 @@ internal sealed class OidcHandler(
         OpenIdConnectMessage message, JwtSecurityToken jwt, ClaimsPrincipal principal, AuthenticationProperties properties)
     {
         var account = new OidcAccount(new OidcClaims(JsonElement.Parse(Base64UrlEncoder.DecodeBytes(jwt.RawPayload))));
-        if (users.NeedsUserInfo(account.IdToken))
+        if (users.NeedsUserInfo(account))
         {
             var failure = await RequestUserInfoAsync(message, jwt, principal, properties);
             if (failure is null)
@@ -50,13 +50,21 @@ internal sealed class OidcHandler(
                 logger.LogWarning(
                     "The UserInfo request for subject {Subject} failed, so only the ID token's claims apply: {Failure}",
                     account.Subject,
-                    failure.GetBaseException().Message.ReplaceLineEndings(" "));
+                    Describe(failure));
             }
         }
 
         properties.SetParameter(AccountParameter, account);
         return HandleRequestResult.Success(new AuthenticationTicket(principal, properties, Scheme.Name));
     }
+
+    // A parser's message can quote the response, whose values are personal data.
+    private static string Describe(Exception failure) => failure switch
+    {
+        JsonException => "The response is not valid JSON.",
+        OperationCanceledException => "The provider did not respond in time.",
+        _ => failure.GetBaseException().Message.ReplaceLineEndings(" "),
+    };
 
     /// <returns>The failure; null if the response is valid, or the provider has no such endpoint.</returns>
     private async Task<Exception?> RequestUserInfoAsync(

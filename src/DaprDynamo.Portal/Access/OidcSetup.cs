@@ -45,6 +45,11 @@ internal static class OidcSetup
         handler.ClientSecret = oidc.ClientSecret.Length > 0 ? oidc.ClientSecret : null;
         handler.ResponseType = OpenIdConnectResponseType.Code;
         handler.UsePkce = true;
+        if (oidc.OmitsProfileScope)
+        {
+            handler.Scope.Remove(OpenIdConnectScope.Profile);
+        }
+
         foreach (var scope in oidc.Scopes)
         {
             handler.Scope.Add(scope);

@@ -16,6 +16,8 @@ internal sealed class OidcSignIn(
     private const string Scheme = OpenIdConnectDefaults.AuthenticationScheme;
     private const string AuditAction = "sign in with single sign-on";
 
+    private string _loggedMismatches = "";
+
     /// <summary>Redirects the browser to the provider.</summary>
     /// <param name="returnUrl">The page to open afterwards; null for the overview.</param>
     /// <param name="switchAccount">Whether the provider must ask for an account even if the user is still signed in there.</param>
@@ -25,8 +27,14 @@ internal sealed class OidcSignIn(
         try
         {
             var provider = await LoadProviderMetadataAsync(context);
-            var prompt = switchAccount ? ChoosePromptForOtherAccount(provider.PromptValuesSupported) : null;
+            WarnOfMismatches(provider);
+            var prompt = switchAccount ? OidcDiscovery.ChoosePromptForOtherAccount(provider) : null;
             await context.ChallengeAsync(Scheme, new OpenIdConnectChallengeProperties { RedirectUri = target, Prompt = prompt });
+        }
+        catch (OpenIdConnectProtocolException refusal)
+        {
+            await RecordFailureAsync(context, "the provider refused the pushed authorization request", refusal);
+            RedirectToSignInPage(context, OidcFailure.Rejected, target);
         }
         catch (Exception failure) when (!context.RequestAborted.IsCancellationRequested)
         {
@@ -80,11 +88,6 @@ internal sealed class OidcSignIn(
         return await handler.ConfigurationManager!.GetConfigurationAsync(timeout.Token);
     }
 
-    /// <summary>Most providers list no prompts. They get <c>login</c>, the only suitable one that every provider must implement.</summary>
-    private static string? ChoosePromptForOtherAccount(ICollection<string> supported) => supported.Count == 0
-        ? OpenIdConnectPrompt.Login
-        : new[] { OpenIdConnectPrompt.SelectAccount, OpenIdConnectPrompt.Login }.FirstOrDefault(supported.Contains);
-
     private static string AddressOf(HttpContext context) => ClientAddress.Normalize(context.Connection.RemoteIpAddress).ToString();
 
     private static void RedirectToSignInPage(HttpContext context, OidcFailure failure, string? returnUrl)
@@ -92,6 +95,17 @@ internal sealed class OidcSignIn(
         var query = QueryString.Create(SignInPaths.FailureParameter, failure.ToString())
             .Add(SignInPaths.ReturnUrlParameter, SignInPaths.ResolveReturnUrl(context.Request, returnUrl));
         context.Response.Redirect(context.Request.PathBase.Add(SignInPaths.SignIn).Add(query));
+    }
+
+    /// <summary>The sign-in continues, because some providers support more than they list.</summary>
+    private void WarnOfMismatches(OpenIdConnectConfiguration provider)
+    {
+        var mismatches = string.Join(' ', OidcDiscovery.DescribeMismatches(provider, hasSecret: options.Oidc.ClientSecret.Length > 0));
+        var previous = Interlocked.Exchange(ref _loggedMismatches, mismatches);
+        if (mismatches.Length > 0 && mismatches != previous)
+        {
+            logger.LogWarning("Single sign-on with {Authority} will probably fail. {Mismatches}", options.Oidc.Authority, mismatches);
+        }
     }
 
     private async Task RecordRefusalAsync(HttpContext context, OidcAccount account, string action, string cause)

@@ -15,16 +15,12 @@ internal sealed class OidcUserMapper(PortalOptions options)
 {
     private const string RulesHashClaim = "oidc-rules-hash";
 
-    private static readonly string[] FallbackNameClaims = ["email", "name"];
-
     private readonly OidcOptions _oidc = options.Oidc;
     private readonly string _rulesHash = HashRules(options.Oidc);
 
     /// <summary>Returns whether the ID token leaves open the user's role, the user's name, or whether the role claim is verified.</summary>
-    internal bool NeedsUserInfo(OidcClaims idToken) =>
-        FindRoleIn(idToken) is null
-        || idToken.ValuesOf(_oidc.NameClaim).Count == 0
-        || (OidcAccount.VerificationClaimOf(_oidc.RoleClaim) is { } mark && idToken.ValuesOf(mark).Count == 0);
+    internal bool NeedsUserInfo(OidcAccount account) =>
+        FindRoleIn(account.IdToken) is null || account.FindText(_oidc.NameClaim) is null || account.LacksMarkOf(_oidc.RoleClaim);
 
     /// <summary>Returns the user with the highest role that the claims grant; null if they grant none.</summary>
     internal ClaimsPrincipal? CreateUser(OidcAccount account)
@@ -44,10 +40,15 @@ internal sealed class OidcUserMapper(PortalOptions options)
     /// </summary>
     internal string NameOf(OidcAccount account, string role)
     {
-        var name = FallbackNameClaims.Where(claim => !account.IsUnverified(claim)).Prepend(_oidc.NameClaim)
-            .SelectMany(claim => account.Sources.SelectMany(source => source.ValuesOf(claim)))
-            .FirstOrDefault(value => !string.IsNullOrWhiteSpace(value));
-        return $"{(name is null ? account.Subject : AuditLog.TruncateKey(name))} ({role})";
+        if ((account.FindText(_oidc.NameClaim) ?? account.FindText("email")) is { } name)
+        {
+            return $"{AuditLog.TruncateKey(name)} ({role})";
+        }
+
+        // Users can choose their full name, and two can have the same.
+        return account.FindText("name") is { } fullName
+            ? $"{AuditLog.TruncateKey(fullName)} [{account.Subject}] ({role})"
+            : $"{account.Subject} ({role})";
     }
 
     /// <summary>Explains why an account has no role: the failure for the sign-in page, and the cause for the logs.</summary>
@@ -57,6 +58,11 @@ internal sealed class OidcUserMapper(PortalOptions options)
         if (account.IsUnverified(claim))
         {
             return (OidcFailure.NoRole, $"the provider has not verified the claim '{claim}'");
+        }
+
+        if (MayBeUnverified(account))
+        {
+            return (OidcFailure.Rejected, $"only UserInfo can say whether the claim '{claim}' is verified, and that request failed");
         }
 
         if (account.Sources.Any(source => source.ValuesOf(claim).Count > 0))
@@ -79,8 +85,11 @@ internal sealed class OidcUserMapper(PortalOptions options)
     private static string HashRules(OidcOptions oidc) => Convert.ToBase64String(SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(
         new { oidc.Authority, oidc.ClientId, oidc.RoleClaim, oidc.Operators, oidc.Viewers, oidc.Monitors })));
 
+    private bool MayBeUnverified(OidcAccount account) =>
+        account.IsUnverified(_oidc.RoleClaim) || (account.HasUserInfoFailed && account.LacksMarkOf(_oidc.RoleClaim));
+
     private string? FindRole(OidcAccount account) =>
-        account.IsUnverified(_oidc.RoleClaim) ? null : account.Sources.Select(FindRoleIn).FirstOrDefault(role => role is not null);
+        MayBeUnverified(account) ? null : account.Sources.Select(FindRoleIn).FirstOrDefault(role => role is not null);
 
     private string? FindRoleIn(OidcClaims claims)
     {

@@ -25,6 +25,9 @@ public sealed class OidcOptions : IValidatableObject
     /// <summary>Scopes to request in addition to <c>openid</c> and <c>profile</c>, such as <c>groups</c>.</summary>
     public IReadOnlyList<string> Scopes { get; init; } = [];
 
+    /// <summary>Whether to leave out the scope <c>profile</c>, for a provider that rejects it.</summary>
+    public bool OmitsProfileScope { get; init; }
+
     /// <summary>
     /// The claim that lists the user's roles or groups, in the ID token or else at the UserInfo endpoint. For a nested claim, join the
     /// names with dots, as in <c>realm_access.roles</c>.
@@ -34,7 +37,7 @@ public sealed class OidcOptions : IValidatableObject
 
     /// <summary>
     /// The claim that names the user in the audit log. Without it, the portal uses <c>email</c> unless that is unverified, then
-    /// <c>name</c>, then <c>sub</c>.
+    /// <c>name</c> together with <c>sub</c>.
     /// </summary>
     [Required(ErrorMessage = "the value must be the name of a claim")]
     public string NameClaim { get; init; } = "preferred_username";
@@ -75,6 +78,7 @@ public sealed class OidcOptions : IValidatableObject
         [
             (nameof(ClientId), ClientId.Length), (nameof(ClientSecret), ClientSecret.Length), (nameof(Scopes), Scopes.Count),
             (nameof(Operators), Operators.Count), (nameof(Viewers), Viewers.Count), (nameof(Monitors), Monitors.Count),
+            (nameof(OmitsProfileScope), OmitsProfileScope ? 1 : 0),
         ];
         return settings.Where(setting => setting.Length > 0)
             .Select(setting => Invalid(setting.Name, $"this setting has no effect without {nameof(Authority)}"));

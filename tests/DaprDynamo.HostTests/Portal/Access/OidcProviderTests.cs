@@ -66,6 +66,9 @@ public sealed class OidcProviderTests : IAsyncLifetime
         _provider.UserInfo = () => Json("""{"sub": "id-1", "email": "dba", "email_verified": false}""");
         Assert.Equal(NoRole, await SignInAsync(portal, claims));
 
+        _provider.UserInfo = () => Results.StatusCode(429);
+        Assert.Equal(Rejected, await SignInAsync(portal, claims));
+
         _provider.UserInfo = () => Json("""{"sub": "id-1", "email": "dba"}""");
         Assert.Equal(SignedIn, await SignInAsync(portal, claims));
     }
@@ -113,6 +116,62 @@ public sealed class OidcProviderTests : IAsyncLifetime
 
         var header = $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes("portal:a%3Ab%2Bc"))}";
         Assert.Equal(usesHeader ? (header, "", "") : ("", "portal", "a:b+c"), _provider.ClientCredentials);
+    }
+
+    [Theory]
+    [InlineData("{}")]
+    [InlineData("""{"token_endpoint_auth_methods_supported": ["client_secret_basic", "client_secret_post"]}""")]
+    public async Task Client_secret_moves_to_the_header_once_the_form_is_refused(string discovery)
+    {
+        (_provider.Discovery, _provider.RequiresHeader) = (discovery, true);
+        await using var portal = await PortalUnderTest.StartAsync([.. _provider.PortalArguments, "--Portal:Oidc:ClientSecret=secret"]);
+
+        Assert.Equal(SignedIn, await SignInAsync(portal, _provider.Claims));
+        Assert.Equal(SignedIn, await SignInAsync(portal, _provider.Claims));
+
+        Assert.Equal(3, _provider.TokenRequestCount);
+    }
+
+    [Theory]
+    [InlineData("id_token_signing_alg_values_supported", "HS256", "ES256")]
+    [InlineData("response_modes_supported", "form_post", "query")]
+    [InlineData("token_endpoint_auth_methods_supported", "client_secret_jwt", "client_secret_basic")]
+    public async Task Log_names_a_list_without_any_supported_choice(string list, string unsupported, string supported)
+    {
+        Assert.True(await WarnsAsync($"\"{unsupported}\""));
+        Assert.False(await WarnsAsync($"\"{unsupported}\", \"{supported}\""));
+
+        async Task<bool> WarnsAsync(string choices)
+        {
+            _provider.Discovery = $$"""{"{{list}}": [{{choices}}]}""";
+            await using var portal = await PortalUnderTest.StartAsync([.. _provider.PortalArguments, "--Portal:Oidc:ClientSecret=secret"]);
+            using var started = await portal.Http.GetAsync("/sign-in/oidc");
+            return portal.Output.Contains(list, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public async Task Refused_pushed_request_is_not_reported_as_an_outage()
+    {
+        _provider.Discovery = $$"""{"pushed_authorization_request_endpoint": "{{_provider.Authority}}/pushed"}""";
+        await using var portal = await PortalUnderTest.StartAsync(_provider.PortalArguments);
+
+        using var started = await portal.Http.GetAsync("/sign-in/oidc?returnUrl=%2Fcluster");
+
+        Assert.Equal(Rejected, started.Headers.Location!.OriginalString);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Profile_scope_is_requested_unless_it_is_omitted(bool omits)
+    {
+        await using var portal = await PortalUnderTest.StartAsync(
+            [.. _provider.PortalArguments, $"--Portal:Oidc:OmitsProfileScope={omits}"]);
+
+        using var started = await portal.Http.GetAsync("/sign-in/oidc");
+
+        Assert.Equal(!omits, HttpUtility.ParseQueryString(started.Headers.Location!.Query)["scope"]!.Split(' ').Contains("profile"));
     }
 
     [Theory]

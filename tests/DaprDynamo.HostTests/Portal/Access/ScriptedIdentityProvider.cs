@@ -29,6 +29,7 @@ internal sealed class ScriptedIdentityProvider : IAsyncDisposable
         _host.MapGet("/keys", ListKeys);
         _host.MapGet("/authorize", Authorize);
         _host.MapPost("/token", IssueTokensAsync);
+        _host.MapPost("/pushed", static () => Results.BadRequest(new { error = "invalid_redirect_uri" }));
         _host.MapGet("/userinfo", () => UserInfo!());
     }
 
@@ -52,6 +53,11 @@ internal sealed class ScriptedIdentityProvider : IAsyncDisposable
 
     /// <summary>The last token request's <c>Authorization</c> header, and the credentials in its form.</summary>
     internal (string Header, string ClientId, string Secret) ClientCredentials { get; private set; }
+
+    /// <summary>Whether the client is registered for <c>client_secret_basic</c>, so that a secret in the form is refused.</summary>
+    internal bool RequiresHeader { get; set; }
+
+    internal int TokenRequestCount { get; private set; }
 
     internal static RsaSecurityKey CreateKey()
     {
@@ -98,6 +104,11 @@ internal sealed class ScriptedIdentityProvider : IAsyncDisposable
     {
         var form = await request.ReadFormAsync();
         ClientCredentials = (request.Headers.Authorization.ToString(), form["client_id"].ToString(), form["client_secret"].ToString());
+        TokenRequestCount++;
+        if (RequiresHeader && ClientCredentials.Header.Length == 0)
+        {
+            return Results.BadRequest(new { error = "invalid_client" });
+        }
 
         var claims = JsonNode.Parse(Claims)!;
         claims["iss"] = Authority;

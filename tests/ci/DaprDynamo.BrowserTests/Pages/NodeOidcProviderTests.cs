@@ -51,7 +51,7 @@ public sealed class NodeOidcProviderTests(PortalFixture fixture)
         await tab.Page.Locator("main[data-live=true]").WaitForAsync();
         await Expect(tab.Page.GetByRole(AriaRole.Link, new() { Name = "Add a node" })).ToBeVisibleAsync();
         var audit = await File.ReadAllTextAsync(Path.Combine(portal.Folder, "audit.jsonl"));
-        Assert.Contains("Name of admin (operator)", audit, StringComparison.Ordinal);
+        Assert.Contains("Name of admin [admin] (operator)", audit, StringComparison.Ordinal);
     }
 
     private static async Task SignInAsync(Tab tab, string link, string login)
