@@ -92,7 +92,7 @@ public sealed class SiblingsWriteTests(ContractNodes nodes)
 
         Assert.Equal(
             $$"""{"clusterId":"{{clusterId}}","unreadNodes":[],"outdatedNodes":[],"pendingHints":0,"lostRecords":0,"""
-                + "\"transactionsBefore\":0,\"transactionsAfter\":0,\"hasUnreadPartitions\":false}",
+                + "\"transactionsBefore\":0,\"transactionsAfter\":0,\"hasUnreadPartitions\":false,\"isNodeBusy\":false}",
             healthy.Json["coverage"]!.ToJsonString());
         Assert.Equal("""["node-2"]""", degraded.Json["coverage"]!["unreadNodes"]!.ToJsonString());
         Assert.Equal(_key, (string?)degraded.Json["keys"]![0]!["key"]);
