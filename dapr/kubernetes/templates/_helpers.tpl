@@ -113,7 +113,7 @@ optional:
   {{- if $isNode }}
   accepted-cluster-token: Dynamo__AcceptedClusterTokens__0
   accepted-api-token: Dynamo__AcceptedApiTokens__0
-  clients.json: clients.json
+  clients.json: Dynamo__Clients.json
   {{- else }}
   accepted-portal-token: Portal__AcceptedTokens__0
   oidc-client-secret: Portal__Oidc__ClientSecret

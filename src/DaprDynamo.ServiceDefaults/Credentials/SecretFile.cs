@@ -7,10 +7,13 @@ namespace DaprDynamo.ServiceDefaults.Credentials;
 
 /// <summary>
 /// One of the <see cref="SecretFiles"/>. A JSON file holds several settings, and any other file holds the one setting that it is named
-/// after, such as <c>Dynamo__ApiToken</c>.
+/// after, such as <c>Dynamo__ApiToken</c>. A JSON file that is named after clients, such as <c>Dynamo__Clients__cart.json</c>, holds only
+/// those.
 /// </summary>
 internal sealed partial record SecretFile(string Path)
 {
+    private const string ClientsKey = "Dynamo:Clients";
+
     // A wrong path must not make the host read a large file once a second.
     private const int MaxSizeBytes = 4 * 1024 * 1024;
 
@@ -20,19 +23,18 @@ internal sealed partial record SecretFile(string Path)
     internal string? Error { get; init; }
 
     /// <summary>Whether the file may hold more than named clients, so that a host must not start without it.</summary>
-    internal bool MayHoldHostSettings { get; init; } = true;
+    internal bool MayHoldHostSettings => PossibleKeys.Any(static key => ClientSectionOf(key) is null);
 
-    /// <summary>The names that may be those of clients, which are found even if the file is invalid.</summary>
-    internal IReadOnlyList<string> PossibleClientNames { get; init; } = [];
+    /// <summary>
+    /// The settings and sections that the file stands for, even if it is invalid. If it cannot be parsed, only its name counts. The text of
+    /// a truncated file does not show what is missing, which could be the cluster token.
+    /// </summary>
+    private IReadOnlyList<string> PossibleKeys { get; init; } = [];
 
     internal static SecretFile Read(string path, bool isJson)
     {
-        var name = ToConfigurationKey(System.IO.Path.GetFileName(path));
-        var file = new SecretFile(path)
-        {
-            MayHoldHostSettings = isJson || HostSettingName().IsMatch(name),
-            PossibleClientNames = FindClientNames(name),
-        };
+        var name = ToConfigurationKey(isJson ? System.IO.Path.GetFileNameWithoutExtension(path) : System.IO.Path.GetFileName(path));
+        var file = new SecretFile(path) { PossibleKeys = isJson || IsMeantAsSetting(name) ? [name] : [] };
         try
         {
             using var content = File.OpenRead(path);
@@ -43,9 +45,7 @@ internal sealed partial record SecretFile(string Path)
 
             using var reader = new StreamReader(content);
             var text = reader.ReadToEnd();
-            return isJson
-                ? (file with { MayHoldHostSettings = !HoldsOnlyClients(text), PossibleClientNames = FindClientNames(text) }).ParseJson(text)
-                : file.ParseValue(name, text);
+            return isJson ? file.ParseJson(name, text) : file.ParseValue(name, text);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -55,13 +55,28 @@ internal sealed partial record SecretFile(string Path)
 
     internal SecretFile Reject(string reason) => this with { Settings = [], Error = $"'{Path}' {reason}" };
 
+    /// <summary>Returns whether the file may replace a list of a named client, such as its tokens.</summary>
+    internal bool MayReplaceListOfClient(string key) =>
+        key.Split(':').Length > 3 && PossibleKeys.Select(ClientSectionOf).Any(section => section is not null && IsWithin(key, section));
+
     private static string ToConfigurationKey(string name) => name.Replace("__", ConfigurationPath.KeyDelimiter, StringComparison.Ordinal);
 
-    /// <summary>Judges by the text, which may not be valid JSON. In doubt, the file holds more.</summary>
-    private static bool HoldsOnlyClients(string json) => ClientProperty().IsMatch(json) && !HostProperty().IsMatch(json);
+    private static bool IsWithin(string key, string section) => $"{key}:".StartsWith($"{section}:", StringComparison.OrdinalIgnoreCase);
 
-    private static List<string> FindClientNames(string text) =>
-        [.. SectionName().Matches(ToConfigurationKey(text)).Select(static match => match.Groups["name"].Value)];
+    // A file such as "api-token" was meant to set something, although its name is wrong.
+    private static bool IsMeantAsSetting(string name) => name.StartsWith("Dynamo", StringComparison.OrdinalIgnoreCase)
+        || name.StartsWith("Portal", StringComparison.OrdinalIgnoreCase) || name.Contains("token", StringComparison.OrdinalIgnoreCase);
+
+    /// <returns>The section of the key's client, or that of all clients; null for any other key.</returns>
+    private static string? ClientSectionOf(string key) => key.ToUpperInvariant().Split(':') switch
+    {
+        ["DYNAMO", "CLIENTS"] => ClientsKey,
+        ["DYNAMO", "CLIENTS", var client, ..] => $"{ClientsKey}:{client}",
+
+        // Only clients have these lists, so the mistake is in the name of a section above.
+        [.., var client, "TOKENS" or "READ" or "WRITE", _] => $"{ClientsKey}:{client}",
+        _ => null,
+    };
 
     private SecretFile ParseValue(string key, string text)
     {
@@ -77,17 +92,16 @@ internal sealed partial record SecretFile(string Path)
             : Reject("must contain exactly one line; to unset the setting, delete the file");
     }
 
-    private SecretFile ParseJson(string text)
+    private SecretFile ParseJson(string name, string text)
     {
         try
         {
             using var content = new MemoryStream(Encoding.UTF8.GetBytes(text));
             var provider = new JsonLeaves();
             provider.Load(content);
-            return this with
-            {
-                Settings = [.. provider.Leaves.Select(static leaf => KeyValuePair.Create(ToConfigurationKey(leaf.Key), leaf.Value))],
-            };
+            var settings = provider.Leaves.Select(static leaf => KeyValuePair.Create(ToConfigurationKey(leaf.Key), leaf.Value)).ToList();
+            var parsed = this with { Settings = settings, PossibleKeys = settings.ConvertAll(static setting => setting.Key) };
+            return ClientSectionOf(name) is null ? parsed : parsed.RestrictTo(name);
         }
         catch (JsonException malformed)
         {
@@ -99,25 +113,19 @@ internal sealed partial record SecretFile(string Path)
         }
     }
 
+    /// <summary>Rejects settings outside a section. Otherwise a host could start without them, once the file is unreadable.</summary>
+    private SecretFile RestrictTo(string section)
+    {
+        // An empty section above its own removes the file's clients.
+        var keys = Settings.Where(setting => !(string.IsNullOrEmpty(setting.Value) && IsWithin(section, setting.Key)))
+            .Select(static setting => setting.Key).ToList();
+        var file = this with { PossibleKeys = [section, .. keys] };
+        return keys.TrueForAll(key => IsWithin(key, section)) ? file : file.Reject($"is named after '{section}', and may set nothing else");
+    }
+
     // The last part is a name or an index. A suffix after an index would make a copy of a file another item of its list.
     [GeneratedRegex(@":([A-Za-z]+|[0-9]+)\z")]
     private static partial Regex SettingKey();
-
-    // A file such as "api-token" was meant to set something, although its name is wrong.
-    [GeneratedRegex("^(?!Dynamo:Clients:)(Dynamo|Portal|.*token)", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex HostSettingName();
-
-    [GeneratedRegex("""(\b|_)(Clients?|Tokens)(\b|_)""", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex ClientProperty();
-
-    [GeneratedRegex("""Clients:(?<name>[\w.-]+)|["'](?<name>[\w.-]+)["']\s*:?\s*\{""", RegexOptions.IgnoreCase)]
-    private static partial Regex SectionName();
-
-    // One of the node's tokens, however it is quoted; the portal's section; or a value that is not one of a client's lists.
-    [GeneratedRegex(
-        """(Api|Cluster|Metrics|Consul)Token|"Portal["_:]|"(?!(Clients|Tokens?|Read|Write)"|Dynamo(:|__)Clients)[\w:]+"\s*:\s*[^\s{]""",
-        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex HostProperty();
 
     /// <summary>Exposes what .NET's JSON provider has parsed. Enumerating it through a configuration takes quadratic time.</summary>
     private sealed class JsonLeaves() : Microsoft.Extensions.Configuration.Json.JsonStreamConfigurationProvider(new())

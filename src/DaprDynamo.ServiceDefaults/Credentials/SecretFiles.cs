@@ -22,6 +22,9 @@ internal sealed partial class SecretFiles(string section, string path, IReadOnly
     // Null until the first load has succeeded.
     private Dictionary<string, SecretFile>? _lastValidByPath;
 
+    // The files that have been invalid since the start.
+    private List<SecretFile> _neverLoaded = [];
+
     public IConfigurationProvider Build(IConfigurationBuilder builder) => new Provider(this);
 
     /// <summary>Returns why files were skipped when the configuration was loaded.</summary>
@@ -52,7 +55,7 @@ internal sealed partial class SecretFiles(string section, string path, IReadOnly
 
     /// <returns>The file that has set the key so far or, at startup, is named after its client; empty if there is none.</returns>
     private IEnumerable<SecretFile> FindOwner(IGrouping<string, SecretFile> setters) => setters.Where(file => _lastValidByPath is null
-        ? IsOfClient(setters.Key, Path.GetFileNameWithoutExtension(file.Path))
+        ? IsOfClient(setters.Key, Path.GetFileNameWithoutExtension(file.Path).Split("__")[^1])
         : _lastValidByPath.GetValueOrDefault(file.Path)?.Settings.Any(setting => AreEqual(setting.Key, setters.Key)) == true).Take(1);
 
     private bool IsOfClient(string key, string name) =>
@@ -61,16 +64,18 @@ internal sealed partial class SecretFiles(string section, string path, IReadOnly
     private (Dictionary<string, string?> Settings, List<SecretFile> Invalid) Load()
     {
         var files = RejectDuplicates(ReadFiles());
-        if (_lastValidByPath is null && files.Find(static file => file is { Error: not null, MayHoldHostSettings: true }) is { } needed)
+        var invalid = files.FindAll(static file => file.Error is not null);
+        if (_lastValidByPath is null && invalid.Find(static file => file.MayHoldHostSettings) is { } needed)
         {
-            throw Invalid(needed.Error!);
+            throw Invalid($"{needed.Error}. Only a file of clients, such as Dynamo__Clients__NAME.json, can be skipped at startup");
         }
 
+        _neverLoaded = _lastValidByPath is null ? invalid : _neverLoaded.FindAll(old => invalid.Exists(file => file.Path == old.Path));
         _lastValidByPath = files.Select(file => file.Error is null ? file : _lastValidByPath?.GetValueOrDefault(file.Path))
             .OfType<SecretFile>().ToDictionary(static file => file.Path, StringComparer.Ordinal);
         var settings = _lastValidByPath.Values.SelectMany(static file => file.Settings).Where(setting => IsIn(section, setting.Key))
             .DistinctBy(static setting => setting.Key, StringComparer.OrdinalIgnoreCase);
-        return (new(settings, StringComparer.OrdinalIgnoreCase), files.FindAll(static file => file.Error is not null));
+        return (new(settings, StringComparer.OrdinalIgnoreCase), invalid);
     }
 
     private List<SecretFile> ReadFiles()
@@ -111,10 +116,15 @@ internal sealed partial class SecretFiles(string section, string path, IReadOnly
     private sealed class Provider(SecretFiles source) : ConfigurationProvider
     {
         private List<SecretFile> _invalid = [];
+        private List<SecretFile> _neverLoaded = [];
 
         internal IEnumerable<string> Errors => _invalid.Select(static file => file.Error!);
 
-        public override void Load() => (Data, _invalid) = source.Load();
+        public override void Load()
+        {
+            (Data, _invalid) = source.Load();
+            _neverLoaded = source._neverLoaded;
+        }
 
         // .NET merges lists by index, so a longer list in the environment would keep tokens and rights that the files have removed.
         public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath)
@@ -126,10 +136,8 @@ internal sealed partial class SecretFiles(string section, string path, IReadOnly
         }
 
         // Without the file, a token or a right that it has replaced would be valid again.
-        private bool MayBeOverriddenBySkippedFile(string? listPath) => listPath is not null && _invalid
-            .Where(file => !source._lastValidByPath!.ContainsKey(file.Path))
-            .SelectMany(static file => file.PossibleClientNames)
-            .Any(name => source.IsOfClient(listPath, name));
+        private bool MayBeOverriddenBySkippedFile(string? listPath) =>
+            listPath is not null && _neverLoaded.Exists(file => file.MayReplaceListOfClient(listPath));
 
         private static bool IsIndex(string key) => key.All(char.IsAsciiDigit);
     }

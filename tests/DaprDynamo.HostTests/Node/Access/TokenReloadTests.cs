@@ -120,6 +120,23 @@ public sealed class TokenReloadTests : IDisposable
     }
 
     [Fact]
+    public async Task New_broken_file_disables_no_client_and_an_emptied_file_revokes_its_own()
+    {
+        _secrets.Write(("Dynamo__Clients__a.json", """{"Dynamo":{"Clients":{"a":{"Tokens":["a"],"Read":["*"]}}}}"""));
+        await using var node = await TestNode.StartAsync(
+            new Dictionary<string, string?> { ["Dynamo:SecretsPath"] = _secrets.Path, ["Dynamo:Clients:b:Tokens:0"] = "b" });
+        await node.WaitUntilReadyAsync();
+        using var a = As(node, "a");
+        using var b = As(node, "b");
+        Assert.Equal(404, (await a.CallAsync("GET /v1/key")).Status);
+
+        _secrets.Write(("Dynamo__Clients.json", ""), ("Dynamo__Clients__a.json", """{"Dynamo":{"Clients":{}}}"""));
+
+        await Poll.ForValueAsync(() => a.CallAsync("GET /v1/key"), reply => reply.Status == 401, "The token is not revoked.");
+        Assert.Equal(403, (await b.CallAsync("GET /v1/key")).Status);
+    }
+
+    [Fact]
     public async Task Clock_stays_valid_while_its_cluster_token_is_accepted()
     {
         _secrets.Write(("Dynamo__ClusterToken", "old"));

@@ -27,7 +27,9 @@ public sealed class TokenSettingsTests
     [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Tokens":["the-cluster-token"]}}}}""", "must differ")]
     [InlineData("a.json", """{"Clients":{"a":{"Read":["*"]}}}""", "outside the sections")]
     [InlineData("a.json", """{"Dynamo":{"Client":{"a":{"Read":["*"]}}}}""", "did you mean 'Clients'")]
-    [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Tokens":["top-secret-value"] "Read":["cart:"]}}}}""", "not valid JSON")]
+    [InlineData("Dynamo__Clients.json", """{"Dynamo":{"Clients":{"a":{"Tokens":["top-secret-value"] "Read":[]}}}}""", "not valid JSON")]
+    [InlineData("Dynamo__Clients__a.json", "", "not valid JSON")]
+    [InlineData("Dynamo__Clients__a.json", """{"Dynamo":{"Clients":{"b":{"Tokens":["top-secret-value"]}}}}""", "may set nothing else")]
     [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Tokens":["top-secret-value"],"Write":{"cart/":"*"}}}}}""", "where a name belongs")]
     [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"top-secret-value-of-the-client":["cart/"]}}}}""", "where a name belongs")]
     [InlineData("a.json", """{"Dynamo":{"Clients":"a"}}""", "to a single value")]
@@ -59,6 +61,9 @@ public sealed class TokenSettingsTests
     [InlineData("a.json", "{\n\"Dynamo\":{\"ApiToken\":top-secret-value}}", "not valid JSON, see line 2")]
     [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Read":["*"]}} 'ClusterToken':'top-secret-value'}}""", "not valid JSON")]
     [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Read":["*"]}} "Replicas":5}}""", "not valid JSON")]
+    [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Tokens":["top-secret-value"]}},""", "Dynamo__Clients__NAME.json")]
+    [InlineData("a.json", "", "Dynamo__Clients__NAME.json")]
+    [InlineData("Dynamo__Clients.json", """{"Dynamo":{"ClusterToken":"top-secret-value"}}""", "may set nothing else")]
     [InlineData("a.json", """{"Dynamo":{"ApiTokn":"top-secret-value"}}""", "did you mean 'ApiToken'")]
     [InlineData("Dynamo__AcceptedApiTokens__0", Secret, "no effect without ApiToken")]
     [InlineData("Dynamo__ApiToken", "", "exactly one line")]
@@ -107,23 +112,41 @@ public sealed class TokenSettingsTests
     public async Task Skipped_file_revives_nothing_that_it_had_replaced_and_a_copy_disables_nobody()
     {
         using var secrets = new SecretsFolder(
-            ("a.json", """{"Dynamo":{"Clients":{"a":{"Tokens":["new"],"Write":["a/"]}}}"""),
+            ("Dynamo__Clients__a.json", ""),
+            ("d.json", """{"Dynamo":{"Cleints":{"d":{"Tokens":["new"],"Write":["d/"]}}}}"""),
             ("b-copy.json", """{"Dynamo":{"Clients":{"b":{"Tokens":["copy"],"Write":["*"]}}}}"""),
-            ("b.json", """{"Dynamo":{"Clients":{"b":{"Tokens":["original"],"Write":["b/"]}}}}"""));
+            ("Dynamo__Clients__b.json", """{"Dynamo":{"Clients":{"b":{"Tokens":["original"],"Write":["b/"]}}}}"""));
         await using var node = await TestNode.StartAsync(new Dictionary<string, string?>
         {
             ["Dynamo:SecretsPath"] = secrets.Path,
             ["Dynamo:Clients:a:Tokens:0"] = "old",
             ["Dynamo:Clients:a:Write:0"] = "*",
+            ["Dynamo:Clients:d:Tokens:0"] = "older",
             ["Dynamo:Clients:c:Tokens:0"] = "untouched",
         });
         await node.WaitUntilReadyAsync();
 
-        string[] tokens = ["old", "new", "copy", "original", "untouched"];
+        string[] tokens = ["old", "older", "new", "copy", "original", "untouched"];
         var replies = await Task.WhenAll(
             tokens.Select(token => node.Http.CallAsync("GET /v1/b/1", null, $"Authorization: Bearer {token}")));
 
-        Assert.Equal([401, 401, 401, 404, 403], replies.Select(reply => reply.Status));
+        Assert.Equal([401, 401, 401, 401, 404, 403], replies.Select(reply => reply.Status));
+    }
+
+    [Fact]
+    public async Task Unreadable_file_of_a_client_stops_neither_the_start_nor_the_other_clients()
+    {
+        Needs.Unix("The file is a symbolic link to nothing");
+        using var secrets = new SecretsFolder(
+            ("Dynamo__Clients__b.json", """{"Dynamo":{"Clients":{"b":{"Tokens":["b"],"Read":["*"]}}}}"""));
+        File.CreateSymbolicLink(Path.Combine(secrets.Path, "Dynamo__Clients__a.json"), "missing");
+        await using var node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:SecretsPath"] = secrets.Path });
+        await node.WaitUntilReadyAsync();
+
+        Assert.Equal(401, (await node.Http.CallAsync("GET /v1/key")).Status);
+        Assert.Equal(404, (await node.Http.CallAsync("GET /v1/key", body: null, "Authorization: Bearer b")).Status);
+        await Poll.ForValueAsync(
+            () => node.Http.CallAsync("GET /admin/tokens"), reply => reply.Json["errors"]!.AsArray().Count == 1, "No error is listed.");
     }
 
     [Fact]
