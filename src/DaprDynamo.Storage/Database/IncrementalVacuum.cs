@@ -11,11 +11,14 @@ internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile 
 {
     /// <summary>
     /// The fraction of the database file's pages that may be free without triggering a vacuum. The file is shrunk only while its free pages
-    /// exceed both this fraction and <see cref="MaxFreePages"/> (4 MiB). On a nearly full disk, or with
-    /// <see cref="SqliteFile.HasExcessUnusedSpace"/>, only the latter applies.
+    /// exceed both this fraction and <see cref="MaxFreePages"/> (4 MiB). With <see cref="SqliteFile.HasExcessUnusedSpace"/>, only the
+    /// latter applies.
     /// </summary>
     private const double MaxFreeFraction = 0.25;
     private const long MaxFreePages = 1024;
+
+    // On a nearly full disk, 4 MiB can be a large share of the free space, and all that the deletes have freed.
+    private const long MaxFreePagesOnNearlyFullDisk = 64;
     private const long NearlyFullFreeSizeBytes = 256L * 1024 * 1024;
 
     // Rewriting a file with more data than this would delay the start for too long.
@@ -52,8 +55,9 @@ internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile 
     public bool TryReleaseFreePages(Func<bool> isTimeUp)
     {
         var before = MeasureFreePages();
-        var isDue = before > MaxFreePages
-            && (file.HasExcessUnusedSpace || IsDiskNearlyFull || HasTooManyFreePages(before, QueryCount(_pageCount)));
+        var isDue = IsDiskNearlyFull
+            ? before > MaxFreePagesOnNearlyFullDisk
+            : before > MaxFreePages && (file.HasExcessUnusedSpace || HasTooManyFreePages(before, QueryCount(_pageCount)));
         var canShrink = isDue && !IntegrityCheck.HasCorruptKeyIndex(connection, file);
         var listPages = 1 + (before / FreePagesPerListPage);
         SqliteFile.SetWriterCache(connection, extraSizeBytes: canShrink ? Math.Min(listPages, MaxCachedListPages) * _pageSizeBytes : 0);

@@ -131,6 +131,33 @@ public sealed class StoreSizeTests : IDisposable
     }
 
     [Fact]
+    public async Task Small_file_on_a_nearly_full_disk_returns_the_space_of_removed_records()
+    {
+        var keys = StoreKeys.Numbered("small-", 10_000).ToList();
+        await using (var filled = Open(_folder))
+        {
+            await ChangeInPartsAsync(filled, Write(new string('x', 60)));
+        }
+
+        Assert.InRange(FileSizeBytes, Mebibyte, 4 * Mebibyte);
+        await using var store = SqliteStoreFactory.Open(
+            new SqliteStoreOptions { Folder = _folder.FullPath }, new PartitionSpace(8), _time, NullLogger.Instance,
+            readVolumeSpace: _ => (14 * Mebibyte, 200 * Mebibyte));
+
+        await ChangeInPartsAsync(store, _ => null);
+
+        await WaitUntilAsync(() => FileSizeBytes < Mebibyte / 2);
+
+        async Task ChangeInPartsAsync(SqliteRecordStore target, RecordChange change)
+        {
+            foreach (var part in keys.Chunk(1000))
+            {
+                await target.ChangeAllAsync(part, change);
+            }
+        }
+    }
+
+    [Fact]
     public async Task Large_values_that_are_replaced_or_removed_leave_nothing_behind()
     {
         Key[] keys = [Key("replaced"), Key("removed")];
