@@ -1,12 +1,11 @@
 using System.Collections.Immutable;
+using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
-using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
-using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Ring;
@@ -18,8 +17,8 @@ namespace DaprDynamo.Cluster.Paxos;
 
 /// <summary>
 /// The Paxos proposer of one key, as a synchronous state machine: operations, responses and timeouts go in, and messages
-/// (<see cref="IProposerHost"/>) and results come out. It executes one batch at a time. <see cref="Plan"/> picks each next round from what
-/// the batch knows so far:
+/// (<see cref="IProposerHost"/>) and results come out. It executes one batch at a time, in the rounds that the
+/// <see cref="BatchPlanner"/> picks:
 /// <list type="number">
 /// <item><b>Read</b>: a batch that changes nothing reads from a majority, and writes the result back if a majority lacks it.</item>
 /// <item><b>Prepare</b>: a majority promises a ballot, and a proposal that an earlier proposer left in progress is completed. As in
@@ -30,13 +29,7 @@ namespace DaprDynamo.Cluster.Paxos;
 /// leaves with the next message. A transaction's proposal stays uncommitted, and so locks the key until a <see cref="Resolve"/>
 /// step.</item>
 /// </list>
-/// No write is applied twice: an attempt first checks whether an earlier one was chosen after all. Two rules keep transactions atomic:
-/// <list type="bullet">
-/// <item>An attempt that this proposer does not remember has ended only once a later proposal is chosen under the highest ballot. A read
-/// cannot prove that, because recovery may still complete a decision that a minority has accepted.</item>
-/// <item>An intent or a decision is proposed only after a majority has stored the key's record. It replaces the accepted proposals from
-/// which recovery could restore that record, and an abort does not carry it.</item>
-/// </list>
+/// No write is applied twice: an attempt first checks whether an earlier one was chosen after all.
 /// </summary>
 internal sealed class KeyProposer
 {
@@ -52,12 +45,11 @@ internal sealed class KeyProposer
     /// <summary>The least time that the remaining acceptors get for an accept, because scheduling alone can delay them that long.</summary>
     private static readonly TimeSpan MinWaitForAllVotes = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>A chosen proposal must be committed even if its clients have already timed out.</summary>
-    private static readonly TimeSpan MinCommitTimeout = TimeSpan.FromSeconds(5);
-
     private readonly Key _key;
     private readonly IProposerHost _host;
     private readonly ProposalQueue _queue;
+    private readonly PendingCommit _commit;
+    private readonly OperationResponder _responder;
     private Phase _phase;
     private ProposalBatch? _batch;
 
@@ -72,17 +64,13 @@ internal sealed class KeyProposer
     // The end of the current phase's optional wait, such as a backoff.
     private Deadline _waitUntil;
 
-    // The commit that has yet to end. It may outlive its batch.
-    private AcceptorRound? _commit;
-
-    // Writes whose quorum exceeds a majority. They wait apart, so that they do not delay the key's next batch.
-    private List<(QueuedOperation Queued, OperationResult Result, AcceptorRound Round)>? _awaitingQuorum;
-
     internal KeyProposer(Key key, IProposerHost host)
     {
         _key = key;
         _host = host;
         _queue = new(host.Node, State);
+        _commit = new(host, State);
+        _responder = new(host.Node);
     }
 
     private enum Phase
@@ -107,7 +95,7 @@ internal sealed class KeyProposer
 
     internal ProposerState State { get; } = new();
 
-    internal bool IsIdle => _batch is null && _queue.IsEmpty && _commit is null && _awaitingQuorum is null;
+    internal bool IsIdle => _batch is null && _queue.IsEmpty && !_commit.IsPending && _responder.IsIdle;
 
     /// <summary>Whether the proposer is idle, and no recent transaction needs its state.</summary>
     internal bool MayBeEvicted => IsIdle && !(State.IsUsedByTransaction && Time.GetElapsedTime(State.LastStepAt) < OpenAttempts.Retention);
@@ -124,10 +112,7 @@ internal sealed class KeyProposer
     [MemberNotNullWhen(false, nameof(_plan))]
     private bool IsCompletingEarlierProposal => _plan is null;
 
-    private ImmutableArray<string> AcceptorIds => AcceptorRound.AcceptorIdsOf(Batch.View, _key);
-
-    /// <summary>The time on the scale of <see cref="OpenAttempts"/>.</summary>
-    private TimeSpan Uptime => Time.GetElapsedTime(startingTimestamp: 0);
+    private BatchRounds Rounds => new(_host, Batch);
 
     /// <inheritdoc cref="ProposalQueue.LimitFor"/>
     internal long LimitFor(QueuedOperation queued, int limit) => _queue.LimitFor(queued, limit);
@@ -152,7 +137,7 @@ internal sealed class KeyProposer
             PollCommit();
         }
 
-        PollWriteQuorums();
+        _responder.PollWriteQuorums();
         _host.WakeBy(_queue.NextTimeout.Min(_batch?.FailOverdue() ?? Deadline.Never));
     }
 
@@ -261,9 +246,9 @@ internal sealed class KeyProposer
             return null;
         }
 
-        if (_commit is not null && !MayOverlapCommit())
+        if (_commit.IsPending && !_commit.MayBeOverlappedBy(Batch))
         {
-            _host.Expedite(_commit);
+            _commit.Expedite();
             return null;
         }
 
@@ -272,14 +257,9 @@ internal sealed class KeyProposer
             State.OnProposalInProgress();
         }
 
-        Batch.BeginAttempt(predecessor: (_commit?.Request as CommitRequest)?.Proposal, State.Leadership);
+        Batch.BeginAttempt(predecessor: _commit.Proposal, State.Leadership);
         return Phase.Planning;
     }
-
-    /// <summary>Writes need not wait for a deferred commit, because their accept makes each replica commit that proposal first.</summary>
-    private bool MayOverlapCommit() =>
-        _commit!.IsDeferred && State.Leadership is not null && Batch.AttemptCount == 0 && Batch.View.AllMembersSupport(Feature.Release5)
-        && Batch.Operations.TrueForAll(static queued => queued.Write is not null);
 
     /// <summary>Without a ballot, it first backs off for a random time. Otherwise two proposers could preempt each other forever.</summary>
     private Phase Retry()
@@ -331,186 +311,49 @@ internal sealed class KeyProposer
         return Phase.Idle;
     }
 
-    // Planning.
-
-    /// <summary>
-    /// Picks the attempt's next round. It runs again after each one, because that may have revealed a newer record or a receipt.
-    /// </summary>
     private Phase Plan()
     {
         Batch.RemoveCompleted();
-        return Batch switch
+        var next = new BatchPlanner(_host, State, _queue, Batch, hasPredecessor: _commit.IsPending).Plan();
+        return next.Action switch
         {
-            { Operations.Count: 0 } => EndBatch(),
-            { Step: { } step } => PlanStep(Batch.Operations[0], step),
-            _ when State.Held is not null => Block(),
-            { Local: null } => StartLoad(),
-            _ => PlanReadsAndWrites(),
+            BatchAction.End => EndBatch(),
+            BatchAction.Block => Block(),
+            BatchAction.Retry => Retry(),
+            BatchAction.Load => StartLoad(),
+            BatchAction.Read => Await(Rounds.Read(), Phase.Reading),
+            BatchAction.WriteBack => Await(Rounds.WriteBack(), Phase.WritingBack),
+            BatchAction.CheckBasis => Await(Rounds.Read(Batch.Basis), Phase.CheckingBasis),
+            BatchAction.Prepare => StartPrepare(),
+            BatchAction.Propose => Propose(next.Plan!),
+            BatchAction.Resolve => StartResolve((Resolve)Batch.Step!, State.Held!),
+            BatchAction.Reply => Reply(next.Reply),
+            BatchAction.RespondFromRead => RespondToAll(next.Plan!, Batch.Read),
+            BatchAction.RespondAfterWriteQuorum => RespondToAll(next.Plan!, Rounds.WriteBack()),
+            _ => throw new UnreachableException(),
         };
     }
 
-    private Phase PlanReadsAndWrites()
+    private Phase Await(AcceptorRound round, Phase phase)
     {
-        var plan = Evaluate();
-        var needsLatestRecord = !plan.HasWrites || plan.DependsOnExpiry;
-        if (needsLatestRecord && _commit is not null)
-        {
-            // A read would mistake the predecessor for an unfinished proposal.
-            return Retry();
-        }
-
-        if (!plan.NeedsProposal && !State.MayHaveProposalInProgress)
-        {
-            return StartReadOrWriteBack() ?? RespondFromRead(plan, needsWriteQuorum: plan.HasSuccessfulWriteResult);
-        }
-
-        if (needsLatestRecord && !Batch.HasReadFromMajority)
-        {
-            return StartRead();
-        }
-
-        if (State.Leadership is null)
-        {
-            return StartPrepare();
-        }
-
-        // Acceptors check the basis in phase 2 as well, but too late to fail a condition: once a single acceptor has accepted a proposal,
-        // a later proposer may complete it.
-        var isBasisKnown = Batch.HasReadFromMajority || Batch.IsBasisConfirmed;
-        var needsBasis = !isBasisKnown && Batch.Operations.Exists(static queued => queued.HasCondition);
-        var needsReceipts = !Batch.HasLookedUpReceipts && !Batch.Receipts.RequestIdsToLookUp.IsEmpty;
-        return needsBasis || needsReceipts ? StartRead(Phase.CheckingBasis, Batch.Basis) : Propose(plan);
+        _round = round;
+        return phase;
     }
 
-    private Phase PlanStep(QueuedOperation queued, TransactionStep step)
+    private Phase Reply(PlannedResult result)
     {
-        if (UpdateAttempts(step) is { } known)
-        {
-            return Reply(known);
-        }
-
-        if (State.Leadership is null)
-        {
-            return Batch.Local is null ? StartLoad() : StartPrepare();
-        }
-
-        return (step, State.Held) switch
-        {
-            (BeginAttempt, _) => Reply(RegisterAttempt()),
-            (Resolve resolve, { } held) when resolve.Matches(held.Role) => StartResolve(queued, resolve, held),
-            (Resolve { IsCommitted: false }, _) => Reply(new(StepOutcome.Aborted)),
-            (AskOutcome ask, { Role: Decision decision }) when decision.AttemptId == ask.AttemptId =>
-                Reply(new(decision.Lists(ask.IntentId) ? StepOutcome.Committed : StepOutcome.Aborted)),
-            (_, not null) when !_queue.MayRunWhileLocked(step) => Block(),
-            _ when Batch.Local is null => StartLoad(),
-            (ConfirmWrite, _) => StartReadOrWriteBack() ?? Confirm(queued, step),
-
-            // Either round also proves that no higher ballot was prepared before the step arrived.
-            _ when Batch is { HasReadFromMajority: true, IsRecordOnMajority: true } => PlanStepOnLatestRecord(queued, step),
-            _ => StartReadOrWriteBack() ?? PlanStepOnLatestRecord(queued, step),
-        };
-    }
-
-    /// <summary>Applies a step to the attempts in memory.</summary>
-    /// <returns>The step's reply, if that needs no replica.</returns>
-    private StepReply? UpdateAttempts(TransactionStep step)
-    {
-        switch (step)
-        {
-            case RenewAttempt renewal when State.Held is { Role: Decision } held && held.Role.AttemptId == renewal.AttemptId:
-                held.InquiryDueAt = Deadline.After(OpenAttempts.MaxSilence, Time);
-                return new(StepOutcome.Committed);
-            case RenewAttempt renewal:
-                State.Attempts?.Renew(renewal.AttemptId, Uptime);
-                return ReplyAbout(renewal.AttemptId) ?? new(StepOutcome.Aborted);
-            case AskOutcome ask:
-                State.Attempts?.Challenge(ask.AttemptId, ask.Challenger, Uptime);
-                return ReplyAbout(ask.AttemptId);
-            case Decide decide when State.Attempts?.StateOf(decide.AttemptId) == AttemptState.Aborted:
-                return new(StepOutcome.Aborted);
-            default:
-                return null;
-        }
-
-        StepReply? ReplyAbout(ulong attemptId) => State.Attempts?.StateOf(attemptId) switch
-        {
-            AttemptState.Running => new(StepOutcome.Running),
-            AttemptState.Aborted => new(StepOutcome.Aborted),
-            _ => null,
-        };
-    }
-
-    private StepReply RegisterAttempt()
-    {
-        var attemptId = _host.Ids.Next();
-        State.Attempts ??= new();
-        State.Attempts.Begin(attemptId, Uptime);
-        return new(StepOutcome.Running, attemptId);
-    }
-
-    private Phase PlanStepOnLatestRecord(QueuedOperation queued, TransactionStep step)
-    {
-        var held = State.Held;
-        return step switch
-        {
-            Decide decide when held is { Role: Decision } && held.Role.AttemptId == decide.AttemptId =>
-                Reply(new(StepOutcome.Committed), ProposalPlan.RecordFor(decide, Batch.Record.Merge(held.Proposal.NewRecord))),
-            WriteIntent write when held is { Role: Intent intent } && intent.AttemptId == write.AttemptId => Reply(
-                new(StepOutcome.Running, intent.Id) { Window = ProposalPlan.WindowOf(write, Batch.Record, Node.ClusterTime.Read()) },
-                ProposalPlan.RecordFor(write, Batch.Record.Merge(held.Proposal.NewRecord))),
-            Resolve => SupersedeEarlierProposals(queued, StepOutcome.Committed),
-            EvaluatingStep evaluating when !_queue.MayRunWhileLocked(step) => EvaluateStep(evaluating),
-            _ => SupersedeEarlierProposals(queued, StepOutcome.Ended),
-        };
-    }
-
-    /// <summary>Makes sure that recovery completes no earlier proposal. Another transaction's held proposal already does.</summary>
-    private Phase SupersedeEarlierProposals(QueuedOperation queued, StepOutcome outcome) =>
-        State.Held is not null || State.HasSupersededEarlierProposals
-            ? Reply(new(outcome))
-            : Propose(ProposalPlan.WithResult(PlannedResult.OfStep(queued, new(outcome)), Batch.Record));
-
-    private Phase EvaluateStep(EvaluatingStep step)
-    {
-        var plan = Evaluate();
-        var result = plan.Results[0];
-        if (result.Status != OperationStatus.NotServing && plan.NeedsProposal)
-        {
-            return Propose(plan);
-        }
-
-        if (result.Step?.Outcome == StepOutcome.Aborted)
-        {
-            State.Attempts?.Abort(step.AttemptId, Uptime);
-        }
-        else if (result.Status != OperationStatus.NotServing)
-        {
-            State.Attempts?.Close(step.AttemptId);
-        }
-
-        Respond(result, round: null);
+        _responder.Respond(result, round: null);
         return EndBatch();
     }
 
-    private Phase Confirm(QueuedOperation queued, TransactionStep step)
+    private Phase RespondToAll(ProposalPlan plan, AcceptorRound? round)
     {
-        var (retry, receipt) = step.Identity.ClassifyRetry(Batch.Receipts.Find);
-        var version = KeyEffect.VersionOf(retry == RetryKind.Replay ? receipt : default, Batch.Record);
-        var result = PlannedResult.OfStep(queued, new(StepOutcome.Committed), version);
-        return RespondFromRead(ProposalPlan.WithResult(result, Batch.Record), needsWriteQuorum: true);
-    }
-
-    private ProposalPlan Evaluate()
-    {
-        // Every replica has accepted the predecessor, so no earlier proposal can be chosen any more.
-        var hasNoOpenProposal = !State.MayHaveProposalInProgress || _commit is not null;
-        return ProposalPlan.Of(Batch.Operations, new(Batch.Record, Node.ClusterTime.Read(), Batch.Local!.Actor, Batch.Receipts)
+        foreach (var result in plan.Results)
         {
-            LastDotCounter = Batch.Local.LastDotCounter,
-            MayFillDotCounterGaps = hasNoOpenProposal && Batch.Operations.TrueForAll(static queued => queued.ProposedWrites.IsEmpty),
-            UnusedId = Batch.Operations[0].Step is null ? 0 : _host.Ids.Next(),
-            PromiseDigest = Batch.PromiseDigest,
-        });
+            _responder.Respond(result, round);
+        }
+
+        return EndBatch();
     }
 
     // Reads.
@@ -524,38 +367,6 @@ internal sealed class KeyProposer
         Batch.HasLookedUpReceipts |= hasAllReceipts;
         _host.Load(new(_key, requestIds, Batch.DotCount, IncludesRegister: State.Leadership is null));
         return Phase.Loading;
-    }
-
-    /// <summary>Makes sure that a majority stores the latest record, so that no later read returns an older one.</summary>
-    /// <returns>Null if it does.</returns>
-    private Phase? StartReadOrWriteBack()
-    {
-        if (Batch.Read is null)
-        {
-            return StartRead();
-        }
-
-        if (Batch.IsRecordOnMajority)
-        {
-            return null;
-        }
-
-        _round = WriteBack();
-        return Phase.WritingBack;
-    }
-
-    /// <summary>Reads from a majority without a ballot, which persists no promise and preempts no proposer.</summary>
-    /// <param name="basis">If given, only the replicas that store a write or delete beyond it send their record.</param>
-    private Phase StartRead(Phase phase = Phase.Reading, ProposalBasis? basis = null)
-    {
-        var request = new PrepareRequest(_key, Ballot.None)
-        {
-            RequestIds = Batch.Receipts.RequestIdsToLookUp,
-            ProposerRecordSummary = basis,
-        };
-        var order = _host.OrderForRead(AcceptorIds);
-        _round = new(_host, Batch.Context, PaxosPhase.Read, request, CollectionsMarshal.AsSpan(order)) { IsReadOnly = true };
-        return phase;
     }
 
     private Phase? AfterMajority(Func<KeyProposer, Phase> continuation)
@@ -576,7 +387,7 @@ internal sealed class KeyProposer
         var joined = Batch.MergeRecordsOf(Round);
         MergeReceipts();
         Batch.Read = Round;
-        if (joined.Accepted is not null || MayHaveActiveRival(joined))
+        if (joined.Accepted is not null || BallotRules.MayHaveActiveRival(joined, Round, _host.Ids))
         {
             State.OnProposalInProgress();
         }
@@ -591,21 +402,6 @@ internal sealed class KeyProposer
         // Proposals start from the local record. Store it before phase 1, so that a node with a full disk preempts no other proposer.
         var mayPropose = hadBallot || State.MayHaveProposalInProgress;
         return mayPropose && !before.Equals(Batch.Record) ? StartLocalWrite(Batch.Record, Phase.StoringReadRecord) : Phase.Planning;
-    }
-
-    /// <summary>
-    /// Returns whether another proposer may still hold a prepared ballot without knowing the state that this read would return. If so, a
-    /// proposal with a higher ballot must be committed first. Otherwise, a replica that also lacks that state could accept the other
-    /// proposer's write, and recovery could later commit that write, contradicting the read.
-    /// </summary>
-    private bool MayHaveActiveRival(Register joined)
-    {
-        var promised = joined.PromisedBallot;
-        var isOwnAndCommitted = _host.Ids.HasIssued(promised.ProposerId) && joined.LastCommittedProposalId.Ballot == promised;
-        return !isOwnAndCommitted && !Round.Grants.All(static grant => IsUnused(grant.Register));
-
-        static bool IsUnused(Register register) => register.PromisedBallot == Ballot.None
-            || (register.PromisedBallot.HasMaxProposerId && register.LastCommittedProposalId == ProposalId.None);
     }
 
     private Phase OnBasisChecked()
@@ -636,21 +432,6 @@ internal sealed class KeyProposer
         return mayHaveReceipts;
     }
 
-    /// <summary>Sends the record to the replicas that, in the latest read, returned a different one or did not respond.</summary>
-    private AcceptorRound WriteBack()
-    {
-        var round = CreateMerge(Batch.Record, AcceptorIds.AsSpan());
-        foreach (var nodeId in AcceptorIds)
-        {
-            if (Batch.Record.Equals((Batch.Read!.ResponseOf(nodeId) as AcceptorResponse)?.Versions))
-            {
-                round.Add(nodeId, ReplicaMerged.Instance);
-            }
-        }
-
-        return round.SendToAll();
-    }
-
     private Phase OnWrittenBack()
     {
         Batch.Read = Round;
@@ -660,12 +441,9 @@ internal sealed class KeyProposer
 
     private Phase StartLocalWrite(DottedVersionVectorSet record, Phase phase)
     {
-        _localWrite = CreateMerge(record, [Node.SelfId]).SendToAll();
+        _localWrite = Rounds.WriteLocally(record);
         return phase;
     }
-
-    private AcceptorRound CreateMerge(DottedVersionVectorSet record, ReadOnlySpan<string> nodeIds) =>
-        new(_host, Batch.Context, PaxosPhase.WriteBack, new MergeReplica(_key, record, MergeCause.Write, default), nodeIds);
 
     private Phase? AfterLocalWrite(Func<KeyProposer, Phase> continuation)
     {
@@ -695,38 +473,21 @@ internal sealed class KeyProposer
             return Retry();
         }
 
-        // After a failure, write nothing while the cause lasts: check for a majority with a read, and repeat the ballot if possible.
-        // The register shows a failure even if the key's state was evicted.
-        var unused = State.UnusedBallot;
-        if ((unused is not null || stored.HasUnfinishedBallot) && !Batch.HasReadFromMajority)
+        if (!Batch.HasReadFromMajority && BallotRules.NeedsReadFirst(State, stored))
         {
-            return StartRead();
+            return Await(Rounds.Read(), Phase.Reading);
         }
 
-        // A full disk passes that read, but fails the promise. Until that ends, higher ballots would only make two proposers take turns.
-        var isSettled = stored.Accepted is null && !State.MayHaveProposalInProgress;
-        var highest = unused is { } repeated && State.FailedPrepare?.HasFailedWhateverItsBallot == true
-            ? repeated
-            : Ballot.Max(Ballot.Max(stored.PromisedBallot, unused ?? Ballot.None), State.HighestSeenBallot);
-        var isReused = highest == unused || (isSettled && _host.Ids.MayReuse(highest.ProposerId));
-        var ballot = isReused ? highest : new(highest.Number + 1, _host.Ids.Next());
-        if (!isReused)
+        var choice = BallotRules.Choose(State, stored, _host.Ids);
+        if (choice.Origin == BallotOrigin.New)
         {
-            State.OnBallotCreated(ballot);
+            State.OnBallotCreated(choice.Ballot);
         }
 
-        // The proposer needs its own promise, however slow its disk is.
-        var order = _host.OrderForRead(AcceptorIds);
-        order.Remove(Node.SelfId);
-        order.Insert(0, Node.SelfId);
-        var request = new PrepareRequest(_key, ballot) { RequestIds = Batch.Receipts.RequestIdsToLookUp };
-        _round = new(_host, Batch.Context, PaxosPhase.Prepare, request, CollectionsMarshal.AsSpan(order))
-        {
-            IsReadOnly = isReused && highest != unused,
-        };
+        _round = Rounds.Prepare(choice);
         Batch.Read = null;
-        Batch.IsRecovering = !isSettled;
-        if (!isSettled)
+        Batch.IsRecovering = choice.IsRecovering;
+        if (choice.IsRecovering)
         {
             Round.SendToAll();
         }
@@ -823,7 +584,7 @@ internal sealed class KeyProposer
             return Phase.Idle;
         }
 
-        var hasLateWrites = RejectLateWrites(plan);
+        var hasLateWrites = _responder.RejectLateWrites(plan);
         if (hasLateWrites)
         {
             return Phase.Planning;
@@ -852,26 +613,6 @@ internal sealed class KeyProposer
         return StartAccept(change, plan.Receipts, plan.Role, Batch.Basis);
     }
 
-    /// <summary>
-    /// Enforces <see cref="KeyOperation.NotAfterMs"/>, between obtaining the ballot and proposing. If this node pauses afterwards, a later
-    /// write needs a higher ballot, which makes the acceptors reject the proposal.
-    /// </summary>
-    /// <returns>Whether it has rejected any operation.</returns>
-    private bool RejectLateWrites(ProposalPlan plan)
-    {
-        var hasRejected = false;
-        foreach (var result in plan.Results)
-        {
-            if (result.TakesEffect && LateWrites.RejectionOf(result.Queued.Operation.Operation.NotAfterMs, Node) is { } rejection)
-            {
-                result.Queued.Reject(rejection);
-                hasRejected = true;
-            }
-        }
-
-        return hasRejected;
-    }
-
     private Phase StartAccept(DottedVersionVectorSet change, ImmutableArray<Receipt> receipts, TransactionRole? role, ProposalBasis? basis)
     {
         var (_, ballot, _) = State.Leadership!;
@@ -880,25 +621,16 @@ internal sealed class KeyProposer
         {
             Role = role,
         };
-
-        // The proposer's peers are a majority only in one set of at least three replicas. A recovery leaves the earlier votes in place.
-        var peerCount = basis is not null && Batch.View.WriteGroupsOf(_key) is [{ Length: >= 3 } replicaIds] ? replicaIds.Length - 1 : 0;
-        var request = new AcceptRequest(_key, proposal, basis, ReceiverClockReading: default)
-        {
-            PeerCount = peerCount,
-            Predecessor = (_commit?.Request as CommitRequest)?.Proposal.Id ?? ProposalId.None,
-        };
         State.OnProposalInProgress();
         Batch.Read = null;
-        _round = new AcceptorRound(_host, Batch.Context, PaxosPhase.Accept, request, AcceptorIds.AsSpan()).SendToAll();
-        return Phase.Accepting;
+        return Await(Rounds.Accept(proposal, basis, predecessor: _commit.Proposal), Phase.Accepting);
     }
 
     private Phase? PollVotes()
     {
         // The predecessor's commit ends first, because it may cost the ballot.
         var state = Round.PollMajority();
-        if (state == RoundState.Pending || _commit is not null)
+        if (state == RoundState.Pending || _commit.IsPending)
         {
             return null;
         }
@@ -950,7 +682,7 @@ internal sealed class KeyProposer
         {
             if (result.IsRejection)
             {
-                Respond(result, Round);
+                _responder.Respond(result, Round);
             }
         }
 
@@ -971,8 +703,8 @@ internal sealed class KeyProposer
     private bool MayRespondBeforeCommit(Proposal proposal)
     {
         var isWanted = proposal.Role?.MayBeAcknowledged ?? _plan!.HasSuccessfulWriteResult;
-        var isPossible = !Batch.View.Ring.IsChanging && UncommittedWrite.IsPossibleWith(AcceptorIds.Length);
-        foreach (var nodeId in AcceptorIds)
+        var isPossible = !Batch.View.Ring.IsChanging && UncommittedWrite.IsPossibleWith(Batch.AcceptorIds.Length);
+        foreach (var nodeId in Batch.AcceptorIds)
         {
             isPossible &= !_host.IsSuspect(nodeId);
         }
@@ -987,7 +719,7 @@ internal sealed class KeyProposer
         if (proposal.Role is not null)
         {
             var result = _plan!.Results[0];
-            Respond(isMarked ? result with { Step = result.Step! with { NeedsNoCommit = true } } : result, Round);
+            _responder.Respond(isMarked ? result with { Step = result.Step! with { NeedsNoCommit = true } } : result, Round);
 
             // The local store still holds the value, so the step must keep its memory.
             return Phase.AwaitingOwnVote;
@@ -995,36 +727,21 @@ internal sealed class KeyProposer
 
         if (isMarked)
         {
-            AcknowledgeMarkedWrites();
+            _responder.AcknowledgeMarkedWrites(_plan!, Round, Batch.AcceptorIds.Length);
         }
 
         var isDeferred = isMarked && Batch.Operations.TrueForAll(static queued => queued.IsCompleted && queued.Operation.Memory is null);
         return StartCommit(proposal, isDeferred);
     }
 
-    /// <summary>
-    /// A write whose quorum exceeds a majority waits for the commit, because smaller reads must find it. So does a read, which may be
-    /// resolving a mark.
-    /// </summary>
-    private void AcknowledgeMarkedWrites()
-    {
-        foreach (var result in _plan!.Results)
-        {
-            if (result.IsSuccessfulWrite && result.Queued.Operation.WriteQuorum <= Majority.Of(AcceptorIds.Length))
-            {
-                Respond(result, Round);
-            }
-        }
-    }
-
     // Commits.
 
-    private Phase StartResolve(QueuedOperation queued, Resolve resolve, HeldProposal held)
+    private Phase StartResolve(Resolve resolve, HeldProposal held)
     {
         // Another proposer may have resolved the proposal long ago, and its value may have been deleted and reaped since.
         Batch.Context = Batch.Context with { StartedAt = held.ReadAt, RecordSizeBytes = held.RecordSizeBytes };
         var reply = new StepReply(resolve.IsCommitted ? StepOutcome.Committed : StepOutcome.Aborted);
-        _plan = ProposalPlan.WithResult(PlannedResult.OfStep(queued, reply), Batch.Record);
+        _plan = ProposalPlan.WithResult(PlannedResult.OfStep(Batch.Operations[0], reply), Batch.Record);
 
         // An abort needs no phase 2, because the anchor has decided the outcome for every proposer. Its later ID tells a replica's
         // register apart from one that has committed the intent.
@@ -1036,58 +753,20 @@ internal sealed class KeyProposer
 
     private Phase StartCommit(Proposal proposal, bool isDeferred)
     {
-        var deadline = Batch.Context.Deadline.Max(Deadline.After(MinCommitTimeout, Time));
-        var request = new CommitRequest(_key, proposal, ReceiverClockReading: default);
-        _host.RetainView(Batch.View);
-        _commit = new(_host, Batch.Context with { Deadline = deadline }, PaxosPhase.Commit, request, AcceptorIds.AsSpan())
-        {
-            IsDeferred = isDeferred,
-        };
-        _awaitedCommit = _commit.SendToAll();
+        _awaitedCommit = _commit.Start(Batch, proposal, isDeferred);
         return isDeferred ? EndBatch() : Phase.Committing;
     }
 
-    private void PollCommit()
-    {
-        if (_commit is not null && _phase == Phase.Accepting)
-        {
-            // An acceptor votes only after it has committed the predecessor, so a lost commit delays nothing. The commit is sent
-            // nevertheless, because its response ends this round if the accept is rejected.
-            _commit.AddGrantsOf(Round);
-        }
-
-        if (_commit is not { } commit || commit.PollMajority() == RoundState.Pending || commit.IsOwnResponsePending)
-        {
-            return;
-        }
-
-        _commit = null;
-        _host.ReleaseView(commit.Context.View);
-        if (commit.PollMajority() == RoundState.Failed)
-        {
-            State.GiveUpBallot();
-            return;
-        }
-
-        State.OnCommitted(isCommittedLocally: commit.ResponseOf(Node.SelfId) is AcceptorResponse { IsGranted: true });
-        if (_phase == Phase.Accepting)
-        {
-            State.OnProposalInProgress();
-        }
-
-        // A replica commits even if it has promised a higher ballot, but that promise did not report this proposal's receipts. The rival
-        // then finds them only in the accepted proposal on another replica, so no further proposal of this ballot may replace that one.
-        State.OnPromiseSeen(commit.HighestPromise);
-    }
+    private void PollCommit() => _commit.Poll(nextAccept: _phase == Phase.Accepting ? Round : null);
 
     private Phase? PollAwaitedCommit()
     {
         var proposal = ((CommitRequest)_awaitedCommit!.Request).Proposal;
-        if (_commit is not null)
+        if (_commit.IsPending)
         {
             if (_round is { IsMarkedEverywhere: true } && !IsCompletingEarlierProposal && MayRespondBeforeCommit(proposal))
             {
-                AcknowledgeMarkedWrites();
+                _responder.AcknowledgeMarkedWrites(_plan, Round, Batch.AcceptorIds.Length);
             }
 
             return null;
@@ -1101,91 +780,6 @@ internal sealed class KeyProposer
             return Retry();
         }
 
-        if (IsCompletingEarlierProposal)
-        {
-            return Phase.Planning;
-        }
-
-        foreach (var result in _plan.Results)
-        {
-            Respond(result, _awaitedCommit);
-        }
-
-        return EndBatch();
-    }
-
-    // Results.
-
-    private Phase Reply(StepReply reply, DottedVersionVectorSet? record = null)
-    {
-        Respond(PlannedResult.OfStep(Batch.Operations[0], reply, record), round: null);
-        return EndBatch();
-    }
-
-    /// <param name="needsWriteQuorum">Whether a result reports an earlier write, which a write quorum must store like a new one.</param>
-    private Phase RespondFromRead(ProposalPlan plan, bool needsWriteQuorum)
-    {
-        var round = needsWriteQuorum ? WriteBack() : Batch.Read;
-        foreach (var result in plan.Results)
-        {
-            Respond(result, round);
-        }
-
-        return EndBatch();
-    }
-
-    /// <summary>Completes an operation; a write only once its quorum has stored the record.</summary>
-    /// <param name="round">The round that has made the result final; null for a step that needs none.</param>
-    private void Respond(PlannedResult planned, AcceptorRound? round)
-    {
-        var queued = planned.Queued;
-        if (queued.IsCompleted)
-        {
-            return;
-        }
-
-        if (planned.Status == OperationStatus.NotServing)
-        {
-            queued.Reject(OperationResult.ClusterTimeUnknown(Node.SelfId));
-            return;
-        }
-
-        var result = queued.CreateResult(planned.Status) with
-        {
-            Versions = planned.Versions,
-            CausalContext = planned.Versions.Context,
-            Responders = queued.Step is null ? round!.GrantingNodeIds : [],
-            RetryKind = planned.Retry,
-            Step = planned.Step,
-        };
-        if ((result.HasWritten || queued.Step is ConfirmWrite) && !round!.HasQuorum(result.RequiredResponses))
-        {
-            _awaitingQuorum ??= [];
-            _awaitingQuorum.Add((queued, result, round));
-            return;
-        }
-
-        queued.TrySetResult(result);
-    }
-
-    private void PollWriteQuorums()
-    {
-        if (_awaitingQuorum is null)
-        {
-            return;
-        }
-
-        foreach (var (queued, result, round) in _awaitingQuorum)
-        {
-            var state = round.Poll(result.RequiredResponses, queued.Operation.Deadline);
-            if (state != RoundState.Pending)
-            {
-                var final = state == RoundState.Reached ? result : queued.CreateResult(OperationStatus.QuorumNotReached);
-                queued.TrySetResult(final with { Responders = round.GrantingNodeIds });
-            }
-        }
-
-        _awaitingQuorum.RemoveAll(static write => write.Queued.IsCompleted);
-        _awaitingQuorum = _awaitingQuorum.Count == 0 ? null : _awaitingQuorum;
+        return IsCompletingEarlierProposal ? Phase.Planning : RespondToAll(_plan, _awaitedCommit);
     }
 }

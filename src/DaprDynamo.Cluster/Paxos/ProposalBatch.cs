@@ -28,6 +28,8 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
 
     internal ClusterView View => view;
 
+    internal ImmutableArray<string> AcceptorIds => AcceptorRound.AcceptorIdsOf(view, Context.Key);
+
     internal List<QueuedOperation> Operations => operations;
 
     /// <summary>The step of a transaction, which runs alone; null for operations that may share a batch.</summary>
@@ -248,7 +250,7 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
         isOnMajority |= round.Grants.All(grant => grant.Promised == highest);
         var fields = isOnMajority
             ? [$"{highest}"]
-            : AcceptorRound.AcceptorIdsOf(view, Context.Key).Select(nodeId => $"{nodeId} {round.GrantOf(nodeId)?.Promised}");
+            : AcceptorIds.Select(nodeId => $"{nodeId} {round.GrantOf(nodeId)?.Promised}");
         return BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join(',', fields))));
     }
 

@@ -9,10 +9,7 @@ using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Paxos;
 
-/// <summary>
-/// The result that an operation gets if the Paxos proposal for its batch is committed. Here, the status NotServing means that the cluster
-/// time is unknown.
-/// </summary>
+/// <summary>The result that an operation gets if the Paxos proposal for its batch is committed.</summary>
 internal readonly record struct PlannedResult(
     QueuedOperation Queued, OperationStatus Status, DottedVersionVectorSet Versions, RetryKind Retry = RetryKind.FirstAttempt)
 {
@@ -26,6 +23,9 @@ internal readonly record struct PlannedResult(
 
     /// <summary>Whether the plan replaces <see cref="Versions"/> with the record after all operations of the batch.</summary>
     internal bool ShowsFinalRecord { get; init; }
+
+    /// <summary>Whether the operation cannot be evaluated, because it depends on the cluster time, which is unknown.</summary>
+    internal bool LacksClusterTime => Status == OperationStatus.NotServing;
 
     internal bool IsSuccessfulWrite => Status is OperationStatus.Created or OperationStatus.Written or OperationStatus.Deleted;
 

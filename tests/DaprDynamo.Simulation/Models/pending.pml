@@ -63,7 +63,7 @@ end:
     /* The key's next proposal waits until a majority has committed the write, unless that is abandoned. */
     :: d_step { (IsCommitted || isAbandoned) && !(acceptedEmpty & self) -> acceptedEmpty = acceptedEmpty | self; marked = marked | self }
 
-    /* KeyProposer.MayOverlapCommit: it does not wait for a deferred commit, but names the write as its predecessor. */
+    /* PendingCommit.MayBeOverlappedBy: it does not wait for a deferred commit, but names the write as its predecessor. */
     :: d_step {
            isCommitDeferred && !(acceptedEmpty & self) ->
 #ifdef PREDECESSOR_DROPPED

@@ -9,7 +9,7 @@
  * it began after the decision was reported. No key is deleted, so a key's value serves as its state ID.
  *
  * Each of these macros removes one rule of the engine, and makes an assertion fail:
- *   ABORT_AFTER_READ    an attempt counts as ended once a majority shows no decision, without a later proposal (KeyProposer)
+ *   ABORT_AFTER_READ    an attempt counts as ended once a majority shows no decision, without a later proposal (BatchPlanner)
  *   DECISION_FIRST      the decision is committed before its intent (StepClient.FinishAsync)
  *   DECIDE_AFTER_ABORT  the first proposer decides an attempt that it has aborted in memory (OpenAttempts)
  *   NO_SECOND_PASS      an atomic read observes each key once (AtomicRead)
@@ -147,7 +147,7 @@ active proctype IntentProposer()
 #define MayReadAnchor(a, b) (!IsOpen(a, b) && !IsOpen(b, a))
 #endif
 
-/* KeyProposer.Plan. No macro removes this wait: the read also waits for the decision, which outlasts the intent. */
+/* BatchPlanner.Plan. No macro removes this wait: the read also waits for the decision, which outlasts the intent. */
 #define MayReadIntentKey (intent != LOCKED)
 
 /* The bits of a pass's result. */

@@ -1,0 +1,240 @@
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Transactions;
+using DaprDynamo.Core.Versioning;
+
+namespace DaprDynamo.Cluster.Paxos;
+
+/// <summary>What a <see cref="KeyProposer"/> can do next for a batch.</summary>
+internal enum BatchAction
+{
+    End,
+    Block,
+    Retry,
+    Load,
+    Read,
+    WriteBack,
+    CheckBasis,
+    Prepare,
+    Propose,
+    Resolve,
+    Reply,
+    RespondFromRead,
+
+    /// <summary>Respond from a read that reports an earlier write, which a write quorum must store like a new one.</summary>
+    RespondAfterWriteQuorum,
+}
+
+/// <summary>The decision of a <see cref="BatchPlanner"/>.</summary>
+/// <param name="Plan">What to propose, or to respond from a read; null for any other action.</param>
+/// <param name="Reply">The step's result, for <see cref="BatchAction.Reply"/>.</param>
+internal readonly record struct NextAction(BatchAction Action, ProposalPlan? Plan = null, PlannedResult Reply = default);
+
+/// <summary>
+/// Picks a batch's next round from what its attempt knows so far. It runs again after each round, because that may have revealed a newer
+/// record or a receipt. It sends nothing, and changes only the anchor's <see cref="OpenAttempts"/> and the time of the next inquiry. Two
+/// rules keep transactions atomic:
+/// <list type="bullet">
+/// <item>An attempt that this proposer does not remember has ended only once a later proposal is chosen under the highest ballot. A read
+/// cannot prove that, because recovery may still complete a decision that a minority has accepted.</item>
+/// <item>An intent or a decision is proposed only after a majority has stored the key's record. It replaces the accepted proposals from
+/// which recovery could restore that record, and an abort does not carry it.</item>
+/// </list>
+/// </summary>
+/// <param name="hasPredecessor">Whether the commit of the key's previous proposal has yet to end.</param>
+internal readonly struct BatchPlanner(
+    IProposerHost host, ProposerState state, ProposalQueue queue, ProposalBatch batch, bool hasPredecessor)
+{
+    /// <summary>The time on the scale of <see cref="OpenAttempts"/>.</summary>
+    private TimeSpan Uptime => host.Node.Time.GetElapsedTime(startingTimestamp: 0);
+
+    internal NextAction Plan() => batch switch
+    {
+        { Operations.Count: 0 } => new(BatchAction.End),
+        { Step: { } step } => PlanStep(batch.Operations[0], step),
+        _ when state.Held is not null => new(BatchAction.Block),
+        { Local: null } => new(BatchAction.Load),
+        _ => PlanReadsAndWrites(),
+    };
+
+    private static NextAction Propose(ProposalPlan plan) => new(BatchAction.Propose, plan);
+
+    private static NextAction RespondFromRead(ProposalPlan plan, bool needsWriteQuorum) =>
+        new(needsWriteQuorum ? BatchAction.RespondAfterWriteQuorum : BatchAction.RespondFromRead, plan);
+
+    private NextAction PlanReadsAndWrites()
+    {
+        var plan = Evaluate();
+        var needsLatestRecord = !plan.HasWrites || plan.DependsOnExpiry;
+        if (needsLatestRecord && hasPredecessor)
+        {
+            // A read would mistake the predecessor for an unfinished proposal.
+            return new(BatchAction.Retry);
+        }
+
+        if (!plan.NeedsProposal && !state.MayHaveProposalInProgress)
+        {
+            return ReadOrWriteBack() ?? RespondFromRead(plan, needsWriteQuorum: plan.HasSuccessfulWriteResult);
+        }
+
+        if (needsLatestRecord && !batch.HasReadFromMajority)
+        {
+            return new(BatchAction.Read);
+        }
+
+        if (state.Leadership is null)
+        {
+            return new(BatchAction.Prepare);
+        }
+
+        // Acceptors check the basis in phase 2 as well, but too late to fail a condition: once a single acceptor has accepted a proposal,
+        // a later proposer may complete it.
+        var isBasisKnown = batch.HasReadFromMajority || batch.IsBasisConfirmed;
+        var needsBasis = !isBasisKnown && batch.Operations.Exists(static queued => queued.HasCondition);
+        var needsReceipts = !batch.HasLookedUpReceipts && !batch.Receipts.RequestIdsToLookUp.IsEmpty;
+        return needsBasis || needsReceipts ? new(BatchAction.CheckBasis) : Propose(plan);
+    }
+
+    private NextAction PlanStep(QueuedOperation queued, TransactionStep step)
+    {
+        if (UpdateAttempts(step) is { } known)
+        {
+            return Reply(known);
+        }
+
+        if (state.Leadership is null)
+        {
+            return new(batch.Local is null ? BatchAction.Load : BatchAction.Prepare);
+        }
+
+        return (step, state.Held) switch
+        {
+            (BeginAttempt, _) => Reply(RegisterAttempt()),
+            (Resolve resolve, { } held) when resolve.Matches(held.Role) => new(BatchAction.Resolve),
+            (Resolve { IsCommitted: false }, _) => Reply(new(StepOutcome.Aborted)),
+            (AskOutcome ask, { Role: Decision decision }) when decision.AttemptId == ask.AttemptId =>
+                Reply(new(decision.Lists(ask.IntentId) ? StepOutcome.Committed : StepOutcome.Aborted)),
+            (_, not null) when !queue.MayRunWhileLocked(step) => new(BatchAction.Block),
+            _ when batch.Local is null => new(BatchAction.Load),
+            (ConfirmWrite, _) => ReadOrWriteBack() ?? Confirm(queued, step),
+
+            // Either round also proves that no higher ballot was prepared before the step arrived.
+            _ when batch is { HasReadFromMajority: true, IsRecordOnMajority: true } => PlanStepOnLatestRecord(queued, step),
+            _ => ReadOrWriteBack() ?? PlanStepOnLatestRecord(queued, step),
+        };
+    }
+
+    /// <summary>Applies a step to the attempts in memory.</summary>
+    /// <returns>The step's reply, if that needs no replica.</returns>
+    private StepReply? UpdateAttempts(TransactionStep step)
+    {
+        switch (step)
+        {
+            case RenewAttempt renewal when state.Held is { Role: Decision } held && held.Role.AttemptId == renewal.AttemptId:
+                held.InquiryDueAt = Deadline.After(OpenAttempts.MaxSilence, host.Node.Time);
+                return new(StepOutcome.Committed);
+            case RenewAttempt renewal:
+                state.Attempts?.Renew(renewal.AttemptId, Uptime);
+                return ReplyAbout(renewal.AttemptId) ?? new(StepOutcome.Aborted);
+            case AskOutcome ask:
+                state.Attempts?.Challenge(ask.AttemptId, ask.Challenger, Uptime);
+                return ReplyAbout(ask.AttemptId);
+            case Decide decide when state.Attempts?.StateOf(decide.AttemptId) == AttemptState.Aborted:
+                return new(StepOutcome.Aborted);
+            default:
+                return null;
+        }
+    }
+
+    private StepReply? ReplyAbout(ulong attemptId) => state.Attempts?.StateOf(attemptId) switch
+    {
+        AttemptState.Running => new(StepOutcome.Running),
+        AttemptState.Aborted => new(StepOutcome.Aborted),
+        _ => null,
+    };
+
+    private StepReply RegisterAttempt()
+    {
+        var attemptId = host.Ids.Next();
+        state.Attempts ??= new();
+        state.Attempts.Begin(attemptId, Uptime);
+        return new(StepOutcome.Running, attemptId);
+    }
+
+    private NextAction PlanStepOnLatestRecord(QueuedOperation queued, TransactionStep step)
+    {
+        var held = state.Held;
+        return step switch
+        {
+            Decide decide when held is { Role: Decision } && held.Role.AttemptId == decide.AttemptId =>
+                Reply(new(StepOutcome.Committed), ProposalPlan.RecordFor(decide, batch.Record.Merge(held.Proposal.NewRecord))),
+            WriteIntent write when held is { Role: Intent intent } && intent.AttemptId == write.AttemptId => Reply(
+                new(StepOutcome.Running, intent.Id) { Window = ProposalPlan.WindowOf(write, batch.Record, host.Node.ClusterTime.Read()) },
+                ProposalPlan.RecordFor(write, batch.Record.Merge(held.Proposal.NewRecord))),
+            Resolve => SupersedeEarlierProposals(queued, StepOutcome.Committed),
+            EvaluatingStep evaluating when !queue.MayRunWhileLocked(step) => EvaluateStep(evaluating),
+            _ => SupersedeEarlierProposals(queued, StepOutcome.Ended),
+        };
+    }
+
+    /// <summary>Makes sure that recovery completes no earlier proposal. Another transaction's held proposal already does.</summary>
+    private NextAction SupersedeEarlierProposals(QueuedOperation queued, StepOutcome outcome) =>
+        state.Held is not null || state.HasSupersededEarlierProposals
+            ? Reply(new(outcome))
+            : Propose(ProposalPlan.WithResult(PlannedResult.OfStep(queued, new(outcome)), batch.Record));
+
+    private NextAction EvaluateStep(EvaluatingStep step)
+    {
+        var plan = Evaluate();
+        var result = plan.Results[0];
+        if (!result.LacksClusterTime && plan.NeedsProposal)
+        {
+            return Propose(plan);
+        }
+
+        if (result.Step?.Outcome == StepOutcome.Aborted)
+        {
+            state.Attempts?.Abort(step.AttemptId, Uptime);
+        }
+        else if (!result.LacksClusterTime)
+        {
+            state.Attempts?.Close(step.AttemptId);
+        }
+
+        return new(BatchAction.Reply, Reply: result);
+    }
+
+    private NextAction Confirm(QueuedOperation queued, TransactionStep step)
+    {
+        var (retry, receipt) = step.Identity.ClassifyRetry(batch.Receipts.Find);
+        var version = KeyEffect.VersionOf(retry == RetryKind.Replay ? receipt : default, batch.Record);
+        var result = PlannedResult.OfStep(queued, new(StepOutcome.Committed), version);
+        return RespondFromRead(ProposalPlan.WithResult(result, batch.Record), needsWriteQuorum: true);
+    }
+
+    private ProposalPlan Evaluate()
+    {
+        // Every replica has accepted the predecessor, so no earlier proposal can be chosen any more.
+        var hasNoOpenProposal = !state.MayHaveProposalInProgress || hasPredecessor;
+        return ProposalPlan.Of(batch.Operations, new(batch.Record, host.Node.ClusterTime.Read(), batch.Local!.Actor, batch.Receipts)
+        {
+            LastDotCounter = batch.Local.LastDotCounter,
+            MayFillDotCounterGaps = hasNoOpenProposal && batch.Operations.TrueForAll(static queued => queued.ProposedWrites.IsEmpty),
+            UnusedId = batch.Operations[0].Step is null ? 0 : host.Ids.Next(),
+            PromiseDigest = batch.PromiseDigest,
+        });
+    }
+
+    /// <summary>Makes sure that a majority stores the latest record, so that no later read returns an older one.</summary>
+    /// <returns>Null if it does.</returns>
+    private NextAction? ReadOrWriteBack() => batch switch
+    {
+        { Read: null } => new(BatchAction.Read),
+        { IsRecordOnMajority: false } => new(BatchAction.WriteBack),
+        _ => null,
+    };
+
+    private NextAction Reply(StepReply reply, DottedVersionVectorSet? record = null) =>
+        new(BatchAction.Reply, Reply: PlannedResult.OfStep(batch.Operations[0], reply, record));
+}
