@@ -67,7 +67,9 @@ internal sealed class ProblemReport(
         var sample = _bulletin;
         if (sample is null || time.GetElapsedTime(sample.TakenAt) > MaxBulletinAge)
         {
-            var minute = _history.CountLastMinute(CountRequests());
+            lastBackup.AdoptReportsOfPeers();
+            var (count, failures) = requests.CountRequests();
+            var minute = _history.CountLastMinute(new(count, failures, requests.CountRejections()));
             sample = new(
                 time.GetTimestamp(), new(lastBackup.ReadLatest(), IsLowOnSpace(), minute.Requests, minute.Failures, minute.Rejections));
             _bulletin = sample;
@@ -78,7 +80,7 @@ internal sealed class ProblemReport(
 
     // The caller is the loop that reads a peer's link.
     public Task<ReadOnlyMemory<byte>> EncodeProblemsAsync() =>
-        Task.Run<ReadOnlyMemory<byte>>(() => JsonSerializer.SerializeToUtf8Bytes(Read(), ProblemJson.Default.ListClusterProblem));
+        Task.Run<ReadOnlyMemory<byte>>(() => JsonSerializer.SerializeToUtf8Bytes(Read(), PeerProblemsJson.Default.ListClusterProblem));
 
     /// <param name="totals">The request counters, if the caller has just read them.</param>
     internal List<ClusterProblem> Read(RequestTotals? totals = null) =>
@@ -91,7 +93,7 @@ internal sealed class ProblemReport(
         var byNode = new SortedDictionary<string, IReadOnlyList<ClusterProblem>>(StringComparer.Ordinal) { [options.NodeId] = Read() };
         foreach (var (nodeId, json) in ofPeers)
         {
-            byNode[nodeId] = JsonSerializer.Deserialize(json.Span, ProblemJson.Default.ListClusterProblem)!;
+            byNode[nodeId] = JsonSerializer.Deserialize(json.Span, PeerProblemsJson.Default.ListClusterProblem)!;
         }
 
         return new(byNode);
@@ -150,13 +152,7 @@ internal sealed class ProblemReport(
         };
     }
 
-    private ActivityCounts CountRequests()
-    {
-        var (count, failures, rejections) = requests.CountRequests();
-        return new(count, failures, rejections);
-    }
-
-    private ActivityCounts CountActivity(RequestTotals totals) => CountRequests() with
+    private ActivityCounts CountActivity(RequestTotals totals) => new(totals.Count, totals.Failures, requests.CountRejections())
     {
         SlowRequests = totals.Where(series => series.Verb is not null).Latencies
             .Where(bucket => bucket.UpToMs > ActivityRules.SlowRequestMs).Sum(bucket => bucket.Count),
@@ -201,4 +197,4 @@ internal sealed class ProblemReport(
 /// <summary>The format in which nodes send each other their problems.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(List<ClusterProblem>))]
-internal sealed partial class ProblemJson : JsonSerializerContext;
+internal sealed partial class PeerProblemsJson : JsonSerializerContext;

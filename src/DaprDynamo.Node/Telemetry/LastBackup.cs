@@ -24,15 +24,12 @@ internal sealed class LastBackup(RunningNode running, TimeProvider time)
     internal DateTimeOffset? StartedAt => ReadLatest() is { } backup ? DateTimeOffset.FromUnixTimeMilliseconds(backup.StartedAtMs) : null;
 
     /// <summary>Returns the latest report that this node or a responding peer knows; null if there is none.</summary>
-    internal ReportedBackup? ReadLatest()
-    {
-        foreach (var peer in running.IsRunning ? running.Node.Admin.Reports.ListBulletinsOfPeers() : [])
-        {
-            AdoptIfLater(peer.LastBackup);
-        }
+    internal ReportedBackup? ReadLatest() => running.IsRunning
+        ? running.Node.Admin.Reports.ListBulletinsOfPeers().Aggregate(_latest, static (latest, peer) => LaterOf(latest, peer.LastBackup))
+        : _latest;
 
-        return _latest;
-    }
+    /// <summary>Keeps the peers' latest report, so that it outlasts the peer that has received it.</summary>
+    internal void AdoptReportsOfPeers() => AdoptIfLater(ReadLatest());
 
     /// <summary>Loads the stored report once, and stores a later one that came from a peer.</summary>
     internal async Task SynchronizeStoreAsync()
@@ -44,7 +41,8 @@ internal sealed class LastBackup(RunningNode running, TimeProvider time)
                 await LoadAsync();
             }
 
-            if (ReadLatest() is { } latest && latest != _stored)
+            AdoptReportsOfPeers();
+            if (_latest is { } latest && latest != _stored)
             {
                 await StoreAsync(latest);
             }
@@ -64,13 +62,16 @@ internal sealed class LastBackup(RunningNode running, TimeProvider time)
         return StoreAsync(_latest!);
     }
 
+    private static ReportedBackup? LaterOf(ReportedBackup? one, ReportedBackup? other) =>
+        one is null || (other is not null && (other.Sequence, other.StartedAtMs).CompareTo((one.Sequence, one.StartedAtMs)) > 0)
+            ? other
+            : one;
+
     private void AdoptIfLater(ReportedBackup? report)
     {
         lock (_lock)
         {
-            var isLater = report is not null
-                && (_latest is null || (report.Sequence, report.StartedAtMs).CompareTo((_latest.Sequence, _latest.StartedAtMs)) > 0);
-            _latest = isLater ? report : _latest;
+            _latest = LaterOf(_latest, report);
         }
     }
 

@@ -95,10 +95,10 @@ internal sealed class RequestStatistics
         new(from series in _series from bucket in series.Value.ReadBuckets() select (series.Key, bucket.UpToMs, bucket.Count));
 
     /// <summary>Returns the requests since the node started, without reading their latencies. Every heartbeat needs them.</summary>
-    /// <returns>All requests, those that got a 5xx, and those that got 401, 403 or 429.</returns>
-    internal (long Requests, long Failures, long Rejections) CountRequests()
+    /// <returns>All requests, and those that got a 5xx.</returns>
+    internal (long Requests, long Failures) CountRequests()
     {
-        var (requests, failures, rejections) = (0L, 0L, 0L);
+        var (requests, failures) = (0L, 0L);
         foreach (var (series, histogram) in _series)
         {
             var count = histogram.Count;
@@ -106,15 +106,16 @@ internal sealed class RequestStatistics
             failures += series.IsFailure ? count : 0;
         }
 
+        return (requests, failures);
+    }
+
+    /// <summary>Returns the requests since the node started that got 401, 403 or 429.</summary>
+    internal long CountRejections()
+    {
         lock (_errorLock)
         {
-            foreach (var (error, count) in _errors)
-            {
-                rejections += ResponseStatuses.IsRejected(error.Status) ? count : 0;
-            }
+            return _errors.Where(static error => ResponseStatuses.IsRejected(error.Key.Status)).Sum(static error => error.Value);
         }
-
-        return (requests, failures, rejections);
     }
 
     /// <summary>Reads the counts of responses. Released programs expect transactions among the batches.</summary>
