@@ -46,7 +46,7 @@ public sealed class RestoreJob(IDaprDynamoClient client, WriteOptions options)
         if (input.CanSeek)
         {
             // Ignore damage that is salvaged here. The second pass finds it again, and reports it.
-            await SalvageAsync(keys.VerifyAsync(maxPreviewEntries: 0, cancellationToken));
+            await SalvageAsync(keys.VerifyAsync(cancellationToken));
             OnVerified?.Invoke(keys.KeyCount);
         }
 

@@ -44,9 +44,7 @@ public sealed class BackupSelection(Stream input, KeyFilter filter)
     }
 
     /// <summary>Reads the whole file, which sets <see cref="KeyCount"/> and <see cref="Info"/>.</summary>
-    /// <param name="maxPreviewEntries">The maximum number of entries to return.</param>
-    /// <returns>The first selected entries.</returns>
     /// <inheritdoc cref="BackupFileReader.ReadAsync" path="/exception"/>
-    public async Task<IReadOnlyList<Entry>> VerifyAsync(int maxPreviewEntries, CancellationToken cancellationToken = default) =>
-        await ReadAsync(cancellationToken).Where(_ => KeyCount <= maxPreviewEntries).ToListAsync(cancellationToken);
+    public async Task VerifyAsync(CancellationToken cancellationToken = default) =>
+        await ReadAsync(cancellationToken).LongCountAsync(cancellationToken);
 }

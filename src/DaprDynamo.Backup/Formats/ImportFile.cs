@@ -41,10 +41,12 @@ public sealed class ImportFile : IAsyncDisposable
     /// <param name="input">The file or pipe. The caller disposes of it after the result.</param>
     /// <param name="options">How to read the file.</param>
     /// <param name="onProgress">Called after each record with the number of records so far.</param>
+    /// <param name="onEntry">Called with every valid entry, but also with duplicates, and again in each repeated check.</param>
     /// <exception cref="ImportException">The file cannot be read to its end. Invalid records cause no exception.</exception>
     /// <exception cref="IOException">The file could not be read, or a temporary file could not be written.</exception>
     public static async Task<ImportFile> CheckAsync(
-        Stream input, ImportOptions options, Action<long>? onProgress = null, CancellationToken cancellationToken = default)
+        Stream input, ImportOptions options, Action<long>? onProgress = null, Action<Entry>? onEntry = null,
+        CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(input);
         ArgumentNullException.ThrowIfNull(options);
@@ -52,17 +54,17 @@ public sealed class ImportFile : IAsyncDisposable
         try
         {
             var firstPass = new RecordReader(input, options, file._evidence, file._checkedAt, file._copy);
-            file.Check = await file.ReadAndCheckAsync(firstPass, onProgress, cancellationToken);
+            file.Check = await file.ReadAndCheckAsync(firstPass, onProgress, onEntry, cancellationToken);
             if (file._evidence.Quotes.LiteralLine is not null)
             {
                 // The first pass has stopped early, and its other evidence comes from cells that it has misread.
                 file._evidence = new() { Quotes = file._evidence.Quotes };
-                file.Check = await file.ReadAndCheckAsync(file.Rewind(), onProgress, cancellationToken);
+                file.Check = await file.ReadAndCheckAsync(file.Rewind(), onProgress, onEntry, cancellationToken);
             }
 
             if (file._evidence.HasLateEvidence)
             {
-                file.Check = await file.ReadAndCheckAsync(file.Rewind(), onProgress, cancellationToken);
+                file.Check = await file.ReadAndCheckAsync(file.Rewind(), onProgress, onEntry, cancellationToken);
             }
 
             return file;
@@ -111,7 +113,8 @@ public sealed class ImportFile : IAsyncDisposable
         return new RecordReader(source, _options, _evidence, _checkedAt, copy: null);
     }
 
-    private async Task<ImportCheck> ReadAndCheckAsync(RecordReader reader, Action<long>? onProgress, CancellationToken cancellationToken)
+    private async Task<ImportCheck> ReadAndCheckAsync(
+        RecordReader reader, Action<long>? onProgress, Action<Entry>? onEntry, CancellationToken cancellationToken)
     {
         using var keys = new DuplicateFinder(_options.TemporaryDirectory);
         var preview = new List<(int Index, Entry Entry)>();
@@ -127,6 +130,7 @@ public sealed class ImportFile : IAsyncDisposable
             else
             {
                 keys.Add(entry.Key, recordCount, position);
+                onEntry?.Invoke(entry);
                 if (preview.Count < ImportCheck.MaxPreviewEntries)
                 {
                     preview.Add((recordCount, entry));

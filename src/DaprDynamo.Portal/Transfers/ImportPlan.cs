@@ -16,7 +16,7 @@ public sealed record ImportPlan(
     string Action, ImportCheck Check, BackupInfo? Backup, Func<CancellationToken, IAsyncEnumerable<Entry>> ReadEntries)
 {
     /// <summary>The file's keys that belong to actors, workflows or locks.</summary>
-    public OwnedKeys Owned { get; } = new();
+    public OwnedKeys Owned { get; private init; } = new();
 
     /// <summary>Reads and checks a file.</summary>
     /// <exception cref="ImportException">The data file cannot be read with these options.</exception>
@@ -26,32 +26,55 @@ public sealed record ImportPlan(
         UploadedFile file, ImportForm form, string temporaryDirectory, CancellationToken cancellationToken)
     {
         file.Content.Position = 0;
-        var plan = await (file.IsBackup
+        return await (file.IsBackup
             ? CreateForBackupAsync(file, form.RestoredPrefix, cancellationToken)
             : CreateForDataAsync(file, form, temporaryDirectory, cancellationToken));
-        await foreach (var (key, values) in plan.ReadEntries(cancellationToken))
-        {
-            // The file's value may be a lock, or replace one.
-            plan.Owned.Add(KeyOwners.Of(key) ?? KeyOwners.Of(key, values[^1].Json.Utf8.Span, expires: values[^1].ExpiresAt is not null));
-        }
-
-        return plan;
     }
 
     private static async Task<ImportPlan> CreateForDataAsync(
         UploadedFile file, ImportForm form, string temporaryDirectory, CancellationToken cancellationToken)
     {
         // The checked file needs no disposal, because it makes no copy of a stream that can seek.
-        var data = await ImportFile.CheckAsync(file.Content, form.ToOptions(file.Name, temporaryDirectory), null, cancellationToken);
-        return new ImportPlan(Describe("import", file, form.Prefix), data.Check, null, data.ReadEntriesAsync);
+        var hasOwnedKeys = false;
+        var data = await ImportFile.CheckAsync(
+            file.Content, form.ToOptions(file.Name, temporaryDirectory), onProgress: null,
+            entry => hasOwnedKeys |= OwnerOf(entry) is not null, cancellationToken);
+        var plan = new ImportPlan(Describe("import", file, form.Prefix), data.Check, null, data.ReadEntriesAsync);
+        if (hasOwnedKeys)
+        {
+            // The check cannot count them, because it knows only at its end which records are valid.
+            await foreach (var entry in data.ReadEntriesAsync(cancellationToken))
+            {
+                plan.Owned.Add(OwnerOf(entry));
+            }
+        }
+
+        return plan;
     }
 
     private static async Task<ImportPlan> CreateForBackupAsync(UploadedFile file, string prefix, CancellationToken cancellationToken)
     {
         var keys = new BackupSelection(file.Content, new KeyFilter(prefix));
-        var preview = await keys.VerifyAsync(ImportCheck.MaxPreviewEntries, cancellationToken);
+        var owned = new OwnedKeys();
+        var preview = new List<Entry>();
+        await foreach (var entry in keys.ReadAsync(cancellationToken))
+        {
+            owned.Add(OwnerOf(entry));
+            if (preview.Count < ImportCheck.MaxPreviewEntries)
+            {
+                preview.Add(entry);
+            }
+        }
+
         var check = new ImportCheck("Backup", keys.KeyCount, InvalidCount: 0, Problems: [], Notes: [], preview);
-        return new ImportPlan(Describe("restore", file, prefix), check, keys.Info, keys.ReadAsync);
+        return new ImportPlan(Describe("restore", file, prefix), check, keys.Info, keys.ReadAsync) { Owned = owned };
+    }
+
+    // The file's value may be a lock, or replace one.
+    private static KeyOwner? OwnerOf(Entry entry)
+    {
+        var (key, values) = entry;
+        return KeyOwners.Of(key) ?? KeyOwners.Of(key, values[^1].Json.Utf8.Span, expires: values[^1].ExpiresAt is not null);
     }
 
     private static string Describe(string verb, UploadedFile file, string prefix) =>

@@ -7,6 +7,7 @@ using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Components.Pages.Keys;
 using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Transfers;
+using DaprDynamo.TestKit.Backups;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.TestKit.Workflows;
 using Microsoft.AspNetCore.Components;
@@ -94,14 +95,21 @@ public sealed class OwnerWarningTests : PortalTestContext
         Assert.Contains("2 keys", _dialogs.Find("[data-owner=Actor]").TextContent, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Import_counts_the_keys_of_each_owner()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Import_counts_the_keys_of_each_owner(bool isBackup)
     {
         using var folder = new TempFolder();
-        var lines = new[] { Actor, Workflow, "locks/a", "plain" }.Select(key => $$"""{"key":"{{key}}","value":1}""");
-        await using var file = new MemoryStream(Encoding.UTF8.GetBytes(string.Join('\n', lines)));
-        var plan = await ImportPlan.CreateAsync(new("keys.jsonl", file, IsBackup: false, () => { }), new(), folder.Path, default);
+        string[] keys = ["locks/a", "plain", Actor, Workflow];
+        var linesWithDuplicate = keys.Append(Actor).Select(key => $$"""{"key":"{{key}}","value":1}""");
+        await using var file = new MemoryStream(isBackup
+            ? await Samples.FileOfAsync(keys.Select(key => Samples.EntryOf(key, Samples.Value("1"))))
+            : Encoding.UTF8.GetBytes(string.Join('\n', linesWithDuplicate)));
+        var plan = await ImportPlan.CreateAsync(new("keys.jsonl", file, isBackup, () => { }), new(), folder.Path, default);
 
+        Assert.Equal([1, 1, 1], plan.Owned.CountByOwner.Values);
+        Assert.Equal(keys, plan.Check.Preview.Select(entry => entry.Key));
         Assert.Equal("Workflow Actor Lock", OwnersIn(Render<OwnerWarning>(parameters => parameters.Add(it => it.Keys, plan.Owned))));
     }
 
