@@ -23,7 +23,7 @@ public sealed class WatchService
 
     // Watches have their own budget of background tasks, so that a burst of events cannot make writes fail.
     private readonly BackgroundWork _background;
-    private readonly ReadCoalescer<Key, KeyState> _keyStateReads;
+    private readonly ReadCoalescer<Key, WatchedKey> _keyStateReads;
     private readonly ReadCoalescer<ReadKey, OperationResult> _readKeyCoalescer;
 
     internal WatchService(

@@ -201,7 +201,7 @@ public static class NodeHost
         services.AddSingleton<LongPollHandler>();
         services.AddSingleton<ChangeStreamEndpoint>();
         services.AddSingleton<KeyEndpoints>();
-        services.AddSingleton<KeyPageReader>();
+        services.AddSingleton<ListPageReader>();
         services.AddSingleton<KeyListBuilder>();
         services.AddSingleton<PrefixDeleter>();
         services.AddSingleton<ListEndpoints>();

@@ -164,8 +164,9 @@ internal sealed class HintedHandoff(
     {
         if (IsLeaving(view) && group.All(barrier.IsDown))
         {
-            // Waiting for a replica could deadlock, because dead members cannot be removed until this node has left. If the key has one
-            // replica, address the hint to it. An owner that is no longer a replica can then store the hint, and may be the only fallback.
+            // Pass the hint to fallbacks. Waiting could deadlock, because dead members cannot be removed until this node has left.
+            // A hint's owner cannot be its fallback. So if the key has one replica, make that the owner: the previous owner may be the
+            // only other member.
             var nextOwnerId = group is [var onlyReplicaId] ? onlyReplicaId : ownerId;
             return await MoveToFallbacksAsync(view, nextOwnerId, hint, storedCopies: 0, readStartedAt);
         }

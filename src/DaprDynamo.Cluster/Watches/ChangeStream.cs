@@ -18,7 +18,7 @@ namespace DaprDynamo.Cluster.Watches;
 /// whose key has not been read (<see cref="PendingKeys"/>), so all this holds across a resume on any node.
 /// </para>
 /// </summary>
-internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClient logs, ReadCoalescer<Key, KeyState> states, Key? prefix)
+internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClient logs, ReadCoalescer<Key, WatchedKey> states, Key? prefix)
 {
     /// <summary>How often an idle watch stream sends a keep-alive. It is short enough that proxies and clients do not time out.</summary>
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(10);
@@ -39,7 +39,7 @@ internal sealed class ChangeStream(NodeContext node, WatchHub hub, ChangeLogClie
     private readonly PrefixWatch _watch = new(node.Options.Watches.MaxPendingKeysPerStream);
     private readonly PendingKeys _pendingKeys = new();
     private readonly EmittedStates _emittedKeyStates = new(node.Options.Watches.MaxDeduplicatedKeysPerStream);
-    private readonly List<(PendingKeys.PendingKey Item, Task<KeyState?> State)> _reads = [];
+    private readonly List<(PendingKeys.PendingKey Item, Task<WatchedKey?> State)> _reads = [];
     private Deadline _nextCatchUpReadAt;
     private Deadline _nextEmittedStatesTrimAt;
     private bool _hasUnreadableKey;

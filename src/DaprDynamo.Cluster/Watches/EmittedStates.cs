@@ -13,8 +13,8 @@ namespace DaprDynamo.Cluster.Watches;
 /// </param>
 internal sealed class EmittedStates(int minKeys)
 {
-    private Dictionary<Key, KeyState> _recentStates = [];
-    private Dictionary<Key, KeyState> _olderStates = [];
+    private Dictionary<Key, WatchedKey> _recentStates = [];
+    private Dictionary<Key, WatchedKey> _olderStates = [];
 
     /// <summary>
     /// Returns whether a read of a key includes the change that the change logs reported, as far as the key's replicas have it. If not,
@@ -26,7 +26,7 @@ internal sealed class EmittedStates(int minKeys)
     /// Whether an earlier read failed or was inconclusive. A read from any majority then suffices, because the members that logged the
     /// change may be unreachable.
     /// </param>
-    internal static bool DoesReadIncludeChange(PendingChange change, KeyState state, bool isRetry)
+    internal static bool DoesReadIncludeChange(PendingChange change, WatchedKey state, bool isRetry)
     {
         var responded = change.Reporters.Count(state.Responders.Contains);
         var includesChange = state.Coverage switch
@@ -58,7 +58,7 @@ internal sealed class EmittedStates(int minKeys)
     /// must have passed <see cref="DoesReadIncludeChange"/>.
     /// </summary>
     /// <returns>Null if no event is needed, because the client already knows this state.</returns>
-    internal KeyChange? CreateEventIfChanged(Key key, PendingChange change, KeyState state)
+    internal KeyChange? CreateEventIfChanged(Key key, PendingChange change, WatchedKey state)
     {
         var last = Find(key);
         var next = last is not null && IsOlder(state.Record, last.Record) ? last.WithExpiryEvaluatedAt(state.ExpiryEvaluatedAt) : state;
@@ -94,11 +94,11 @@ internal sealed class EmittedStates(int minKeys)
     }
 
     /// <summary>A late write that has already expired is logged as a full expiry, and may have replaced the remaining values.</summary>
-    private static bool IncludesExpiry(KeyState last, PendingChange expiry) => expiry.IsPartialExpiry
+    private static bool IncludesExpiry(WatchedKey last, PendingChange expiry) => expiry.IsPartialExpiry
         ? last.IncludesExpiryAt(expiry.ExpiredAtMs)
         : last.Tag is null && last.Record.ExpiresAtMs == expiry.ExpiredAtMs;
 
-    private static ChangeKind? GetEventKindIfKeyHasValue(PendingChange change, KeyState? last, KeyState next)
+    private static ChangeKind? GetEventKindIfKeyHasValue(PendingChange change, WatchedKey? last, WatchedKey next)
     {
         if (last is not null)
         {
@@ -119,7 +119,7 @@ internal sealed class EmittedStates(int minKeys)
         return change.HadValueBeforeChange ? ChangeKind.Updated : ChangeKind.Created;
     }
 
-    private static ChangeKind? GetEventKindIfKeyHasNoValue(PendingChange change, KeyState next)
+    private static ChangeKind? GetEventKindIfKeyHasNoValue(PendingChange change, WatchedKey next)
     {
         // The read found no value, but no log entry reports a removal: either the read missed a new value, or the removal's entry is still
         // to come. Emit nothing until that entry arrives, because a tombstone does not show whether the value was deleted or expired.
@@ -138,9 +138,9 @@ internal sealed class EmittedStates(int minKeys)
     private static bool IsOlder(DottedVersionVectorSet record, DottedVersionVectorSet other) =>
         !record.IsEmpty && other.Merge(record).Equals(other);
 
-    private KeyState? Find(Key key) => _recentStates.GetValueOrDefault(key) ?? _olderStates.GetValueOrDefault(key);
+    private WatchedKey? Find(Key key) => _recentStates.GetValueOrDefault(key) ?? _olderStates.GetValueOrDefault(key);
 
-    private void Remember(Key key, KeyState state)
+    private void Remember(Key key, WatchedKey state)
     {
         if (_recentStates.Count >= minKeys && !_recentStates.ContainsKey(key))
         {

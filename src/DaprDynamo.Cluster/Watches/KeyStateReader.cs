@@ -25,7 +25,7 @@ internal sealed class KeyStateReader(
 
     /// <summary>Reads a key's newest state from its replicas, and writes that state back until a majority stores it.</summary>
     /// <returns>Null if no replica responded, or the state could not be written back.</returns>
-    internal async Task<KeyState?> ReadAsync(Key key)
+    internal async Task<WatchedKey?> ReadAsync(Key key)
     {
         using var lease = epochs.AcquireViewLease();
         var view = lease.View;

@@ -68,7 +68,8 @@ public static class UncommittedWrite
         ArgumentNullException.ThrowIfNull(proposal);
         var intent = (Intent)proposal.Role!;
 
-        // If a replica lacks the decision, the transaction was not acknowledged early, or all of its intents are committed.
+        // An early acknowledgement needs the decision on every replica of the anchor, where it stays until all intents are committed. If a
+        // replica lacks it, the reader therefore misses no acknowledged write by ignoring the intent.
         if (!anchorVotes.All(vote => vote.Accepted?.Role is Decision { MayBeAcknowledged: true } decision && decision.Lists(intent.Id)))
         {
             return DottedVersionVectorSet.Empty;

@@ -40,7 +40,7 @@ internal static class GetCommand
     {
         if (run.IsJson)
         {
-            await run.Terminal.Out.WriteLineAsync(JsonOutput.ToSingleLineJson(KeyState.Of(key, current)));
+            await run.Terminal.Out.WriteLineAsync(JsonOutput.ToSingleLineJson(KeyOutput.Of(key, current)));
         }
         else
         {

@@ -72,7 +72,7 @@ internal static class ListCommand
     {
         if (run.IsJson)
         {
-            await PrintArrayAsync(run, entries.Select(entry => KeyState.Of(entry.Key, entry.Value)));
+            await PrintArrayAsync(run, entries.Select(entry => KeyOutput.Of(entry.Key, entry.Value)));
             return;
         }
 

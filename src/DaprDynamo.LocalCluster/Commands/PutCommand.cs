@@ -140,7 +140,7 @@ internal static class PutCommand
 
     private sealed record WriteReport(
         bool Written, string Key, IReadOnlyList<JsonElement> Values, string? Clock, string? Etag, DateTimeOffset? ExpiresAt)
-        : KeyState(Key, Values, Clock, Etag, ExpiresAt)
+        : KeyOutput(Key, Values, Clock, Etag, ExpiresAt)
     {
         internal static WriteReport Of(string key, WriteOutcome outcome) =>
             new(outcome.IsWritten, key, outcome.Current.Siblings, outcome.Current.Clock, outcome.Current.ETag, outcome.Current.ExpiresAt);

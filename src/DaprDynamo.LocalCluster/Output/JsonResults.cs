@@ -3,7 +3,7 @@ namespace DaprDynamo.LocalCluster.Output;
 /// <summary>Describes the result that each command prints with <c>--json</c>, for the command's help.</summary>
 internal static class JsonResults
 {
-    private const string KeyState = """{"key","values":[...],"clock","etag","expiresAt"}""";
+    private const string KeyOutput = """{"key","values":[...],"clock","etag","expiresAt"}""";
 
     private const string Workflow =
         """{"app","namespace","id","name","status","startedAt","endedAt","durationMs","continuedAsNew","parent"}""";
@@ -17,12 +17,12 @@ internal static class JsonResults
 
     private static string? ShapeOf(string command) => command switch
     {
-        "get" => $"{KeyState}\n'values' is empty if the key has no value, and has several entries if there are siblings.",
-        "put" => $"{KeyState}, which is the key's current state, plus \"written\".",
+        "get" => $"{KeyOutput}\n'values' is empty if the key has no value, and has several entries if there are siblings.",
+        "put" => $"{KeyOutput}, which is the key's current state, plus \"written\".",
         "delete" => """{"key","deleted"}, plus "wouldDelete" with --dry-run. With --prefix: {"prefix","count","deleted"}""",
         "list" => $$"""
             ["key",...]
-            With --values: [{{KeyState}},...]
+            With --values: [{{KeyOutput}},...]
             With --delimiter: [{"name":"cart/","isFolder":true},...]
             """,
         "du" => """

@@ -16,7 +16,7 @@ using OperationStatus = DaprDynamo.Cluster.Messages.OperationStatus;
 namespace DaprDynamo.Node.PublicApi.Listing;
 
 /// <summary>Builds the response to a list request: one page of keys, optionally with their values or sizes.</summary>
-internal sealed class KeyListBuilder(KeyPageReader pages, RunningNode running, KeyStateWriter states, AdmissionControl admission)
+internal sealed class KeyListBuilder(ListPageReader pages, RunningNode running, KeyStateWriter states, AdmissionControl admission)
 {
     private const int MaxConcurrentReads = 32;
 

@@ -22,7 +22,7 @@ internal readonly record struct PrefixDeleteResult(long Count, Key? Next, Proble
 /// Deletes or counts the keys with a prefix, page by page, until half of the request timeout has passed. The client repeats the request to
 /// continue. A repeated delete is safe, because deleted keys are no longer listed.
 /// </summary>
-internal sealed class PrefixDeleter(KeyPageReader pages, RunningNode running, AuditEvents audit)
+internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, AuditEvents audit)
 {
     private const int PageSize = 200;
 

@@ -15,7 +15,7 @@ namespace DaprDynamo.Node.PublicApi.Listing;
 /// Reads pages of keys for lists and for deletes by prefix. It never returns a page from which keys could be missing, except to a listing
 /// of all replicas, which reports that to the client.
 /// </summary>
-internal sealed class KeyPageReader(NodeOptions options, RunningNode running, TimeProvider time)
+internal sealed class ListPageReader(NodeOptions options, RunningNode running, TimeProvider time)
 {
     internal Deadline NewDeadline() => Deadline.After(TimeSpan.FromMilliseconds(options.RequestTimeoutMs), time);
 

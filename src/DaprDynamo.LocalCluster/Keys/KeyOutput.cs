@@ -8,8 +8,8 @@ namespace DaprDynamo.LocalCluster.Keys;
 /// <param name="Clock">The value for <c>--clock</c>; null if the key has no value.</param>
 /// <param name="Etag">The value for <c>--if-match</c>; null if the key has no value.</param>
 /// <param name="ExpiresAt">The time at which the last value expires; null if a value never expires or there is no value.</param>
-internal record KeyState(string Key, IReadOnlyList<JsonElement> Values, string? Clock, string? Etag, DateTimeOffset? ExpiresAt)
+internal record KeyOutput(string Key, IReadOnlyList<JsonElement> Values, string? Clock, string? Etag, DateTimeOffset? ExpiresAt)
 {
-    internal static KeyState Of(string key, Versioned<JsonElement> current) =>
+    internal static KeyOutput Of(string key, Versioned<JsonElement> current) =>
         new(key, current.Siblings, current.Clock, current.ETag, current.ExpiresAt);
 }

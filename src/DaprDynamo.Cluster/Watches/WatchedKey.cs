@@ -21,7 +21,7 @@ internal enum ReplicaCoverage
 /// <param name="responders">The members whose records were merged.</param>
 /// <param name="coverage">How many of the key's replicas are among the responders.</param>
 /// <param name="time">When the read began. Expiry is evaluated at this time, because a value may have been renewed since.</param>
-internal sealed class KeyState(
+internal sealed class WatchedKey(
     DottedVersionVectorSet record, ulong digest, ImmutableArray<string> responders, ReplicaCoverage coverage, TimeReading time)
 {
     internal DottedVersionVectorSet Record { get; } = record;
@@ -44,5 +44,5 @@ internal sealed class KeyState(
         expiresAtMs <= ExpiryEvaluatedAt.UnixTimeMs && Record.Siblings.Any(sibling => sibling.ExpiresAtMs == expiresAtMs);
 
     /// <summary>Returns the same state with expiry evaluated at a later time.</summary>
-    internal KeyState WithExpiryEvaluatedAt(TimeReading later) => new(Record, digest, responders, coverage, later);
+    internal WatchedKey WithExpiryEvaluatedAt(TimeReading later) => new(Record, digest, responders, coverage, later);
 }
