@@ -97,7 +97,8 @@ tokens:
   # secret must then have. Requires images of release 0.3.0 or later.
   metrics: false
   # Whether to mount the secret as files instead of passing it as environment variables. Pods then pick up changes without a restart, and
-  # read these optional keys: clients.json, oidc-client-secret, and accepted-NAME for each token. Requires images of release 0.4.0 or later.
+  # read these optional keys: Dynamo__Clients.json, clients.json, oidc-client-secret, and accepted-NAME for each token. Requires images of
+  # release 0.4.0 or later.
   reload: false
 
 portal:

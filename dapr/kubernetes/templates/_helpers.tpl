@@ -113,7 +113,8 @@ optional:
   {{- if $isNode }}
   accepted-cluster-token: Dynamo__AcceptedClusterTokens__0
   accepted-api-token: Dynamo__AcceptedApiTokens__0
-  clients.json: Dynamo__Clients.json
+  Dynamo__Clients.json: Dynamo__Clients.json
+  clients.json: clients.json
   {{- else }}
   accepted-portal-token: Portal__AcceptedTokens__0
   oidc-client-secret: Portal__Oidc__ClientSecret

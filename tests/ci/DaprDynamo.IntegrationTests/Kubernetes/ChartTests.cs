@@ -153,9 +153,15 @@ public sealed class ChartTests
                 .Single(each => (string?)each!["mountPath"] == variables[$"{section}__SecretsPath"])!;
             var volume = pod["volumes"]!.AsArray().Single(each => (string?)each!["name"] == (string?)mount["name"])!;
             var items = volume["projected"]!["sources"]!.AsArray().SelectMany(source => source!["secret"]!["items"]!.AsArray());
-            return new(items.Select(item =>
-                ((string)item!["path"]!, (string?)item["key"] is "clients.json" ? Clients : (string?)item["key"])));
+            return new(items.Select(item => ((string)item!["path"]!, ContentOf((string)item["key"]!))));
         }
+
+        static string? ContentOf(string key) => key switch
+        {
+            "Dynamo__Clients.json" => Clients,
+            "clients.json" => "{}",
+            _ => key,
+        };
 
         static async Task<int> CountTokensAsync(Uri host, string token)
         {
