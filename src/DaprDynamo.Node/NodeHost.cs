@@ -112,6 +112,7 @@ public static class NodeHost
         ReadinessMetric.Register(app.Services);
         var access = app.Services.GetRequiredService<PublicAccess>();
         app.Services.GetRequiredService<NodesEndpoint>().Map(app, access);
+        RightsEndpoint.Map(app, access);
         app.Services.GetRequiredService<BackupReportEndpoint>().Map(app, access);
         app.Services.GetRequiredService<BackupChangesEndpoint>().Map(app, access);
         app.Services.GetRequiredService<KeyEndpoints>().Map(app, access);

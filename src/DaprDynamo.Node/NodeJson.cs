@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Transport.Carriers;
@@ -17,6 +18,7 @@ namespace DaprDynamo.Node;
 [JsonSerializable(typeof(PlanResponse))]
 [JsonSerializable(typeof(ProblemsResponse))]
 [JsonSerializable(typeof(ReplicaResponse))]
+[JsonSerializable(typeof(RightsResponse))]
 [JsonSerializable(typeof(RingResponse))]
 [JsonSerializable(typeof(StatsResponse))]
 [JsonSerializable(typeof(TokensResponse))]

@@ -23,7 +23,7 @@ using DaprDynamo.Portal.Http;
 using DaprDynamo.Portal.Hubs;
 using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Live;
-using DaprDynamo.Portal.Nodes;
+using DaprDynamo.Portal.Live.Rights;
 using DaprDynamo.Portal.Polling;
 using DaprDynamo.Portal.Proxy;
 using DaprDynamo.Portal.Restarts;
@@ -155,10 +155,7 @@ public static class PortalHost
         services.AddSingleton(provider => provider.GetRequiredService<IOptions<PortalOptions>>().Value);
         services.AddSingleton(TimeProvider.System);
         services.AddSidecar();
-        services.AddSingleton(provider => NodeHttp.CreateClient(
-            provider.GetRequiredService<PortalOptions>(),
-            provider.GetRequiredService<PortalTokens>(),
-            provider.GetRequiredService<DaprSettings>()));
+        services.AddScopedAdminClient();
         services.AddSingleton<KeyService>();
         services.AddSingleton<ReplicaReader>();
         services.AddSingleton<KeyPageReader>();

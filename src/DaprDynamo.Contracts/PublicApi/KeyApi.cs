@@ -12,6 +12,9 @@ public static class KeyApi
     /// <summary>The path that lists the nodes and the replicas of each partition.</summary>
     public const string NodesPath = "/nodes";
 
+    /// <summary>The path that returns the rights of the request's token, as a <see cref="RightsResponse"/>.</summary>
+    public const string RightsPath = "/rights";
+
     /// <summary>The path to which a program reports that it has stored a complete backup of all keys.</summary>
     public const string BackupsPath = "/backups";
 

@@ -1,4 +1,5 @@
 using System.Text;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.ServiceDefaults.Credentials;
 
@@ -53,6 +54,10 @@ internal sealed class KeyRights
     }
 
     internal bool CanReadAllOf(KeyRights other) => Array.TrueForAll(other._readable, prefix => Allows(KeyRight.Read, prefix));
+
+    internal RightsResponse Describe() => new() { Client = Client?.Name, Read = ToText(_readable), Write = ToText(_writable) };
+
+    private static List<string> ToText(byte[][] prefixes) => [.. prefixes.Select(Encoding.UTF8.GetString).Distinct(StringComparer.Ordinal)];
 
     private static byte[] ToUtf8(string prefix) => prefix == ClientOptions.AllKeys ? [] : Encoding.UTF8.GetBytes(prefix);
 }

@@ -23,6 +23,10 @@ internal sealed class PublicAccess(NodeTokens tokens, AdmissionControl admission
     internal RequestDelegate Guard(RequestDelegate handler) =>
         context => Check(context) is { } rejection ? RejectAsync(context, rejection).AsTask() : handler(context);
 
+    /// <summary>Checks only the token.</summary>
+    /// <returns>Null if the request needs a token and has no accepted one.</returns>
+    internal KeyRights? FindRights(HttpContext context) => tokens.RequiresApiToken ? Authenticate(context) : KeyRights.Unrestricted;
+
     private async ValueTask<object?> RejectAsync(HttpContext context, Problem problem)
     {
         if (problem == Problem.Overloaded)
@@ -38,7 +42,7 @@ internal sealed class PublicAccess(NodeTokens tokens, AdmissionControl admission
     /// <returns>The rejection; null if the request may proceed.</returns>
     private Problem? Check(HttpContext context)
     {
-        var rights = tokens.RequiresApiToken ? Authenticate(context) : KeyRights.Unrestricted;
+        var rights = FindRights(context);
         if (rights is null)
         {
             return Problem.Unauthorized;

@@ -30,6 +30,14 @@ public sealed record AuditEntry(DateTimeOffset At, string Who, string What, stri
     /// </summary>
     internal bool IsRenewal { get; init; }
 
+    /// <summary>
+    /// Prefixes that cover every key that the entry may name, which a portal must be allowed to read to show it; null for any key.
+    /// </summary>
+    public IReadOnlyList<string>? Prefixes { get; init; }
+
+    /// <summary>The keys and prefixes in an API request, whose caller may have other rights than the portal. Not serialized.</summary>
+    internal IReadOnlyList<string> RequestedKeys { get; init; } = [];
+
     /// <summary>Whether the outcome is still pending.</summary>
     internal bool IsPending => Id is not null && EndedAt is null;
 

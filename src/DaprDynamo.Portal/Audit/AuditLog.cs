@@ -22,18 +22,20 @@ public sealed class AuditLog : IChangeSource
     private readonly AuditFile _userActionsFile;
     private readonly AuditFile _failedAuthenticationsFile;
     private readonly AuditFile _ttlRenewalsFile;
+    private readonly LiveCluster _cluster;
     private readonly TimeProvider _time;
     private readonly ILogger<AuditLog> _logger;
     private readonly ChangeNotifier _subscribers = new();
     private volatile AuditEntry? _lastWritten;
 
     /// <summary>Creates an audit log in the portal's data directory.</summary>
-    public AuditLog(PortalOptions options, TimeProvider time, ILogger<AuditLog> logger)
+    public AuditLog(PortalOptions options, LiveCluster cluster, TimeProvider time, ILogger<AuditLog> logger)
     {
         ArgumentNullException.ThrowIfNull(options);
         var folder = options.EffectiveDataDirectory;
         _userActionsFile = new AuditFile(folder, "audit");
         _failedAuthenticationsFile = new AuditFile(folder, "audit.strangers");
+        _cluster = cluster;
         _time = time;
         _logger = logger;
         _disk = new DiskGate("The audit log", time, logger);
@@ -77,8 +79,9 @@ public sealed class AuditLog : IChangeSource
             From = ClientOrigin.GetIpAddress(user),
             Id = Guid.NewGuid().ToString("N"),
             Watched = serializedAction,
+            Prefixes = FindPrefixesCovering([]),
         };
-        await WriteAsync(entry);
+        await StoreAsync(entry);
         return entry;
     }
 
@@ -86,17 +89,39 @@ public sealed class AuditLog : IChangeSource
     public Task EndAsync(AuditEntry started, string outcome)
     {
         ArgumentNullException.ThrowIfNull(started);
-        return WriteAsync(started with { Outcome = outcome, EndedAt = _time.GetUtcNow() });
+        return StoreAsync(started with { Outcome = outcome, EndedAt = _time.GetUtcNow() });
     }
 
-    /// <summary>Reads the most recent entries, newest first. It waits for a hanging disk, because an empty result would be wrong.</summary>
+    /// <summary>
+    /// Reads the most recent entries, newest first, without the texts that may name keys outside the portal's scope. It waits for a hanging
+    /// disk, because an empty result would be wrong.
+    /// </summary>
     /// <param name="count">The maximum number of entries.</param>
-    public Task<IReadOnlyList<AuditEntry>> ReadLatestAsync(int count) => _disk.RunAsync(() => ReadLatest(count), usesDisk: true);
+    public async Task<IReadOnlyList<AuditEntry>> ReadLatestAsync(int count)
+    {
+        var entries = await _disk.RunAsync(() => ReadLatest(count), usesDisk: true);
+        var scope = _cluster.Current.Scope;
+        return [.. entries.Select(entry => (entry.Prefixes ?? KeyScope.All.Prefixes).All(scope.Allows) ? entry : Hide(entry))];
+    }
+
+    /// <summary>Reads the entries that await <see cref="EndAsync"/>, newest first. Nothing is hidden, as they are written again.</summary>
+    internal async Task<IEnumerable<AuditEntry>> ReadPendingAsync() =>
+        (await _disk.RunAsync(() => ReadLatest(int.MaxValue), usesDisk: true)).Where(entry => entry.IsPending);
 
     /// <summary>Truncates a long key for use in an entry.</summary>
     internal static string TruncateKey(string key) => TextExcerpt.Of(key, start: 0, MaxShownKeyLength).ToString();
 
-    internal async Task WriteAsync(AuditEntry entry)
+    internal Task WriteAsync(AuditEntry entry) => StoreAsync(entry with { Prefixes = FindPrefixesCovering(entry.RequestedKeys) });
+
+    private static string NameOf(ClaimsPrincipal user) => user.Identity?.Name ?? UnauthenticatedUser;
+
+    private static AuditEntry Hide(AuditEntry entry) => entry with { What = KeyHiding.HiddenText, Outcome = "(hidden)", Prefixes = null };
+
+    /// <summary>Returns <see cref="AuditEntry.Prefixes"/> for an action now. Pages act with the portal's own token.</summary>
+    private IReadOnlyList<string>? FindPrefixesCovering(IReadOnlyList<string> requestedKeys) =>
+        _cluster.Current.Scope is { IsAll: false, Prefixes.Count: > 0 } scope && requestedKeys.All(scope.Allows) ? scope.Prefixes : null;
+
+    private async Task StoreAsync(AuditEntry entry)
     {
         // Sign-ins and writes to the key API wait for their entries, so a hanging disk would otherwise block them all.
         var isAttempted = await _disk.RunUnlessStalledAsync(Attempt, usesDisk: true, CancellationToken.None);
@@ -116,8 +141,6 @@ public sealed class AuditLog : IChangeSource
             return true;
         }
     }
-
-    private static string NameOf(ClaimsPrincipal user) => user.Identity?.Name ?? UnauthenticatedUser;
 
     private IReadOnlyList<AuditEntry> ReadLatest(int count)
     {

@@ -23,19 +23,21 @@ internal sealed class AuditSummarizer(AuditLog audit, TimeProvider time)
     /// <param name="kind">The category in which the action is counted, such as <c>put keys</c>.</param>
     /// <param name="what">A description of this action.</param>
     /// <param name="outcome">A description of the result.</param>
-    internal Task WriteAsync(string who, string? from, string kind, string what, string outcome) =>
-        CountAndCreateEntryIfDue(who, from, kind, what, outcome) is { } entry ? audit.WriteAsync(entry) : Task.CompletedTask;
+    /// <param name="keys">The keys and prefixes that the description names.</param>
+    internal Task WriteAsync(string who, string? from, string kind, string what, string outcome, params IReadOnlyList<string> keys) =>
+        CountAndCreateEntryIfDue(who, from, kind, what, outcome, keys) is { } entry ? audit.WriteAsync(entry) : Task.CompletedTask;
 
     /// <summary>Counts an action like <see cref="WriteAsync"/>, but leaves the writing to the caller.</summary>
     /// <returns>The entry to write; null if none is due.</returns>
-    internal AuditEntry? CountAndCreateEntryIfDue(string who, string? from, string kind, string what, string outcome)
+    internal AuditEntry? CountAndCreateEntryIfDue(
+        string who, string? from, string kind, string what, string outcome, params IReadOnlyList<string> keys)
     {
         var now = time.GetUtcNow();
         var (id, began, count) = IncrementActionCounter(who, from, kind, now);
         var summarizedCount = count - MaxEntriesBeforeSummarizing;
         if (summarizedCount <= 0)
         {
-            return new AuditEntry(now, who, what, outcome) { From = from };
+            return new AuditEntry(now, who, what, outcome) { From = from, RequestedKeys = keys };
         }
 
         return IsPowerOfTen(summarizedCount)

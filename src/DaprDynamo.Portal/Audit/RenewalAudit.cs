@@ -19,9 +19,9 @@ internal sealed class RenewalAudit(AuditLog audit, TimeProvider time) : Backgrou
     private long _droppedEntryCount;
 
     /// <summary>Records one TTL renewal. The parameters are those of <see cref="AuditSummarizer.WriteAsync"/>.</summary>
-    internal void Record(string who, string? from, string kind, string what, string outcome)
+    internal void Record(string who, string? from, string kind, string what, string outcome, params IReadOnlyList<string> keys)
     {
-        var entry = _summarizer.CountAndCreateEntryIfDue(who, from, kind, what, outcome);
+        var entry = _summarizer.CountAndCreateEntryIfDue(who, from, kind, what, outcome, keys);
         if (entry is null)
         {
             return;

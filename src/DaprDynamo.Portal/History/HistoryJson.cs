@@ -17,7 +17,7 @@ namespace DaprDynamo.Portal.History;
 /// </summary>
 internal static class HistoryJson
 {
-    /// <summary>The properties that are not stored with their object, because other entries hold the same data.</summary>
+    /// <summary>The properties that are not stored with their object: other entries hold them, or only the current value counts.</summary>
     internal static readonly HashSet<(Type Type, string Name)> StoredElsewhere =
     [
         (typeof(PortalSnapshot), nameof(PortalSnapshot.Activity)),
@@ -26,6 +26,7 @@ internal static class HistoryJson
         (typeof(PortalSnapshot), nameof(PortalSnapshot.Traces)),
         (typeof(PortalSnapshot), nameof(PortalSnapshot.TraceSummary)),
         (typeof(ClusterSnapshot), nameof(ClusterSnapshot.Ring)),
+        (typeof(ClusterSnapshot), nameof(ClusterSnapshot.Scope)),
         (typeof(StatsResponse), nameof(StatsResponse.Requests)),
         (typeof(StatsResponse), nameof(StatsResponse.Hot)),
         (typeof(OperationStatsResponse), nameof(OperationStatsResponse.Latencies)),

@@ -15,6 +15,7 @@ public sealed class PortalHistory : IDisposable
 
     private static readonly TimeSpan ActivityPerSnapshot = ActivityLog.StepDuration * (ActivityLog.MaxRetainedTimeSteps - 1);
 
+    private readonly LiveCluster _cluster;
     private readonly TimeProvider _time;
     private readonly ClockJumpDetector _clockJumpDetector;
     private readonly TraceArchive _traces;
@@ -29,10 +30,11 @@ public sealed class PortalHistory : IDisposable
     {
         ArgumentNullException.ThrowIfNull(stores);
         ArgumentNullException.ThrowIfNull(options);
+        _cluster = stores.Cluster;
         _time = time;
         _clockJumpDetector = new ClockJumpDetector(time);
         Database = new HistoryDatabase(options, time, logger);
-        _traces = new TraceArchive(stores.Traces, Database, time);
+        _traces = new TraceArchive(stores.Traces, stores.Cluster, Database, time);
         _events = new EventArchive(stores.Events, Database, time);
         _incidents = new IncidentArchive(Database);
         _activity = new ActivityArchive(stores.Activity, Database, time);
@@ -113,6 +115,7 @@ public sealed class PortalHistory : IDisposable
         {
             Activity = new ActivityWindow(activity.Steps, []) { UnknownIntervals = activity.UnknownIntervals },
             Events = events,
+            Hot = _cluster.Current.Scope.Restrict(snapshot.Hot),
             Incidents = [.. incidents.Where(incident => incident.Start <= at).Select(incident => incident.AsOf(at))],
             Traces = [.. traces.Reverse()],
         };

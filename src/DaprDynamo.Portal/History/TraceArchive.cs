@@ -13,6 +13,7 @@ internal sealed class TraceArchive : IDisposable
     private static readonly EntryKind[] AllKinds = [EntryKind.OrdinaryTrace, .. ErrorKinds];
 
     private readonly TraceLog _log;
+    private readonly LiveCluster _cluster;
     private readonly HistoryDatabase _database;
     private readonly TimeProvider _time;
     private readonly Lock _selectorLock = new();
@@ -20,9 +21,10 @@ internal sealed class TraceArchive : IDisposable
     private readonly IDisposable _subscription;
     private long _lastOfferedId;
 
-    internal TraceArchive(TraceLog log, HistoryDatabase database, TimeProvider time)
+    internal TraceArchive(TraceLog log, LiveCluster cluster, HistoryDatabase database, TimeProvider time)
     {
         _log = log;
+        _cluster = cluster;
         _database = database;
         _time = time;
 
@@ -73,7 +75,7 @@ internal sealed class TraceArchive : IDisposable
     {
         var recent = _log.Find(traceId);
         var entries = await _database.ReadAsync(table => table.FindByTraceId(traceId, MaxTracesPerTraceId), cancellationToken) ?? [];
-        return [.. Combine(recent, Decode(entries)).OrderBy(trace => trace.At)];
+        return [.. Combine(recent, Decode(entries, _cluster.Current.Scope)).OrderBy(trace => trace.At)];
     }
 
     private static NewEntry ToEntry(SelectedTrace selected)
@@ -101,12 +103,12 @@ internal sealed class TraceArchive : IDisposable
     private static (string NodeId, long Sequence, long Ticks, string? TraceId) IdentityOf(TracePart report) =>
         (report.NodeId, report.Request.Sequence, report.Request.At.UtcTicks, report.Request.TraceId);
 
-    // Stored traces get negative IDs, which cannot collide with those that the log assigns.
-    private static IEnumerable<RequestTrace> Decode(IEnumerable<StoredEntry> entries) =>
+    // Stored traces get negative IDs, which cannot collide with those that the log assigns. They may be from a wider scope.
+    private static IEnumerable<RequestTrace> Decode(IEnumerable<StoredEntry> entries, KeyScope scope) =>
         from entry in entries
         let reports = HistoryJson.Decode<TracePart[]>(entry.Body)
         where reports is { Length: > 0 }
-        select new RequestTrace { Id = -entry.Id, NodeReports = [.. reports] };
+        select scope.Restrict(new RequestTrace { Id = -entry.Id, NodeReports = [.. reports] });
 
     /// <summary>Combines two sets of traces. If both have a request, the stored version is used only if it has more reports.</summary>
     private static List<RequestTrace> Combine(IReadOnlyList<RequestTrace> known, IEnumerable<RequestTrace> stored)
@@ -140,7 +142,7 @@ internal sealed class TraceArchive : IDisposable
                 table =>
                 {
                     var entries = table.Read(kind, range.From, before, PageSize, belowId);
-                    return new DecodedPage(entries, [.. Decode(entries)]);
+                    return new DecodedPage(entries, [.. Decode(entries, _cluster.Current.Scope)]);
                 },
                 cancellationToken);
 

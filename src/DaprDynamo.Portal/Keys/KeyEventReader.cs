@@ -9,20 +9,63 @@ using DaprDynamo.Portal.Proxy;
 namespace DaprDynamo.Portal.Keys;
 
 /// <summary>
-/// Reads one stream of the watch API. The typed client is not used, because it hides outages by retrying, and a page must say when it is
+/// Reads streams of the watch API. The typed client is not used, because it hides outages by retrying, and a page must say when it is
 /// not live.
 /// </summary>
 /// <param name="nodes">Sends requests to the nodes, and ends a stream that has no keep-alives. This class does not dispose it.</param>
 /// <param name="cluster">Reports which nodes respond.</param>
 internal sealed class KeyEventReader(FailoverHandler nodes, LiveCluster cluster)
 {
-    /// <summary>Reads a stream that starts now, until it ends.</summary>
+    // Each stream holds a connection to a node, and one of the node's watches.
+    private const int MaxStreamsPerWatch = 16;
+
+    /// <summary>
+    /// Reads the changes from now on, until a stream ends or the portal's scope changes. If the portal may read only some of the keys, it
+    /// opens a stream for each of its prefixes.
+    /// </summary>
     /// <param name="prefix">The prefix of the keys.</param>
-    /// <param name="onOpened">Called once the stream covers all later changes.</param>
+    /// <param name="onOpened">Called once the streams cover all later changes.</param>
     /// <param name="onEvent">Called with each changed key, and whether it now has a value.</param>
-    /// <param name="cancellationToken">Closes the stream.</param>
+    /// <param name="cancellationToken">Closes the streams.</param>
     /// <exception cref="DaprDynamoException">The watch was rejected, or its node has stopped responding.</exception>
     internal async Task ReadAsync(string prefix, Action onOpened, Action<string, bool> onEvent, CancellationToken cancellationToken)
+    {
+        // Otherwise the nodes decide, and their denial explains why the page is not live.
+        var scope = cluster.Current.Scope;
+        var prefixes = scope.Within(prefix) is { Count: > 0 and <= MaxStreamsPerWatch } allowed ? allowed : [prefix];
+        var unopened = prefixes.Count;
+        using var reading = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        List<Task> tasks =
+        [
+            .. prefixes.Select(each => ReadStreamAsync(each, CountOpened, onEvent, reading.Token)),
+            WaitUntilScopeChangesAsync(scope, reading.Token),
+        ];
+        var first = await Task.WhenAny(tasks);
+        await reading.CancelAsync();
+        await Task.WhenAll(tasks).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await first;
+
+        void CountOpened()
+        {
+            var remaining = Interlocked.Decrement(ref unopened);
+            if (remaining == 0)
+            {
+                onOpened();
+            }
+        }
+    }
+
+    private async Task WaitUntilScopeChangesAsync(KeyScope scope, CancellationToken cancellationToken)
+    {
+        var signal = new ChangeSignal();
+        using var subscription = cluster.Subscribe(signal.Set);
+        while (scope.Equals(cluster.Current.Scope))
+        {
+            await signal.WaitAsync(cancellationToken);
+        }
+    }
+
+    private async Task ReadStreamAsync(string prefix, Action onOpened, Action<string, bool> onEvent, CancellationToken cancellationToken)
     {
         var query = prefix.Length == 0 ? "" : $"?{KeyApi.PrefixParameter}={Uri.EscapeDataString(prefix)}";
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(FailoverHandler.PlaceholderBaseAddress, KeyApi.Path + query));

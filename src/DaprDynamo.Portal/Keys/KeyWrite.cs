@@ -18,7 +18,8 @@ public sealed record KeyWrite(string Key, string NodeId, DateTimeOffset At, int 
 
         // Nodes report their traces in batches, so the newest writes are near the end of the list but not in order.
         const int MaxComparedWrites = 500;
-        var writes = Enumerable.Range(1, traces.Count).SelectMany(fromEnd => WritesOf(traces[^fromEnd]));
+        var writes = Enumerable.Range(1, traces.Count).SelectMany(fromEnd => WritesOf(traces[^fromEnd]))
+            .Where(static write => write.Key != KeyHiding.HiddenKey);
         return
         [
             .. writes.Take(MaxComparedWrites).OrderByDescending(write => write.At).DistinctBy(write => write.Key, StringComparer.Ordinal)

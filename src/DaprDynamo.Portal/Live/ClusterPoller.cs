@@ -2,6 +2,7 @@ using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Live.Health;
+using DaprDynamo.Portal.Live.Rights;
 using DaprDynamo.Portal.Nodes;
 using DaprDynamo.Portal.Polling;
 
@@ -16,6 +17,7 @@ internal sealed class ClusterPoller(
     DaprDynamoAdminClient api,
     LiveStores stores,
     KnownNodesFile remembered,
+    ScopeTracker scope,
     TimeProvider time,
     ILogger<ClusterPoller> logger,
     INodeStarter? local = null)
@@ -82,6 +84,9 @@ internal sealed class ClusterPoller(
         }
 
         _unreachableLogGate.Reset();
+
+        // Do this before the members are published, so that their first reports are not hidden for lack of a scope.
+        await scope.RefreshAsync(node, response.HasClients, cancellationToken);
         var present = GetCurrentMembers(response);
         UpdateNodes(present);
         if (response.Trouble is null)

@@ -33,6 +33,9 @@ public sealed record ClusterSnapshot
     /// <summary>When refreshing began to fail; null if the snapshot is up to date.</summary>
     public DateTimeOffset? ErrorSince { get; init; }
 
+    /// <summary>The keys that the portal may show now. It is not stored with the snapshot.</summary>
+    internal KeyScope Scope { get; init; } = KeyScope.All;
+
     /// <summary>The cluster's name; null if it is unknown, or is the default, which only repeats the product's.</summary>
     internal string? DistinctName => Ring?.ClusterName is { } name and not NodeDefaults.ClusterName ? name : null;
 

@@ -158,8 +158,9 @@ public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILog
 
     private PortalSnapshot Build(PortalSnapshot previous, bool includeStatistics)
     {
-        var next = WithLatestLogs(previous);
+        // Read the cluster first, so that a snapshot with a new scope has no traces from before that scope was applied.
         var cluster = stores.Cluster.Current;
+        var next = WithLatestLogs(previous);
         if (includeStatistics)
         {
             next = next with { Cluster = cluster, Activity = stores.Activity.Current, Hot = stores.Activity.Hot };
@@ -170,6 +171,7 @@ public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILog
             next = next with { Cluster = cluster };
         }
 
-        return WithDerivedParts(next, previous);
+        // The hot keys may have been read before the scope changed.
+        return WithDerivedParts(next with { Hot = cluster.Scope.Restrict(next.Hot) }, previous);
     }
 }

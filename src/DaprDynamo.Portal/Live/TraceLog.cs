@@ -26,6 +26,7 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault, int maxMer
     private readonly List<RequestTrace> _traces = new(capacity + 1);
     private readonly Dictionary<string, List<RequestTrace>> _byTraceId = new(StringComparer.Ordinal);
     private volatile TraceSummary _summary = TraceSummary.Empty;
+    private KeyScope _scope = KeyScope.All;
     private RequestTrace[]? _current;
     private int _totalWeight;
     private long _lastId;
@@ -71,7 +72,7 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault, int maxMer
         {
             lock (_lock)
             {
-                addedWeight += Add(new TracePart(nodeId, request)).Weight;
+                addedWeight += Add(new TracePart(nodeId, _scope.Restrict(request))).Weight;
             }
 
             if (addedWeight >= MaxWeightBetweenNotifications)
@@ -135,15 +136,26 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault, int maxMer
         }
     }
 
+    /// <summary>Hides the keys outside a scope in the retained traces and in later ones, including the portal's own.</summary>
+    internal void RestrictTo(KeyScope scope)
+    {
+        lock (_lock)
+        {
+            _scope = scope;
+            var restricted = _traces.ConvertAll(scope.Restrict);
+            RemoveAll();
+            restricted.ForEach(Append);
+        }
+
+        _subscribers.Notify();
+    }
+
     /// <summary>Frees the retained traces. Their IDs are not reused, and they do not count as missed.</summary>
     internal void Clear()
     {
         lock (_lock)
         {
-            _traces.Clear();
-            _byTraceId.Clear();
-            _totalWeight = 0;
-            _current = null;
+            RemoveAll();
         }
 
         _subscribers.Notify();
@@ -225,6 +237,14 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault, int maxMer
 
             related.Add(trace);
         }
+    }
+
+    private void RemoveAll()
+    {
+        _traces.Clear();
+        _byTraceId.Clear();
+        _totalWeight = 0;
+        _current = null;
     }
 
     // Search from the end, because the reports of one request usually arrive close together.

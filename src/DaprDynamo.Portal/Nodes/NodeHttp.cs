@@ -1,5 +1,4 @@
 using System.Text;
-using DaprDynamo.Client;
 using DaprDynamo.Dapr;
 using DaprDynamo.HttpApi.Watches;
 using DaprDynamo.Portal.Configuration;
@@ -10,14 +9,11 @@ namespace DaprDynamo.Portal.Nodes;
 /// <summary>Creates the HTTP clients that reach the nodes, either directly or through the Dapr sidecar.</summary>
 internal static class NodeHttp
 {
-    /// <summary>Creates the client for the nodes' admin API.</summary>
-    internal static DaprDynamoAdminClient CreateClient(PortalOptions options, PortalTokens tokens, DaprSettings dapr)
+    /// <summary>Creates the message handler for the nodes' admin API. Its responses contain the keys of all teams.</summary>
+    internal static HttpMessageHandler CreateAdminHandler(PortalOptions options, PortalTokens tokens, DaprSettings dapr)
     {
         var handler = new CurrentTokenHandler(CreateHandler(options, dapr), () => tokens.ClusterToken);
-        return new(
-            options.Transport == TransportKind.Dapr ? new SidecarErrorHandler(handler) : handler,
-            clusterToken: null,
-            TimeSpan.FromMilliseconds(options.NodeTimeoutMs));
+        return options.Transport == TransportKind.Dapr ? new SidecarErrorHandler(handler) : handler;
     }
 
     /// <summary>Creates the message handler for the nodes' key API. A request that has a token of its own keeps it.</summary>

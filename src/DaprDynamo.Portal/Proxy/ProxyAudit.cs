@@ -37,7 +37,7 @@ internal sealed class ProxyAudit(AuditSummarizer writes, RenewalAudit renewals)
             _ => ("list further pages of values through the API", $"list further values of {keys}"),
         };
         var from = ClientOrigin.GetIpAddress(context.User);
-        context.Response.OnStarting(() => writes.WriteAsync(who, from, kind, what, OutcomeOf(context, "done")));
+        context.Response.OnStarting(() => writes.WriteAsync(who, from, kind, what, OutcomeOf(context, "done"), prefix));
     }
 
     internal async Task WriteAsync(HttpContext context)
@@ -58,8 +58,9 @@ internal sealed class ProxyAudit(AuditSummarizer writes, RenewalAudit renewals)
             var verb = RequestVerbs.OfMethod(context.Request.Method);
             var keys = request.IsCollection
                 ? $"keys matching {AuditLog.TruncateKey(Uri.UnescapeDataString(context.Request.QueryString.Value ?? ""))}"
-                : $"key {KeyOf(request)}";
-            await writes.WriteAsync(who, from, $"{verb} keys through the API", $"{verb} {keys}", OutcomeOf(context, "done"));
+                : $"key {AuditLog.TruncateKey(KeyOf(request))}";
+            var target = request.IsCollection ? context.Request.Query[KeyApi.PrefixParameter].ToString() : KeyOf(request);
+            await writes.WriteAsync(who, from, $"{verb} keys through the API", $"{verb} {keys}", OutcomeOf(context, "done"), target);
         }
         else if (context.Response.StatusCode != StatusCodes.Status404NotFound)
         {
@@ -68,8 +69,8 @@ internal sealed class ProxyAudit(AuditSummarizer writes, RenewalAudit renewals)
             // otherwise crowd out the caller's other renewals.
             var ttl = request.Query.TimeToLive!;
             var kind = ttl.StartsWith('/') ? "renew keys by their stored TTL through the API" : "renew keys through the API";
-            var what = $"renew key {KeyOf(request)} with ttl={AuditLog.TruncateKey(ttl)}";
-            renewals.Record(who, from, kind, what, OutcomeOf(context, "done"));
+            var what = $"renew key {AuditLog.TruncateKey(KeyOf(request))} with ttl={AuditLog.TruncateKey(ttl)}";
+            renewals.Record(who, from, kind, what, OutcomeOf(context, "done"), KeyOf(request));
         }
     }
 
@@ -79,8 +80,7 @@ internal sealed class ProxyAudit(AuditSummarizer writes, RenewalAudit renewals)
         && RequestDescription.Of(context.Request).IsCollection
         && context.Request.Query[KeyApi.ValuesParameter].Any(value => value != "false");
 
-    private static string KeyOf(RequestDescription request) =>
-        AuditLog.TruncateKey(KeyTarget.Parse(request.Target, throughSidecar: false).Key?.ToString() ?? "");
+    private static string KeyOf(RequestDescription request) => KeyTarget.Parse(request.Target, throughSidecar: false).Key?.ToString() ?? "";
 
     private static string OutcomeOf(HttpContext context, string success)
     {
@@ -99,16 +99,17 @@ internal sealed class ProxyAudit(AuditSummarizer writes, RenewalAudit renewals)
         // The batch is logged as "processed" and not "done", because its operations succeed or fail individually.
         var outcome = OutcomeOf(context, "processed");
         var batch = request.Batch;
+        List<string> keys = [.. batch?.Changes.Select(change => change.Key) ?? []];
         if (batch is not null && BatchChanges.Describe(batch, RequestEffect.Renew) is { } renewed)
         {
-            renewals.Record(who, from, "batch renewals through the API", renewed, outcome);
+            renewals.Record(who, from, "batch renewals through the API", renewed, outcome, keys);
         }
 
         if (request.Effect == RequestEffect.Write)
         {
             // List the written keys if possible. They are unknown if the batch's body is invalid, or was rejected before it was read.
             var written = batch is null ? null : BatchChanges.Describe(batch, RequestEffect.Write);
-            await writes.WriteAsync(who, from, "batch writes through the API", written ?? "batch write", outcome);
+            await writes.WriteAsync(who, from, "batch writes through the API", written ?? "batch write", outcome, keys);
         }
     }
 }

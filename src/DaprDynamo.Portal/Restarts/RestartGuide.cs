@@ -121,7 +121,7 @@ internal sealed class RestartGuide(AuditLog audit, LiveCluster cluster, IAuthori
         await _lock.WaitAsync();
         try
         {
-            var pending = (await audit.ReadLatestAsync(int.MaxValue)).Where(entry => entry is { IsPending: true, Watched: AuditMarker });
+            var pending = (await audit.ReadPendingAsync()).Where(entry => entry.Watched == AuditMarker);
             foreach (var entry in pending.Where(entry => entry.Id != _current?.Entry.Id))
             {
                 await audit.EndAsync(entry, "interrupted by a restart of the portal");

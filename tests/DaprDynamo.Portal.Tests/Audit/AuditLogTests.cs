@@ -118,6 +118,7 @@ public sealed class AuditLogTests : IDisposable
         await File.WriteAllTextAsync(Path.Combine(_folder.Path, "file"), "");
         var log = new AuditLog(
             new PortalOptions { DataDirectory = Path.Combine(_folder.Path, "file", "below") },
+            new LiveCluster(),
             TimeProvider.System,
             NullLogger<AuditLog>.Instance);
         await log.WriteAsync("operator", "anything", "done", from: null);
@@ -131,7 +132,7 @@ public sealed class AuditLogTests : IDisposable
         var time = new FakeTimeProvider();
         var folder = Path.Combine(_folder.Path, "data");
         await File.WriteAllTextAsync(folder, "This file keeps the directory from being created, so the first write logs and hangs.");
-        var log = new AuditLog(new PortalOptions { DataDirectory = folder }, time, disk);
+        var log = new AuditLog(new PortalOptions { DataDirectory = folder }, new LiveCluster(), time, disk);
 
         var hanging = Task.Run(() => log.WriteAsync("operator", "hanging", "done", from: null));
         await disk.Blocked.WithTimeoutAsync();
@@ -149,5 +150,21 @@ public sealed class AuditLogTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    private AuditLog Open() => new(new PortalOptions { DataDirectory = _folder.Path }, TimeProvider.System, NullLogger<AuditLog>.Instance);
+    [Fact]
+    public async Task Entry_is_shown_only_while_the_portal_may_read_every_key_that_it_may_name()
+    {
+        var cluster = new LiveCluster();
+        var log = Open(cluster);
+        var started = await log.BeginAsync(new(), "export billing/", "export");
+        cluster.Update(snapshot => snapshot with { Scope = KeyScope.Of(["cart/"]) });
+        await log.EndAsync(Assert.Single(await log.ReadPendingAsync()), "done");
+        await log.WriteAsync("operator", "put cart/1", "done", from: null);
+        await new AuditSummarizer(log, TimeProvider.System).WriteAsync("billing", null, "put", "put billing/1", "done", "billing/1");
+
+        Assert.Equal([KeyHiding.HiddenText, "put cart/1", KeyHiding.HiddenText], (await log.ReadLatestAsync(10)).Select(each => each.What));
+        Assert.Equal(["put billing/1", "put cart/1", started.What], (await Open().ReadLatestAsync(10)).Select(each => each.What));
+    }
+
+    private AuditLog Open(LiveCluster? cluster = null) =>
+        new(new PortalOptions { DataDirectory = _folder.Path }, cluster ?? new(), TimeProvider.System, NullLogger<AuditLog>.Instance);
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using DaprDynamo.Portal.Audit;
 using DaprDynamo.Portal.Configuration;
+using DaprDynamo.Portal.Live;
 using DaprDynamo.TestKit.Processes;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
@@ -15,7 +16,8 @@ public sealed class RenewalAuditTests : IDisposable
 
     public RenewalAuditTests()
     {
-        _log = new AuditLog(new PortalOptions { DataDirectory = _folder.Path }, TimeProvider.System, NullLogger<AuditLog>.Instance);
+        _log = new AuditLog(
+            new PortalOptions { DataDirectory = _folder.Path }, new LiveCluster(), TimeProvider.System, NullLogger<AuditLog>.Instance);
         _renewals = new RenewalAudit(_log, TimeProvider.System);
     }
 

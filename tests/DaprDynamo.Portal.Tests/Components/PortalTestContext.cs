@@ -44,7 +44,7 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
         JSInterop.Mode = JSRuntimeMode.Loose;
         User = FakeUser.Register(Services);
         Cluster.Update(_ => TestSnapshots.Of(3));
-        Audit = new AuditLog(options, TimeProvider.System, NullLogger<AuditLog>.Instance);
+        Audit = new AuditLog(options, Cluster, TimeProvider.System, NullLogger<AuditLog>.Instance);
         Services.AddMudServices();
         Services.AddSingleton(options);
         Services.AddSingleton(TimeProvider.System);

@@ -6,15 +6,27 @@ using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
+using DaprDynamo.Portal.Live.Rights;
 using DaprDynamo.Portal.Tests.Components;
 using DaprDynamo.Portal.Tests.Polling;
+using DaprDynamo.TestKit.Fakes;
+using DaprDynamo.TestKit.Processes;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Live;
 
-public sealed class ClusterPollerTests
+public sealed class ClusterPollerTests : IDisposable
 {
+    private readonly TempFolder _folder = new();
+    private readonly RightsReader _rights = new(new StubHandler(), new PortalOptions(), TimeProvider.System);
+
+    public void Dispose()
+    {
+        _rights.Dispose();
+        _folder.Dispose();
+    }
+
     [Fact]
     public async Task Invalid_node_response_is_reported_and_polling_continues()
     {
@@ -104,13 +116,15 @@ public sealed class ClusterPollerTests
         Assert.Contains("APP_API_TOKEN", cluster.Current.Error, StringComparison.Ordinal);
     }
 
-    private static Task<RunningPolls> StartAsync(DaprDynamoAdminClient api, LiveCluster cluster, TraceLog traces, params string[] nodes)
+    private Task<RunningPolls> StartAsync(DaprDynamoAdminClient api, LiveCluster cluster, TraceLog traces, params string[] nodes)
     {
-        var options = new PortalOptions { Nodes = nodes, RememberNodes = false };
+        var options = new PortalOptions { Nodes = nodes, RememberNodes = false, DataDirectory = _folder.Path };
         var stores = new LiveStores(cluster, traces, new EventLog(), new ActivityLog());
         var known = new KnownNodesFile(options, TimeProvider.System, NullLogger<KnownNodesFile>.Instance);
+        var file = new RightsFile(options, TimeProvider.System, NullLogger<RightsFile>.Instance);
+        var scope = new ScopeTracker(new PortalTokens(options), _rights, file, stores);
         return RunningPolls.StartAsync(
-            new ClusterPoller(options, api, stores, known, TimeProvider.System, NullLogger<ClusterPoller>.Instance),
+            new ClusterPoller(options, api, stores, known, scope, TimeProvider.System, NullLogger<ClusterPoller>.Instance),
             new NodeFeed(options, api, stores, TimeProvider.System));
     }
 

@@ -133,7 +133,7 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
         401,
         ProblemTypes.Unauthorized,
         "Missing or invalid token. Send the token in the 'Authorization: Bearer' header. "
-        + "Use Dynamo:ApiToken or a client's token for /v1 and /nodes, and Dynamo:ClusterToken for all other routes.");
+        + "Use Dynamo:ApiToken or a client's token for /v1, /nodes and /rights, and Dynamo:ClusterToken for all other routes.");
 
     internal static Problem WrongAppToken { get; } = new(401, ProblemTypes.Unauthorized, WrongAppTokenDetail);
 

@@ -68,6 +68,12 @@ public sealed class RightsTableTests(ScopedCluster cluster)
         }
     }
 
+    [Theory]
+    [InlineData("reader", """{"client":"reader","read":["in/","out/"],"write":["out/"]}""")]
+    [InlineData("everything", """{"client":"everything","read":[""],"write":[""]}""")]
+    public async Task Caller_can_read_its_own_rights(string name, string rights) =>
+        Assert.Equal(rights, (await cluster.As(name).CallAsync("GET /rights")).Text);
+
     private static string RightFor(KeyEndpoint endpoint, KeyApiOption option, OptionLocation location)
     {
         var effective = option.EndpointsIn(location).HasFlag(endpoint) ? option.Name : null;

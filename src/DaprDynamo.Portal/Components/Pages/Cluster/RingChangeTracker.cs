@@ -61,7 +61,7 @@ public sealed class RingChangeTracker(AuditLog audit, LiveCluster cluster, DaprD
 
     private async Task ResumeFromAuditLogAsync()
     {
-        var pending = (await audit.ReadLatestAsync(int.MaxValue)).Where(entry => entry.IsPending).Reverse();
+        var pending = (await audit.ReadPendingAsync()).Reverse();
         foreach (var entry in pending.ExceptBy(_current.Unfinished.Select(tracked => tracked.Entry.Id), entry => entry.Id))
         {
             if (RingChange.Parse(entry.Watched) is { } change)

@@ -17,7 +17,7 @@ public static class RingHeat
     {
         ArgumentNullException.ThrowIfNull(requests);
         var counts = new double[partitions];
-        foreach (var operation in requests.SelectMany(request => request.KeyOperations))
+        foreach (var operation in requests.SelectMany(request => request.KeyOperations).Where(each => each.Key != KeyHiding.HiddenKey))
         {
             counts[PartitionOf(operation.Key, partitions)]++;
         }

@@ -26,7 +26,8 @@ public sealed class RingChangeTrackerTests : IDisposable
 
     public RingChangeTrackerTests()
     {
-        _audit = new AuditLog(new PortalOptions { DataDirectory = _folder.Path }, TimeProvider.System, NullLogger<AuditLog>.Instance);
+        _audit = new AuditLog(
+            new PortalOptions { DataDirectory = _folder.Path }, _cluster, TimeProvider.System, NullLogger<AuditLog>.Instance);
         _cluster.Update(_ => TestSnapshots.Of(3));
         _tracker = new RingChangeTracker(
             _audit, _cluster, new DaprDynamoAdminClient(_nodes, timeout: TestTimeout.Max), TimeProvider.System);
@@ -54,7 +55,7 @@ public sealed class RingChangeTrackerTests : IDisposable
         var change = new RingChange(RingChangeKind.Leave, "node-3");
         var options = new PortalOptions { DataDirectory = _folder.Path };
         var twoHoursAgo = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(-2));
-        var earlier = new AuditLog(options, twoHoursAgo, NullLogger<AuditLog>.Instance);
+        var earlier = new AuditLog(options, _cluster, twoHoursAgo, NullLogger<AuditLog>.Instance);
         await earlier.BeginAsync(Operator, change.AuditDescription, change.QueryString);
 
         await using var polls = await RunningPolls.StartAsync(_tracker);

@@ -20,9 +20,10 @@ public sealed class DiagnosticsPoller(LiveCluster cluster, DaprDynamoAdminClient
     private readonly ChangeNotifier _subscribers = new();
     private Dictionary<string, Task<NodeReport>> _latestReads = new(StringComparer.Ordinal);
     private volatile ClusterDiagnostics _current = ClusterDiagnostics.Empty;
+    private volatile KeyScope _scopeOfReports = cluster.Current.Scope;
 
-    /// <summary>The latest diagnostics.</summary>
-    public ClusterDiagnostics Current => _current;
+    /// <summary>The latest diagnostics; none if the portal's scope has changed since they were read, because warnings name keys.</summary>
+    public ClusterDiagnostics Current => _scopeOfReports.Equals(cluster.Current.Scope) ? _current : ClusterDiagnostics.Empty;
 
     /// <inheritdoc/>
     public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
@@ -31,7 +32,7 @@ public sealed class DiagnosticsPoller(LiveCluster cluster, DaprDynamoAdminClient
     [
         new("read the nodes' diagnostics", PollAsync)
         {
-            Inputs = cluster.Current.Nodes.Count,
+            Inputs = (cluster.Current.Nodes.Count, cluster.Current.Scope),
             OnFailure = () => Publish(ClusterDiagnostics.Empty),
         },
     ];
@@ -39,6 +40,7 @@ public sealed class DiagnosticsPoller(LiveCluster cluster, DaprDynamoAdminClient
     /// <summary>Runs one round, which takes <see cref="PollInterval"/> at most, and returns the time until the next one.</summary>
     internal async Task<TimeSpan> PollAsync(CancellationToken cancellationToken)
     {
+        DiscardReportsOfOtherScope();
         var startedAt = time.GetTimestamp();
         var earlyDeadline = Task.Delay(MaxDelayByLateNode, time, cancellationToken);
         var roundDeadline = Task.Delay(PollInterval, time, cancellationToken);
@@ -57,6 +59,17 @@ public sealed class DiagnosticsPoller(LiveCluster cluster, DaprDynamoAdminClient
         }
 
         return TimeSpan.FromTicks(Math.Max(0, (PollInterval - time.GetElapsedTime(startedAt)).Ticks));
+    }
+
+    private void DiscardReportsOfOtherScope()
+    {
+        var scope = cluster.Current.Scope;
+        if (!scope.Equals(_scopeOfReports))
+        {
+            _latestReads.Clear();
+            _current = ClusterDiagnostics.Empty;
+            _scopeOfReports = scope;
+        }
     }
 
     private Task<NodeReport> StartOrContinueRead(NodeSnapshot node, CancellationToken cancellationToken) =>

@@ -1,0 +1,65 @@
+using DaprDynamo.Client;
+using DaprDynamo.Portal.Configuration;
+
+namespace DaprDynamo.Portal.Live.Rights;
+
+/// <summary>Decides the portal's <see cref="KeyScope"/>, and follows changes of its token's rights. Calls must not overlap.</summary>
+internal sealed class ScopeTracker(PortalTokens tokens, RightsReader nodes, RightsFile file, LiveStores stores) : IHostedLifecycleService
+{
+    // The fingerprint of the token whose rights the scope describes; null if none are known.
+    private string? _fingerprint;
+
+    // Nodes report no clients once the last client's token is revoked. That must not give its portal all keys.
+    private bool _wasLimited;
+
+    /// <summary>Sets the scope before the portal serves its first request. A portal without a token is no team's portal.</summary>
+    public async Task StartingAsync(CancellationToken cancellationToken)
+    {
+        var saved = await file.ReadAsync(cancellationToken);
+        var fingerprint = SavedRights.FingerprintOf(tokens.ApiToken);
+        var readsAllKeys = saved?.Fingerprint == fingerprint ? saved.ReadsAllKeys : tokens.ApiToken.Length == 0;
+        _wasLimited = saved is { ReadsAllKeys: false } && tokens.ApiToken.Length > 0;
+        _fingerprint = readsAllKeys ? fingerprint : null;
+        Apply(readsAllKeys ? KeyScope.All : KeyScope.Unknown);
+    }
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>Updates the scope. If the node does not respond, the token keeps the rights that it was last known to have.</summary>
+    /// <param name="node">A node that has just responded.</param>
+    /// <param name="hasClients">Whether that node has named clients.</param>
+    internal async Task RefreshAsync(NodeAddress node, bool hasClients, CancellationToken cancellationToken)
+    {
+        var token = tokens.ApiToken;
+        var fingerprint = SavedRights.FingerprintOf(token);
+        var mayBeLimited = hasClients || (_wasLimited && token.Length > 0);
+        var scope = mayBeLimited ? await nodes.ReadAsync(node, token, cancellationToken) : KeyScope.All;
+        if (scope is null)
+        {
+            Apply(fingerprint == _fingerprint ? stores.Cluster.Current.Scope : KeyScope.Unknown);
+            return;
+        }
+
+        _fingerprint = fingerprint;
+        _wasLimited = !scope.IsAll;
+        Apply(scope);
+        await file.WriteAsync(new(fingerprint, scope.IsAll), cancellationToken);
+    }
+
+    private void Apply(KeyScope scope)
+    {
+        if (!scope.Equals(stores.Cluster.Current.Scope))
+        {
+            stores.Traces.RestrictTo(scope);
+            stores.Cluster.Update(snapshot => snapshot with { Scope = scope });
+        }
+    }
+}
