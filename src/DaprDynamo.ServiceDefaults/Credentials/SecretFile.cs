@@ -35,6 +35,11 @@ internal sealed partial record SecretFile(string Path)
     {
         var name = ToConfigurationKey(isJson ? System.IO.Path.GetFileNameWithoutExtension(path) : System.IO.Path.GetFileName(path));
         var file = new SecretFile(path) { PossibleKeys = isJson || IsMeantAsSetting(name) ? [name] : [] };
+        if (Directory.Exists(path))
+        {
+            return file.Reject("is a folder, but must be a file");
+        }
+
         try
         {
             using var content = File.OpenRead(path);

@@ -33,8 +33,15 @@ internal sealed partial class SecretFiles(string section, string path, IReadOnly
 
     /// <summary>Lists the files, except documentation and those of editors and Kubernetes. A backup can hold a revoked token.</summary>
     internal IEnumerable<string> List() => Directory.Exists(path)
-        ? Directory.EnumerateFiles(path).Where(static file => !IgnoredName().IsMatch(Path.GetFileName(file))).Order(StringComparer.Ordinal)
+        ? Directory.EnumerateFiles(path).Concat(Directory.EnumerateDirectories(path).Where(IsInPlaceOfFile))
+            .Where(static file => !IgnoredName().IsMatch(Path.GetFileName(file))).Order(StringComparer.Ordinal)
         : [path];
+
+    // Docker creates a folder if the source of a mounted file is missing. Skipping it could turn authentication off.
+    private static bool IsInPlaceOfFile(string folder) => HasJsonExtension(folder)
+        || Array.Exists(Sections, known => Path.GetFileName(folder).StartsWith($"{known}__", StringComparison.OrdinalIgnoreCase));
+
+    private static bool HasJsonExtension(string file) => file.EndsWith(".json", StringComparison.OrdinalIgnoreCase);
 
     private static bool IsIn(string section, string key) => AreEqual(key.Split(':')[0], section);
 
@@ -43,23 +50,42 @@ internal sealed partial class SecretFiles(string section, string path, IReadOnly
     /// <summary>Rejects the files that set the same key, except its clear owner: a copy must not disable its original.</summary>
     private List<SecretFile> RejectDuplicates(List<SecretFile> files)
     {
-        var contested = files.SelectMany(static file => file.Settings, static (file, setting) => (setting.Key, File: file))
+        var contested = files.SelectMany(file => ClaimsOf(file, files), static (file, key) => (Key: key, File: file))
             .GroupBy(static use => use.Key, static use => use.File, StringComparer.OrdinalIgnoreCase)
             .Where(static setters => setters.Count() > 1);
         var keysByPath = contested
             .SelectMany(setters => setters.Except(FindOwner(setters)), static (setters, file) => (file.Path, setters.Key))
             .ToLookup(static use => use.Path, static use => use.Key, StringComparer.Ordinal);
         return files.ConvertAll(file =>
-            keysByPath[file.Path].FirstOrDefault() is { } key ? file.Reject($"sets '{key}', which is set in two files") : file);
+            file.Error is null && keysByPath[file.Path].FirstOrDefault() is { } key
+                ? file.Reject($"sets '{key}', which is set in two files")
+                : file);
     }
 
-    /// <returns>The file that has set the key so far or, at startup, is named after its client; empty if there is none.</returns>
-    private IEnumerable<SecretFile> FindOwner(IGrouping<string, SecretFile> setters) => setters.Where(file => _lastValidByPath is null
-        ? IsOfClient(setters.Key, Path.GetFileNameWithoutExtension(file.Path).Split("__")[^1])
-        : _lastValidByPath.GetValueOrDefault(file.Path)?.Settings.Any(setting => AreEqual(setting.Key, setters.Key)) == true).Take(1);
+    /// <summary>
+    /// Returns the keys that no other file may set. An invalid file keeps its claims, or a stale copy could revive a revoked token. If it
+    /// has never been valid, they are the keys of the client that it is named after.
+    /// </summary>
+    private IEnumerable<string> ClaimsOf(SecretFile file, List<SecretFile> files)
+    {
+        if ((file.Error is null ? file : _lastValidByPath?.GetValueOrDefault(file.Path)) is { } valid)
+        {
+            return valid.Settings.Select(static setting => setting.Key);
+        }
 
-    private bool IsOfClient(string key, string name) =>
-        key.StartsWith($"{section}:{ClientsName}:{name}:", StringComparison.OrdinalIgnoreCase);
+        return Path.GetFileName(file.Path).StartsWith($"{section}__{ClientsName}__", StringComparison.OrdinalIgnoreCase)
+            ? files.SelectMany(static other => other.Settings).Select(static setting => setting.Key).Where(key => IsNamedAfter(file, key))
+            : [];
+    }
+
+    /// <returns>The file that has set the key so far, or else is named after its client; empty if there is none.</returns>
+    private IEnumerable<SecretFile> FindOwner(IGrouping<string, SecretFile> setters) => setters
+        .Where(file => _lastValidByPath?.GetValueOrDefault(file.Path)?.Settings.Any(setting => AreEqual(setting.Key, setters.Key)) == true)
+        .Concat(setters.Where(file => IsNamedAfter(file, setters.Key)))
+        .Take(1);
+
+    private bool IsNamedAfter(SecretFile file, string keyOfClient) => keyOfClient.StartsWith(
+        $"{section}:{ClientsName}:{Path.GetFileNameWithoutExtension(file.Path).Split("__")[^1]}:", StringComparison.OrdinalIgnoreCase);
 
     private (Dictionary<string, string?> Settings, List<SecretFile> Invalid) Load()
     {
@@ -88,8 +114,6 @@ internal sealed partial class SecretFiles(string section, string path, IReadOnly
         {
             throw Invalid($"'{path}' cannot be read: {failure.Message.TrimEnd('.')}");
         }
-
-        static bool HasJsonExtension(string file) => file.EndsWith(".json", StringComparison.OrdinalIgnoreCase);
     }
 
     private SecretFile CheckKeys(SecretFile file) =>

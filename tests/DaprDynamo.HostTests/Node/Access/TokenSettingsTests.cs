@@ -86,6 +86,20 @@ public sealed class TokenSettingsTests
     }
 
     [Fact]
+    public async Task Folder_in_place_of_a_token_stops_the_start()
+    {
+        using var secrets = new SecretsFolder();
+        Directory.CreateDirectory(Path.Combine(secrets.Path, "Dynamo__ClusterToken"));
+
+        var exitCode = await HostRunner.RunAsync(
+            () => NodeHost.Build([$"--Dynamo:SecretsPath={secrets.Path}", "--Dynamo:Storage=Memory", "--urls=http://127.0.0.1:0"]),
+            NodeStartupFailure.Recognize,
+            TextWriter.Null).WithTimeoutAsync();
+
+        Assert.Equal(StartupFailure.ExitCodeBadOptions, exitCode);
+    }
+
+    [Fact]
     public async Task Files_replace_lists_of_other_sources_and_backup_copies_are_skipped()
     {
         using var secrets = new SecretsFolder(
