@@ -28,6 +28,7 @@ using DaprDynamo.Portal.Polling;
 using DaprDynamo.Portal.Proxy;
 using DaprDynamo.Portal.Restarts;
 using DaprDynamo.Portal.Transfers;
+using DaprDynamo.Portal.Workflows;
 using DaprDynamo.ServiceDefaults;
 using DaprDynamo.ServiceDefaults.Credentials;
 using DaprDynamo.ServiceDefaults.Health;
@@ -161,7 +162,8 @@ public static class PortalHost
         services.AddSingleton<KeyPageReader>();
         services.AddSingleton<KeyEventReader>();
         services.AddSingleton<KeyWatchHub>();
-        services.AddSingleton<IStateSource>(provider => new ClientStateSource(provider.GetRequiredService<KeyService>().Client));
+        services.AddSingleton<IStateSource>(provider => new ScopedStateSource(
+            new ClientStateSource(provider.GetRequiredService<KeyService>().Client), provider.GetRequiredService<LiveCluster>()));
         services.AddScoped<AuditedKeyWriter>();
         services.AddScoped<KeyScript>();
         services.AddSingleton<DownloadRegistry>();

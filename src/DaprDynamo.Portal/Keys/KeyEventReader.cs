@@ -30,9 +30,13 @@ internal sealed class KeyEventReader(FailoverHandler nodes, LiveCluster cluster)
     /// <exception cref="DaprDynamoException">The watch was rejected, or its node has stopped responding.</exception>
     internal async Task ReadAsync(string prefix, Action onOpened, Action<string, bool> onEvent, CancellationToken cancellationToken)
     {
-        // Otherwise the nodes decide, and their denial explains why the page is not live.
         var scope = cluster.Current.Scope;
-        var prefixes = scope.Within(prefix) is { Count: > 0 and <= MaxStreamsPerWatch } allowed ? allowed : [prefix];
+        var prefixes = scope.Within(prefix);
+        if (prefixes.Count is 0 or > MaxStreamsPerWatch)
+        {
+            throw prefixes.Count == 0 ? KeyScope.CreateDenial() : new($"The list spans more than {MaxStreamsPerWatch} granted prefixes.");
+        }
+
         var unopened = prefixes.Count;
         using var reading = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         List<Task> tasks =

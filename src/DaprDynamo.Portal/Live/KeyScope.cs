@@ -1,3 +1,5 @@
+using System.Net;
+using DaprDynamo.Client;
 using DaprDynamo.Client.Keys;
 
 namespace DaprDynamo.Portal.Live;
@@ -49,6 +51,12 @@ internal sealed class KeyScope : IEquatable<KeyScope>
 
         return new([.. shortest], isKnown: true);
     }
+
+    /// <summary>
+    /// Creates the failure of a read that is not sent. Pages retry their reads, and nodes report repeated denials as a problem.
+    /// </summary>
+    internal static DaprDynamoException CreateDenial() =>
+        new("The portal's token (Portal:ApiToken) may not read these keys.", HttpStatusCode.Forbidden);
 
     /// <summary>Whether a key may be shown, which is the same as for every key that starts with it.</summary>
     internal bool Allows(string keyOrPrefix) => Array.Exists(_prefixes, prefix => keyOrPrefix.StartsWith(prefix, StringComparison.Ordinal));

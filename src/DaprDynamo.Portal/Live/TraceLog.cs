@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using DaprDynamo.Contracts.Telemetry;
 
 namespace DaprDynamo.Portal.Live;
@@ -25,6 +26,9 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault, int maxMer
     // The retained traces, in ascending order of their Id.
     private readonly List<RequestTrace> _traces = new(capacity + 1);
     private readonly Dictionary<string, List<RequestTrace>> _byTraceId = new(StringComparer.Ordinal);
+
+    // The requests before their keys were hidden, because the scope can grow again, for example at the end of a token's rotation.
+    private readonly ConditionalWeakTable<RequestEvent, RequestEvent> _originalByRestricted = [];
     private volatile TraceSummary _summary = TraceSummary.Empty;
     private KeyScope _scope = KeyScope.All;
     private RequestTrace[]? _current;
@@ -72,7 +76,7 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault, int maxMer
         {
             lock (_lock)
             {
-                addedWeight += Add(new TracePart(nodeId, _scope.Restrict(request))).Weight;
+                addedWeight += Add(new TracePart(nodeId, Restrict(request))).Weight;
             }
 
             if (addedWeight >= MaxWeightBetweenNotifications)
@@ -142,7 +146,10 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault, int maxMer
         lock (_lock)
         {
             _scope = scope;
-            var restricted = _traces.ConvertAll(scope.Restrict);
+            var restricted = _traces.ConvertAll(trace => trace with
+            {
+                NodeReports = [.. trace.NodeReports.Select(report => report with { Request = Restrict(report.Request) })],
+            });
             RemoveAll();
             restricted.ForEach(Append);
         }
@@ -168,6 +175,18 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault, int maxMer
         FirstAssignedId = Math.Min(request.FirstAssignedId, coordination.Id),
         NodeReports = request.NodeReports.Add(coordination.NodeReports[0]),
     };
+
+    private RequestEvent Restrict(RequestEvent request)
+    {
+        var original = _originalByRestricted.TryGetValue(request, out var earlier) ? earlier : request;
+        var restricted = _scope.Restrict(original);
+        if (!ReferenceEquals(restricted, original))
+        {
+            _originalByRestricted.Add(restricted, original);
+        }
+
+        return restricted;
+    }
 
     /// <summary>Adds a report, and returns the trace that contains it.</summary>
     private RequestTrace Add(TracePart part)

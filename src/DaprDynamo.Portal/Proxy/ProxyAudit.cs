@@ -59,8 +59,11 @@ internal sealed class ProxyAudit(AuditSummarizer writes, RenewalAudit renewals)
             var keys = request.IsCollection
                 ? $"keys matching {AuditLog.TruncateKey(Uri.UnescapeDataString(context.Request.QueryString.Value ?? ""))}"
                 : $"key {AuditLog.TruncateKey(KeyOf(request))}";
-            var target = request.IsCollection ? context.Request.Query[KeyApi.PrefixParameter].ToString() : KeyOf(request);
-            await writes.WriteAsync(who, from, $"{verb} keys through the API", $"{verb} {keys}", OutcomeOf(context, "done"), target);
+            var query = context.Request.Query;
+            List<string> named = request.IsCollection
+                ? [query[KeyApi.PrefixParameter].ToString(), .. query[KeyApi.AfterParameter].OfType<string>().Where(key => key.Length > 0)]
+                : [KeyOf(request)];
+            await writes.WriteAsync(who, from, $"{verb} keys through the API", $"{verb} {keys}", OutcomeOf(context, "done"), named);
         }
         else if (context.Response.StatusCode != StatusCodes.Status404NotFound)
         {

@@ -30,7 +30,9 @@ internal sealed class RightsReader(HttpMessageHandler nodes, PortalOptions optio
             {
                 HttpStatusCode.OK => await ReadScopeAsync(response.Content, cancellationToken),
                 HttpStatusCode.Unauthorized => KeyScope.None,
-                HttpStatusCode.NotFound => await ReadFromOlderNodeAsync(node, token, cancellationToken),
+
+                // A sidecar's access rules may be as old as the node.
+                HttpStatusCode.NotFound or HttpStatusCode.Forbidden => await ReadFromOlderNodeAsync(node, token, cancellationToken),
                 _ => null,
             };
         }

@@ -9,16 +9,12 @@ internal sealed class ScopeTracker(PortalTokens tokens, RightsReader nodes, Righ
     // The fingerprint of the token whose rights the scope describes; null if none are known.
     private string? _fingerprint;
 
-    // Nodes report no clients once the last client's token is revoked. That must not give its portal all keys.
-    private bool _wasLimited;
-
     /// <summary>Sets the scope before the portal serves its first request. A portal without a token is no team's portal.</summary>
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
         var saved = await file.ReadAsync(cancellationToken);
         var fingerprint = SavedRights.FingerprintOf(tokens.ApiToken);
         var readsAllKeys = saved?.Fingerprint == fingerprint ? saved.ReadsAllKeys : tokens.ApiToken.Length == 0;
-        _wasLimited = saved is { ReadsAllKeys: false } && tokens.ApiToken.Length > 0;
         _fingerprint = readsAllKeys ? fingerprint : null;
         Apply(readsAllKeys ? KeyScope.All : KeyScope.Unknown);
     }
@@ -40,7 +36,9 @@ internal sealed class ScopeTracker(PortalTokens tokens, RightsReader nodes, Righ
     {
         var token = tokens.ApiToken;
         var fingerprint = SavedRights.FingerprintOf(token);
-        var mayBeLimited = hasClients || (_wasLimited && token.Length > 0);
+
+        // A node without clients may only have lost them, through a broken file or a revocation, so it proves nothing about a token.
+        var mayBeLimited = hasClients || token.Length > 0;
         var scope = mayBeLimited ? await nodes.ReadAsync(node, token, cancellationToken) : KeyScope.All;
         if (scope is null)
         {
@@ -49,7 +47,6 @@ internal sealed class ScopeTracker(PortalTokens tokens, RightsReader nodes, Righ
         }
 
         _fingerprint = fingerprint;
-        _wasLimited = !scope.IsAll;
         Apply(scope);
         await file.WriteAsync(new(fingerprint, scope.IsAll), cancellationToken);
     }

@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using DaprDynamo.Contracts.Hub;
+using DaprDynamo.DaprState.Reading;
 using DaprDynamo.HostTests.Node.Contract;
 using DaprDynamo.Portal.Components.Layout;
 using DaprDynamo.Portal.History;
@@ -147,6 +148,30 @@ public sealed partial class TeamPortalTests : IAsyncLifetime, IDisposable
         await Poll.ForValueAsync(traces.ReadAsync, page => !page.Contains(Own, StringComparison.Ordinal), "The traces still name keys.");
     }
 
+    [Theory]
+    [InlineData("cart")]
+    [InlineData("cart||")]
+    [InlineData("cart||dapr.internal.default.cart.workflow||")]
+    public async Task Teams_portal_finds_its_own_workflow_applications(string granted)
+    {
+        GrantCart(granted);
+        foreach (var app in new[] { "billing", "cart" })
+        {
+            var key = Uri.EscapeDataString($"{app}||dapr.internal.default.{app}.workflow||order||metadata");
+            Assert.Equal(201, (await CallNodeAsync("api", $"POST /v1/{key}", """{"value":1}""")).Status);
+        }
+
+        await Poll.ForValueAsync(
+            () => CallNodeAsync("cart", "GET /rights"), reply => (string?)reply.Json["read"]![0] == granted, "The rights are unchanged.");
+        await StartPortalAsync("secret-of-cart");
+        var scanner = new WorkflowScanner(Portal.Host.Services.GetRequiredService<IStateSource>());
+
+        var steps = await scanner.FindAppsAsync(appId: null, after: "", default).ToListAsync();
+
+        Assert.Equal(["cart"], steps.Select(static step => step.App?.AppId));
+        Assert.Empty(await scanner.FindAppsAsync(appId: null, after: "cas", default).ToListAsync());
+    }
+
     private static void AssertNone(List<string> findings) => Assert.True(findings.Count == 0, string.Join('\n', findings));
 
     private static async Task<string> WaitForAsync(InteractivePage page, params string?[] texts)
@@ -196,6 +221,8 @@ public sealed partial class TeamPortalTests : IAsyncLifetime, IDisposable
             ["Dynamo:SecretsPath"] = _secrets.Path,
             ["Dynamo:ApiToken"] = "secret-of-api",
             ["Dynamo:ClusterToken"] = "secret-of-cluster",
+            ["Dynamo:Clients:all:Tokens:0"] = "secret-of-all",
+            ["Dynamo:Clients:all:Write:0"] = "*",
             ["Dynamo:Clients:billing:Tokens:0"] = "secret-of-billing",
             ["Dynamo:Clients:billing:Write:0"] = "billing/",
             ["Dynamo:Clients:billing:Read:0"] = $"ledger/{Foreign}",
@@ -265,6 +292,7 @@ public sealed partial class TeamPortalTests : IAsyncLifetime, IDisposable
             Assert.Equal(200, (await CallPortalAsync(team, $"GET {key}/proxied?ttl=600")).Status);
             Assert.Equal(200, (await CallPortalAsync(team, $"GET /v1?prefix={folder}{mark}&values=true")).Status);
             Assert.Equal(200, (await CallPortalAsync(team, $"DELETE /v1?prefix={folder}{mark}/none")).Status);
+            Assert.Equal(200, (await CallPortalAsync("all", $"DELETE /v1?prefix=cart/none&after={folder}{mark}")).Status);
             var batch = $$"""{"operations":[{"put":"{{folder}}{{mark}}/batched","overwrite":true,"value":1}]}""";
             Assert.Equal(200, (await CallPortalAsync(team, "POST /v1", batch)).Status);
             Assert.Equal(401, (await CallPortalAsync(caller: null, $"GET {key}/anonymous")).Status);

@@ -36,12 +36,20 @@ public sealed class ScopeTrackerTests : IDisposable
     }
 
     [Fact]
-    public async Task Cluster_without_named_clients_is_not_asked_and_hides_nothing()
+    public async Task Portal_without_a_token_hides_nothing_of_a_cluster_without_clients()
     {
         Assert.Equal(KeyScope.All, await StartAsync(""));
-        Assert.Equal(KeyScope.Unknown, await StartAsync("token"));
         Assert.Equal(KeyScope.All, await RefreshAsync(hasClients: false));
         Assert.Empty(_node.Sent);
+    }
+
+    [Fact]
+    public async Task Node_that_has_lost_its_clients_grants_a_token_no_keys()
+    {
+        Assert.Equal(KeyScope.Unknown, await StartAsync("token"));
+        _respond = _ => new(HttpStatusCode.Unauthorized);
+
+        Assert.Equal(KeyScope.None, await RefreshAsync(hasClients: false));
     }
 
     [Theory]
