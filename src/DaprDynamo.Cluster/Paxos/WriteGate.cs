@@ -110,7 +110,7 @@ internal sealed class WriteGate(NodeContext node)
         return ResponseSignal.WaitForAsync(pause.Ended.Task, until, node.TimeoutTimer);
     }
 
-    /// <summary>A named client's repeated pauses leave time for another client's, so that its retries cannot hold up other backups.</summary>
+    /// <summary>A named client's repeated pauses leave time for others, so that its retries cannot hold up their backups.</summary>
     private TimeSpan ComputeAllowance(string? client)
     {
         var left = _recent.Where(IsInWindow).Aggregate(MaxClosedTime, static (rest, ended) => rest - ended.Charge);
