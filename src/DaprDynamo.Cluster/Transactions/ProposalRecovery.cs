@@ -59,9 +59,15 @@ internal sealed class ProposalRecovery(
     /// </summary>
     private List<Key> FindKeysDueForRecovery()
     {
+        var inProgress = registers.InProgress.ToArray();
+        if (inProgress.Length == 0 && _pending.Count == 0)
+        {
+            return [];
+        }
+
         var now = node.Time.GetTimestamp();
         var view = node.Members.Current;
-        _pending = registers.InProgress.ToArray()
+        _pending = inProgress
             .Where(pair => pair.Value.Id != ProposalId.None && view.IsReplica(node.SelfId, pair.Key))
             .ToDictionary(static pair => pair.Key, pair => PendingProposalOf(pair.Key, pair.Value, now));
         node.Transactions.SetIntents([.. _pending.Values.Where(static each => each.Progress.Role is not null).Select(LockedAtOf)]);

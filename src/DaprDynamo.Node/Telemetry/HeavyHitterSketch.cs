@@ -48,13 +48,16 @@ internal sealed class HeavyHitterSketch
         private const uint MinBufferSizeBytes = 64;
 
         private readonly Lock _lock = new();
-        private readonly Counter[] _counters = new Counter[CountersPerBucket];
+
+        // Null while the bucket is unused, because even an idle node creates sketches for every interval.
+        private Counter[]? _counters;
         private long _maxEvictedCount;
 
         internal void Add(int hash, ReadOnlySpan<byte> name)
         {
             lock (_lock)
             {
+                _counters ??= new Counter[CountersPerBucket];
                 ref var lowest = ref _counters[0];
                 foreach (ref var counter in _counters.AsSpan())
                 {
@@ -92,7 +95,7 @@ internal sealed class HeavyHitterSketch
             lock (_lock)
             {
                 maxEvictedCount = _maxEvictedCount;
-                foreach (var counter in _counters)
+                foreach (var counter in _counters.AsSpan())
                 {
                     if (counter.MaxCount > 0)
                     {

@@ -18,6 +18,7 @@ internal sealed class SqliteFile
     private long _unusedSizeBytes;
     private readonly string _folder;
     private readonly string _path;
+    private readonly string _walPath;
     private readonly Func<string, (long FreeBytes, long TotalBytes)?> _readVolumeSpace;
 
     /// <summary>Locates the database. Tests pass <paramref name="readVolumeSpace"/> to simulate a small disk.</summary>
@@ -27,6 +28,7 @@ internal sealed class SqliteFile
         _options = options;
         _folder = Path.GetFullPath(options.Folder);
         _path = Path.Combine(_folder, "store.db");
+        _walPath = _path + "-wal";
         ExceptionFactory = new StoreExceptionFactory(_folder, _path);
         Filters = new RowFilters(options.MaxFiltersSizeBytes);
     }
@@ -64,7 +66,7 @@ internal sealed class SqliteFile
     /// </summary>
     public long MaxWalSizeBytes => _options.MaxWalSizeBytes;
 
-    public long WalSizeBytes => SizeBytesOf(_path + "-wal");
+    public long WalSizeBytes => SizeBytesOf(_walPath);
 
     /// <summary>Returns the available and the total space of the database's volume; null if the system does not report them.</summary>
     public (long FreeBytes, long TotalBytes)? ReadVolumeSpace() => _readVolumeSpace(_folder);
@@ -74,7 +76,7 @@ internal sealed class SqliteFile
     /// power failure could then lose data that clients have already read.
     /// </summary>
     /// <exception cref="IOException">The disk is full or failed.</exception>
-    public void Sync() => DiskSync.Flush([_path, _path + "-journal", _path + "-wal"]);
+    public void Sync() => DiskSync.Flush([_path, _path + "-journal", _walPath]);
 
     /// <summary>Opens the single write connection. Its commits are durable when they return.</summary>
     /// <exception cref="SqliteException">SQLite cannot open the file.</exception>
