@@ -44,20 +44,17 @@ public class FiveNodes : IAsyncLifetime
     }
 
     /// <summary>
-    /// Kills a node's process. With sidecars, also waits until the other nodes have detected the failure: a stream through sidecars closes
-    /// a moment after the node dies, and a write that is sent in between gets 504 (unknown outcome).
+    /// Kills a node's process, and waits until the other nodes have detected the failure. They see its connections close a moment after it
+    /// dies, and a write that they forward in between gets 504 (unknown outcome).
     /// </summary>
     public async Task KillAsync(NodeProcess node)
     {
         ArgumentNullException.ThrowIfNull(node);
         await node.KillAsync();
-        if (IsDapr)
-        {
-            await Poll.UntilAsync(
-                async () => (await Task.WhenAll(Running.Select(other => other.MembersAsync())))
-                    .All(view => view.Members.Single(member => member.NodeId == node.Id).Health != MemberHealth.Up),
-                () => $"The other nodes did not detect that {node.Id} is dead.");
-        }
+        await Poll.UntilAsync(
+            async () => (await Task.WhenAll(Running.Select(other => other.MembersAsync())))
+                .All(view => view.Members.Single(member => member.NodeId == node.Id).Health != MemberHealth.Up),
+            () => $"The other nodes did not detect that {node.Id} is dead.");
     }
 
     /// <summary>
