@@ -42,7 +42,7 @@ internal sealed class KeyEventReader(FailoverHandler nodes, LiveCluster cluster)
         List<Task> tasks =
         [
             .. prefixes.Select(each => ReadStreamAsync(each, CountOpened, onEvent, reading.Token)),
-            WaitUntilScopeChangesAsync(scope, reading.Token),
+            WaitUntilAsync(current => !current.Scope.Equals(scope), reading.Token),
         ];
         var first = await Task.WhenAny(tasks);
         await reading.CancelAsync();
@@ -59,11 +59,11 @@ internal sealed class KeyEventReader(FailoverHandler nodes, LiveCluster cluster)
         }
     }
 
-    private async Task WaitUntilScopeChangesAsync(KeyScope scope, CancellationToken cancellationToken)
+    private async Task WaitUntilAsync(Func<ClusterSnapshot, bool> condition, CancellationToken cancellationToken)
     {
         var signal = new ChangeSignal();
         using var subscription = cluster.Subscribe(signal.Set);
-        while (scope.Equals(cluster.Current.Scope))
+        while (!condition(cluster.Current))
         {
             await signal.WaitAsync(cancellationToken);
         }
@@ -137,19 +137,9 @@ internal sealed class KeyEventReader(FailoverHandler nodes, LiveCluster cluster)
     // A frozen node keeps its stream open. The portal's polling notices that long before the missing keep-alives would end the stream.
     private async Task WaitUntilUnreachableAsync(string nodeId, CancellationToken cancellationToken)
     {
-        var signal = new ChangeSignal();
-        using var subscription = cluster.Subscribe(signal.Set);
-        var wasReachable = false;
-        while (true)
-        {
-            var isReachable = cluster.Current.Nodes.GetValueOrDefault(nodeId) is { Feed: FeedState.Live };
-            if (wasReachable && !isReachable)
-            {
-                return;
-            }
+        await WaitUntilAsync(IsReachable, cancellationToken);
+        await WaitUntilAsync(current => !IsReachable(current), cancellationToken);
 
-            wasReachable = isReachable;
-            await signal.WaitAsync(cancellationToken);
-        }
+        bool IsReachable(ClusterSnapshot current) => current.Nodes.GetValueOrDefault(nodeId) is { Feed: FeedState.Live };
     }
 }
