@@ -111,8 +111,8 @@ public sealed record PortalOptions : IValidatableObject
     public bool RememberNodes { get; init; } = true;
 
     /// <summary>
-    /// Directory for the audit log (<c>audit.jsonl</c>), the history (<c>history.db</c>), <c>nodes.json</c> and the keys that protect
-    /// sign-in cookies. If empty, the portal uses <c>data/portal</c> in the working directory.
+    /// Directory for the audit log (<c>audit.jsonl</c>), the history (<c>history.db</c>), <c>nodes.json</c>, <c>rights.json</c> and the
+    /// keys that protect sign-in cookies. If empty, the portal uses <c>data/portal</c> in the working directory.
     /// </summary>
     public string DataDirectory { get; init; } = "";
 

@@ -26,10 +26,10 @@ public sealed class AcceptedToken<TGrant>
     private volatile LastUse? _lastUse;
     private int _openCount;
 
-    internal AcceptedToken(TokenDefinition<TGrant> definition, string fingerprint)
+    internal AcceptedToken(TokenDefinition<TGrant> definition)
     {
         Secret = definition.Secret;
-        _fingerprint = fingerprint;
+        _fingerprint = TokenFingerprint.Of(definition.Secret);
         _definition = new(definition.Setting, definition.Grant);
     }
 

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Collections.Frozen;
-using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using DaprDynamo.Contracts.Admin;
@@ -62,7 +61,7 @@ public sealed class TokenSet<TGrant>(Func<TGrant, TGrant, bool> keepsRights)
         var digest = Digest.Of(definition.Secret);
         if (previous.ByDigest.GetValueOrDefault(digest) is not { } existing || !keepsRights(existing.Grant, definition.Grant))
         {
-            return new(digest, new(definition, digest.Fingerprint));
+            return new(digest, new(definition));
         }
 
         existing.Redefine(definition);
@@ -73,8 +72,6 @@ public sealed class TokenSet<TGrant>(Func<TGrant, TGrant, bool> keepsRights)
 
     private readonly record struct Digest(UInt128 High, UInt128 Low)
     {
-        internal string Fingerprint => ((uint)(High >> 96)).ToString("x8", CultureInfo.InvariantCulture);
-
         internal static Digest Of(ReadOnlySpan<char> secret)
         {
             var sizeBytes = Encoding.UTF8.GetByteCount(secret);

@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json;
 using DaprDynamo.Portal.Configuration;
 
@@ -8,10 +6,7 @@ namespace DaprDynamo.Portal.Live.Rights;
 /// <summary>What the portal last knew about its token.</summary>
 /// <param name="Fingerprint">Identifies the token, as in <c>/admin/tokens</c>.</param>
 /// <param name="ReadsAllKeys">Whether the token could read all keys.</param>
-internal sealed record SavedRights(string Fingerprint, bool ReadsAllKeys)
-{
-    internal static string FingerprintOf(string token) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(token)), 0, 4);
-}
+internal sealed record SavedRights(string Fingerprint, bool ReadsAllKeys);
 
 /// <summary>
 /// Persists <see cref="SavedRights"/> in <c>rights.json</c>, so that a portal with all rights shows its whole history even if it restarts

@@ -1,5 +1,6 @@
 using DaprDynamo.Client;
 using DaprDynamo.Portal.Configuration;
+using DaprDynamo.ServiceDefaults.Credentials;
 
 namespace DaprDynamo.Portal.Live.Rights;
 
@@ -13,7 +14,7 @@ internal sealed class ScopeTracker(PortalTokens tokens, RightsReader nodes, Righ
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
         var saved = await file.ReadAsync(cancellationToken);
-        var fingerprint = SavedRights.FingerprintOf(tokens.ApiToken);
+        var fingerprint = TokenFingerprint.Of(tokens.ApiToken);
         var readsAllKeys = saved?.Fingerprint == fingerprint ? saved.ReadsAllKeys : tokens.ApiToken.Length == 0;
         _fingerprint = readsAllKeys ? fingerprint : null;
         Apply(readsAllKeys ? KeyScope.All : KeyScope.Unknown);
@@ -35,7 +36,7 @@ internal sealed class ScopeTracker(PortalTokens tokens, RightsReader nodes, Righ
     internal async Task RefreshAsync(NodeAddress node, bool hasClients, CancellationToken cancellationToken)
     {
         var token = tokens.ApiToken;
-        var fingerprint = SavedRights.FingerprintOf(token);
+        var fingerprint = TokenFingerprint.Of(token);
 
         // A node without clients may only have lost them, through a broken file or a revocation, so it proves nothing about a token.
         var mayBeLimited = hasClients || token.Length > 0;
