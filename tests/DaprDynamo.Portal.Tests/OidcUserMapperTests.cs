@@ -30,6 +30,9 @@ public sealed class OidcUserMapperTests
     [InlineData("email", """{"email": "dba", "email_verified": false}""", """{"email": "dba"}""", null)]
     [InlineData("email", """{"email": "own", "email_verified": true}""", """{"email": "dba", "email_verified": false}""", null)]
     [InlineData("email", """{"email": "dba", "xms_edov": false}""", null, null)]
+    [InlineData("email", """{"email": "own", "email_verified": true}""", """{"email": "dba"}""", null)]
+    [InlineData("email", """{"email": "dba"}""", """{"email": "own", "email_verified": true}""", null)]
+    [InlineData("email", """{"email": "dba"}""", """{"email": "DBA", "email_verified": true}""", "operator")]
     [InlineData("profile.email", """{"profile": {"email": "dba", "email_verified": false}}""", null, null)]
     [InlineData("phone_number", """{"phone_number": "dba", "phone_number_verified": false}""", null, null)]
     [InlineData("groups", """{"groups": "dba", "email_verified": false}""", null, "operator")]
@@ -57,6 +60,16 @@ public sealed class OidcUserMapperTests
         var mapper = new OidcUserMapper(new PortalOptions { Oidc = new() { NameClaim = "email" } });
 
         Assert.Equal("s (viewer)", mapper.NameOf(CreateAccount("""{"sub": "s", "email": "e", "email_verified": false}""", null), "viewer"));
+    }
+
+    [Fact]
+    public void Address_without_a_mark_is_a_name_only_after_UserInfo_has_responded()
+    {
+        var mapper = new OidcUserMapper(new PortalOptions { Oidc = new() { NameClaim = "email", RoleClaim = "role", Viewers = ["dev"] } });
+        var account = CreateAccount("""{"sub": "s", "email": "e", "role": "dev"}""", null);
+
+        Assert.True(mapper.NeedsUserInfo(account));
+        Assert.Equal("s (viewer)", mapper.NameOf(account with { HasUserInfoFailed = true }, "viewer"));
     }
 
     [Fact]

@@ -21,17 +21,19 @@ internal sealed record OidcAccount(OidcClaims IdToken)
 
     /// <summary>
     /// Returns whether the provider marks a claim as unverified, so that the user may have entered any value. A missing mark does not
-    /// count, because Entra ID sends none by default. Some providers send the mark as a string.
+    /// count, because Entra ID sends none by default. Some providers send the mark as a string. A mark vouches for only one value.
     /// </summary>
-    internal bool IsUnverified(string claim) => MarksOf(claim).Any(value => value.ToUpperInvariant() is not ("TRUE" or "1"));
+    internal bool IsUnverified(string claim) => MarksOf(claim).Any(value => value.ToUpperInvariant() is not ("TRUE" or "1"))
+        || (MarksOf(claim).Any() && ValuesOf(claim).Distinct(StringComparer.OrdinalIgnoreCase).Skip(1).Any());
+
+    /// <summary>Returns whether a claim is unverified, or only the failed UserInfo request could have said so.</summary>
+    internal bool MayBeUnverified(string claim) => IsUnverified(claim) || (HasUserInfoFailed && LacksMarkOf(claim));
 
     /// <summary>Returns whether a claim could have a mark that says whether it is verified, but no source has one.</summary>
     internal bool LacksMarkOf(string claim) => VerificationClaimsOf(claim).Length > 0 && !MarksOf(claim).Any();
 
-    /// <summary>Returns the claim's first value that is not blank; null if there is none, or the claim is unverified.</summary>
-    internal string? FindText(string claim) => IsUnverified(claim)
-        ? null
-        : Sources.SelectMany(source => source.ValuesOf(claim)).FirstOrDefault(value => !string.IsNullOrWhiteSpace(value));
+    /// <summary>Returns the claim's first value that is not blank; null if there is none, or the claim may be unverified.</summary>
+    internal string? FindText(string claim) => MayBeUnverified(claim) ? null : ValuesOf(claim).FirstOrDefault();
 
     /// <summary>Lists the claims' names for the log. Their values are personal data.</summary>
     internal string DescribeClaims() => $"ID token: {Describe(IdToken)}; UserInfo: {(HasUserInfoFailed ? "failed" : Describe(UserInfo))}";
@@ -43,6 +45,9 @@ internal sealed record OidcAccount(OidcClaims IdToken)
         "phone_number" => [$"{claim}_verified"],
         _ => [],
     };
+
+    private IEnumerable<string> ValuesOf(string claim) =>
+        Sources.SelectMany(source => source.ValuesOf(claim)).Where(static value => !string.IsNullOrWhiteSpace(value));
 
     private IEnumerable<string> MarksOf(string claim) =>
         VerificationClaimsOf(claim).SelectMany(mark => Sources.SelectMany(source => source.ValuesOf(mark)));

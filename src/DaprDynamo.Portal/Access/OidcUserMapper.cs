@@ -18,9 +18,9 @@ internal sealed class OidcUserMapper(PortalOptions options)
     private readonly OidcOptions _oidc = options.Oidc;
     private readonly string _rulesHash = HashRules(options.Oidc);
 
-    /// <summary>Returns whether the ID token leaves open the user's role, the user's name, or whether the role claim is verified.</summary>
-    internal bool NeedsUserInfo(OidcAccount account) =>
-        FindRoleIn(account.IdToken) is null || account.FindText(_oidc.NameClaim) is null || account.LacksMarkOf(_oidc.RoleClaim);
+    /// <summary>Returns whether the ID token leaves open the user's role, the user's name, or whether their claims are verified.</summary>
+    internal bool NeedsUserInfo(OidcAccount account) => FindRoleIn(account.IdToken) is null || account.FindText(_oidc.NameClaim) is null
+        || account.LacksMarkOf(_oidc.RoleClaim) || account.LacksMarkOf(_oidc.NameClaim);
 
     /// <summary>Returns the user with the highest role that the claims grant; null if they grant none.</summary>
     internal ClaimsPrincipal? CreateUser(OidcAccount account)
@@ -60,7 +60,7 @@ internal sealed class OidcUserMapper(PortalOptions options)
             return (OidcFailure.NoRole, $"the provider has not verified the claim '{claim}'");
         }
 
-        if (MayBeUnverified(account))
+        if (account.MayBeUnverified(claim))
         {
             return (OidcFailure.Rejected, $"only UserInfo can say whether the claim '{claim}' is verified, and that request failed");
         }
@@ -85,11 +85,8 @@ internal sealed class OidcUserMapper(PortalOptions options)
     private static string HashRules(OidcOptions oidc) => Convert.ToBase64String(SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(
         new { oidc.Authority, oidc.ClientId, oidc.RoleClaim, oidc.Operators, oidc.Viewers, oidc.Monitors })));
 
-    private bool MayBeUnverified(OidcAccount account) =>
-        account.IsUnverified(_oidc.RoleClaim) || (account.HasUserInfoFailed && account.LacksMarkOf(_oidc.RoleClaim));
-
     private string? FindRole(OidcAccount account) =>
-        MayBeUnverified(account) ? null : account.Sources.Select(FindRoleIn).FirstOrDefault(role => role is not null);
+        account.MayBeUnverified(_oidc.RoleClaim) ? null : account.Sources.Select(FindRoleIn).FirstOrDefault(role => role is not null);
 
     private string? FindRoleIn(OidcClaims claims)
     {
