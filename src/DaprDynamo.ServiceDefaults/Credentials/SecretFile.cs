@@ -7,8 +7,8 @@ namespace DaprDynamo.ServiceDefaults.Credentials;
 
 /// <summary>
 /// One of the <see cref="SecretFiles"/>. A JSON file holds several settings, and any other file holds the one setting that it is named
-/// after, such as <c>Dynamo__ApiToken</c>. A JSON file that is named after clients, such as <c>Dynamo__Clients__cart.json</c>, holds only
-/// those.
+/// after, such as <c>Dynamo__ApiToken</c>. A JSON file that is named after clients, such as <c>Dynamo__Clients__cart.json</c>, is taken to
+/// hold only those while it cannot be parsed.
 /// </summary>
 internal sealed partial record SecretFile(string Path)
 {
@@ -22,8 +22,10 @@ internal sealed partial record SecretFile(string Path)
     /// <summary>Why the file is invalid; null if it is valid. It never quotes a value.</summary>
     internal string? Error { get; init; }
 
-    /// <summary>Whether the file may hold more than named clients, so that a host must not start without it.</summary>
-    internal bool MayHoldHostSettings => PossibleKeys.Any(static key => ClientSectionOf(key) is null);
+    /// <summary>The file's name as a configuration key.</summary>
+    private string Name { get; init; } = "";
+
+    private bool IsNamedAfterClients => ClientSectionOf(Name) is not null;
 
     /// <summary>
     /// The settings and sections that the file stands for, even if it is invalid. If it cannot be parsed, only its name counts. The text of
@@ -34,7 +36,7 @@ internal sealed partial record SecretFile(string Path)
     internal static SecretFile Read(string path, bool isJson)
     {
         var name = ToConfigurationKey(isJson ? System.IO.Path.GetFileNameWithoutExtension(path) : System.IO.Path.GetFileName(path));
-        var file = new SecretFile(path) { PossibleKeys = isJson || IsMeantAsSetting(name) ? [name] : [] };
+        var file = new SecretFile(path) { Name = name, PossibleKeys = isJson || IsMeantAsSetting(name) ? [name] : [] };
         if (Directory.Exists(path))
         {
             return file.Reject("is a folder, but must be a file");
@@ -50,7 +52,7 @@ internal sealed partial record SecretFile(string Path)
 
             using var reader = new StreamReader(content);
             var text = reader.ReadToEnd();
-            return isJson ? file.ParseJson(name, text) : file.ParseValue(name, text);
+            return isJson ? file.ParseJson(text) : file.ParseValue(text);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -59,6 +61,24 @@ internal sealed partial record SecretFile(string Path)
     }
 
     internal SecretFile Reject(string reason) => this with { Settings = [], Error = $"'{Path}' {reason}" };
+
+    /// <summary>
+    /// Returns whether the file may hold more than named clients, so that a host must not start without it. In a file that is named after
+    /// clients, an unknown key is a mistake in one of them.
+    /// </summary>
+    internal bool MayHoldHostSettings(Func<string, bool> isKnown) =>
+        PossibleKeys.Any(key => ClientSectionOf(key) is null && (!IsNamedAfterClients || isKnown(key)));
+
+    /// <summary>Returns whether the file is named after a client's key or a section of clients that contains it.</summary>
+    internal bool NameCovers(string key) => IsNamedAfterClients && IsWithin(key, Name);
+
+    /// <summary>Returns whether the file's name shows the client that a key belongs to, as <c>cart.json</c> does too.</summary>
+    internal bool IsNamedAfterClientOf(string key) =>
+        (NameCovers(key) && ClientSectionOf(Name) != ClientsKey) || IsWithin(key, $"{ClientsKey}:{Name.Split(':')[^1]}");
+
+    /// <summary>Returns the keys that no other file may set. An empty section of clients sets nothing.</summary>
+    internal IEnumerable<string> ListKeys() =>
+        Settings.Select(static setting => setting.Key).Where(static key => !IsWithin(ClientsKey, key));
 
     /// <summary>Returns whether the file may replace a list of a named client, such as its tokens.</summary>
     internal bool MayReplaceListOfClient(string key) =>
@@ -83,9 +103,9 @@ internal sealed partial record SecretFile(string Path)
         _ => null,
     };
 
-    private SecretFile ParseValue(string key, string text)
+    private SecretFile ParseValue(string text)
     {
-        if (!SettingKey().IsMatch(key))
+        if (!SettingKey().IsMatch(Name))
         {
             return Reject("must end in .json, or be named after a setting, such as Dynamo__ApiToken");
         }
@@ -93,11 +113,11 @@ internal sealed partial record SecretFile(string Path)
         // An empty file is more likely a failed command than a wish to turn authentication off.
         var value = text.TrimEnd('\r', '\n');
         return value.Length > 0 && !value.AsSpan().ContainsAny('\r', '\n')
-            ? this with { Settings = [new(key, value)] }
+            ? this with { Settings = [new(Name, value)] }
             : Reject("must contain exactly one line; to unset the setting, delete the file");
     }
 
-    private SecretFile ParseJson(string name, string text)
+    private SecretFile ParseJson(string text)
     {
         try
         {
@@ -105,8 +125,8 @@ internal sealed partial record SecretFile(string Path)
             var provider = new JsonLeaves();
             provider.Load(content);
             var settings = provider.Leaves.Select(static leaf => KeyValuePair.Create(ToConfigurationKey(leaf.Key), leaf.Value)).ToList();
-            var parsed = this with { Settings = settings, PossibleKeys = settings.ConvertAll(static setting => setting.Key) };
-            return ClientSectionOf(name) is null ? parsed : parsed.RestrictTo(name);
+            var parsed = this with { Settings = settings };
+            return parsed with { PossibleKeys = IsNamedAfterClients ? [Name, .. parsed.ListKeys()] : [.. parsed.ListKeys()] };
         }
         catch (JsonException malformed)
         {
@@ -116,16 +136,6 @@ internal sealed partial record SecretFile(string Path)
         {
             return Reject("must contain one JSON object, without duplicate names");
         }
-    }
-
-    /// <summary>Rejects settings outside a section. Otherwise a host could start without them, once the file is unreadable.</summary>
-    private SecretFile RestrictTo(string section)
-    {
-        // An empty section above its own removes the file's clients.
-        var keys = Settings.Where(setting => !(string.IsNullOrEmpty(setting.Value) && IsWithin(section, setting.Key)))
-            .Select(static setting => setting.Key).ToList();
-        var file = this with { PossibleKeys = [section, .. keys] };
-        return keys.TrueForAll(key => IsWithin(key, section)) ? file : file.Reject($"is named after '{section}', and may set nothing else");
     }
 
     // The last part is a name or an index. A suffix after an index would make a copy of a file another item of its list.

@@ -58,40 +58,40 @@ internal sealed partial class SecretFiles(string section, string path, IReadOnly
             .ToLookup(static use => use.Path, static use => use.Key, StringComparer.Ordinal);
         return files.ConvertAll(file =>
             file.Error is null && keysByPath[file.Path].FirstOrDefault() is { } key
-                ? file.Reject($"sets '{key}', which is set in two files")
+                ? file.Reject($"sets '{key}', which conflicts with another file")
                 : file);
     }
 
     /// <summary>
     /// Returns the keys that no other file may set. An invalid file keeps its claims, or a stale copy could revive a revoked token. If it
-    /// has never been valid, they are the keys of the client that it is named after.
+    /// has been invalid since the start, they are the keys of the clients that it is named after.
     /// </summary>
     private IEnumerable<string> ClaimsOf(SecretFile file, List<SecretFile> files)
     {
         if ((file.Error is null ? file : _lastValidByPath?.GetValueOrDefault(file.Path)) is { } valid)
         {
-            return valid.Settings.Select(static setting => setting.Key);
+            return valid.ListKeys();
         }
 
-        return Path.GetFileName(file.Path).StartsWith($"{section}__{ClientsName}__", StringComparison.OrdinalIgnoreCase)
-            ? files.SelectMany(static other => other.Settings).Select(static setting => setting.Key).Where(key => IsNamedAfter(file, key))
+        return _lastValidByPath is null || _neverLoaded.Exists(old => old.Path == file.Path)
+            ? files.SelectMany(static other => other.ListKeys()).Where(file.NameCovers)
             : [];
     }
 
     /// <returns>The file that has set the key so far, or else is named after its client; empty if there is none.</returns>
     private IEnumerable<SecretFile> FindOwner(IGrouping<string, SecretFile> setters) => setters
         .Where(file => _lastValidByPath?.GetValueOrDefault(file.Path)?.Settings.Any(setting => AreEqual(setting.Key, setters.Key)) == true)
-        .Concat(setters.Where(file => IsNamedAfter(file, setters.Key)))
+        .Concat(setters.Where(file => file.IsNamedAfterClientOf(setters.Key)))
         .Take(1);
 
-    private bool IsNamedAfter(SecretFile file, string keyOfClient) => keyOfClient.StartsWith(
-        $"{section}:{ClientsName}:{Path.GetFileNameWithoutExtension(file.Path).Split("__")[^1]}:", StringComparison.OrdinalIgnoreCase);
+    private bool IsKnown(string key) =>
+        key.Split(':') is [_, var name, ..] && IsIn(section, key) && settingNames.Contains(name, StringComparer.OrdinalIgnoreCase);
 
     private (Dictionary<string, string?> Settings, List<SecretFile> Invalid) Load()
     {
         var files = RejectDuplicates(ReadFiles());
         var invalid = files.FindAll(static file => file.Error is not null);
-        if (_lastValidByPath is null && invalid.Find(static file => file.MayHoldHostSettings) is { } needed)
+        if (_lastValidByPath is null && invalid.Find(file => file.MayHoldHostSettings(IsKnown)) is { } needed)
         {
             throw Invalid($"{needed.Error}. Only a file of clients, such as Dynamo__Clients__NAME.json, can be skipped at startup");
         }
@@ -124,7 +124,7 @@ internal sealed partial class SecretFiles(string section, string path, IReadOnly
     private string? FindError(string key, string? value) => key.Split(':') switch
     {
         _ when !Array.Exists(Sections, known => IsIn(known, key)) => $"has a setting outside the sections {string.Join(" and ", Sections)}",
-        [_, var name, ..] when IsIn(section, key) && !settingNames.Contains(name, StringComparer.OrdinalIgnoreCase) =>
+        [_, var name, ..] when IsIn(section, key) && !IsKnown(key) =>
             $"has the {SectionBinding.DescribeUnknownSetting($"{section}:{name}", settingNames)}",
         [_, var name] when AreEqual(name, ClientsName) && !string.IsNullOrEmpty(value) => $"sets '{key}', a section, to a single value",
         _ => null,

@@ -130,28 +130,30 @@ public sealed class TokenReloadTests : IDisposable
         using var b = As(node, "b");
         Assert.Equal(404, (await a.CallAsync("GET /v1/key")).Status);
 
-        _secrets.Write(("Dynamo__Clients.json", ""), ("Dynamo__Clients__a.json", """{"Dynamo":{"Clients":{}}}"""));
+        const string Emptied = """{"Dynamo":{"Clients":{}}}""";
+        _secrets.Write(("Dynamo__Clients.json", ""), ("Dynamo__Clients__a.json", Emptied), ("Dynamo__Clients__c.json", Emptied));
 
         await Poll.ForValueAsync(() => a.CallAsync("GET /v1/key"), reply => reply.Status == 401, "The token is not revoked.");
         Assert.Equal(403, (await b.CallAsync("GET /v1/key")).Status);
     }
 
     [Theory]
-    [InlineData(false, 404)]
-    [InlineData(true, 401)]
-    public async Task Stale_copy_revives_no_token_while_its_original_is_broken(bool isBrokenAtStart, int currentStatus)
+    [InlineData("Dynamo__Clients__a.json", "a.json", false, 404)]
+    [InlineData("Dynamo__Clients__a.json", "a.json", true, 401)]
+    [InlineData("Dynamo__Clients.json", "copy.json", true, 401)]
+    public async Task Stale_copy_revives_no_token_while_its_original_is_broken(
+        string original, string copy, bool isBrokenAtStart, int currentStatus)
     {
-        const string Original = "Dynamo__Clients__a.json";
         const string Current = """{"Dynamo":{"Clients":{"a":{"Tokens":["current"],"Read":["*"]}}}}""";
         var stale = Current.Replace("current", "old", StringComparison.Ordinal);
-        _secrets.Write((Original, isBrokenAtStart ? "{" : Current), ("a.json", stale));
+        _secrets.Write((original, isBrokenAtStart ? "{" : Current), (copy, stale));
         await using var node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:SecretsPath"] = _secrets.Path });
         await node.WaitUntilReadyAsync();
         using var old = As(node, "old");
         using var current = As(node, "current");
         using var marker = As(node, "b");
 
-        _secrets.Write((Original, "{"), ("b.json", """{"Dynamo":{"Clients":{"b":{"Tokens":["b"],"Read":["*"]}}}}"""));
+        _secrets.Write((original, "{"), ("b.json", """{"Dynamo":{"Clients":{"b":{"Tokens":["b"],"Read":["*"]}}}}"""));
         await Poll.ForValueAsync(() => marker.CallAsync("GET /v1/key"), reply => reply.Status == 404, "The files are not reloaded.");
 
         Assert.Equal((401, currentStatus), ((await old.CallAsync("GET /v1/key")).Status, (await current.CallAsync("GET /v1/key")).Status));

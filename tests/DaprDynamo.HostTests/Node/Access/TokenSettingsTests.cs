@@ -29,7 +29,8 @@ public sealed class TokenSettingsTests
     [InlineData("a.json", """{"Dynamo":{"Client":{"a":{"Read":["*"]}}}}""", "did you mean 'Clients'")]
     [InlineData("Dynamo__Clients.json", """{"Dynamo":{"Clients":{"a":{"Tokens":["top-secret-value"] "Read":[]}}}}""", "not valid JSON")]
     [InlineData("Dynamo__Clients__a.json", "", "not valid JSON")]
-    [InlineData("Dynamo__Clients__a.json", """{"Dynamo":{"Clients":{"b":{"Tokens":["top-secret-value"]}}}}""", "may set nothing else")]
+    [InlineData("Dynamo__Clients__a.json", """{"Tokens":["top-secret-value"],"Write":["a/"]}""", "outside the sections")]
+    [InlineData("Dynamo__Clients__a.json", """{"Dynamo":{"Client":{"a":{"Token":"top-secret-value"}}}}""", "did you mean 'Clients'")]
     [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Tokens":["top-secret-value"],"Write":{"cart/":"*"}}}}}""", "where a name belongs")]
     [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"top-secret-value-of-the-client":["cart/"]}}}}""", "where a name belongs")]
     [InlineData("a.json", """{"Dynamo":{"Clients":"a"}}""", "to a single value")]
@@ -63,7 +64,7 @@ public sealed class TokenSettingsTests
     [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Read":["*"]}} "Replicas":5}}""", "not valid JSON")]
     [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Tokens":["top-secret-value"]}},""", "Dynamo__Clients__NAME.json")]
     [InlineData("a.json", "", "Dynamo__Clients__NAME.json")]
-    [InlineData("Dynamo__Clients.json", """{"Dynamo":{"ClusterToken":"top-secret-value"}}""", "may set nothing else")]
+    [InlineData("Dynamo__Clients.json", """{"Dynamo":{"ClusterToken":"top-secret-value","Client":{}}}""", "did you mean 'Clients'")]
     [InlineData("a.json", """{"Dynamo":{"ApiTokn":"top-secret-value"}}""", "did you mean 'ApiToken'")]
     [InlineData("Dynamo__AcceptedApiTokens__0", Secret, "no effect without ApiToken")]
     [InlineData("Dynamo__ApiToken", "", "exactly one line")]
@@ -97,6 +98,18 @@ public sealed class TokenSettingsTests
             TextWriter.Null).WithTimeoutAsync();
 
         Assert.Equal(StartupFailure.ExitCodeBadOptions, exitCode);
+    }
+
+    [Fact]
+    public async Task Valid_file_may_hold_any_setting_whatever_its_name()
+    {
+        using var secrets = new SecretsFolder(
+            ("Dynamo__Clients__a.json", """{"Dynamo":{"ApiToken":"api","Clients":{"b":{"Tokens":["b"],"Read":["*"]}}}}"""));
+        await using var node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:SecretsPath"] = secrets.Path });
+        await node.WaitUntilReadyAsync();
+
+        Assert.Equal(404, (await node.Http.CallAsync("GET /v1/key", body: null, "Authorization: Bearer api")).Status);
+        Assert.Equal(404, (await node.Http.CallAsync("GET /v1/key", body: null, "Authorization: Bearer b")).Status);
     }
 
     [Fact]
