@@ -149,14 +149,14 @@ internal sealed class SoakRun(SoakOptions options)
             for (var i = 0; i < sampleCount; i++)
             {
                 var remaining = (_interval * (samples.Count + 1)) - sampler.Elapsed;
-                await Task.Delay(remaining > _interval / 2 ? remaining : _interval / 2);
+                var sample = await sampler.TakeAsync(phase, remaining > _interval / 2 ? remaining : _interval / 2);
                 if (cluster.Nodes.FirstOrDefault(node => !node.IsRunning && (node != absent || phase != SoakPhase.Absence)) is { } exited)
                 {
                     throw new InvalidOperationException($"{exited.Id} has exited.\n{exited.Output(lines: 20)}");
                 }
 
-                samples.Add(await sampler.TakeAsync(phase));
-                Print(samples[^1]);
+                samples.Add(sample);
+                Print(sample);
             }
         }
 
