@@ -170,10 +170,13 @@ internal sealed class KeyApiClient(KeyClient client, int number, int keys, strin
     }
 
     /// <inheritdoc/>
-    public void Dispose()
+    public void Dispose() => Disconnect();
+
+    /// <inheritdoc cref="KeyClient.Disconnect"/>
+    public void Disconnect()
     {
-        client.Dispose();
-        _sessionClient?.Dispose();
+        client.Disconnect();
+        _sessionClient?.Disconnect();
     }
 
     private string SessionKeyOf(int key) => $"session/{number}/{key}";

@@ -76,7 +76,8 @@ internal sealed class KeyClient(IReadOnlyList<Uri> nodes, int number) : IDisposa
     /// <inheritdoc/>
     public void Dispose() => Disconnect();
 
-    private void Disconnect()
+    /// <summary>Makes the next request open a new connection.</summary>
+    public void Disconnect()
     {
         _connection?.Dispose();
         _connection = null;

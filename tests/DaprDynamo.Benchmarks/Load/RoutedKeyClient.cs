@@ -32,7 +32,10 @@ internal sealed class RoutedKeyClient : IDisposable
     public KeyClient For(string key) => _clientsByNode[_ring.Replicas[_space.PartitionOf(Key.FromText(key))][0]];
 
     /// <inheritdoc/>
-    public void Dispose() => Array.ForEach(_clientsByNode, static client => client.Dispose());
+    public void Dispose() => Disconnect();
+
+    /// <inheritdoc cref="KeyClient.Disconnect"/>
+    public void Disconnect() => Array.ForEach(_clientsByNode, static client => client.Disconnect());
 
     /// <summary>Returns a node's URL; null if it advertises its Dapr app ID, which only a sidecar can resolve.</summary>
     private static Uri? DirectAddressOf(NodeResponse node)

@@ -103,6 +103,9 @@ internal sealed class StoreLoad(IReadOnlyList<IStoreClient> clients) : IDisposab
     public Task<RequestStatistics> MeasureBatchOverwritesAsync(TimeSpan duration) =>
         MeasureAsync(duration, rate: null, static (client, _) => ((ISessionClient)client).OverwriteBatchAsync(), MaxBatchClients);
 
+    /// <summary>Closes the minimal clients' connections. Unlike the others, they notice a restart only by a failed request.</summary>
+    public void Disconnect() => clients.OfType<KeyApiClient>().ToList().ForEach(static client => client.Disconnect());
+
     /// <inheritdoc/>
     public void Dispose()
     {

@@ -44,6 +44,7 @@ internal sealed class WarmUpRun(IReadOnlyList<string> baselines, int seconds, in
 
         // This also warms up the clients, which would otherwise slow down the first build.
         await OverwriteAsync(load);
+        load.Disconnect();
         await Task.WhenAll(cluster.Nodes.Select(static node => node.StopAsync()));
         await cluster.StartAllAsync();
         var startupTime = cluster.ProcessorTime / cluster.Nodes.Count;
@@ -64,7 +65,9 @@ internal sealed class WarmUpRun(IReadOnlyList<string> baselines, int seconds, in
         Console.WriteLine($"  overwrites per second, every {Interval.Seconds} s: {Join(rates)}");
         Console.WriteLine($"  CPU time per overwrite in µs: {Join(costs)}");
         Console.WriteLine(Invariant($"  the first interval reached {rates[0] / rates.Max():0.00} of the best one's rate"));
-        return intervals.Sum(static interval => interval.Requests.Failures);
+        var total = RequestStatistics.Combine(intervals.ConvertAll(static interval => interval.Requests));
+        Console.WriteLine($"  in total: {total}");
+        return total.Failures;
 
         static string Join(List<double> figures) => string.Join("  ", figures.Select(static figure => Invariant($"{figure:N0}")));
     }
