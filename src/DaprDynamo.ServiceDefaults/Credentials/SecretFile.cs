@@ -77,8 +77,9 @@ internal sealed partial record SecretFile(string Path)
         (NameCovers(key) && ClientSectionOf(Name) != ClientsKey) || IsWithin(key, $"{ClientsKey}:{Name.Split(':')[^1]}");
 
     /// <summary>Returns the keys that no other file may set. An empty section of clients sets nothing.</summary>
-    internal IEnumerable<string> ListKeys() =>
-        Settings.Select(static setting => setting.Key).Where(static key => !IsWithin(ClientsKey, key));
+    internal IEnumerable<string> ListKeys() => Settings
+        .Where(static setting => !IsWithin(ClientsKey, setting.Key) || !string.IsNullOrEmpty(setting.Value))
+        .Select(static setting => setting.Key);
 
     /// <summary>Returns whether the file may replace a list of a named client, such as its tokens.</summary>
     internal bool MayReplaceListOfClient(string key) =>

@@ -160,6 +160,23 @@ public sealed class TokenSettingsTests
         Assert.Equal([401, 401, 401, 401, 404, 403], replies.Select(reply => reply.Status));
     }
 
+    [Theory]
+    [InlineData("""{"Dynamo":{"Clients":"a"}}""", 401)]
+    [InlineData("""{"Dynamo":{"Clients":{}}}""", 404)]
+    public async Task Section_of_clients_disables_the_lists_of_other_sources_only_if_it_is_invalid(string content, int expected)
+    {
+        using var secrets = new SecretsFolder(("teams.json", content));
+        await using var node = await TestNode.StartAsync(new Dictionary<string, string?>
+        {
+            ["Dynamo:SecretsPath"] = secrets.Path,
+            ["Dynamo:Clients:a:Tokens:0"] = "old",
+            ["Dynamo:Clients:a:Read:0"] = "*",
+        });
+        await node.WaitUntilReadyAsync();
+
+        Assert.Equal(expected, (await node.Http.CallAsync("GET /v1/key", body: null, "Authorization: Bearer old")).Status);
+    }
+
     [Fact]
     public async Task Unreadable_file_of_a_client_stops_neither_the_start_nor_the_other_clients()
     {
