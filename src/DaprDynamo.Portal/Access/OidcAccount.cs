@@ -23,8 +23,12 @@ internal sealed record OidcAccount(OidcClaims IdToken)
     /// Returns whether the provider marks a claim as unverified, so that the user may have entered any value. A missing mark does not
     /// count, because Entra ID sends none by default. Some providers send the mark as a string. A mark vouches for only one value.
     /// </summary>
-    internal bool IsUnverified(string claim) => MarksOf(claim).Any(value => value.ToUpperInvariant() is not ("TRUE" or "1"))
-        || (MarksOf(claim).Any() && ValuesOf(claim).Distinct(StringComparer.OrdinalIgnoreCase).Skip(1).Any());
+    internal bool IsUnverified(string claim)
+    {
+        var marks = MarksOf(claim).ToList();
+        var hasSeveralValues = TextsOf(claim).Distinct(StringComparer.OrdinalIgnoreCase).Skip(1).Any();
+        return marks.Exists(static mark => mark.ToUpperInvariant() is not ("TRUE" or "1")) || (marks.Count > 0 && hasSeveralValues);
+    }
 
     /// <summary>Returns whether a claim is unverified, or only the failed UserInfo request could have said so.</summary>
     internal bool MayBeUnverified(string claim) => IsUnverified(claim) || (HasUserInfoFailed && LacksMarkOf(claim));
@@ -33,7 +37,10 @@ internal sealed record OidcAccount(OidcClaims IdToken)
     internal bool LacksMarkOf(string claim) => VerificationClaimsOf(claim).Length > 0 && !MarksOf(claim).Any();
 
     /// <summary>Returns the claim's first value that is not blank; null if there is none, or the claim may be unverified.</summary>
-    internal string? FindText(string claim) => MayBeUnverified(claim) ? null : ValuesOf(claim).FirstOrDefault();
+    internal string? FindText(string claim) => MayBeUnverified(claim) ? null : TextsOf(claim).FirstOrDefault();
+
+    /// <summary>Returns the claim's values from all sources, including blank ones.</summary>
+    internal IEnumerable<string> ValuesOf(string claim) => Sources.SelectMany(source => source.ValuesOf(claim));
 
     /// <summary>Lists the claims' names for the log. Their values are personal data.</summary>
     internal string DescribeClaims() => $"ID token: {Describe(IdToken)}; UserInfo: {(HasUserInfoFailed ? "failed" : Describe(UserInfo))}";
@@ -46,11 +53,9 @@ internal sealed record OidcAccount(OidcClaims IdToken)
         _ => [],
     };
 
-    private IEnumerable<string> ValuesOf(string claim) =>
-        Sources.SelectMany(source => source.ValuesOf(claim)).Where(static value => !string.IsNullOrWhiteSpace(value));
+    private IEnumerable<string> TextsOf(string claim) => ValuesOf(claim).Where(static value => !string.IsNullOrWhiteSpace(value));
 
-    private IEnumerable<string> MarksOf(string claim) =>
-        VerificationClaimsOf(claim).SelectMany(mark => Sources.SelectMany(source => source.ValuesOf(mark)));
+    private IEnumerable<string> MarksOf(string claim) => VerificationClaimsOf(claim).SelectMany(ValuesOf);
 
     private static string Describe(OidcClaims? claims)
     {

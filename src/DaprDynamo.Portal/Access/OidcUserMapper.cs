@@ -65,7 +65,7 @@ internal sealed class OidcUserMapper(PortalOptions options)
             return (OidcFailure.Rejected, $"only UserInfo can say whether the claim '{claim}' is verified, and that request failed");
         }
 
-        if (account.Sources.Any(source => source.ValuesOf(claim).Count > 0))
+        if (account.ValuesOf(claim).Any())
         {
             return (OidcFailure.NoRole, $"no value of the claim '{claim}' grants a role");
         }
