@@ -149,12 +149,16 @@ internal sealed class SoakRun(SoakOptions options)
             for (var i = 0; i < sampleCount; i++)
             {
                 var remaining = (_interval * (samples.Count + 1)) - sampler.Elapsed;
-                var sample = await sampler.TakeAsync(phase, remaining > _interval / 2 ? remaining : _interval / 2);
+                var sampling = sampler.TakeAsync(phase, remaining > _interval / 2 ? remaining : _interval / 2);
+
+                // A node's exit also fails the sample, but only the node's output shows the cause.
+                await Task.WhenAny(sampling);
                 if (cluster.Nodes.FirstOrDefault(node => !node.IsRunning && (node != absent || phase != SoakPhase.Absence)) is { } exited)
                 {
-                    throw new InvalidOperationException($"{exited.Id} has exited.\n{exited.Output(lines: 20)}");
+                    throw new InvalidOperationException($"{exited.Id} has exited.\n{exited.Output(lines: 20)}", sampling.Exception);
                 }
 
+                var sample = await sampling;
                 samples.Add(sample);
                 Print(sample);
             }
