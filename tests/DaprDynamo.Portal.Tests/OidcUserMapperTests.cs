@@ -32,6 +32,8 @@ public sealed class OidcUserMapperTests
     [InlineData("email", """{"email": "dba", "xms_edov": false}""", null, null)]
     [InlineData("email", """{"email": "own", "email_verified": true}""", """{"email": "dba"}""", null)]
     [InlineData("email", """{"email": "dba"}""", """{"email": "own", "email_verified": true}""", null)]
+    [InlineData("email", """{"email": "own", "email_verified": true}""", """{"email": "dba", "email_verified": true}""", "operator")]
+    [InlineData("email", """{"email": ["own", "dba"], "email_verified": true}""", null, null)]
     [InlineData("email", """{"email": "dba"}""", """{"email": "DBA", "email_verified": true}""", "operator")]
     [InlineData("profile.email", """{"profile": {"email": "dba", "email_verified": false}}""", null, null)]
     [InlineData("phone_number", """{"phone_number": "dba", "phone_number_verified": false}""", null, null)]

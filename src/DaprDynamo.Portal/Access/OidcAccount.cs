@@ -26,8 +26,10 @@ internal sealed record OidcAccount(OidcClaims IdToken)
     internal bool IsUnverified(string claim)
     {
         var marks = MarksOf(claim).ToList();
-        var hasSeveralValues = TextsOf(claim).Distinct(StringComparer.OrdinalIgnoreCase).Skip(1).Any();
-        return marks.Exists(static mark => mark.ToUpperInvariant() is not ("TRUE" or "1")) || (marks.Count > 0 && hasSeveralValues);
+        var marked = Sources.Where(source => MarksIn(source, claim).Any()).SelectMany(source => source.ValuesOf(claim).Take(1));
+        var values = TextsOf(claim).Distinct(StringComparer.OrdinalIgnoreCase).ToList();
+        var hasValueWithoutMark = values.Count > 1 && values.Except(marked, StringComparer.OrdinalIgnoreCase).Any();
+        return marks.Exists(static mark => mark.ToUpperInvariant() is not ("TRUE" or "1")) || (marks.Count > 0 && hasValueWithoutMark);
     }
 
     /// <summary>Returns whether a claim is unverified, or only the failed UserInfo request could have said so.</summary>
@@ -55,7 +57,9 @@ internal sealed record OidcAccount(OidcClaims IdToken)
 
     private IEnumerable<string> TextsOf(string claim) => ValuesOf(claim).Where(static value => !string.IsNullOrWhiteSpace(value));
 
-    private IEnumerable<string> MarksOf(string claim) => VerificationClaimsOf(claim).SelectMany(ValuesOf);
+    private IEnumerable<string> MarksOf(string claim) => Sources.SelectMany(source => MarksIn(source, claim));
+
+    private static IEnumerable<string> MarksIn(OidcClaims source, string claim) => VerificationClaimsOf(claim).SelectMany(source.ValuesOf);
 
     private static string Describe(OidcClaims? claims)
     {
