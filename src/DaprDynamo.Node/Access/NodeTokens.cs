@@ -26,7 +26,8 @@ internal sealed class NodeTokens : IHostTokens<NodeOptions>, IDisposable
         _errors = errors;
         _logger = logger;
         RequiresClusterToken = options.ClusterToken.Length > 0;
-        Replace(options, configuration);
+        var clients = Replace(options, configuration);
+        errors.RecordStartup(configuration, clients.Errors);
 
         // The file may hold the only clients.
         if (configuration.HasInvalidSecretFiles())

@@ -76,6 +76,10 @@ internal sealed partial record SecretFile(string Path)
     internal bool IsNamedAfterClientOf(string key) =>
         (NameCovers(key) && ClientSectionOf(Name) != ClientsKey) || IsWithin(key, $"{ClientsKey}:{Name.Split(':')[^1]}");
 
+    /// <summary>Returns whether the file is a valid one for several clients or for the host, rather than for one key's client.</summary>
+    internal bool IsSharedBeyondClientOf(string key) => Error is null
+        && (ClientSectionOf(Name) == ClientsKey || ListKeys().Any(own => ClientSectionOf(own) != ClientSectionOf(key)));
+
     /// <summary>Returns the keys that no other file may set. An empty section of clients sets nothing.</summary>
     internal IEnumerable<string> ListKeys() => Settings
         .Where(static setting => !IsWithin(ClientsKey, setting.Key) || !string.IsNullOrEmpty(setting.Value))

@@ -50,16 +50,20 @@ internal sealed partial class SecretFiles(string section, string path, IReadOnly
     /// <summary>Rejects the files that set the same key, except its clear owner: a copy must not disable its original.</summary>
     private List<SecretFile> RejectDuplicates(List<SecretFile> files)
     {
-        var contested = files.SelectMany(file => ClaimsOf(file, files), static (file, key) => (Key: key, File: file))
+        var reasonsByPath = files.SelectMany(file => ClaimsOf(file, files), static (file, key) => (Key: key, File: file))
             .GroupBy(static use => use.Key, static use => use.File, StringComparer.OrdinalIgnoreCase)
-            .Where(static setters => setters.Count() > 1);
-        var keysByPath = contested
-            .SelectMany(setters => setters.Except(FindOwner(setters)), static (setters, file) => (file.Path, setters.Key))
-            .ToLookup(static use => use.Path, static use => use.Key, StringComparer.Ordinal);
+            .Where(static setters => setters.Count() > 1)
+            .SelectMany(setters => setters.Except(FindOwner(setters)).Select(file => (file.Path, Reason: Explain(file, setters))))
+            .ToLookup(static loss => loss.Path, static loss => loss.Reason, StringComparer.Ordinal);
         return files.ConvertAll(file =>
-            file.Error is null && keysByPath[file.Path].FirstOrDefault() is { } key
-                ? file.Reject($"sets '{key}', which conflicts with another file")
-                : file);
+            file.Error is null && reasonsByPath[file.Path].FirstOrDefault() is { } reason ? file.Reject(reason) : file);
+
+        static string Explain(SecretFile file, IGrouping<string, SecretFile> setters) =>
+            setters.First(other => other.Path != file.Path) switch
+            {
+                { Error: null } rival => $"sets '{setters.Key}', which conflicts with '{rival.Path}'",
+                var rival => $"sets '{setters.Key}', which may conflict with the invalid file '{rival.Path}'",
+            };
     }
 
     /// <summary>
@@ -78,11 +82,20 @@ internal sealed partial class SecretFiles(string section, string path, IReadOnly
             : [];
     }
 
+    /// <summary>
+    /// Between a client's own file and a shared one, either can be the stale one, with a revoked token. So a name decides only between
+    /// files of one client.
+    /// </summary>
     /// <returns>The file that has set the key so far, or else is named after its client; empty if there is none.</returns>
-    private IEnumerable<SecretFile> FindOwner(IGrouping<string, SecretFile> setters) => setters
-        .Where(file => _lastValidByPath?.GetValueOrDefault(file.Path)?.Settings.Any(setting => AreEqual(setting.Key, setters.Key)) == true)
-        .Concat(setters.Where(file => file.IsNamedAfterClientOf(setters.Key)))
-        .Take(1);
+    private IEnumerable<SecretFile> FindOwner(IGrouping<string, SecretFile> setters)
+    {
+        var key = setters.Key;
+        var previous = setters.Where(file =>
+            _lastValidByPath?.GetValueOrDefault(file.Path)?.Settings.Any(setting => AreEqual(setting.Key, key)) == true);
+        var named = setters.Where(file =>
+            file.IsNamedAfterClientOf(key) && !setters.Any(other => other.Path != file.Path && other.IsSharedBeyondClientOf(key)));
+        return previous.Concat(named).Take(1);
+    }
 
     private bool IsKnown(string key) =>
         key.Split(':') is [_, var name, ..] && IsIn(section, key) && settingNames.Contains(name, StringComparer.OrdinalIgnoreCase);
@@ -116,10 +129,14 @@ internal sealed partial class SecretFiles(string section, string path, IReadOnly
         }
     }
 
-    private SecretFile CheckKeys(SecretFile file) =>
-        file.Settings.Select(setting => FindError(setting.Key, setting.Value)).OfType<string>().FirstOrDefault() is { } error
-            ? file.Reject(error)
-            : file;
+    private SecretFile CheckKeys(SecretFile file)
+    {
+        // The JSON parser does not know that "a__b" is the same key as "b" within "a".
+        var duplicates = file.ListKeys().CountBy(static key => key, StringComparer.OrdinalIgnoreCase).Where(static use => use.Value > 1);
+        var errors = file.Settings.Select(setting => FindError(setting.Key, setting.Value)).OfType<string>()
+            .Concat(duplicates.Select(static use => $"sets '{use.Key}' twice"));
+        return errors.FirstOrDefault() is { } error ? file.Reject(error) : file;
+    }
 
     private string? FindError(string key, string? value) => key.Split(':') switch
     {

@@ -37,6 +37,8 @@ internal sealed class TokenReloader<[DynamicallyAccessedMembers(DynamicallyAcces
     ILogger logger) : IReloadable
     where TOptions : class, new()
 {
+    private IReadOnlyList<string> _logged = [];
+
     public string Description => "tokens";
 
     public IEnumerable<string> ListFiles() => sources.SelectMany(static source => source switch
@@ -50,11 +52,12 @@ internal sealed class TokenReloader<[DynamicallyAccessedMembers(DynamicallyAcces
     public string? Reload()
     {
         var update = Apply();
-        foreach (var reason in update.SkippedParts.Except(errors.All))
+        foreach (var reason in update.SkippedParts.Except(_logged))
         {
             logger.LogWarning("Ignoring an invalid part of the tokens: {Reason}", reason);
         }
 
+        _logged = update.SkippedParts;
         errors.All = update.Rejection is { } rejection ? [$"No edit takes effect: {rejection}"] : update.SkippedParts;
         return update.Rejection;
     }

@@ -34,6 +34,7 @@ public sealed class TokenSettingsTests
     [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Tokens":["top-secret-value"],"Write":{"cart/":"*"}}}}}""", "where a name belongs")]
     [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"top-secret-value-of-the-client":["cart/"]}}}}""", "where a name belongs")]
     [InlineData("a.json", """{"Dynamo":{"Clients":"a"}}""", "to a single value")]
+    [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Tokens":["top-secret-value"],"Tokens__0":"other"}}}}""", "twice")]
     [InlineData("a.json", """{"Dynamo":{"Cleints":{"a":{"Tokens":["top-secret-value"],"Read":["refreshToken/"]}}}}""", "'Clients'")]
     [InlineData("Dynamo__Clients__a__Tokens__0", " ", "the value is blank")]
     [InlineData("Dynamo__Clients__a__Tokens__0.copy", Secret, "named after a setting")]
@@ -66,6 +67,7 @@ public sealed class TokenSettingsTests
     [InlineData("a.json", "", "Dynamo__Clients__NAME.json")]
     [InlineData("Dynamo__Clients.json", """{"Dynamo":{"ClusterToken":"top-secret-value","Client":{}}}""", "did you mean 'Clients'")]
     [InlineData("a.json", """{"Dynamo":{"ApiTokn":"top-secret-value"}}""", "did you mean 'ApiToken'")]
+    [InlineData("a.json", """{"Dynamo":{"ApiToken":"top-secret-value"},"Dynamo__ApiToken":"other"}""", "twice")]
     [InlineData("Dynamo__AcceptedApiTokens__0", Secret, "no effect without ApiToken")]
     [InlineData("Dynamo__ApiToken", "", "exactly one line")]
     [InlineData("Dynamo__ApiToken", "first\nsecond", "exactly one line")]
@@ -158,6 +160,29 @@ public sealed class TokenSettingsTests
             tokens.Select(token => node.Http.CallAsync("GET /v1/b/1", null, $"Authorization: Bearer {token}")));
 
         Assert.Equal([401, 401, 401, 401, 404, 403], replies.Select(reply => reply.Status));
+    }
+
+    [Theory]
+    [InlineData("Dynamo__Clients.json", "a.json")]
+    [InlineData("Dynamo__Clients.json", "Dynamo__Clients__a.json")]
+    [InlineData("teams.json", "a.json")]
+    public async Task Neither_a_shared_file_nor_a_clients_own_wins_a_conflict_at_startup(string shared, string own)
+    {
+        using var secrets = new SecretsFolder(
+            (shared, """{"Dynamo":{"Clients":{"a":{"Tokens":["shared"],"Read":["*"]},"b":{"Tokens":["retired"],"Read":["*"]}}}}"""),
+            (own, """{"Dynamo":{"Clients":{"a":{"Tokens":["own"],"Read":["*"]}}}}"""),
+            ("c.json", """{"Dynamo":{"Clients":{"c":{"Tokens":["untouched"],"Read":["*"]}}}}"""));
+        await using var node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:SecretsPath"] = secrets.Path });
+        var errors = (await node.Http.CallAsync("GET /admin/tokens")).Json["errors"]!.AsArray();
+        await node.WaitUntilReadyAsync();
+
+        string[] tokens = ["shared", "own", "retired", "untouched"];
+        var replies = await Task.WhenAll(
+            tokens.Select(token => node.Http.CallAsync("GET /v1/key", null, $"Authorization: Bearer {token}")));
+
+        Assert.Equal([401, 401, 401, 404], replies.Select(reply => reply.Status));
+        Assert.Equal(2, errors.Count);
+        Assert.All([shared, own], name => Assert.Contains(name, (string)errors[0]!, StringComparison.Ordinal));
     }
 
     [Theory]
