@@ -41,6 +41,23 @@ public sealed class ChangePanelTests : ClusterPageTestContext
     }
 
     [Fact]
+    public async Task Node_that_dies_after_the_panel_has_opened_can_be_chosen()
+    {
+        var panel = RenderPanel(new RingChange(RingChangeKind.Remove, ""));
+        Assert.Empty(panel.FindAll("button[type=submit]"));
+
+        Cluster.Update(cluster => cluster.With("node-2", node => node with { Feed = FeedState.Lost }));
+        panel.WaitForElement("button[type=submit]");
+
+        // Another failure must not change the selection that the user has seen.
+        Cluster.Update(cluster => cluster.With("node-3", node => node with { Feed = FeedState.Lost }));
+        panel.WaitForState(() => panel.FindComponent<ChangeNodePicker>().Instance.Cluster.Nodes["node-3"].Feed == FeedState.Lost);
+        await panel.InvokeAsync(() => panel.Find("form").Submit());
+
+        Assert.EndsWith(new RingChange(RingChangeKind.Remove, "node-2").Href, Navigation.Uri, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Removal_of_a_dead_node_requires_typing_its_name()
     {
         Cluster.Update(cluster => cluster.With("node-2", node => node with { Feed = FeedState.Lost }));
