@@ -73,7 +73,7 @@ internal sealed class RingMaintenance
     internal Pong HeartbeatResponse => new(_node.Clock.Now, Status)
     {
         WallClockUnixMs = _node.Time.GetUtcNow().ToUnixTimeMilliseconds(),
-        IsUpgraded = true,
+        ReleaseNumber = Pong.CurrentReleaseNumber,
         HoldsUpgrade = _node.Members.Options.HoldsUpgrade,
         HighestDroppedBallotNumber = _registers.HighestDroppedBallotNumber,
     };

@@ -181,8 +181,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         }
 
         var clusterTime = new ClusterTime(time);
-        var records = new LocalRecords(
-            store, membership.Settings.Space, time, clusterTime, options, () => members.Current.AllMembersSupport(Feature.Release5));
+        var records = new LocalRecords(store, membership.Settings.Space, time, clusterTime, options);
         if (members.OwnRecord is { State: MemberState.Left, IsRemoved: false })
         {
             try

@@ -35,7 +35,7 @@ internal sealed record ScrubPosition(int Step, Key? After, long LastPassEndedAtM
         var header = new byte[HeaderSizeBytes];
         BinaryPrimitives.WriteInt32LittleEndian(header, Step);
 
-        // The format has no space for a flag, so a failed step inverts the time. Release 0.4.0 reads a negative time as "no pass yet".
+        // The format has no space for a flag, so a failed step inverts the time.
         BinaryPrimitives.WriteInt64LittleEndian(header.AsSpan(sizeof(int)), HasFailedStep ? ~LastPassEndedAtMs : LastPassEndedAtMs);
         return [.. header, .. (After?.Utf8 ?? default).Span];
     }

@@ -97,7 +97,6 @@ public sealed class BackupService
 
     private static BackupObstacle? FindObstacle(ClusterView view, BackupPosition? from) => from switch
     {
-        _ when !view.AllMembersSupport(Feature.Release5) => new("The upgrade to release 0.5.0 is not final.", IsPermanent: true),
         not null when from.RingDigest != view.RingDigest || !from.Logs.FeedPositionsByNode.Keys.SequenceEqual(view.MemberIds) =>
             new("The ring has changed during the backup.", IsPermanent: true),
         _ => view.Ring.IsChanging ? new("The ring is changing.") : null,

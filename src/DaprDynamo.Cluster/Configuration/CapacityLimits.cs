@@ -45,9 +45,6 @@ public sealed record CapacityLimits
     /// <summary>Replaces <see cref="MaxTombstonesPerMessage"/> while reaping is behind the rate at which records become due.</summary>
     public int MaxTombstonesPerMessageWhenBehind { get; init; } = 1024;
 
-    /// <summary>How many keys can have been reaped within about half a minute, until the upgrade is final. Further ones wait.</summary>
-    public int MaxTombstoneFences { get; init; } = 512 * 1024;
-
     /// <summary>
     /// How long reaping waits for anti-entropy to complete on all members, in milliseconds. After that, tombstones are reaped although a
     /// restored data directory could bring their values back.

@@ -241,7 +241,7 @@ internal sealed class ClusterBootstrapper(
         var bootstrapRecord = node.Members.CreateNewMemberRecord(node.Members.Current) with
         {
             Replaces = null,
-            NewestSupportedFeature = node.Members.Options.HoldsUpgrade ? Feature.Release5Held : Feature.Release5,
+            NewestSupportedFeature = node.Members.Options.HoldsUpgrade ? Feature.Release6Held : Feature.Release6,
         };
         var settings = node.Members.Options.Settings;
         var clusterId = $"{node.SelfId}-{random.NextInt64():x16}";

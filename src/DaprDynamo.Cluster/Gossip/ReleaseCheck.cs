@@ -7,8 +7,8 @@ using DaprDynamo.Core.Membership;
 namespace DaprDynamo.Cluster.Gossip;
 
 /// <summary>
-/// Keeps a node out of a running cluster that has members from before the previous release. Old member records alone prove nothing, because
-/// a cluster that was stopped for the upgrade has them too. So the members are asked which release they run.
+/// Keeps a node out of a running cluster that has not completed its upgrade to the previous release. Old member records alone prove
+/// nothing, because a cluster that was stopped for the upgrade has them too. So the members are asked which release they run.
 /// </summary>
 /// <param name="options">The identity of the node that is about to start or join.</param>
 /// <param name="transport">Reaches the members.</param>
@@ -59,8 +59,8 @@ public sealed class ReleaseCheck(MembershipOptions options, IReplicaTransport tr
     /// <summary>Denies if a member's record is too old, unless every member that responds already runs this release.</summary>
     internal async Task<Approval> CheckAsync(ClusterView view, CancellationToken cancellationToken)
     {
-        var oldIds = FindOldMembers(view);
-        if (oldIds.Count == 0)
+        var oldMembers = FindOldMembers(view);
+        if (oldMembers.Count == 0)
         {
             return Approval.Granted;
         }
@@ -73,19 +73,19 @@ public sealed class ReleaseCheck(MembershipOptions options, IReplicaTransport tr
         }
 
         // The first build of 0.1.0 has no peer links, so it responds like another service.
-        var mayBeFirstBuild = oldIds.Exists(nodeId => view.Members[nodeId].NewestSupportedFeature == Feature.None);
+        var mayBeFirstBuild = oldMembers.Exists(static member => member.NewestSupportedFeature == Feature.None);
         var isRunning = responses.Any(response =>
             response is Pong { IsUpgraded: false } || (mayBeFirstBuild && response is PeerFailure { IsFromNonNodeService: true }));
         return isRunning
-            ? Approval.Denied($"{options.NodeId} has not changed its data. {IncompatibleRelease.DescribeTooOld(oldIds)}")
+            ? Approval.Denied($"{options.NodeId} has not changed its data. {IncompatibleRelease.DescribeTooOld(oldMembers)}")
             : Approval.Granted;
     }
 
     // An old node that only waits to join is no part of the ring, and must not keep others out.
-    private List<string> FindOldMembers(ClusterView view) =>
+    private List<MemberRecord> FindOldMembers(ClusterView view) =>
     [
-        .. view.MemberIds.Remove(options.NodeId)
-            .Where(nodeId => view.Members[nodeId] is { State: not MemberState.New } member && UpgradeState.PredatesPreviousRelease(member)),
+        .. view.MemberIds.Remove(options.NodeId).Select(nodeId => view.Members[nodeId])
+            .Where(static member => member.State != MemberState.New && UpgradeState.PredatesPreviousRelease(member)),
     ];
 
     private Task<PeerResponse[]> SendToOthersAsync(ClusterView view, PeerRequest request, CancellationToken cancellationToken) =>

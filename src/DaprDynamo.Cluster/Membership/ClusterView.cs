@@ -85,9 +85,8 @@ public sealed class ClusterView
     /// <summary>Returns a key's replicas, primary first, and the fallback members that replace unreachable replicas.</summary>
     public PreferenceList PreferenceListOf(Key key) => ReadPlacement.PreferenceListOf(Settings.Space.PartitionOf(key));
 
-    /// <summary>Returns a key's replicas in their order as proposers. It is the ring's order while a node of 0.4.0 may use that.</summary>
-    internal ImmutableArray<string> ProposerOrderOf(Key key) =>
-        AllMembersSupport(Feature.Release5) ? ProposerOrder.Of(key, ReadPlacement) : PreferenceListOf(key).ReplicaIds;
+    /// <summary>Returns a key's replicas in their order as proposers.</summary>
+    internal ImmutableArray<string> ProposerOrderOf(Key key) => ProposerOrder.Of(key, ReadPlacement);
 
     /// <summary>
     /// Returns the replica sets in each of which a write of the key must reach its quorum. Normally there is one set. While the key's
@@ -128,9 +127,7 @@ public sealed class ClusterView
 
     /// <summary>Returns whether a member has reported that it uses this view's ring, and that no request of it uses an older one.</summary>
     /// <param name="status">Null if the member has not responded yet.</param>
-    internal bool IsConfirmedBy(MemberStatus? status) =>
-        status?.OldestActiveEpoch >= RingEpoch
-        && (status.RingDigest == 0 ? status.ViewDigest == MembershipDigest : status.RingDigest == RingDigest);
+    internal bool IsConfirmedBy(MemberStatus? status) => status?.OldestActiveEpoch >= RingEpoch && status.RingDigest == RingDigest;
 
     /// <summary>Returns whether both views route all reads and writes to the same members.</summary>
     internal bool HasSameRingAs(ClusterView other) => ReferenceEquals(Ring, other.Ring)

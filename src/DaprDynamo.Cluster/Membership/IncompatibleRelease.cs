@@ -5,13 +5,24 @@ namespace DaprDynamo.Cluster.Membership;
 /// <summary>Tells the operator why this release exchanges no data with a member, and how to resolve that.</summary>
 internal static class IncompatibleRelease
 {
+    private const string Previous = UpgradeState.PreviousRelease;
+    private const string StopAll = "or stop all nodes first, and start them all with this release.";
+
     internal static string Describe(MemberRecord member) => UpgradeState.PredatesPreviousRelease(member)
-        ? DescribeTooOld([member.NodeId])
-        : $"{member.NodeId} runs release {UpgradeState.PreviousRelease}, but the cluster's upgrade from that release is final. "
+        ? DescribeTooOld([member])
+        : $"{member.NodeId} runs release {Previous}, but the cluster's upgrade from that release is final. "
             + $"{member.NodeId} counts as down until it is upgraded.";
 
-    internal static string DescribeTooOld(IEnumerable<string> nodeIds) =>
-        $"This release can run only beside release {UpgradeState.PreviousRelease}, but these members have an older one: "
-        + $"{string.Join(", ", nodeIds)}. Either upgrade all nodes in steps, one release at a time (0.1.0 is commit 1b46091, "
-        + "0.2.0 is 60a1892, 0.3.0 is 8ed23d1f, and 0.4.0 is d17789a0), or stop all nodes first, and start them all with this release.";
+    internal static string DescribeTooOld(IReadOnlyList<MemberRecord> members)
+    {
+        var olderIds = members.Where(static member => member.NewestSupportedFeature < Feature.Release5Held)
+            .Select(static member => member.NodeId).ToList();
+        return olderIds.Count > 0
+            ? $"This release can run only beside release {Previous}, but these members have an older one: "
+                + $"{string.Join(", ", olderIds)}. Either upgrade all nodes in steps, one release at a time (0.1.0 is commit 1b46091, "
+                + $"0.2.0 is 60a1892, 0.3.0 is 8ed23d1f, 0.4.0 is d17789a0, and 0.5.0 is 00fee04c), {StopAll}"
+            : $"The upgrade to release {Previous} is not final on these members: "
+                + $"{string.Join(", ", members.Select(static member => member.NodeId))}. Either run all members with {Previous} and "
+                + $"without Dynamo:HoldUpgrade until 'daprdynamo members' says that the cluster cannot go back, {StopAll}";
+    }
 }

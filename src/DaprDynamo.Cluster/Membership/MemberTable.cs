@@ -240,7 +240,7 @@ internal sealed class MemberTable : IMembership
             _hasReportedPendingZone = true;
             _logger.LogWarning(
                 "Dynamo:Zone is {ConfiguredZone}, but the ring has {NodeId} in the zone {Zone}. "
-                + "Once every member has a zone and the upgrade is final, run 'daprdynamo rebalance' to apply the zones",
+                + "Once every member has a zone, run 'daprdynamo rebalance' to apply the zones",
                 Options.Zone, SelfId, _current.ZoneOf(SelfId));
         }
     }
@@ -311,7 +311,7 @@ internal sealed class MemberTable : IMembership
         _persistedView = view;
     }
 
-    private bool HasFinalUpgrade(ClusterView view) => view.Members.GetValueOrDefault(SelfId)?.NewestSupportedFeature >= Feature.Release5;
+    private bool HasFinalUpgrade(ClusterView view) => view.Members.GetValueOrDefault(SelfId)?.NewestSupportedFeature >= Feature.Release6;
 
     /// <summary>
     /// Returns the lowest epoch that a changed view may have. The ring epoch must never decrease, and must increase whenever the ring

@@ -41,8 +41,6 @@ internal sealed class NodeContext(
     /// </summary>
     internal NodeClock Clock { get; } = new(time, session, TimeSpan.FromMilliseconds(options.MessageLifetimeMs));
 
-    internal TombstoneFences Fences => field ?? LazyInitializer.EnsureInitialized(ref field, () => new(Clock, options));
-
     /// <summary>One timer for the timeouts of all client operations.</summary>
     internal SharedTimer TimeoutTimer { get; } = new(time);
 

@@ -5,7 +5,7 @@ namespace DaprDynamo.Cluster.Messages;
 
 /// <summary>
 /// The wire format of a forwarded operation's result; see <see cref="FieldCodec"/>. It has one layout for all kinds of result, and sends an
-/// executed step as <see cref="OperationStatus.Found"/>, because release 0.4.0 knows nothing else.
+/// executed step as <see cref="OperationStatus.Found"/>.
 /// </summary>
 internal static class AttemptResultFields
 {

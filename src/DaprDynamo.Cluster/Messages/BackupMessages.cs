@@ -4,7 +4,7 @@ namespace DaprDynamo.Cluster.Messages;
 
 /// <summary>
 /// Pauses the linearizable writes that the receiver proposes, unless it has done so for this ID already. The receiver responds once it
-/// holds no uncommitted write or decision. It needs <see cref="Core.Membership.Feature.Release5"/>.
+/// holds no uncommitted write or decision.
 /// </summary>
 /// <param name="Id">Identifies the pause. A pause that has ended does not begin again.</param>
 /// <param name="Prefix">The keys' prefix; null for all keys.</param>

@@ -15,7 +15,7 @@ namespace DaprDynamo.Cluster.Messages;
 public sealed record MemberStatus(
     ulong ViewDigest, ulong OldestActiveEpoch, ulong LastTransferredRingEpoch, ulong PersistedEpoch, TransferProgress Transfer)
 {
-    /// <summary>A digest of the node's ring epoch and rings; 0 if the node runs release 0.4.0.</summary>
+    /// <summary>A digest of the node's ring epoch and rings.</summary>
     public ulong RingDigest { get; init; }
 
     /// <summary>

@@ -43,8 +43,7 @@ internal sealed record AcceptRequest(Key Key, Proposal Proposal, ProposalBasis? 
 
     /// <summary>
     /// The key's previous proposal, if every replica has accepted it but a majority may not have committed it yet; otherwise the default.
-    /// The acceptor commits it first, so that this proposal never replaces an uncommitted write. It needs
-    /// <see cref="Core.Membership.Feature.Release5"/>.
+    /// The acceptor commits it first, so that this proposal never replaces an uncommitted write.
     /// </summary>
     public ProposalId Predecessor { get; init; }
 }

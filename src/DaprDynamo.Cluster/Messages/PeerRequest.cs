@@ -296,10 +296,9 @@ public abstract record PeerRequest
         var expiresAtMs = f.Number(7, m?.ExpiresAtMs);
         var keepsExpiry = f.Flag(8, m?.KeepsExpiry);
 
-        // Release 0.4.0 sends the ID in field 9, and another one in field 6. It takes field 6 as the ID if field 9 is absent.
-        var idOfRelease4 = f.Fixed64(9, 0);
+        // Field 9 is retired: it held the request ID.
         var fingerprint = (uint)f.Number(10, (ulong?)m?.IdempotencyIdentity.Fingerprint);
-        var request = new RequestIdentity(idOfRelease4 == 0 ? id : idOfRelease4, fingerprint)
+        var request = new RequestIdentity(id, fingerprint)
         {
             IdenticalOperationsGroupId = f.Fixed64(11, m?.IdempotencyIdentity.IdenticalOperationsGroupId),
             AlternateRequestId = f.Fixed64(12, m?.IdempotencyIdentity.AlternateRequestId),

@@ -84,7 +84,7 @@ internal sealed record CompareKeys(int Partition, ulong Leaves, Key? After, Key?
 /// </summary>
 internal sealed record ConfirmTombstones(ImmutableArray<Tombstone> Tombstones) : PeerRequest(maxEpochLag: 0, readsStoredData: true)
 {
-    /// <summary>The moment since which the keys must have been unchanged; null until the upgrade is final.</summary>
+    /// <summary>The moment since which the keys must have been unchanged. Without it, the receiver reaps nothing.</summary>
     public ClockInterval? Cutoff { get; init; }
 }
 
@@ -174,7 +174,7 @@ internal sealed record ListKeys(ImmutableArray<int> Partitions, Key? Prefix, Key
 /// <summary>Asks how many hints the receiver stores.</summary>
 internal sealed record CountHints() : PeerRequest(readsStoredData: true);
 
-/// <summary>Asks for the problems that the receiver sees. Release 0.4.0 does not know this request.</summary>
+/// <summary>Asks for the problems that the receiver sees.</summary>
 internal sealed record ReadProblems() : PeerRequest();
 
 /// <summary>Several requests in one message, each handled as if it had arrived alone.</summary>

@@ -145,7 +145,7 @@ public abstract record PeerResponse
             DiskHistoryId = f.Fixed64(24, m?.DiskHistoryId),
             MayBeRolledBack = f.Flag(25, m?.MayBeRolledBack),
             BlocksRequesterRecords = f.Flag(26, m?.BlocksRequesterRecords),
-            IsUpgraded = f.Flag(27, m?.IsUpgraded),
+            ReleaseNumber = f.Number(27, m?.ReleaseNumber),
             HoldsUpgrade = f.Flag(28, m?.HoldsUpgrade),
             HighestDroppedBallotNumber = f.Number(40, m?.HighestDroppedBallotNumber),
         };

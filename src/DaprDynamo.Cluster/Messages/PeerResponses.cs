@@ -164,17 +164,22 @@ internal sealed record ResponseBundle(ImmutableArray<PeerResponse> Responses, Im
 /// <param name="Status">The responder's progress in ring changes.</param>
 internal sealed record Pong(ClockEcho Clock, MemberStatus Status) : PeerResponse
 {
+    internal const int CurrentReleaseNumber = 2;
+
     /// <summary>The responder's wall-clock time, in milliseconds since 1970.</summary>
     public long WallClockUnixMs { get; init; }
 
     /// <summary>The responding node's own assessment of its health.</summary>
     public NodeHealth Health { get; init; } = NodeHealth.NotReady;
 
-    /// <summary>Null if the responder runs release 0.4.0, or its host is starting or stopping.</summary>
+    /// <summary>Null while the responder's host is starting or stopping.</summary>
     public NodeBulletin? Bulletin { get; init; }
 
-    /// <summary>Whether the responder runs release 0.5.0 or later. Its member record shows that only once it has started.</summary>
-    public bool IsUpgraded { get; init; }
+    /// <summary>The responder's release: 0 before 0.5.0, 1 for 0.5.0, and one more for each later release.</summary>
+    public int ReleaseNumber { get; init; }
+
+    /// <summary>Whether the responder runs this release or a later one. Its member record shows that only once it has started.</summary>
+    public bool IsUpgraded => ReleaseNumber >= CurrentReleaseNumber;
 
     /// <summary>Whether the responder is configured to hold the upgrade. Its record cannot show that while its disk is full.</summary>
     public bool HoldsUpgrade { get; init; }

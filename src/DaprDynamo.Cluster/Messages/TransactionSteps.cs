@@ -54,8 +54,7 @@ internal abstract record EvaluatingStep(Key Key, ulong AttemptId, ulong StartOrd
 
 /// <summary>
 /// Reads a key linearizably without locking it, and evaluates gets and checks. The reply's <see cref="StepReply.Id"/> identifies the key's
-/// state: two steps return the same one only if no linearizable write took effect in between. It needs
-/// <see cref="Core.Membership.Feature.Release5"/>.
+/// state: two steps return the same one only if no linearizable write took effect in between.
 /// </summary>
 /// <param name="Operations">Empty to learn only the ID, the size, and the proposer's time (<see cref="StepReply.Window"/>).</param>
 /// <param name="ExpiredUpToMs">

@@ -39,8 +39,6 @@ internal static class CoordinatorRules
     /// </summary>
     internal static bool MayTryNextReplica(KeyOperation operation, OperationResult result) => result.Status switch
     {
-        // Release 0.4.0 does not report the effect of a quorum write on a full disk, which has none.
-        OperationStatus.StoreFull when !operation.IsLinearizable => true,
         OperationStatus.StoreFull or OperationStatus.Failed or OperationStatus.QuorumNotReached => result.Effect == OperationEffect.None,
         OperationStatus.NotServing => result.IsClusterTimeUnknown,
 

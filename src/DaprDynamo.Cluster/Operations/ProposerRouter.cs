@@ -14,7 +14,7 @@ internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selec
 {
     internal async Task<AttemptResult> RouteAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
-        // The proposer checks this again, unless it runs release 0.4.0.
+        // The proposer checks this again. Rejecting the write here saves forwarding it.
         if (LateWrites.RejectionOf(operation.Operation.NotAfterMs, node) is { IsTooLate: true } rejection)
         {
             return rejection;

@@ -209,9 +209,9 @@ internal sealed class Acceptor(NodeContext node, LocalRecords records, RegisterS
     {
         PrepareRequest prepare => Promise(prepare, replica, register, record),
         AcceptRequest accept => AcceptAfterPredecessor(accept, replica, register, record),
-        CommitRequest commit => Commit(commit.Key, commit.Proposal, commit.ReceiverClockReading, replica, register, record),
+        CommitRequest commit => Commit(commit.Proposal, commit.ReceiverClockReading, replica, register, record),
         CommitByIdRequest commit when register.Accepted?.Id == commit.Id =>
-            Commit(commit.Key, register.Accepted, commit.ReceiverClockReading, replica, register, record),
+            Commit(register.Accepted, commit.ReceiverClockReading, replica, register, record),
         CommitByIdRequest commit =>
             new(register, record, CreateVote(replica, isGranted: register.LastCommittedProposalId == commit.Id, register.PromisedBallot)),
         _ => throw new ArgumentException($"{request.GetType().Name} is not a Paxos request.", nameof(request)),
@@ -229,7 +229,7 @@ internal sealed class Acceptor(NodeContext node, LocalRecords records, RegisterS
     {
         if (register.Accepted is { } previous && previous.Id == request.Predecessor)
         {
-            (register, record, _) = Commit(request.Key, previous, request.ReceiverClockReading, replica, register, record);
+            (register, record, _) = Commit(previous, request.ReceiverClockReading, replica, register, record);
         }
 
         return register.LastCommittedProposalId < request.Predecessor
@@ -243,7 +243,7 @@ internal sealed class Acceptor(NodeContext node, LocalRecords records, RegisterS
     /// </summary>
     private Outcome Accept(AcceptRequest request, Replica replica, Register register, StoredRecord? record)
     {
-        if (!node.Fences.Admits(request.Key, request.ReceiverClockReading))
+        if (!node.Clock.IsFresh(request.ReceiverClockReading))
         {
             return new(register, record, StaleProposalFailure);
         }
@@ -274,8 +274,8 @@ internal sealed class Acceptor(NodeContext node, LocalRecords records, RegisterS
     /// Merges a chosen proposal into the key's record, stores its receipts, and clears it from the register. That is one transaction, so an
     /// acceptor that has accepted the proposal always holds it, either in the register or in the record.
     /// </summary>
-    private Outcome Commit(Key key, Proposal proposal, ClockEcho echo, Replica replica, Register register, StoredRecord? record) =>
-        node.Fences.Admits(key, echo)
+    private Outcome Commit(Proposal proposal, ClockEcho echo, Replica replica, Register register, StoredRecord? record) =>
+        node.Clock.IsFresh(echo)
             ? new(
                 register.Commit(proposal.Id, proposal.ReceiptsToCommit),
                 LocalReplica.MergeIntoRecord(record, proposal.NewRecord, node.Time.GetUtcNow().ToUnixTimeMilliseconds()),

@@ -30,7 +30,7 @@ internal sealed class PendingCommit(IProposerHost host, ProposerState state)
 
     /// <summary>Writes need not wait for a deferred commit, because their accept makes each replica commit that proposal first.</summary>
     internal bool MayBeOverlappedBy(ProposalBatch batch) =>
-        _round!.IsDeferred && state.Leadership is not null && batch.AttemptCount == 0 && batch.View.AllMembersSupport(Feature.Release5)
+        _round!.IsDeferred && state.Leadership is not null && batch.AttemptCount == 0
         && batch.Operations.TrueForAll(static queued => queued.Write is not null);
 
     /// <inheritdoc cref="IProposerHost.Expedite"/>

@@ -23,9 +23,8 @@ internal sealed class BrokenLinkDetector(NodeContext node, FailureDetector detec
     /// <returns><see cref="HasBrokenLink"/>.</returns>
     internal bool Check(ImmutableArray<string> suspectIds)
     {
-        // Release 0.4.0 ignores the result, and would choose other proposers than the rest.
         var view = node.Members.Current;
-        var disagrees = !suspectIds.IsEmpty && view.AllMembersSupport(Feature.Release5) && view.MemberIds.Any(ReachesSuspect);
+        var disagrees = !suspectIds.IsEmpty && view.MemberIds.Any(ReachesSuspect);
         lock (_lock)
         {
             _disagreesSince = disagrees ? _disagreesSince ?? node.Time.GetTimestamp() : null;

@@ -28,19 +28,19 @@ public sealed class ReportExchange
     internal bool IsAnyMemberLowOnSpace =>
         ListBulletinsOfPeers().Append(Reporter?.ReadBulletin()).Any(static bulletin => bulletin is { IsLowOnSpace: true });
 
-    /// <summary>Returns the latest bulletins of the peers that respond. Release 0.4.0 sends none.</summary>
+    /// <summary>Returns the latest bulletins of the peers that respond.</summary>
     public IEnumerable<NodeBulletin> ListBulletinsOfPeers() => _node.Members.Current.MemberIds
         .Where(nodeId => nodeId != _node.SelfId && !_detector.IsSuspect(nodeId))
         .Select(nodeId => _statuses.LatestOf(nodeId)?.Bulletin)
         .OfType<NodeBulletin>();
 
-    /// <summary>Asks every upgraded peer for the result of <see cref="INodeReporter.EncodeProblemsAsync"/>.</summary>
+    /// <summary>Asks every peer for the result of <see cref="INodeReporter.EncodeProblemsAsync"/>.</summary>
     /// <returns>The lists by node ID, without the peers that have not responded in time.</returns>
     public async Task<Dictionary<string, ReadOnlyMemory<byte>>> ReadProblemsOfPeersAsync(CancellationToken cancellationToken)
     {
         var view = _node.Members.Current;
         var deadline = Deadline.After(ProblemsTimeout, _node.Time);
-        var peerIds = view.MemberIds.Where(nodeId => nodeId != _node.SelfId && UpgradeState.IsUpgraded(view.Members[nodeId])).ToList();
+        var peerIds = view.MemberIds.Remove(_node.SelfId);
         var responses = await Task.WhenAll(peerIds.Select(nodeId => _replicas.WaitUntilSuspectAsync(
             nodeId, _replicas.RequestAsync(view, nodeId, new ReadProblems(), deadline, cancellationToken), _detector.MaxHedgeDelay)));
         return peerIds.Zip(responses).Where(static pair => pair.Second is ProblemsRead)

@@ -12,7 +12,7 @@ internal enum ReapDelayReason
     /// <summary>A member still has an undelivered hint, or an accepted but uncommitted Paxos proposal, for the key.</summary>
     HintPending,
 
-    /// <summary>A member has just started or changed the key, waits for anti-entropy, or has too many fences or a busy store.</summary>
+    /// <summary>A member has just started or changed the key, waits for anti-entropy, or has a busy store.</summary>
     MemberBusy,
 }
 

@@ -19,13 +19,10 @@ namespace DaprDynamo.Cluster.Reaping;
 /// </list>
 /// So at the cutoff, a deleted value existed only in messages. A member that stored one before step 1 objects, and a later one is rejected.
 /// </summary>
-/// <param name="cutoffs">
-/// The cutoff on the clock of each member of the view; null until the upgrade is final. Members then raise <see cref="TombstoneFences"/>,
-/// which hold only if the round is short and no member restarts during it.
-/// </param>
+/// <param name="cutoffs">The cutoff on the clock of each member of the view.</param>
 internal sealed class ReapingRound(
     NodeContext node, ReplicaClient replicas, FailureDetector detector, TombstoneResponder localResponder, ClusterView view,
-    IReadOnlyDictionary<string, ClockInterval>? cutoffs)
+    IReadOnlyDictionary<string, ClockInterval> cutoffs)
 {
     private static readonly TimeSpan MaxTimeForRetries = TimeSpan.FromSeconds(5);
 
@@ -34,7 +31,6 @@ internal sealed class ReapingRound(
     /// <returns>One entry for each tombstone that was not reaped.</returns>
     internal async Task<IEnumerable<DelayedTombstone>> RunAsync(ImmutableArray<Tombstone> tombstones)
     {
-        var clocksBefore = await ReadClocksForFencesAsync();
         var votes = await ConfirmWithAllMembersAsync(tombstones);
         var objections = tombstones.Select((_, i) => FindObjection(votes, i)).ToList();
         var confirmed = tombstones.Where((_, i) => objections[i] is null).ToList();
@@ -43,7 +39,7 @@ internal sealed class ReapingRound(
             return objections.OfType<DelayedTombstone>();
         }
 
-        var memberId = await FindMemberWithOtherRingAsync() ?? await FindMemberWithoutFencesAsync(clocksBefore);
+        var memberId = await FindMemberWithOtherRingAsync();
         if (memberId is not null)
         {
             return objections.Select(objection => objection ?? new(ReapDelayReason.MemberUnreachable, memberId));
@@ -93,23 +89,8 @@ internal sealed class ReapingRound(
         return node.Members.Current is { Ring.IsChanging: false } now && now.RingEpoch == view.RingEpoch ? null : node.SelfId;
     }
 
-    /// <returns>One reading for each member, or null if it does not respond; none in a round with a cutoff.</returns>
-    private async Task<ClockEcho?[]> ReadClocksForFencesAsync() => cutoffs is not null ? [] : await Task.WhenAll(view.MemberIds.Select(
-        async nodeId => nodeId == node.SelfId ? node.Clock.Now : (await SendWithRetryAsync(nodeId, Ping.Instance) as Pong)?.Clock));
-
-    /// <returns>A member that has restarted, or by whose clock the round took too long; null if there is none.</returns>
-    private async Task<string?> FindMemberWithoutFencesAsync(ClockEcho?[] clocksBefore)
-    {
-        var clocksAfter = await ReadClocksForFencesAsync();
-        return clocksBefore.Zip(clocksAfter, view.MemberIds)
-            .Where(static member => member is not ({ } before, { } after, _)
-                || after.Session != before.Session || after.ClockMs - before.ClockMs > TombstoneFences.MaxRoundMs)
-            .Select(static member => member.Third)
-            .FirstOrDefault();
-    }
-
     private Task<TombstonesConfirmed?[]> ConfirmWithAllMembersAsync(ImmutableArray<Tombstone> tombstones) =>
-        Task.WhenAll(view.MemberIds.Select(nodeId => ConfirmAsync(nodeId, new(tombstones) { Cutoff = cutoffs?[nodeId] })));
+        Task.WhenAll(view.MemberIds.Select(nodeId => ConfirmAsync(nodeId, new(tombstones) { Cutoff = cutoffs[nodeId] })));
 
     /// <returns>Null if the member does not respond, or has a different ring.</returns>
     private async Task<TombstonesConfirmed?> ConfirmAsync(string nodeId, ConfirmTombstones request)
@@ -126,7 +107,7 @@ internal sealed class ReapingRound(
             .SelectMany(tombstone => view.PreferenceListOf(tombstone.Key).ReplicaIds.Select(nodeId => (nodeId, tombstone)))
             .GroupBy(pair => pair.nodeId, pair => pair.tombstone, StringComparer.Ordinal);
         await Task.WhenAll(byReplica.Select(batch =>
-            RemoveOnMemberAsync(batch.Key, new([.. batch]) { PromisedBallotUpperBound = closedUpTo, Cutoff = cutoffs?[batch.Key] })));
+            RemoveOnMemberAsync(batch.Key, new([.. batch]) { PromisedBallotUpperBound = closedUpTo, Cutoff = cutoffs[batch.Key] })));
     }
 
     private async Task RemoveOnMemberAsync(string nodeId, ReapTombstones request)

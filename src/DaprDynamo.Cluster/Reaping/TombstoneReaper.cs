@@ -69,7 +69,7 @@ internal sealed class TombstoneReaper(
         while (true)
         {
             var view = node.Members.Current;
-            Advance(view);
+            _cutoff.Advance(view);
             if (view.Ring.IsChanging)
             {
                 // No sweep updates the counts during a ring change, which can take hours. They must not keep naming a member that is back.
@@ -110,12 +110,6 @@ internal sealed class TombstoneReaper(
         }
     }
 
-    private void Advance(ClusterView view)
-    {
-        _cutoff.Advance(view);
-        node.Fences.DropExpired();
-    }
-
     private GracePeriod ReadGracePeriod()
     {
         var untilQuietMs = (long)(node.Options.QuietPeriod + (CutoffLagSteps * node.Options.QuietPeriodStep)).TotalMilliseconds;
@@ -137,10 +131,9 @@ internal sealed class TombstoneReaper(
     /// <returns>Null while reaping is paused.</returns>
     private ReapingRound? PrepareRound(ClusterView view)
     {
-        var needsCutoff = view.AllMembersSupport(Feature.Release5);
-        var cutoffs = needsCutoff ? _cutoff.Find(view) : null;
-        var isPaused = !IsRingStable(view) || view.MemberIds.Any(detector.IsSuspect) || (needsCutoff && cutoffs is null);
-        return isPaused ? null : new(node, replicas, detector, localResponder, view, cutoffs);
+        var cutoffs = _cutoff.Find(view);
+        var isPaused = !IsRingStable(view) || view.MemberIds.Any(detector.IsSuspect);
+        return isPaused || cutoffs is null ? null : new(node, replicas, detector, localResponder, view, cutoffs);
     }
 
     private DelayedTombstone ExplainPause(ClusterView view) => view.MemberIds.FirstOrDefault(detector.IsSuspect) is { } suspectId
@@ -154,7 +147,7 @@ internal sealed class TombstoneReaper(
         await foreach (var step in _pace.SplitIntoStepsAsync(dueKeys).TakeWhile(_ => IsRingStable(view)))
         {
             var started = node.Time.GetTimestamp();
-            Advance(view);
+            _cutoff.Advance(view);
             var keys = tally.SkipBusy(step);
             var delays = PrepareRound(view) is { } round
                 ? await ReapAsync(round, keys.Select(static due => due.Key))

@@ -31,14 +31,15 @@ internal sealed class TombstoneResponder(NodeContext node, LocalRecords records,
     /// <summary>Returns, for each tombstone, whether this node agrees that it may be reaped (purged).</summary>
     internal async Task<TombstonesConfirmed> ConfirmAsync(ConfirmTombstones request)
     {
-        // The order matters. From now on, no older version arrives. One that arrived earlier is either found, or was a recent change.
-        var view = node.Members.Current;
-        var isProtected = TryRejectOlderVersions(view, request);
-        if (!isProtected)
+        // A cutoff from before this node's start proves nothing.
+        if (request.Cutoff is not { } cutoff || node.Clock.TimestampOf(cutoff.Earliest) is null)
         {
             return new([.. request.Tombstones.Select(static _ => TombstoneVerdict.Busy)]);
         }
 
+        // The order matters. From now on, no older version arrives. One that arrived earlier is either found, or was a recent change.
+        var view = node.Members.Current;
+        node.Clock.RejectRecordsReadUpTo(cutoff.LatestMs);
         var verdicts = new List<TombstoneVerdict>();
         var closedUpTo = 0UL;
         await foreach (var group in ReadInGroupsAsync(request.Tombstones))
@@ -50,7 +51,7 @@ internal sealed class TombstoneResponder(NodeContext node, LocalRecords records,
             await records.RunTransactionsAsync(checks);
             foreach (var (tombstone, check) in group.Zip(checks))
             {
-                verdicts.Add(check.Failure is { } failure ? VerdictOn(failure) : await JudgeAsync(tombstone, check.Result, request.Cutoff));
+                verdicts.Add(check.Failure is { } failure ? VerdictOn(failure) : await JudgeAsync(tombstone, check.Result, cutoff));
                 closedUpTo = Math.Max(closedUpTo, check.Result.Register?.PromisedBallot.Number ?? 0);
             }
         }
@@ -79,7 +80,7 @@ internal sealed class TombstoneResponder(NodeContext node, LocalRecords records,
         await foreach (var group in ReadInGroupsAsync(request.Tombstones))
         {
             var removals = group.ConvertAll(tombstone => new RecordTransaction.Removal(
-                tombstone.Key, held => TryPrepareRemoval(tombstone, held, request.Cutoff), includesRegister: true, isReaping: true));
+                tombstone.Key, held => MayRemove(tombstone, held, request.Cutoff), includesRegister: true, isReaping: true));
             await records.RunTransactionsAsync(removals);
             count += removals.Count(static removal => removal is { Failure: null, IsRemoved: true, RecordBeforeUpdate: not null });
         }
@@ -102,40 +103,12 @@ internal sealed class TombstoneResponder(NodeContext node, LocalRecords records,
     private IAsyncEnumerable<List<Tombstone>> ReadInGroupsAsync(IEnumerable<Tombstone> tombstones) =>
         _groups.ReadAsync(tombstones, static tombstone => tombstone.Key).Select(static group => group.ConvertAll(static pair => pair.Item));
 
-    /// <returns>False if the cutoff is from before this node's start, or a round without one finds too many fences.</returns>
-    private bool TryRejectOlderVersions(ClusterView view, ConfirmTombstones request)
-    {
-        if (request.Cutoff is not { } cutoff)
-        {
-            var keys = request.Tombstones.Where(static tombstone => !tombstone.Versions.IsEmpty).Select(static tombstone => tombstone.Key);
-            return node.Fences.TryRaiseForRound(keys, key => view.IsReplica(node.SelfId, key));
-        }
+    private bool MayRemove(Tombstone tombstone, StoredKey held, ClockInterval? cutoff) => cutoff is not null
+        && VersionsOf(held).Equals(tombstone.Versions) && IsUnchanged(tombstone, held.Record, cutoff)
+        && (held.Register is null || MayDeleteRegister(tombstone.Key, held.Register));
 
-        if (node.Clock.TimestampOf(cutoff.Earliest) is null)
-        {
-            return false;
-        }
-
-        node.Clock.RejectRecordsReadUpTo(cutoff.LatestMs);
-        return true;
-    }
-
-    /// <summary>Runs in the store's transaction, so that no record arrives between the fence and the removal.</summary>
-    private bool TryPrepareRemoval(Tombstone tombstone, StoredKey held, ClockInterval? cutoff)
-    {
-        var mayRemove = VersionsOf(held).Equals(tombstone.Versions) && IsUnchanged(tombstone, held.Record, cutoff)
-            && (held.Register is null || MayDeleteRegister(tombstone.Key, held.Register));
-        if (mayRemove && cutoff is null && held.Record is not null)
-        {
-            node.Fences.RaiseForRemoval(tombstone.Key);
-        }
-
-        return mayRemove;
-    }
-
-    /// <summary>An empty tombstone deletes no value, so no message could bring one back. Without a cutoff, fences stop those.</summary>
-    private bool IsUnchanged(Tombstone tombstone, StoredRecord? record, ClockInterval? cutoff) => tombstone.Versions.IsEmpty
-        || cutoff is null
+    /// <summary>An empty tombstone deletes no value, so no message could bring one back.</summary>
+    private bool IsUnchanged(Tombstone tombstone, StoredRecord? record, ClockInterval cutoff) => tombstone.Versions.IsEmpty
         || (node.Clock.TimestampOf(cutoff.Earliest) is { } at && records.RecentChanges.IsUnchangedSince(at, tombstone.Key, record));
 
     /// <summary>
@@ -147,7 +120,7 @@ internal sealed class TombstoneResponder(NodeContext node, LocalRecords records,
         registers.DecodeOrDefault(key, stored) is { Accepted: null } register && register.InvalidateBallots() == register
             && register.PromisedBallot.Number <= registers.HighestDroppedBallotNumber;
 
-    private async ValueTask<TombstoneVerdict> JudgeAsync(Tombstone tombstone, KeyCheck check, ClockInterval? cutoff)
+    private async ValueTask<TombstoneVerdict> JudgeAsync(Tombstone tombstone, KeyCheck check, ClockInterval cutoff)
     {
         if (!check.IsAsExpected)
         {

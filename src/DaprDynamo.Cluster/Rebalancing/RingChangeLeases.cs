@@ -146,7 +146,7 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
     /// <returns>The member's ID; null if no new member can join.</returns>
     internal string? FindNextJoiner(ClusterView view) => view.Members.Values
         .Where(record => record.State == MemberState.New && IsAlive(record.NodeId) && !IsReplacementImpossible(view, record))
-        .Where(record => !UpgradeState.RefusesToJoin(record, view.Members.Values))
+        .Where(view.Upgrade.IsCompatible)
         .Select(record => record.NodeId).FirstOrDefault();
 
     /// <summary>Returns whether a new member should replace one that is alive or was never in the ring, so that it cannot join.</summary>

@@ -11,10 +11,8 @@ namespace DaprDynamo.Cluster.Records;
 /// The gateway to this node's stored records. It logs each update for watches and for reaping, leaves long expired values out of reads, and
 /// queues corrupt records for repair.
 /// </summary>
-/// <param name="mayDropValues">Whether all members can read a record with a dropped value.</param>
 internal sealed class LocalRecords(
-    IRecordStore store, PartitionSpace space, TimeProvider time, ClusterTime clusterTime, StorageNodeOptions options,
-    Func<bool> mayDropValues)
+    IRecordStore store, PartitionSpace space, TimeProvider time, ClusterTime clusterTime, StorageNodeOptions options)
 {
     private long _changeCount;
 
@@ -34,7 +32,7 @@ internal sealed class LocalRecords(
 
     internal RecentChanges RecentChanges { get; } = new(time, options.QuietPeriodStep);
 
-    internal ValueRetention Retention { get; } = new(clusterTime, options.TombstoneGraceMs, mayDropValues);
+    internal ValueRetention Retention { get; } = new(clusterTime, options.TombstoneGraceMs);
 
     /// <summary>The keys that were found corrupt and await repair.</summary>
     internal CorruptKeySet CorruptKeys { get; } = new(time, options.Capacity.MaxCorruptKeysAwaitingRepair);

@@ -8,11 +8,10 @@ namespace DaprDynamo.Cluster.Records;
 /// has dropped them, so no repair, transfer or hint carries them.
 /// </summary>
 /// <param name="graceMs">The grace period.</param>
-/// <param name="canMembersRead">Whether all members can read a record with a dropped value.</param>
-internal sealed class ValueRetention(ClusterTime clusterTime, long graceMs, Func<bool> canMembersRead)
+internal sealed class ValueRetention(ClusterTime clusterTime, long graceMs)
 {
     /// <summary>The latest expiry whose value may be dropped; 0 if none may. No member's time is still before it.</summary>
-    internal long DroppableUpToMs => canMembersRead() && clusterTime.Read() is { IsKnown: true } now
+    internal long DroppableUpToMs => clusterTime.Read() is { IsKnown: true } now
         ? Math.Max(now.UnixTimeMs - Math.Max(graceMs, ClusterTime.ToleranceMs), 0)
         : 0;
 

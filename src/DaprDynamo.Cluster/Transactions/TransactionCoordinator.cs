@@ -120,8 +120,8 @@ internal sealed class TransactionCoordinator(
         }
     }
 
-    private bool MayReadWithoutLocks(TransactionRun run, int attemptNumber) =>
-        !run.Plan.HasWrites && attemptNumber <= MaxReadAttemptsWithoutLocks && node.Members.Current.AllMembersSupport(Feature.Release5);
+    private static bool MayReadWithoutLocks(TransactionRun run, int attemptNumber) =>
+        !run.Plan.HasWrites && attemptNumber <= MaxReadAttemptsWithoutLocks;
 
     private void CountIfAborted(TransactionResult? result, bool mayHaveApplied)
     {

@@ -179,10 +179,8 @@ public static class RingPlans
             return zoneChange;
         }
 
-        // The member that is asked to claim tokens must arrive at the same plan, and the previous release ignores zones.
         var ring = RingMembersAfterAllChanges(records);
-        var isZoneAware = ZonedRebalance.AppliesTo(replicas, ring) && UpgradeState.Of(records).CommonFeature >= Feature.Release5Held;
-        var claimant = isZoneAware
+        var claimant = ZonedRebalance.AppliesTo(replicas, ring)
             ? ZonedRebalance.FindNextClaim(space, replicas, ring)
             : Ring.Rebalance.FindNextClaim(space, replicas, ring);
         if (claimant is null)

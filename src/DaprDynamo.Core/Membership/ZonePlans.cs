@@ -11,7 +11,6 @@ namespace DaprDynamo.Core.Membership;
 /// <item>A rebalance applies all those settings in one ring change, with a <see cref="ZoneTable"/>.</item>
 /// <item>Each member then adopts its entry, which does not change the ring.</item>
 /// </list>
-/// Steps 2 and 3 wait until the upgrade is final, because the previous release can neither read nor apply those fields.
 /// </summary>
 public static class ZonePlans
 {
@@ -40,7 +39,7 @@ public static class ZonePlans
         {
             { IsRemoved: true } or { IsInCluster: false } => own,
             { State: MemberState.New } => own with { Zone = setting, ConfiguredZone = null },
-            _ => WithSetting(records, AdoptNewestTable(records, own), setting),
+            _ => WithSetting(AdoptNewestTable(records, own), setting),
         };
         return updated == own ? null : updated.WithNextVersion();
     }
@@ -60,14 +59,14 @@ public static class ZonePlans
         // As the only member of a second zone, the newcomer would become a replica of every partition.
         var joinsUnzonedMembers = IsUnset(wanted) || (!mayStartFirstZone && ring.All(member => IsUnset(member.Zone)));
         var zone = joinsUnzonedMembers ? FindUnsetZone(ring, replacedZone) ?? wanted : wanted;
-        return WithSetting(records, newcomer with { Zone = zone, ZoneTableNumber = HighestTableNumber(records) }, setting);
+        return WithSetting(newcomer with { Zone = zone, ZoneTableNumber = HighestTableNumber(records) }, setting);
     }
 
     /// <summary>Returns the member record that starts the ring change to the configured zones.</summary>
     /// <returns>Null unless <see cref="PendingZones.CanBeApplied"/>.</returns>
     internal static MemberRecord? ApplyConfiguredZones(IReadOnlyCollection<MemberRecord> records)
     {
-        if (!MayUseZoneFields(records) || !PendingZones.Of(records).CanBeApplied)
+        if (!PendingZones.Of(records).CanBeApplied)
         {
             return null;
         }
@@ -113,15 +112,12 @@ public static class ZonePlans
         return own with { Zone = zone, ZoneTableNumber = table.Number, ZoneTable = keepsCopy ? table : own.ZoneTable };
     }
 
-    private static MemberRecord WithSetting(IReadOnlyCollection<MemberRecord> records, MemberRecord member, string setting)
+    private static MemberRecord WithSetting(MemberRecord member, string setting)
     {
-        var isPublished = !IsUnset(setting) && setting != member.Zone && MayUseZoneFields(records);
+        var isPublished = !IsUnset(setting) && setting != member.Zone;
         return member with { ConfiguredZone = isPublished ? setting : null };
     }
 
     private static ulong HighestTableNumber(IReadOnlyCollection<MemberRecord> records) =>
         records.Select(record => Math.Max(record.ZoneTableNumber, record.ZoneTable?.Number ?? 0)).DefaultIfEmpty().Max();
-
-    private static bool MayUseZoneFields(IReadOnlyCollection<MemberRecord> records) =>
-        UpgradeState.Of(records).CommonFeature >= Feature.Release5;
 }

@@ -142,7 +142,6 @@ internal sealed class ProblemReport(
             UnacknowledgedLostRecords = admin.LostRecords.Unacknowledged,
             BackupAge = time.GetUtcNow() - lastBackup.StartedAt,
             MaxBackupAge = TimeSpan.FromHours(options.MaxBackupAgeHours),
-            HasMemberOfPreviousRelease = view.MemberIds.Any(nodeId => !UpgradeState.IsUpgraded(view.Members[nodeId])),
             SecretErrors = tokens.Errors,
             HasClientsWithoutClusterToken = tokens.HasClientsWithoutClusterToken,
             OldestIntentAge = admin.Transactions.OldestIntentAge,

@@ -35,14 +35,6 @@ internal static class ZonesReport
     /// <returns>Null if all members are in their configured zones, or none has a zone.</returns>
     internal static string? DescribeMismatch(ClusterView view, RunningNode running)
     {
-        // Until the upgrade is final, no member announces its setting, so only this node's is known.
-        var selfId = running.Membership.SelfId;
-        if (!view.AllMembersSupport(Feature.Release5) && view.MemberIds.Contains(selfId)
-            && !ZonePlans.IsUnset(running.ConfiguredZone) && running.ConfiguredZone != view.ZoneOf(selfId))
-        {
-            return $"Dynamo:Zone is not in effect on {selfId}. Once the upgrade is final, run 'daprdynamo rebalance' to apply the zones.";
-        }
-
         var pending = view.PendingZones;
         var state = $"Dynamo:Zone is not in effect on {string.Join(", ", pending.MovingIds)}.";
         var remedy = $"Set Dynamo:Zone on {string.Join(", ", pending.UnzonedIds)}, and then run 'daprdynamo rebalance'.";

@@ -69,7 +69,6 @@ internal sealed class MemoryPlan(long heapSizeBytes)
             OperationMemorySizeBytes = this[MemoryUse.Operations],
             PeerRequestMemorySizeBytes = this[MemoryUse.PeerRequests],
             MaxForwardedResultsSizeBytes = this[MemoryUse.ForwardedResults],
-            MaxTombstoneFences = (int)(this[MemoryUse.Reaping] / ReapedKeySizeBytes),
             MaxTrackedUnusedRegisters = (int)(this[MemoryUse.Reaping] / ReapedKeySizeBytes),
             MaxBundleResponseSizeBytes = bundleSizeBytes,
             MaxRequestBundleSizeBytes = bundleSizeBytes / 4,
@@ -124,7 +123,7 @@ internal enum MemoryUse
     /// <summary>The keys that watch streams remember to suppress duplicate events.</summary>
     WatchStreams,
 
-    /// <summary>The unused registers that are about to be reaped, and the keys that have just changed or been reaped.</summary>
+    /// <summary>The unused registers that are about to be reaped, and the keys that have just changed.</summary>
     Reaping,
 
     /// <summary>The queues for the console and Seq. <c>LogBudget</c> applies this share itself, in every kind of host.</summary>

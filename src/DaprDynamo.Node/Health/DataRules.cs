@@ -70,9 +70,7 @@ internal static class DataRules
         return new()
         {
             Kind = ClusterProblemKinds.BackupOld,
-
-            // A member of release 0.4.0 does not pass on the reports that it receives, so there may be a later backup.
-            Severity = facts.HasMemberOfPreviousRelease ? ProblemSeverity.Info : ProblemSeverity.Warning,
+            Severity = ProblemSeverity.Warning,
             Title = "The last backup is old",
             Detail = $"It began {ageText} ago.",
             Impact = "A restore would lose all writes since then.",

@@ -22,8 +22,6 @@ internal sealed record NodeFacts(MembersResponse Members, RingResponse Ring, Dia
     /// <summary>Zero if backups may have any age.</summary>
     internal TimeSpan MaxBackupAge { get; init; }
 
-    internal bool HasMemberOfPreviousRelease { get; init; }
-
     /// <summary>Why secret files, clients or an edit of the tokens are not in effect.</summary>
     internal IReadOnlyList<string> SecretErrors { get; init; } = [];
 

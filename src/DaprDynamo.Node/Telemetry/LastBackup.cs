@@ -12,7 +12,6 @@ namespace DaprDynamo.Node.Telemetry;
 /// </summary>
 internal sealed class LastBackup(RunningNode running, TimeProvider time)
 {
-    // Release 0.4.0 reads this entry too, and accepts only the start time in it.
     private const string MetadataName = "last-backup";
 
     private readonly Lock _lock = new();

@@ -34,8 +34,8 @@ internal static class SqliteSchema
 
     // The version that the previous release reads. A database keeps it until the cluster's upgrade is final, so this release's changes to
     // the schema belong in FinalizeUpgrade.
-    private const long Version = 8;
-    private const long FinalVersion = 9;
+    private const long Version = 9;
+    private const long FinalVersion = 10;
     private const long VersionBeforeSummaries = 7;
     private const long VersionBeforeKeyIndex = 6;
     private const long VersionBeforeReceipts = 5;
@@ -239,11 +239,15 @@ internal static class SqliteSchema
         {(ReadVersion(connection) <= VersionBeforeRegisters ? AddExpiryAndRegistersSql : "")}
         {(ReadVersion(connection) <= VersionBeforeReceipts ? CreateReceiptsTableSql : "")}
         {(ReadVersion(connection) <= VersionBeforeKeyIndex ? CreateKeyIndexAndLargeValueTablesSql : "")}
-        {CreateSummaryTablesSql}
-        INSERT INTO migration (stage, next_key, indexed_keys, is_repair)
-            SELECT {(int)FirstMigrationStageOf(ReadVersion(connection))}, x'', 0, 0 WHERE NOT EXISTS (SELECT 1 FROM migration);
+        {(ReadVersion(connection) <= VersionBeforeSummaries ? AddSummariesSqlFor(ReadVersion(connection)) : "")}
         PRAGMA user_version = {Version};
         COMMIT;
+        """);
+
+    private static string AddSummariesSqlFor(long version) => string.Create(CultureInfo.InvariantCulture, $"""
+        {CreateSummaryTablesSql}
+        INSERT INTO migration (stage, next_key, indexed_keys, is_repair)
+            SELECT {(int)FirstMigrationStageOf(version)}, x'', 0, 0 WHERE NOT EXISTS (SELECT 1 FROM migration);
         """);
 
     private static MigrationStage FirstMigrationStageOf(long version) =>

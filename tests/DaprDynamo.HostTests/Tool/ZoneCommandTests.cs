@@ -60,17 +60,16 @@ public sealed class ZoneCommandTests
         Assert.Contains("node-2", degraded.Summary, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("default", "b", true, "upgrade is final")]
-    [InlineData("a", "default", false, "Set Dynamo:Zone on node-2")]
-    public async Task Rebalance_says_why_a_member_has_no_zone_in_the_ring(string first, string second, bool isHeld, string reason)
+    [Fact]
+    public async Task Rebalance_says_why_a_member_has_no_zone_in_the_ring()
     {
-        await using var cluster = await TestCluster.StartAsync(
-            1, new Dictionary<string, string?>(InZone(first)) { ["Dynamo:HoldUpgrade"] = $"{isHeld}" });
-        var joined = await cluster.JoinAsync(2, InZone(second));
+        await using var cluster = await TestCluster.StartAsync(1, InZone("a"));
+        var joined = await cluster.JoinAsync(2, InZone("default"));
         using var tool = new ToolRun((ClusterConnectionSettings.AddressVariable, joined.Address.ToString()));
 
-        Assert.Contains(reason, (await tool.RunAsync("rebalance")).ShouldSucceed().Messages, StringComparison.Ordinal);
+        var messages = (await tool.RunAsync("rebalance")).ShouldSucceed().Messages;
+
+        Assert.Contains("Set Dynamo:Zone on node-2", messages, StringComparison.Ordinal);
         Assert.Equal("default", (await MembersAsync(joined)).Members[1].Zone);
     }
 

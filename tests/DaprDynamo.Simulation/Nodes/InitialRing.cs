@@ -22,7 +22,7 @@ internal static class InitialRing
             ring.Add(new RingMember(nodeId, zone, tokens));
             records.Add(new MemberRecord(nodeId, address, zone, MemberState.Ready, Incarnation: 1, Version: 1, tokens)
             {
-                NewestSupportedFeature = Feature.Release5,
+                NewestSupportedFeature = Feature.Release6,
             });
         }
 

@@ -102,7 +102,6 @@ internal static class StressGenerator
             MaxTombstonesPerMessage = random.Next(1, 5),
             MaxDigestsPerComparison = random.Next(2, 20),
             MaxTombstonesPerMessageWhenBehind = random.Next(5, 50),
-            MaxTombstoneFences = random.Next(2, 50),
         };
         if (!random.Chance(SmallLimitsShare))
         {

@@ -171,14 +171,15 @@ public sealed class ConsistentBackupTests : IDisposable
     }
 
     [Fact]
-    public void Cluster_that_can_roll_back_gets_no_position()
+    public void Cluster_that_can_roll_back_gets_a_position()
     {
-        using var held = Scenario.Start(new StorageNodeOptions(), nodes: 3, feature: Feature.Release5Held);
+        using var held = Scenario.Start(new StorageNodeOptions(), nodes: 3, feature: Feature.Release6Held);
 
         var round = held.Invoke(
             held.AnyNode(), node => node.Engine!.Backups.RunRoundAsync(new(Prefix, From: null, 1), Deadline.Never, default));
 
-        Assert.Equal((null, true), (round.Position, round.Obstacle!.IsPermanent));
+        Assert.Null(round.Obstacle);
+        Assert.NotNull(round.Position);
     }
 
     [Fact]

@@ -36,7 +36,7 @@ public class RecordHandoffTests
         var node = await IdleNode.CreateAsync();
         var options = node.Options;
         await using var store = new MemoryRecordStore(node.Space);
-        var records = new LocalRecords(store, node.Space, node.Time, node.ClusterTime, options, mayDropValues: () => true);
+        var records = new LocalRecords(store, node.Space, node.Time, node.ClusterTime, options);
         var key = Key("orphan");
         await store.ChangeAsync(key, Write("v"), CancellationToken.None);
 

@@ -13,7 +13,7 @@ public sealed class RejectedWriteTests
     {
         var node = await IdleNode.CreateAsync();
         await using var store = new MemoryRecordStore(node.Space, maxSizeBytes: 1);
-        var records = new LocalRecords(store, node.Space, node.Time, node.ClusterTime, node.Options, mayDropValues: () => true);
+        var records = new LocalRecords(store, node.Space, node.Time, node.ClusterTime, node.Options);
 
         await Assert.ThrowsAsync<StoreFullException>(() => records.UpdateRecordAsync(Key("cart"), Write("v")).AsTask());
 

@@ -15,7 +15,7 @@ namespace DaprDynamo.SimulationTests.Cluster;
 /// <summary>Tests whether node "a" may open its data directory, given its saved member records and what "b" runs now.</summary>
 public class ReleaseCheckTests
 {
-    private const Feature Release3 = (Feature)6;
+    private const Feature Release4 = (Feature)9;
 
     private static readonly ClusterSettings Settings = new("test", new PartitionSpace(16), new QuorumSettings(3, 2, 2));
     private static readonly PeerFailure Down = new(PeerFailureKind.Unreachable, "Down.");
@@ -25,45 +25,37 @@ public class ReleaseCheckTests
     /// <param name="announced">The feature in the record that "b" has of itself; null if it is down.</param>
     /// <param name="isUpgraded">Whether "b" runs this release.</param>
     [Theory]
-    [InlineData(Release3, Release3, Release3, false, true)]
+    [InlineData(Release4, Release4, Release4, false, true)]
     [InlineData(Feature.None, Feature.None, Feature.None, false, true)]
-    [InlineData(Feature.Release4, Release3, Release3, false, true)]
-    [InlineData(Release3, Release3, null, false, false)]
-    [InlineData(Release3, Release3, Release3, true, false)]
-    [InlineData(Release3, Release3, Feature.Release4, false, false)]
-    [InlineData(Feature.Release4, Feature.Release4, Feature.Release4, false, false)]
-    [InlineData(Feature.Release5Staged, Release3, Release3, false, false)]
+    [InlineData(Feature.Release5, Release4, Release4, false, true)]
+    [InlineData(Release4, Release4, null, false, false)]
+    [InlineData(Release4, Release4, Release4, true, false)]
+    [InlineData(Release4, Release4, Feature.Release5, false, false)]
+    [InlineData(Feature.Release5, Feature.Release5, Feature.Release5, false, false)]
+    [InlineData(Feature.Release6Staged, Release4, Release4, false, false)]
+    [InlineData(Feature.Release5Held, Feature.Release5Held, Feature.Release5Held, false, true)]
+    [InlineData(Feature.Release5Held, Feature.Release5Staged, Feature.Release5Staged, false, true)]
+    [InlineData(Feature.Release5Held, Feature.Release5Held, null, false, false)]
+    [InlineData(Feature.Release5Held, Feature.Release5Held, Feature.Release5Held, true, false)]
+    [InlineData(Feature.Release5Staged, Feature.Release5Staged, Feature.Release5, false, false)]
     public async Task First_start_is_refused_only_beside_a_running_member_that_is_too_old(
         Feature own, Feature saved, Feature? announced, bool isUpgraded, bool isRefused) =>
         Assert.Equal(isRefused, await IsRefusedAsync(own, saved, announced, isUpgraded, Down));
 
     [Theory]
     [InlineData(Feature.None, true)]
-    [InlineData(Release3, false)]
+    [InlineData(Release4, false)]
     public async Task Other_service_at_an_address_counts_as_a_member_only_if_it_may_be_the_first_build(Feature saved, bool isRefused) =>
         Assert.Equal(
             isRefused, await IsRefusedAsync(saved, saved, announced: null, isUpgraded: false, Down with { IsFromNonNodeService = true }));
 
     [Fact]
     public async Task First_start_is_refused_if_a_member_rejects_the_token_or_the_cluster_name() =>
-        Assert.True(await IsRefusedAsync(Release3, Release3, announced: null, isUpgraded: false, new(PeerFailureKind.Refused, "No.")));
+        Assert.True(await IsRefusedAsync(Release4, Release4, announced: null, isUpgraded: false, new(PeerFailureKind.Refused, "No.")));
 
     [Fact]
     public Task First_start_is_refused_with_another_node_ID() => Assert.ThrowsAsync<StoreMismatchException>(
-        () => IsRefusedAsync(Release3, Release3, announced: null, isUpgraded: false, Down, nodeId: "c"));
-
-    [Theory]
-    [InlineData(Feature.Release4, Feature.Release5Held, true)]
-    [InlineData(Feature.Release4, Feature.Release4, false)]
-    [InlineData(Feature.Release5Staged, Feature.Release5Held, false)]
-    public void Old_newcomer_is_passed_over_only_if_the_whole_ring_is_upgraded(
-        Feature newcomer, Feature member, bool isPassedOver)
-    {
-        var ring = InitialRing.Of(Settings, [("a", new Uri("http://a"), ""), ("b", new Uri("http://b"), "")]);
-        var joiner = ring[1] with { State = MemberState.New, NewestSupportedFeature = newcomer };
-
-        Assert.Equal(isPassedOver, UpgradeState.RefusesToJoin(joiner, [ring[0] with { NewestSupportedFeature = member }, joiner]));
-    }
+        () => IsRefusedAsync(Release4, Release4, announced: null, isUpgraded: false, Down, nodeId: "c"));
 
     private static async Task<bool> IsRefusedAsync(
         Feature own, Feature saved, Feature? announced, bool isUpgraded, PeerFailure failure, string nodeId = "a")
@@ -90,7 +82,10 @@ public class ReleaseCheckTests
             {
                 _ when self is null => failure,
                 SyncMembers sync => new MembersSynced(sync.ClusterId, [self], []),
-                _ => new Pong(default, new MemberStatus(0, 0, 0, 0, TransferProgress.None)) { IsUpgraded = isUpgraded },
+                _ => new Pong(default, new MemberStatus(0, 0, 0, 0, TransferProgress.None))
+                {
+                    ReleaseNumber = isUpgraded ? Pong.CurrentReleaseNumber : 1,
+                },
             });
     }
 }

@@ -58,7 +58,7 @@ public class BlockedJoinTests
     private static MemberRecord RecordOf(string nodeId, MemberState state) =>
         new(nodeId, new Uri($"http://{nodeId}"), "default", state, Incarnation: 1, Version: 1, Tokens: [])
         {
-            NewestSupportedFeature = Feature.Release5,
+            NewestSupportedFeature = Feature.Release6,
         };
 
     private static SimulatedNode StartImpossibleReplacement(Scenario scenario)

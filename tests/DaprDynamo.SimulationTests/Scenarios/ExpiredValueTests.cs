@@ -146,21 +146,6 @@ public class ExpiredValueTests
         Assert.Empty(reader.EventsFor(Scenario.SomeKey));
     }
 
-    [Fact]
-    public void Held_upgrade_stores_no_dropped_value_but_still_reaps()
-    {
-        using var scenario = Scenario.Start(Engine, nodes: 3, feature: Feature.Release5Held);
-        var nodes = scenario.Cluster.Nodes;
-        nodes[2].Crash();
-        scenario.WriteAll(nodes[0], Keys, ttlSeconds: TtlSeconds);
-
-        scenario.RunSeconds(SecondsUntilDropped);
-
-        Assert.Equal(Keys.Count, StoredOn(nodes[0]).Sum(static record => record.ValuesSizeBytes));
-        nodes[2].Start();
-        scenario.RunUntil(() => !nodes.SelectMany(StoredOn).Any(), "all keys are reaped");
-    }
-
     private static Action BlockReplication(Scenario scenario) =>
         scenario.Cluster.Network.Conditions.Block(static (_, _, request) => request.Unbundle().Any(part => part is MergeReplica));
 

@@ -144,13 +144,11 @@ public class ReapingTests
         Assert.InRange(asked, 1, 800);
     }
 
-    /// <summary>The tombstone is long due, so only the wait for a later cutoff, or a fence, rejects the duplicate.</summary>
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Duplicate_of_a_late_hint_does_not_resurrect_a_reaped_value(bool holdsUpgrade)
+    /// <summary>The tombstone is long due, so only the wait for a later cutoff rejects the duplicate.</summary>
+    [Fact]
+    public void Duplicate_of_a_late_hint_does_not_resurrect_a_reaped_value()
     {
-        using var scenario = StartCluster(Engine with { ExchangeIntervalMs = 2_000 }, holdsUpgrade);
+        using var scenario = Scenario.Start(Engine with { ExchangeIntervalMs = 2_000 }, nodes: 4);
         var (coordinator, owner, fallback) = (scenario.PreferenceList[0], scenario.PreferenceList[2], scenario.PreferenceList[3]);
         var deliver = scenario.Cluster.Network.Conditions.Block((_, _, request) => request is MergeReplica { Cause: MergeCause.Handoff });
         var put = scenario.Put(coordinator, "deleted", VersionVector.Empty, quorum: 3);
@@ -167,18 +165,6 @@ public class ReapingTests
         var response = scenario.Send(owner, handoff!);
 
         Assert.Equal((PeerFailureKind.Stale, 0), ((response as PeerFailure)?.Kind, RecordsLeft(scenario)));
-    }
-
-    [Fact]
-    public void Held_upgrade_reaps_many_times_more_tombstones_than_there_are_fences()
-    {
-        var few = new CapacityLimits { MaxTombstonesPerMessage = 10, MaxTombstoneFences = 50 };
-        using var scenario = StartCluster(Engine with { Capacity = few }, holdsUpgrade: true);
-        DeleteAll(scenario, ManyKeys.Of(200));
-
-        scenario.RunUntil(() => RecordsLeft(scenario) == 0, "all tombstones are reaped");
-
-        Assert.Equal(OperationStatus.Written, scenario.Execute(scenario.Cluster.Nodes[0], PutOf(ManyKeys.Of(200)[^1])).Status);
     }
 
     [Fact]
@@ -276,9 +262,6 @@ public class ReapingTests
 
         scenario.RunUntil(() => RecordsLeft(scenario) == 0, "all tombstones are reaped");
     }
-
-    private static Scenario StartCluster(StorageNodeOptions engine, bool holdsUpgrade) =>
-        Scenario.Start(engine, nodes: 4, feature: holdsUpgrade ? Feature.Release5Held : Feature.Release5);
 
     private static WriteKey PutOf(Key key) => WriteKey.Put(key, 3, "x"u8.ToArray(), VersionVector.Empty);
 

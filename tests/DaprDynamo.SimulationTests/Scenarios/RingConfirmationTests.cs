@@ -55,16 +55,6 @@ public class RingConfirmationTests
         scenario.RunUntil(() => scenario.Cluster.Nodes[2].Engine!.Membership.Current.MemberIds.Length == 3, "both nodes have left");
     }
 
-    [Fact]
-    public async Task Member_of_the_previous_release_confirms_only_with_the_same_member_records()
-    {
-        var view = (await IdleNode.CreateAsync()).Members.Current;
-        var status = new MemberStatus(view.MembershipDigest, view.RingEpoch, 0, view.RingEpoch, TransferProgress.None);
-
-        Assert.True(view.IsConfirmedBy(status));
-        Assert.False(view.IsConfirmedBy(status with { ViewDigest = ~view.MembershipDigest }));
-    }
-
     private static ulong EpochOf(SimulatedNode node) => node.Engine!.Membership.Current.RingEpoch;
 
     private static ChangePhase? PhaseOf(SimulatedNode node) =>

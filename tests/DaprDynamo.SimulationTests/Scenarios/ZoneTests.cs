@@ -155,17 +155,11 @@ public class ZoneTests
     }
 
     [Fact]
-    public void Zones_are_neither_sent_nor_applied_until_the_upgrade_is_final()
+    public void Zones_are_applied_while_the_upgrade_is_held()
     {
-        using var scenario = Scenario.CreateStopped(Engine, Feature.Release5Held);
+        using var scenario = Scenario.CreateStopped(Engine, Feature.Release6Held);
         RestartWithZones(scenario);
 
-        Assert.IsNotType<RingChangeRejected>(Rebalance(scenario));
-        scenario.RunUntil(() => scenario.Cluster.IsRingStable, "any rebalancing step ends");
-        Assert.All(scenario.Cluster.View.Members.Values, record => Assert.Equal(2, MemberRecordCodec.Encode(record)[0]));
-
-        scenario.Cluster.Nodes.ToList().ForEach(node => node.HoldsUpgrade = false);
-        RestartWithZones(scenario);
         scenario.RunUntil(() => scenario.Cluster.IsRingStable && scenario.Cluster.View.PendingZones.CanBeApplied, "all have a zone");
         ApplyZones(scenario);
         AssertZonesAreApplied(scenario.Cluster.View);

@@ -14,12 +14,10 @@ public class ActorKeyTests
 {
     private static readonly Key[] Keys = [.. Enumerable.Range(0, 20).Select(number => Key.FromText($"shop||cart||17||item-{number}"))];
 
-    [Theory]
-    [InlineData(Feature.Release5, 1)]
-    [InlineData(Feature.Release5Held, 3)]
-    public void Transaction_on_an_actor_has_one_proposer_once_the_upgrade_is_final(Feature feature, int proposerCount)
+    [Fact]
+    public void Transaction_on_an_actor_has_one_proposer()
     {
-        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3, feature: feature);
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
         var proposerIds = new HashSet<string>();
         scenario.Cluster.Network.OnRequestSending = (from, _, request) =>
         {
@@ -32,7 +30,7 @@ public class ActorKeyTests
         var result = scenario.Transact(scenario.AnyNode(), new Transaction([.. Keys.Select(key => Put(key, "1"))]));
 
         Assert.True(result.IsSuccess);
-        Assert.Equal(proposerCount, proposerIds.Count);
+        Assert.Single(proposerIds);
     }
 
     [Fact]

@@ -105,7 +105,7 @@ internal sealed class MessageGenerator(ulong seed)
         {
             Remembered = new(Number(), ListOf(() => new DiskVersion(Number(), Number()))) { LatestRingEpoch = Number() },
             StorageGeneration = Number(),
-            IsUpgraded = Flag(),
+            ReleaseNumber = Flag() ? Pong.CurrentReleaseNumber : 0,
             HoldsUpgrade = Flag(),
             HighestDroppedBallotNumber = Number(),
             HasUnsettledWrites = Flag(),

@@ -27,6 +27,15 @@ public class RecordedMessageTests
         Recorded.Where(IsPong).Select(line => Assert.IsType<Pong>(PeerResponse.Decode(BytesOf(line))).IsUpgraded));
 
     [Fact]
+    public void Heartbeat_response_of_release_0_5_0_is_recognized()
+    {
+        // A clock reading in field 1, and the flag that this release sets in field 27.
+        var ofRelease = Assert.IsType<Pong>(PeerResponse.Decode(Convert.FromHexString("2A070A021002D80101")));
+
+        Assert.Equal((1, false), (ofRelease.ReleaseNumber, ofRelease.IsUpgraded));
+    }
+
+    [Fact]
     public void Heartbeat_response_keeps_the_wall_clock_in_the_field_of_release_0_4_0()
     {
         // A clock reading in field 1, and the wall-clock time 7 in field 14.
@@ -75,17 +84,6 @@ public class RecordedMessageTests
 
             return fields;
         }
-    }
-
-    /// <summary>In the layout of release 0.4.0, this overwrite has the request ID 7, and the ID 9 for receipts of 0.2.0.</summary>
-    [Fact]
-    public void Forwarded_write_of_release_0_4_0_keeps_its_request_ID()
-    {
-        var bytes = Convert.FromHexString("BA011E0A016B1A1712013131090000000000000049070000000000000050015A00");
-
-        var request = Assert.IsType<CoordinateOperation>(PeerRequest.Decode(bytes, ""));
-
-        Assert.Equal(new(Id: 7, Fingerprint: 1), Assert.IsType<WriteKey>(request.Operation).IdempotencyIdentity);
     }
 
     /// <summary>Fails if a new message type is missing from the generator, because the wire format tests would then not cover it.</summary>

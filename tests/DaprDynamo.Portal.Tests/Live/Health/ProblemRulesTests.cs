@@ -144,12 +144,6 @@ public sealed class ProblemRulesTests
         expected,
         OnFirstNode(facts => facts with { BackupAge = hours * TimeSpan.FromHours(1), MaxBackupAge = TimeSpan.FromHours(maxHours) }));
 
-    [Fact]
-    public void Old_backup_is_no_warning_while_a_node_of_the_previous_release_may_know_better() => Assert.Equal(
-        "Healthy: backup-old",
-        OnFirstNode(facts =>
-            facts with { BackupAge = TimeSpan.FromDays(2), MaxBackupAge = TimeSpan.FromDays(1), HasMemberOfPreviousRelease = true }));
-
     [Theory]
     [InlineData(1, false, "Healthy")]
     [InlineData(2, false, "Degraded: zone-loss-not-survived")]

@@ -116,6 +116,11 @@ public sealed class OldProgramTests(OldProgramTests.ThreeNodes nodes) : IClassFi
         Assert.Equal("1 folder of 2, lost 0", await program.RunAsync("ListFolderAndReports", Node));
     }
 
+    [Theory]
+    [MemberData(nameof(ProgramsSince), "0.5.0")]
+    public async Task Old_program_can_read_problems_and_the_upgrade(string version, ClientBuild client) =>
+        Assert.Equal("3 lists, can go back False", await new OldProgram(version, client).RunAsync("ReadProblemsAndUpgrade", Node));
+
     /// <summary>A cluster of current nodes that the tests share.</summary>
     public sealed class ThreeNodes : IAsyncLifetime
     {

@@ -47,7 +47,7 @@ public sealed class RollbackTests(ITestOutputHelper output)
         nodes[0].Program = previous;
         nodes[0].Start();
         await Assert.ThrowsAnyAsync<Exception>(nodes[0].WaitUntilReadyAsync);
-        Assert.Contains("has format 9", nodes[0].Output(20), StringComparison.Ordinal);
+        Assert.Contains("has format 10", nodes[0].Output(20), StringComparison.Ordinal);
 
         Task WaitForProgressAsync() => Task.WhenAll(bank.WaitForProgressAsync(), counters.WaitForProgressAsync());
 
