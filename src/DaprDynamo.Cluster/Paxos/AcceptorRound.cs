@@ -43,6 +43,7 @@ internal sealed class AcceptorRound
     private readonly Deadline _voteDeadline;
     private Deadline _hedgeDeadline = Deadline.Never;
     private RoundState _majority;
+    private RoundFailures? _failures;
 
     // The acceptors after these are contacted only if another one fails or is slow.
     private int _sentCount;
@@ -107,10 +108,6 @@ internal sealed class AcceptorRound
     /// <summary>Whether an acceptor on another node has rejected the request. A failed request does not count.</summary>
     internal bool IsRejectedByPeer => _slots.Any(slot => slot.NodeId != SelfId && slot.Response is AcceptorResponse { IsGranted: false });
 
-    /// <summary>Whether the request has failed, as opposed to being rejected, on this node or on too many others for a majority.</summary>
-    internal bool HasFailedWhateverItsBallot => ResponseOf(SelfId) is PeerFailure
-        || !Majority.IsReachedBy(ReplicaSets, this, static (round, nodeId) => round.ResponseOf(nodeId) is not PeerFailure, quorumSize: 1);
-
     /// <summary>The size of the largest record that an acceptor has withheld because of the request's limit; 0 for none.</summary>
     internal int WithheldSizeBytes => _slots.Max(static slot => (slot.Response as RecordTooLarge)?.SizeBytes ?? 0);
 
@@ -162,6 +159,22 @@ internal sealed class AcceptorRound
         }
 
         slot.Response ??= nodeId != SelfId && _voteDeadline.HasPassed(Time) ? Abandoned : response;
+        if (slot.Response is PeerFailure)
+        {
+            _failures?.Add(nodeId);
+        }
+    }
+
+    /// <summary>Returns the failures so far, to which the round adds the late ones.</summary>
+    internal RoundFailures TrackFailures()
+    {
+        _failures = new(SelfId, ReplicaSets);
+        foreach (var slot in _slots.Where(static slot => slot.Response is PeerFailure))
+        {
+            _failures.Add(slot.NodeId);
+        }
+
+        return _failures;
     }
 
     /// <summary>Counts the grants of another round, whose request implies this one.</summary>

@@ -32,7 +32,7 @@ internal static class BallotRules
     {
         // A full disk passes a read, but fails the promise. Until that ends, higher ballots would only make two proposers take turns.
         var unused = state.UnusedBallot;
-        var highest = unused is { } repeated && state.FailedPrepare?.HasFailedWhateverItsBallot == true
+        var highest = unused is { } repeated && state.FailedPrepare?.RuleOutEveryBallot == true
             ? repeated
             : Ballot.Max(Ballot.Max(stored.PromisedBallot, unused ?? Ballot.None), state.HighestSeenBallot);
         var isRecovering = stored.Accepted is not null || state.MayHaveProposalInProgress;

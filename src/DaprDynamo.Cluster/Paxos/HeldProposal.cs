@@ -15,13 +15,16 @@ internal sealed class HeldProposal(Proposal proposal, RoundContext context)
     /// <summary>How long a coordinator has to release a key by itself, and the pause between inquiries.</summary>
     internal static readonly TimeSpan InquiryDelay = TimeSpan.FromMilliseconds(200);
 
+    private Proposal? _proposal = proposal;
     private ImmutableArray<IntentReference> _uncommittedIntents = (proposal.Role as Decision)?.Intents ?? [];
     private int _runningInquiryCount;
     private bool _wasChallenged;
 
-    internal Proposal Proposal => proposal;
+    internal bool HasValue => _proposal is not null;
 
-    internal TransactionRole Role => proposal.Role!;
+    internal Proposal Proposal => _proposal ?? throw new InvalidOperationException("The held proposal's value has been dropped.");
+
+    internal TransactionRole Role { get; } = proposal.Role!;
 
     /// <summary>A timestamp from before its content was read. Replicas reject its commit once that is too long ago.</summary>
     internal long ReadAt { get; } = context.StartedAt;
@@ -38,6 +41,8 @@ internal sealed class HeldProposal(Proposal proposal, RoundContext context)
         Challenger.OlderTransaction when !_wasChallenged => default,
         _ => _runningInquiryCount > 0 ? Deadline.Never : InquiryDueAt,
     };
+
+    internal void DropValue() => _proposal = null;
 
     internal Inquiry BeginInquiry(Key key, Challenger challenger)
     {

@@ -141,6 +141,18 @@ internal sealed class KeyProposer
         _host.WakeBy(_queue.NextTimeout.Min(_batch?.FailOverdue() ?? Deadline.Never));
     }
 
+    /// <summary>
+    /// Frees the value of a transaction that is stuck, for example because another of its keys has no majority. That costs nothing, because
+    /// the replicas would reject its commit as too old.
+    /// </summary>
+    internal void DropValueIfHeldTooLong()
+    {
+        if (_batch is null && State.Held is { } held && Time.GetElapsedTime(held.ReadAt).TotalMilliseconds > Node.Options.MessageLifetimeMs)
+        {
+            held.DropValue();
+        }
+    }
+
     /// <summary>Fails the current batch because of an error. The key's next batch starts afresh.</summary>
     internal void Fail(Exception error)
     {
@@ -206,6 +218,12 @@ internal sealed class KeyProposer
         _batch = new(Node, _host.AcquireView(), operations);
         _waitUntil = default;
         State.GiveUpBallotIfRingChanged(Batch.View.RingEpoch);
+        if (State.Held is { HasValue: false } && Batch.Step is Resolve or Decide or WriteIntent)
+        {
+            // These steps may need the value. Phase 1 finds it in the acceptors' registers, as after a restart.
+            State.GiveUpBallot();
+        }
+
         State.LastStepAt = Batch.Step is null ? State.LastStepAt : Time.GetTimestamp();
         return Phase.Starting;
     }
@@ -507,7 +525,7 @@ internal sealed class KeyProposer
         var own = Round.ResponseOf(Node.SelfId);
         var isPromised = state == RoundState.Reached && own is AcceptorResponse { IsGranted: true };
         State.OnPromiseSeen(Round.HighestPromise);
-        State.FailedPrepare = isPromised ? null : Round;
+        State.FailedPrepare = isPromised ? null : Round.TrackFailures();
         if (own is PeerFailure { Kind: PeerFailureKind.StoreFull } full)
         {
             // Another replica may be able to propose.
@@ -517,7 +535,7 @@ internal sealed class KeyProposer
 
         if (!isPromised)
         {
-            var isPreempted = Round.HighestPromise > ballot && !Round.HasFailedWhateverItsBallot;
+            var isPreempted = Round.HighestPromise > ballot && State.FailedPrepare is { RuleOutEveryBallot: false };
             Batch.FailureCount += isPreempted ? 0 : 1;
             return RetryWithoutMajority();
         }

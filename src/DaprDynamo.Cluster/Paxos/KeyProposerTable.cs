@@ -18,6 +18,8 @@ internal sealed class KeyProposerTable(IProposerHost host, int capacity)
 
     internal int Count => _entries.Count;
 
+    internal IEnumerable<KeyProposer> All => _entries.Values.Select(static entry => entry.Proposer);
+
     internal KeyProposer? Find(Key key) => _entries.GetValueOrDefault(key).Proposer;
 
     internal KeyProposer GetOrCreate(Key key)

@@ -27,6 +27,7 @@ internal sealed record ProposerServices(
 internal sealed class ProposerDriver : IProposerHost
 {
     private static readonly TimeSpan MinTimerDelay = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(10);
 
     private readonly ProposerServices _services;
     private readonly KeyProposerTable _proposers;
@@ -44,6 +45,7 @@ internal sealed class ProposerDriver : IProposerHost
     private Deadline _requestedWake;
     private Deadline _nextWake = Deadline.Never;
     private Deadline _timerDueAt = Deadline.Never;
+    private Deadline _sweepAt = Deadline.Never;
 
     internal ProposerDriver(ProposerServices services, Random random)
     {
@@ -182,7 +184,7 @@ internal sealed class ProposerDriver : IProposerHost
         }
 
         _ready.Clear();
-        SetTimer(SendDueMessages().Min(_nextWake));
+        SetTimer(SendDueMessages().Min(_nextWake).Min(_sweepAt));
         if (_wakeTimesOfBusy.Count == 0)
         {
             _idleWaiters.ForEach(static waiter => waiter.SetResult());
@@ -219,6 +221,7 @@ internal sealed class ProposerDriver : IProposerHost
                 break;
             case TimerFired:
                 WakeDueKeys();
+                SweepHeldValuesIfDue();
                 break;
         }
     }
@@ -288,6 +291,30 @@ internal sealed class ProposerDriver : IProposerHost
         }
     }
 
+    /// <summary>A locked key is idle, so no wake-up of its own would drop its value.</summary>
+    private void SweepHeldValuesIfDue()
+    {
+        if (!_sweepAt.HasPassed(Node.Time))
+        {
+            return;
+        }
+
+        _sweepAt = Deadline.Never;
+        foreach (var proposer in _proposers.All)
+        {
+            proposer.DropValueIfHeldTooLong();
+            ScheduleSweepFor(proposer);
+        }
+    }
+
+    private void ScheduleSweepFor(KeyProposer proposer)
+    {
+        if (proposer.State.Held is { HasValue: true } && _sweepAt == Deadline.Never)
+        {
+            _sweepAt = Deadline.After(SweepInterval, Node.Time);
+        }
+    }
+
     private void Step(KeyProposer proposer)
     {
         _requestedWake = Deadline.Never;
@@ -302,6 +329,7 @@ internal sealed class ProposerDriver : IProposerHost
             _requestedWake = default;
         }
 
+        ScheduleSweepFor(proposer);
         if (proposer.IsIdle)
         {
             _wakeTimesOfBusy.Remove(proposer);

@@ -13,6 +13,7 @@ namespace DaprDynamo.Cluster.Paxos;
 /// proposal. Until then no operation may be answered from a read, because the unfinished proposal could still be chosen.</item>
 /// <item>If this object is lost, the next operation runs phase 1, and steps and dots come from node-wide counters. If a proposal was in
 /// progress, that needs a new ballot: a later step of the same one would replace a proposal that readers may have seen.</item>
+/// <item>It holds no value, because no memory is reserved for it. The exception is <see cref="Held"/>, for a limited time.</item>
 /// </list>
 /// </summary>
 internal sealed class ProposerState
@@ -23,8 +24,8 @@ internal sealed class ProposerState
     /// <summary>A new ballot whose phase 1 has not succeeded, so that nothing was proposed under it; null for none.</summary>
     internal Ballot? UnusedBallot { get; private set; }
 
-    /// <summary>The latest phase 1, if it has failed. It keeps collecting late responses.</summary>
-    internal AcceptorRound? FailedPrepare { get; set; }
+    /// <summary>The failures of the latest phase 1; null if it has succeeded.</summary>
+    internal RoundFailures? FailedPrepare { get; set; }
 
     internal bool MayHaveProposalInProgress { get; private set; }
 
