@@ -160,6 +160,7 @@ public static class NodeHost
         services.AddSingleton<BoundAddress>();
         services.AddSingleton<RunningNode>();
         services.AddHostedService(provider => provider.GetRequiredService<RunningNode>());
+        services.AddHostedService<RestoreMarker>();
         services.AddHealthChecks().AddCheck<RunningNodeHealthCheck>("node", tags: [HealthExtensions.ReadyTag])
             .AddCheck<StoreHealthCheck>("store", tags: [HealthExtensions.ReadyTag])
             .AddCheck<SidecarHealthCheck>("sidecar", tags: [HealthExtensions.ReadyTag])

@@ -44,7 +44,7 @@ internal sealed class RollbackHandler(NodeContext node, StorageGenerations gener
 
         if (node.Recovery.State.Stage == RecoveryStage.Purging)
         {
-            await StartRefillOnceAsync("Dynamo:RenewGeneration is set");
+            await StartRefillOnceAsync("it has a file named 'restored', or Dynamo:RenewGeneration is set");
         }
 
         await generations.BeginAsync();

@@ -64,6 +64,9 @@ internal sealed class RunningNode(
     /// <inheritdoc cref="MembershipOptions.HasSimulatedZones"/>
     internal bool HasSimulatedZones => membership.HasSimulatedZones;
 
+    /// <summary>The <see cref="RestoreMarker"/> files that existed at the start. A later one is meant for the next start.</summary>
+    internal IReadOnlyList<string> RestoreMarkerPaths { get; private set; } = [];
+
     internal bool IsRunning => _node is not null;
 
     /// <summary>The node's local view of the cluster membership.</summary>
@@ -92,7 +95,9 @@ internal sealed class RunningNode(
         // The engine's only source of randomness. A cryptographic seed keeps nodes that start simultaneously from sharing a sequence.
         var random = new Random(RandomNumberGenerator.GetInt32(int.MaxValue));
         var ports = new NodePorts(_store, peers, time, random, loggers.CreateLogger<StorageNode>(), observer) { Contention = contention };
-        _node = await StorageNode.StartAsync(EngineOptions.From(options), membership, ports, cancellationToken);
+        RestoreMarkerPaths = RestoreMarker.FindAll(options);
+        var engine = EngineOptions.From(options with { RenewGeneration = options.RenewGeneration || RestoreMarkerPaths.Count > 0 });
+        _node = await StorageNode.StartAsync(engine, membership, ports, cancellationToken);
         _logger.LogInformation(
             "{NodeId} of cluster {Cluster} opened its {Storage} store in {TookMs:0} ms",
             options.NodeId, membership.Settings.HandshakeIdentity, options.Storage, Stopwatch.GetElapsedTime(started).TotalMilliseconds);

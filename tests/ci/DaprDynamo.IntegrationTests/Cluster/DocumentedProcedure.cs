@@ -12,8 +12,6 @@ namespace DaprDynamo.IntegrationTests.Cluster;
 /// </summary>
 internal sealed class DocumentedProcedure(string heading)
 {
-    private readonly Dictionary<NodeProcess, Dictionary<string, string>> _environmentFiles = [];
-
     /// <summary>The procedure's code blocks in the manual, each as an array of lines.</summary>
     internal IReadOnlyList<string[]> Blocks { get; } =
     [
@@ -61,7 +59,7 @@ internal sealed class DocumentedProcedure(string heading)
                 Assert.Equal(0, await node.StopAsync());
                 break;
             case ["systemctl", "start", _]:
-                node.Start(_environmentFiles.GetValueOrDefault(node));
+                node.Start();
                 break;
             case ["systemctl", "restart", _]:
                 Assert.Equal(0, await node.StopAsync());
@@ -70,12 +68,8 @@ internal sealed class DocumentedProcedure(string heading)
             case ["sudo", "-iu", _, "dotnet", "tool", "update", ..]:
                 node.Program = NodeClusterOptions.CurrentNodeProgram;
                 break;
-            case ["echo", var setting, ">>", "/etc/daprdynamo.env"] when setting.Split('=') is [var name, var value]:
-                _environmentFiles[node] = new() { [name] = value };
-                break;
-            case ["sed", "-i", var script, "/etc/daprdynamo.env"] when script.Split('/') is ["", var pattern, "d"]:
-                Assert.Matches(pattern, Assert.Single(_environmentFiles[node].Keys));
-                _environmentFiles.Remove(node);
+            case ["touch", var path] when Path.GetDirectoryName(path) == "/var/lib/daprdynamo/data.restored":
+                await File.WriteAllTextAsync(Path.Combine(node.DataDirectory + ".restored", Path.GetFileName(path)), "");
                 break;
             case ["mv", "-T", "--backup=numbered", "/var/lib/daprdynamo/data.restored", "/var/lib/daprdynamo/data"]:
                 Directory.Move(node.DataDirectory, node.DataDirectory + ".~1~");

@@ -1,0 +1,42 @@
+using DaprDynamo.Node.Configuration;
+
+namespace DaprDynamo.Node.Hosting;
+
+/// <summary>
+/// Deletes the file by which an operator declares that the data directory was restored from a copy. It waits until the node is ready, so
+/// that a crash before then repeats the recovery.
+/// </summary>
+internal sealed class RestoreMarker(RunningNode running, TimeProvider time, ILogger<RestoreMarker> logger) : BackgroundService
+{
+    internal const string FileName = "restored";
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Returns the markers' paths. Case and extension are ignored, because Windows hides the <c>.txt</c> that it adds.</summary>
+    internal static IReadOnlyList<string> FindAll(NodeOptions options) => options.Storage == StorageKind.Memory
+        ? []
+        : [.. Directory.EnumerateFiles(options.EffectiveDataDirectory).Where(IsMarker)];
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        foreach (var path in running.RestoreMarkerPaths)
+        {
+            while (running.Node.NotReadyReason is not null)
+            {
+                await Task.Delay(PollInterval, time, stoppingToken);
+            }
+
+            try
+            {
+                File.Delete(path);
+            }
+            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+            {
+                logger.LogWarning("Delete {Path}, or the next start counts as a restore too. {Reason}", path, failure.Message);
+            }
+        }
+    }
+
+    private static bool IsMarker(string path) =>
+        Path.GetFileNameWithoutExtension(path).Equals(FileName, StringComparison.OrdinalIgnoreCase);
+}
