@@ -36,6 +36,8 @@ services:
         value: node-1
       - name: Dynamo__Seeds__1
         value: node-2
+      - name: Dynamo__CreateCluster
+        value: WithSeedMajority
   - name: node-2
     project: src/DaprDynamo.Node/DaprDynamo.Node.csproj
     args: --urls http://127.0.0.1:5082
@@ -57,6 +59,8 @@ services:
         value: node-1
       - name: Dynamo__Seeds__1
         value: node-2
+      - name: Dynamo__CreateCluster
+        value: WithSeedMajority
   - name: node-3
     project: src/DaprDynamo.Node/DaprDynamo.Node.csproj
     args: --urls http://127.0.0.1:5083
@@ -78,6 +82,8 @@ services:
         value: node-1
       - name: Dynamo__Seeds__1
         value: node-2
+      - name: Dynamo__CreateCluster
+        value: WithSeedMajority
   - name: node-4
     project: src/DaprDynamo.Node/DaprDynamo.Node.csproj
     args: --urls http://127.0.0.1:5084
@@ -99,6 +105,8 @@ services:
         value: node-1
       - name: Dynamo__Seeds__1
         value: node-2
+      - name: Dynamo__CreateCluster
+        value: WithSeedMajority
   - name: node-5
     project: src/DaprDynamo.Node/DaprDynamo.Node.csproj
     args: --urls http://127.0.0.1:5085
@@ -120,6 +128,8 @@ services:
         value: node-1
       - name: Dynamo__Seeds__1
         value: node-2
+      - name: Dynamo__CreateCluster
+        value: WithSeedMajority
   - name: portal
     project: src/DaprDynamo.Portal/DaprDynamo.Portal.csproj
     args: --urls http://127.0.0.1:5080

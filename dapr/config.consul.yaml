@@ -1,4 +1,4 @@
-# For local development with Consul (consul agent -dev). Sidecars register with Consul and find each other there, and every local app may
+# For local development with Consul. Sidecars register with Consul and find each other there, and every local app may
 # call every other app. Nodes started with Dynamo__Discovery=Consul find each other through Consul, so they do not need Dynamo__Seeds. For
 # several hosts, use config.yaml.
 #

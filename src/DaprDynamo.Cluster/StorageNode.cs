@@ -113,6 +113,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         _loops = new BackgroundLoops(node.Time, node.Logger, [
             _gossip.RunAsync, heartbeats.RunAsync, .. afterCheck.Select(recovery.Rollbacks.StartAfterCheck), .. Watches.Loops,
             _health.DiskMonitor.RunAsync, local.Registers.Retention.RunAsync, _gossip.RemovedMembers.RunAsync, resolver.RunAsync,
+            _gossip.Seeds.RunAsync,
         ]);
     }
 
@@ -133,6 +134,9 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
 
     /// <summary>The cluster's unique ID, which persists across restarts; null until the node belongs to a cluster.</summary>
     public string? ClusterId => _node.Members.ClusterId;
+
+    /// <summary>A seed that belongs to an older cluster than this node, which therefore does not serve; null for none.</summary>
+    public string? OlderClusterSeed => _node.Members.OlderClusterSeed;
 
     /// <summary>A message that explains why the node rejects client requests; null if it serves them.</summary>
     public string? NotServingReason => _health.Readiness.NotServingReason;
@@ -158,7 +162,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     /// <param name="membership">The node's identity, and how it finds its cluster.</param>
     /// <param name="ports">The store, transport, clock and other dependencies.</param>
     /// <exception cref="StoreException">The store could not be read, or failed for a reason other than a full disk.</exception>
-    /// <exception cref="MembershipOptionsException">The node should replace a member, but has no way to find the cluster.</exception>
+    /// <exception cref="MembershipOptionsException">The node must not create a cluster, but has no way to find one.</exception>
     public static async Task<StorageNode> StartAsync(
         StorageNodeOptions options, MembershipOptions membership, NodePorts ports, CancellationToken cancellationToken)
     {
@@ -171,13 +175,9 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var time = ports.Time;
         var epochs = await ActorEpochAllocator.OpenAsync(store, options.Capacity, cancellationToken);
         var members = await MemberTable.OpenAsync(membership, store, new AsyncPulse(time), ports.Logger, cancellationToken);
-        if (members.ClusterId is null && membership is { ReplacedNodeId: not null, Discovery.IsStandalone: true })
+        if (members.ClusterId is null)
         {
-            // Refuse to start: the node should replace a member but has no seeds, so it would create a cluster of its own. Options
-            // validation cannot catch this, because the same settings are valid for a node that is already a member, which only the store
-            // shows.
-            throw new MembershipOptionsException(
-                "'Dynamo:Replaces' is set, but the node has no way to find the cluster. Set 'Dynamo:Seeds', or use Consul discovery.");
+            RequireWayToFindCluster(membership);
         }
 
         var clusterTime = new ClusterTime(time);
@@ -251,5 +251,24 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     {
         await _background.WhenIdleAsync();
         await _proposer.WhenIdleAsync();
+    }
+
+    /// <summary>
+    /// Options validation cannot check this, because the same settings are valid for a node that is already a member, which only the store
+    /// shows.
+    /// </summary>
+    private static void RequireWayToFindCluster(MembershipOptions membership)
+    {
+        var setting = membership switch
+        {
+            { ReplacedNodeId: not null } => "'Dynamo:Replaces' is set",
+            { Creation: not ClusterCreation.IfNoneFound } => $"'Dynamo:CreateCluster' is {membership.Creation}",
+            _ => null,
+        };
+        if (setting is not null && membership.Discovery.IsStandalone)
+        {
+            throw new MembershipOptionsException(
+                $"{setting}, but the node has no way to find the cluster. List other nodes in 'Dynamo:Seeds', or use Consul discovery.");
+        }
     }
 }

@@ -119,6 +119,10 @@ spec:
             {{- if $.Values.tokens.anonymousClients }}
             {{- $_ := set $settings "AllowAnonymous" true }}
             {{- end }}
+            {{- /* Nodes before 0.6.0 reject the setting. */}}
+            {{- if and (gt (int $.Values.nodes.count) 1) (not (regexMatch "^v?0\\.[1-5]\\." ($.Values.image.tag | default "" | toString))) }}
+            {{- $_ := set $settings "CreateCluster" "WithSeedMajority" }}
+            {{- end }}
             {{- if $throughDapr }}
             {{- range $seed := until (min 3 $.Values.nodes.count | int) }}
             {{- $_ := set $settings (printf "Seeds:%d" $seed) (printf "%s-%d" $name $seed) }}

@@ -9,15 +9,14 @@ using Microsoft.Extensions.Logging;
 namespace DaprDynamo.Cluster.Gossip;
 
 /// <summary>
-/// Bootstraps a node that belongs to no cluster. It asks the seeds for their cluster, and joins the first one that is reported. If there is
-/// none, it creates the cluster, provided that the <see cref="IBootstrapRegistry"/> or the <see cref="BootstrapElection"/> selects this
-/// node.
+/// Bootstraps a node that belongs to no cluster. It asks the seeds for their cluster, and joins the oldest one that is reported. If there
+/// is none, it creates the cluster, provided that <see cref="MembershipOptions.Creation"/> allows it, and the
+/// <see cref="IBootstrapRegistry"/> or the <see cref="BootstrapElection"/> selects this node.
 /// </summary>
 internal sealed class ClusterBootstrapper(
     NodeContext node, LocalRecords records, PeerStatusTable statuses, IReplicaTransport transport, Random random)
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan SeedContactTimeout = TimeSpan.FromMilliseconds(500);
 
     private readonly BootstrapElection _election = new(node.Members, node.Clock.ProcessRunId, node.Time);
 
@@ -29,8 +28,8 @@ internal sealed class ClusterBootstrapper(
     // hold the data, even while it does not respond. A node that has lost its disk would serve an empty second cluster beside it.
     private readonly Dictionary<string, string> _rejectionsBySeedName = new(StringComparer.Ordinal);
 
-    // The seeds that had not joined any cluster, as far as this node knows, when it joined or created its own. It keeps contacting them.
-    private List<Seed> _seedsToContact = [];
+    /// <summary>The nodes outside the seed list that had no cluster either when this node joined or created its own.</summary>
+    internal IReadOnlyList<Seed> NodesMetWithoutCluster { get; private set; } = [];
 
     /// <summary>Runs one round of the search: contacts the seeds, then joins a cluster, creates one, or keeps waiting.</summary>
     /// <param name="round">The number of this round, starting at 1.</param>
@@ -43,9 +42,9 @@ internal sealed class ClusterBootstrapper(
         var others =
             _election.KnownNodes.Where(met => !_unjoinedSeeds.Values.Any(unjoined => unjoined.NodeId == met.NodeId)).Select(SeedOf);
         var responses = await QueryAsync([.. discovered.Seeds, .. others], stopping);
-        // Include the seeds that were never asked, because querying stops as soon as a cluster is found.
-        _seedsToContact = [.. SelectWithoutCluster(responses), .. discovered.Seeds.Skip(responses.Count)];
-        if (responses.Select(pair => pair.Response).OfType<MembersSynced>().FirstOrDefault() is { } found)
+        NodesMetWithoutCluster = [.. responses.Skip(discovered.Seeds.Count).Select(static pair => pair.Seed)];
+        var clusters = responses.Select(static pair => pair.Response).OfType<MembersSynced>();
+        if (clusters.MinBy(static cluster => ClusterIds.CreatedAt(cluster.ClusterId)) is { } found)
         {
             return await JoinAsync(found, stopping);
         }
@@ -79,7 +78,8 @@ internal sealed class ClusterBootstrapper(
             .Concat(failures)
             .ToList();
         var unresponsive = seeds.Where(pair => SeedMayBelongToCluster(pair.Response)).Select(pair => pair.Seed).ToList();
-        if (_rejectionsBySeedName.Count == 0 && HasSearchedLongEnough(round, discovered, unresponsive))
+        var permission = CheckCreationSetting(discovered, seeds);
+        if (!permission.IsDenied && _rejectionsBySeedName.Count == 0 && HasSearchedLongEnough(round, discovered, unresponsive))
         {
             try
             {
@@ -102,6 +102,7 @@ internal sealed class ClusterBootstrapper(
         // The other seeds are probably just waiting for a cluster to form, as this node is.
         var loggedFailure = seeds.Where(pair => pair.Response is PeerFailure { IsLogged: true }).Select(DescribeFailure).FirstOrDefault();
         var message = $"No seed has joined a cluster yet. {SummarizeFailures(reasons, loggedFailure)}".TrimEnd();
+        message = permission.IsDenied ? $"{message.TrimEnd('.')}. {permission.Reason}" : message;
         return loggedFailure is null ? ReportWaiting(message) : StepResult.Blocked(message);
     }
 
@@ -111,6 +112,24 @@ internal sealed class ClusterBootstrapper(
     /// </summary>
     private static bool SeedMayBelongToCluster(PeerResponse response) =>
         response is not (ClusterNotFound or PeerFailure { Kind: PeerFailureKind.Refused } or PeerFailure { IsFromNonNodeService: true });
+
+    /// <summary>
+    /// A node that has lost its disk cannot tell a new cluster from one that is down. A majority of the seeds can, unless it has lost its
+    /// disks too. One seed may be a name for any number of nodes, so a node never suffices alone.
+    /// </summary>
+    private Approval CheckCreationSetting(DiscoveryResult discovered, List<(Seed Seed, PeerResponse Response)> seeds)
+    {
+        var emptyCount = seeds.Select(static pair => pair.Response).OfType<ClusterNotFound>().Select(static empty => empty.Self.NodeId)
+            .Concat(discovered.IsSelfFirstSeed ? [node.SelfId] : []).Distinct(StringComparer.Ordinal).Count();
+        var needed = Math.Max(2, (discovered.ListedSeedCount / 2) + 1);
+        return node.Members.Options.Creation switch
+        {
+            ClusterCreation.Never => Approval.Denied("Dynamo:CreateCluster is Never, so this node waits for a member."),
+            ClusterCreation.WithSeedMajority when emptyCount < needed => Approval.Denied(
+                $"Dynamo:CreateCluster is WithSeedMajority, so this node waits for a member, or for {needed} seeds without a cluster."),
+            _ => Approval.Granted,
+        };
+    }
 
     /// <summary>Returns whether the node may stop waiting for an existing cluster and try to create one.</summary>
     private bool HasSearchedLongEnough(int round, DiscoveryResult discovered, List<Seed> unresponsive)
@@ -124,23 +143,10 @@ internal sealed class ClusterBootstrapper(
         return !mayFindMoreNodes || node.Time.GetElapsedTime(_searchingSince!.Value) >= BootstrapElection.UnresponsiveTimeout;
     }
 
-    /// <summary>
-    /// Contacts the seeds that may have no cluster yet, so that they learn this node's address. A seed that starts late, or restarts after
-    /// its vote, may know no member, and could otherwise create a second cluster with other late nodes.
-    /// </summary>
-    internal async Task ContactSeedsWithoutClusterAsync(CancellationToken stopping)
-    {
-        if (_seedsToContact.Count > 0)
-        {
-            var responses = await Task.WhenAll(_seedsToContact.Take(node.Options.Capacity.MaxConcurrentSeedRequests).Select(async seed =>
-                (seed, await QueryAsync(
-                    seed, _election.FindClusterRequest, Deadline.After(SeedContactTimeout, node.Time), stopping))));
-
-            // Seeds that still have no cluster move to the end of the queue.
-            _seedsToContact =
-                [.. _seedsToContact.Skip(node.Options.Capacity.MaxConcurrentSeedRequests), .. SelectWithoutCluster(responses)];
-        }
-    }
+    /// <summary>Asks seeds concurrently which cluster they belong to.</summary>
+    internal Task<(Seed Seed, PeerResponse Response)[]> AskForClusterAsync(IEnumerable<Seed> seeds, CancellationToken stopping) =>
+        Task.WhenAll(seeds.Select(async seed =>
+            (seed, await QueryAsync(seed, _election.FindClusterRequest, Deadline.After(RequestTimeout, node.Time), stopping))));
 
     /// <summary>Sends a request to a seed, which need not be a member.</summary>
     internal Task<PeerResponse> QueryAsync(Seed seed, PeerRequest request, Deadline deadline, CancellationToken stopping)
@@ -162,9 +168,7 @@ internal sealed class ClusterBootstrapper(
         foreach (var batch in seeds.Chunk(node.Options.Capacity.MaxConcurrentSeedRequests))
         {
             var sentAt = node.Time.GetTimestamp();
-            var batchResponses = await Task.WhenAll(batch.Select(async seed =>
-                (Seed: seed, Response: await QueryAsync(
-                    seed, _election.FindClusterRequest, Deadline.After(RequestTimeout, node.Time), stopping))));
+            var batchResponses = await AskForClusterAsync(batch, stopping);
             responses.AddRange(batchResponses);
             var withoutCluster = batchResponses.Select(pair => pair.Response).OfType<ClusterNotFound>();
             foreach (var notFound in withoutCluster.Where(notFound => !_election.IsSelf(notFound.Self)))
@@ -180,10 +184,6 @@ internal sealed class ClusterBootstrapper(
 
         return responses;
     }
-
-    private static IEnumerable<Seed> SelectWithoutCluster(IEnumerable<(Seed Seed, PeerResponse Response)> responses) =>
-        responses.Where(pair => pair.Response is ClusterNotFound or PeerFailure { Kind: not PeerFailureKind.Refused })
-            .Select(pair => pair.Seed);
 
     /// <summary>Tries to become the bootstrap node: through the registry if there is one, otherwise by election.</summary>
     private async Task<Approval> ElectSelfAsync(bool hasUnresponsiveSeeds, CancellationToken stopping)
@@ -244,8 +244,9 @@ internal sealed class ClusterBootstrapper(
             NewestSupportedFeature = node.Members.Options.HoldsUpgrade ? Feature.Release6Held : Feature.Release6,
         };
         var settings = node.Members.Options.Settings;
-        var clusterId = $"{node.SelfId}-{random.NextInt64():x16}";
-        await node.Members.AdoptClusterAsync(clusterId, [RingPlans.Bootstrap(settings.Space, settings.Quorum.Replicas, bootstrapRecord)]);
+        var clusterId = ClusterIds.Create(node.SelfId, node.Time.GetUtcNow(), random.Next());
+        var creator = RingPlans.Bootstrap(settings.Space, settings.Quorum.Replicas, bootstrapRecord);
+        await node.Members.AdoptClusterAsync(clusterId, [creator], SeedCheck.Begin(hasCreatedCluster: true));
         node.Logger.LogInformation("{NodeId} created the cluster {Cluster}", node.SelfId, node.Members.Options.Settings.Name);
     }
 
@@ -292,7 +293,7 @@ internal sealed class ClusterBootstrapper(
         }
 
         node.Members.MayRejoin = self.State == MemberState.Left || self.IsRemoved;
-        await node.Members.AdoptClusterAsync(found.ClusterId, [.. found.Records, self]);
+        await node.Members.AdoptClusterAsync(found.ClusterId, [.. found.Records, self], SeedCheck.Begin(hasCreatedCluster: false));
         node.Logger.LogInformation(
             "{NodeId} discovered the cluster {Cluster} with {Members} members",
             node.SelfId, node.Members.Options.Settings.Name, view.MemberIds.Length);

@@ -35,6 +35,9 @@ internal sealed class MemberGossip(
     /// <summary>Asks the seed nodes for the new addresses of members whose addresses have changed.</summary>
     internal SeedSync SeedSync { get; } = new(node, statuses, bootstrapper, sync);
 
+    /// <summary>Detects that the node has created or joined a second cluster.</summary>
+    internal SeedMonitor Seeds { get; } = new(node, bootstrapper, transport);
+
     /// <summary>Detects members that return after their removal.</summary>
     internal RemovedMemberMonitor RemovedMembers { get; } = new(node, transport);
 
@@ -44,9 +47,13 @@ internal sealed class MemberGossip(
     internal bool HasCompletedInitialSync { get; private set; }
 
     /// <summary>A message that says why the node cannot serve clients; null if it can.</summary>
-    internal string? NotServingReason { get => rollbacks.PurgeDescription ?? field; private set; } = "The node has just started.";
+    internal string? NotServingReason
+    {
+        get => rollbacks.PurgeDescription ?? field ?? Seeds.NotServingReason;
+        private set;
+    } = "The node has just started.";
 
-    internal bool MayServe => HasCompletedInitialSync && node.Recovery.State.MayServeClients;
+    internal bool MayServe => HasCompletedInitialSync && node.Recovery.State.MayServeClients && Seeds.MayServe;
 
     /// <summary>
     /// Runs the startup steps that need no peer. A node without seeds creates its cluster here, and the only member of a cluster can serve
@@ -116,7 +123,6 @@ internal sealed class MemberGossip(
                 await rollbacks.HandleEvidenceAsync(stopping);
                 watermarks.StartUpdateIfDue();
                 await SyncWithDivergedMembersAsync(stopping);
-                await bootstrapper.ContactSeedsWithoutClusterAsync(stopping);
                 await RejoinIfAllowedAsync();
                 await UpdateServingStateAsync();
             }
@@ -128,11 +134,15 @@ internal sealed class MemberGossip(
 
     /// <summary>
     /// Responds to another node's request to find a cluster: with all member records if this node belongs to one, otherwise with this
-    /// node's state in the bootstrap election.
+    /// node's state in the bootstrap election. A second cluster admits no further node.
     /// </summary>
-    internal PeerResponse Respond(FindCluster request) => node.Members.ClusterId is { } clusterId
-        ? new MembersSynced(clusterId, [.. node.Members.Current.Members.Values], [])
-        : bootstrapper.Respond(request);
+    internal PeerResponse Respond(FindCluster request) => node.Members switch
+    {
+        { OlderClusterSeed: { } seed } members when !members.Current.MemberIds.Contains(request.Self.NodeId) => new PeerFailure(
+            PeerFailureKind.Refused, $"{node.SelfId} belongs to a second cluster. Its seed {seed} is a member of an older one."),
+        { ClusterId: { } clusterId } members => new MembersSynced(clusterId, [.. members.Current.Members.Values], []),
+        _ => bootstrapper.Respond(request),
+    };
 
     /// <summary>Waits until the transport can send, so that a slow sidecar does not use up the startup timeouts.</summary>
     private async Task WaitForTransportAsync(CancellationToken stopping)

@@ -36,7 +36,10 @@ internal sealed class RingEpochGate(MemberTable membership, RingEpochTracker epo
     {
         var view = membership.Current;
         var sender = view.Members.GetValueOrDefault(senderId);
-        var needsMembership = senderId.Length > 0 && !request.AllowsNonMembers;
+
+        // The older cluster lists this node as a member, and its operators must see what has happened.
+        var isReportOfSecondCluster = request is ReadProblems && membership.OlderClusterSeed is not null;
+        var needsMembership = senderId.Length > 0 && !request.AllowsNonMembers && !isReportOfSecondCluster;
         if (needsMembership && sender is not { IsInCluster: true } && !IsFinalRequestOfDepartedNode(sender, request, view))
         {
             return new PeerFailure(PeerFailureKind.StaleView, $"{membership.SelfId} does not recognize {senderId} as a member.");

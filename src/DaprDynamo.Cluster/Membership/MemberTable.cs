@@ -19,6 +19,8 @@ internal sealed class MemberTable : IMembership
     private readonly AsyncSerializer _updateLock = new();
     private volatile ClusterView _current;
     private volatile ClusterView _persistedView;
+    private volatile SeedCheck? _seedCheck;
+    private SeedCheck? _persistedSeedCheck;
     private ulong _minEpoch;
     private bool _hasPublishedSettings;
     private bool _hasReportedPendingZone;
@@ -82,6 +84,15 @@ internal sealed class MemberTable : IMembership
     /// <summary>Whether the <see cref="PermanentSettings"/> are persisted. False in a directory of an earlier release, at first.</summary>
     internal bool HasPermanentSettings { get; private set; }
 
+    /// <summary>Null until the node has a cluster, and after all its seeds have confirmed that cluster.</summary>
+    internal SeedCheck? SeedCheck => _seedCheck;
+
+    /// <summary>
+    /// The name of a seed whose older cluster keeps this node from serving; null for none. A node that is started without seeds serves, so
+    /// that its writes can be saved.
+    /// </summary>
+    internal string? OlderClusterSeed => _seedCheck?.OlderClusterSeed is { } seed && !Options.Discovery.IsStandalone ? seed : null;
+
     /// <summary>Loads the membership that the previous run persisted.</summary>
     /// <exception cref="StoreMismatchException">The store belongs to another node, or a permanent setting has changed.</exception>
     /// <exception cref="StoreException">The store cannot be read, or a write failed for a reason other than a full disk.</exception>
@@ -105,6 +116,8 @@ internal sealed class MemberTable : IMembership
         {
             Recovery = await RecoveryLedger.OpenAsync(store, saved is null ? null : view, options.NodeId, cancellationToken),
             HasPermanentSettings = saved is not { Settings: null },
+            _seedCheck = saved?.SeedCheck,
+            _persistedSeedCheck = saved?.SeedCheck,
             WasMemberBeforeStartup = saved is not null,
             IsRestart = isRestart,
             MayRejoin = view.Members.GetValueOrDefault(options.NodeId) switch
@@ -172,8 +185,24 @@ internal sealed class MemberTable : IMembership
 
     /// <summary>Makes this node a member of a cluster, by persisting the cluster ID and the member records.</summary>
     /// <exception cref="StoreException">The membership could not be persisted.</exception>
-    internal Task<bool> AdoptClusterAsync(string clusterId, IReadOnlyCollection<MemberRecord> records) =>
-        UpdateMembersAsync(_ => records, clusterId: clusterId);
+    internal Task<bool> AdoptClusterAsync(string clusterId, IReadOnlyCollection<MemberRecord> records, SeedCheck seedCheck)
+    {
+        _seedCheck = seedCheck;
+        return UpdateMembersAsync(_ => records, clusterId: clusterId);
+    }
+
+    /// <summary>Changes the <see cref="SeedCheck"/>. If the disk rejects the write, <see cref="FlushAsync"/> repeats it.</summary>
+    internal Task SetSeedCheckAsync(SeedCheck? seedCheck) => _updateLock.RunAsync(async () =>
+    {
+        if (seedCheck == _seedCheck)
+        {
+            return false;
+        }
+
+        _seedCheck = seedCheck;
+        await PersistOrRetryLaterAsync(_current, ClusterId!);
+        return true;
+    });
 
     /// <summary>
     /// Applies a local change to this node's record, or to the record of a removed member. The callback receives the latest view and runs
@@ -200,7 +229,7 @@ internal sealed class MemberTable : IMembership
     /// <exception cref="StoreException">A write failed.</exception>
     internal async Task FlushAsync()
     {
-        if (!ReferenceEquals(_persistedView, _current))
+        if (!ReferenceEquals(_persistedView, _current) || _persistedSeedCheck != _seedCheck)
         {
             await _updateLock.RunAsync(async () =>
             {
@@ -277,15 +306,9 @@ internal sealed class MemberTable : IMembership
 
             var effectiveClusterId = clusterId ?? ClusterId ?? throw new InvalidOperationException(
                 "The member list cannot be changed before the node has joined a cluster.");
-            try
-            {
-                await PersistAsync(view, effectiveClusterId, HasPermanentSettings);
-            }
-            catch (StoreException failure) when (!mustPersist)
-            {
-                _logger.LogWarning(failure, "Failed to save the member list; retrying");
-            }
-
+            await (mustPersist
+                ? PersistAsync(view, effectiveClusterId, HasPermanentSettings)
+                : PersistOrRetryLaterAsync(view, effectiveClusterId));
             Recovery.Apply(state => state.WithMembers(view.Members.Values.Where(member => member.NodeId != SelfId)));
             ClusterId = effectiveClusterId;
             _minEpoch = minEpoch;
@@ -300,15 +323,29 @@ internal sealed class MemberTable : IMembership
         return isChanged;
     }
 
+    private async Task PersistOrRetryLaterAsync(ClusterView view, string clusterId)
+    {
+        try
+        {
+            await PersistAsync(view, clusterId, HasPermanentSettings);
+        }
+        catch (StoreException failure)
+        {
+            _logger.LogWarning(failure, "Failed to save the member list; retrying");
+        }
+    }
+
     private async Task PersistAsync(ClusterView view, string clusterId, bool withSettings)
     {
         var settings = withSettings ? PermanentSettings.Of(Options.Settings) : null;
-        var saved = SavedMembership.Encode(SelfId, clusterId, view.Members.Values, MayRejoin, settings);
+        var seedCheck = _seedCheck;
+        var saved = SavedMembership.Encode(SelfId, clusterId, view.Members.Values, MayRejoin, settings, seedCheck);
         var becomesFinal = HasFinalUpgrade(view) && !HasFinalUpgrade(_persistedView);
         await (becomesFinal
             ? _store.FinalizeUpgradeAsync(SavedMembership.MetadataName, saved, CancellationToken.None)
             : _store.WriteMetadataAsync(SavedMembership.MetadataName, saved, CancellationToken.None));
         _persistedView = view;
+        _persistedSeedCheck = seedCheck;
     }
 
     private bool HasFinalUpgrade(ClusterView view) => view.Members.GetValueOrDefault(SelfId)?.NewestSupportedFeature >= Feature.Release6;

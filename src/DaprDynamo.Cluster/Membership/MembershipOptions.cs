@@ -23,6 +23,9 @@ public sealed record MembershipOptions
     /// <summary>The source of the seeds that the node contacts to find its cluster.</summary>
     public IDiscovery Discovery { get; init; } = FixedSeeds.None;
 
+    /// <summary>When the node may create a cluster instead of joining one.</summary>
+    public ClusterCreation Creation { get; init; }
+
     /// <summary>The ID of the dead member whose tokens this node takes over when it joins; null for an ordinary join.</summary>
     public string? ReplacedNodeId { get; init; }
 

@@ -16,6 +16,9 @@ internal sealed record SavedMembership(string ClusterId, IReadOnlyList<MemberRec
     /// <summary>The cluster's permanent settings; null if a release before 0.5.0 saved the state, and none were adopted since.</summary>
     internal PermanentSettings? Settings { get; private init; }
 
+    /// <summary>Null if the check has ended, or a release before 0.6.0 saved the state.</summary>
+    internal SeedCheck? SeedCheck { get; private init; }
+
     /// <summary>Reads the membership state that the node saved before it last stopped.</summary>
     /// <param name="selfId">This node's ID. The old format does not record which node saved the state, so this ID is assumed for
     /// it.</param>
@@ -49,7 +52,8 @@ internal sealed record SavedMembership(string ClusterId, IReadOnlyList<MemberRec
         // Each release appends its fields, which earlier releases neither read nor write.
         var mayRejoin = HasMore() && reader.ReadBoolean();
         var settings = HasMore() ? new PermanentSettings(reader.ReadString(), reader.Read7BitEncodedInt()) : null;
-        return new(clusterId, members, mayRejoin) { Settings = settings };
+        var seedCheck = HasMore() ? SeedCheck.Read(reader) : null;
+        return new(clusterId, members, mayRejoin) { Settings = settings, SeedCheck = seedCheck };
 
         bool HasMore() => reader.BaseStream.Position < saved.Length;
     }
@@ -67,7 +71,8 @@ internal sealed record SavedMembership(string ClusterId, IReadOnlyList<MemberRec
     }
 
     internal static byte[] Encode(
-        string selfId, string clusterId, IEnumerable<MemberRecord> members, bool mayRejoin, PermanentSettings? settings = null)
+        string selfId, string clusterId, IEnumerable<MemberRecord> members, bool mayRejoin, PermanentSettings? settings = null,
+        SeedCheck? seedCheck = null)
     {
         using var bytes = new MemoryStream();
         using var writer = new BinaryWriter(bytes, Encoding.UTF8);
@@ -86,6 +91,7 @@ internal sealed record SavedMembership(string ClusterId, IReadOnlyList<MemberRec
         {
             writer.Write(settings.ClusterName);
             writer.Write7BitEncodedInt(settings.Replicas);
+            seedCheck?.Write(writer);
         }
 
         writer.Flush();

@@ -21,6 +21,9 @@ public static class ClusterProblemKinds
     /// <summary>A member was removed, but is running.</summary>
     public const string RemovedMemberRunning = "removed-member-running";
 
+    /// <summary>The node has created or joined a second cluster while its seeds were down, and has stopped serving.</summary>
+    public const string SecondCluster = "second-cluster";
+
     /// <summary>Too few members respond for a change of the membership.</summary>
     public const string MostMembersDown = "most-members-down";
 
@@ -111,7 +114,7 @@ public static class ClusterProblemKinds
     /// <summary>All kinds, in the order in which lists show problems of equal severity.</summary>
     public static IReadOnlyList<string> All { get; } =
     [
-        NotServing, NoQuorum, TooFewCopies, NoMajority, RecordsLost, RemovedMemberRunning, MostMembersDown, MemberDown,
+        NotServing, NoQuorum, TooFewCopies, NoMajority, RecordsLost, RemovedMemberRunning, SecondCluster, MostMembersDown, MemberDown,
         SidecarUnavailable, DiskFaulty, DiskFull, DiskNearlyFull, NotReady, IncompleteCopies, ClusterTimeUnknown, RingChange,
         TooFewMembers, ZoneLossNotSurvived, ZoneSettings, BackupOld, MemoryLow, FileDescriptorsLow, ProcessStalled, SlowDisk, SlowLink,
         HostBusy, TransactionStuck, RequestsFailing, RequestsRejected, RequestsSlow, HintsPending, ReapingOverdue, LogEventsDropped,

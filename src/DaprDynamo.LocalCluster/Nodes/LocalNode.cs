@@ -1,4 +1,5 @@
 using DaprDynamo.Client;
+using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.LocalCluster.Configuration;
 using DaprDynamo.Node;
@@ -147,6 +148,8 @@ internal sealed class LocalNode : IAsyncDisposable
             settings[$"{NodeOptions.Section}:{nameof(NodeOptions.Zone)}"] = entry.Zone;
         }
 
+        settings[$"{NodeOptions.Section}:{nameof(NodeOptions.CreateCluster)}"] =
+            (seeds.Any(seed => seed != entry) ? ClusterCreation.WithSeedMajority : ClusterCreation.IfNoneFound).ToString();
         foreach (var (index, seed) in seeds.Index())
         {
             settings[$"{NodeOptions.Section}:{nameof(NodeOptions.Seeds)}:{index}"] = $"{seed.Id}={options.AddressOf(seed.Number)}";

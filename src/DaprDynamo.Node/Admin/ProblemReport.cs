@@ -140,6 +140,7 @@ internal sealed class ProblemReport(
             Hints = hints.IsCompletedSuccessfully ? hints.Result : ImmutableDictionary<string, long>.Empty,
             OverdueTombstones = view.MemberIds.ToDictionary(nodeId => nodeId, admin.CountTombstonesHeldUpBy, StringComparer.Ordinal),
             UnacknowledgedLostRecords = admin.LostRecords.Unacknowledged,
+            OlderClusterSeed = running.Node.OlderClusterSeed,
             BackupAge = time.GetUtcNow() - lastBackup.StartedAt,
             MaxBackupAge = TimeSpan.FromHours(options.MaxBackupAgeHours),
             SecretErrors = tokens.Errors,

@@ -1,5 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.ServiceDefaults.Credentials;
@@ -45,11 +46,13 @@ public sealed record NodeOptions : IValidatableObject
     /// Members that a new node contacts to find the cluster: <c>http://host:port</c>, <c>id=http://host:port</c>, or an app ID with Dapr.
     /// All nodes can use the same list, including their own address. A seed without <c>id=</c> can be a host name that resolves to several
     /// nodes, such as a Kubernetes headless service. A new cluster is created only after all of those nodes have responded. Keep the seeds
-    /// after the first start: the node needs them if it loses its data or if other members change their addresses. If the list is empty,
-    /// the node creates its own cluster. If no cluster exists yet, a node that is the first entry in its own seed list creates the cluster.
-    /// If there is no such node, the node with the lowest ID creates the cluster.
+    /// after the first start: the node needs them if it loses its data or if other members change their addresses. A new cluster is
+    /// created by a node that is the first entry in its own list, or else by the one with the lowest ID.
     /// </summary>
     public IReadOnlyList<string> Seeds { get; init; } = [];
+
+    /// <summary>When a node with an empty data directory may create a cluster.</summary>
+    public ClusterCreation CreateCluster { get; init; } = ClusterCreation.IfNoneFound;
 
     /// <summary>
     /// Address of the Consul agent, as <c>http://host:port</c>. If empty, the node uses <c>CONSUL_HTTP_ADDR</c>, or else the agent on this
@@ -144,8 +147,8 @@ public sealed record NodeOptions : IValidatableObject
     public string DataDirectory { get; init; } = "";
 
     /// <summary>
-    /// Set this for the first start after restoring the data directory from a copy, and only for that start. The node then reuses no
-    /// version numbers, and neither becomes ready nor votes on conditional writes until it has copied the other replicas' data.
+    /// Whether the data directory was restored from a copy. Every start with this setting counts as a restore, so prefer a file named
+    /// <c>restored</c> in the directory, which the node deletes.
     /// </summary>
     public bool RenewGeneration { get; init; }
 

@@ -1,6 +1,7 @@
 using System.ComponentModel.DataAnnotations;
 using System.Globalization;
 using System.Numerics;
+using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.ServiceDefaults.Credentials;
@@ -74,6 +75,12 @@ internal static class NodeOptionsRules
         if (options.Discovery == DiscoveryKind.Consul && options.Seeds.Count > 0)
         {
             yield return CreateValidationError(nameof(options.Seeds), "remove the seeds, because they are not used with Consul discovery");
+        }
+
+        if (options is { Discovery: DiscoveryKind.Consul, CreateCluster: ClusterCreation.WithSeedMajority })
+        {
+            yield return CreateValidationError(nameof(options.CreateCluster),
+                "remove this setting, because Consul discovery has no seeds: Consul itself lets only one node create the cluster");
         }
 
         if (options.ConsulAddress.Length > 0 && !HostAddress.TryParse(options.ConsulAddress, out _))

@@ -19,6 +19,7 @@ internal static class DataRules
         ClusterProblem?[] problems =
         [
             FindLostRecords(facts),
+            FindSecondCluster(facts),
             FindNearlyFullDisk(facts),
             FindOldBackup(facts),
             FindStuckTransaction(facts),
@@ -38,6 +39,19 @@ internal static class DataRules
         Impact = "No replica could restore them. The keys read as absent, backups need --allow-degraded, and the node cannot leave.",
         Remedy = "Run 'daprdynamo lost-records' for the keys. Write them again, or run 'daprdynamo restore BACKUP'. "
             + "Then run 'daprdynamo lost-records --acknowledge', and check the disks.",
+    };
+
+    private static ClusterProblem? FindSecondCluster(NodeFacts facts) => facts.OlderClusterSeed is not { } seed ? null : new()
+    {
+        Kind = ClusterProblemKinds.SecondCluster,
+        Severity = ProblemSeverity.Critical,
+        NodeId = facts.NodeId,
+        Title = "In a second cluster",
+        Detail = $"{facts.NodeId} started empty while its seed {seed} was down, and that seed belongs to an older cluster.",
+        Impact = "The node has stopped serving. The writes that it has accepted are intact, but the older cluster lacks them.",
+        Remedy = "Keep clients away from the node, restart it without Dynamo:Seeds or Consul, and run 'daprdynamo backup FILE' with only "
+            + "its --address. Then start it with its usual settings and an empty data directory, and run 'daprdynamo restore FILE'. "
+            + "If the older cluster is the obsolete one, remove its nodes from the seeds instead.",
     };
 
     private static ClusterProblem? FindNearlyFullDisk(NodeFacts facts)

@@ -16,6 +16,9 @@ internal sealed record NodeFacts(MembersResponse Members, RingResponse Ring, Dia
 
     internal long UnacknowledgedLostRecords { get; init; }
 
+    /// <inheritdoc cref="Cluster.StorageNode.OlderClusterSeed"/>
+    internal string? OlderClusterSeed { get; init; }
+
     /// <summary>Null if no backup has been reported to any member.</summary>
     internal TimeSpan? BackupAge { get; init; }
 

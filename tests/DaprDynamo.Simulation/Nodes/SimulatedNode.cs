@@ -47,6 +47,9 @@ internal sealed class SimulatedNode(
     /// <summary>The seed discovery that the node uses from its next start on; null to use the run's default.</summary>
     internal IDiscovery? Discovery { get; set; }
 
+    /// <summary>When the node may create a cluster, from its next start on.</summary>
+    internal ClusterCreation Creation { get; set; }
+
     /// <summary>Whether the node holds the upgrade from its next start on.</summary>
     internal bool HoldsUpgrade { get; set; } = options.InitialFeature == Feature.Release6Held;
 
@@ -107,6 +110,7 @@ internal sealed class SimulatedNode(
         {
             Address = new Uri($"http://{Host}"),
             Discovery = Discovery ?? member.Discovery,
+            Creation = Creation,
             HoldsUpgrade = HoldsUpgrade,
             Zone = Zone,
         };

@@ -1,169 +1,256 @@
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
-using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Runs;
+using DaprDynamo.Simulation.Scenarios;
 using Xunit;
-using static DaprDynamo.SimulationTests.Scenarios.LostMajorityCluster;
 
 namespace DaprDynamo.SimulationTests.Scenarios;
 
-/// <summary>Members that a recovery has removed return with their old data.</summary>
+/// <summary>Tests nodes that start with an empty disk while the members of their cluster are down.</summary>
 public class SecondClusterTests
 {
-    public enum Change
+    private static readonly TimeSpan LongEnough = TimeSpan.FromSeconds(30);
+
+    [Theory]
+    [InlineData(ClusterCreation.WithSeedMajority)]
+    [InlineData(ClusterCreation.Never)]
+    public void Safe_setting_creates_no_second_cluster_whichever_nodes_are_wiped_and_start_first(ClusterCreation creation)
     {
-        RemovesSurvivor,
-        ReplacesSurvivor,
-        AddsNode,
+        for (var seed = 1; seed <= 20; seed++)
+        {
+            var random = new Random(seed);
+            using var scenario = Create(random.Next(3, 6), ClusterCreation.WithSeedMajority);
+            var nodes = scenario.Cluster.Nodes;
+            StartInAnyOrder(scenario, random);
+            var clusterId = RunUntilOneCluster(scenario);
+            Assert.Equal(OperationStatus.Written, scenario.Put(nodes[0], "old", VersionVector.Empty, quorum: 3).Status);
+
+            // The first seed is wiped in at least every second run. One replica of the key survives.
+            var maxWipedCount = creation == ClusterCreation.Never ? 2 : (nodes.Count - 1) / 2;
+            var candidates = nodes.OrderBy(node => node == nodes[0] && seed % 2 == 0 ? -1 : random.Next()).ToList();
+            candidates.ForEach(static node => node.Crash());
+            candidates.ForEach(node => node.Creation = creation);
+            candidates.Take(random.Next(1, maxWipedCount + 1)).ToList().ForEach(static node => node.LoseDisk());
+            StartInAnyOrder(scenario, random);
+
+            scenario.RunUntil(
+                () =>
+                {
+                    Assert.All(nodes, node => Assert.Equal((seed, clusterId), (seed, node.Engine?.ClusterId ?? clusterId)));
+                    return nodes.All(static node => node.Engine is { NotReadyReason: null });
+                },
+                $"all nodes of seed {seed} are ready");
+            Assert.Equal(["old"], Scenario.ValuesOf(scenario.Get(nodes[0], quorum: 3).Versions));
+        }
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Removed_members_that_return_together_stop_serving_and_are_reported(bool hasSurvivorMoved)
+    [InlineData(ClusterCreation.WithSeedMajority, 5, 2, false)]
+    [InlineData(ClusterCreation.WithSeedMajority, 5, 3, true)]
+    [InlineData(ClusterCreation.WithSeedMajority, 2, 1, false)]
+    [InlineData(ClusterCreation.Never, 3, 3, false)]
+    [InlineData(ClusterCreation.IfNoneFound, 3, 1, true)]
+    public void Setting_decides_how_many_seeds_create_a_cluster(ClusterCreation creation, int seedCount, int startedCount, bool isCreated)
     {
-        using var cluster = new LostMajorityCluster();
-        cluster.LoseMajority();
-        cluster.Recover();
-        cluster.Scenario.Cluster.Network.Conditions.Block((_, to, _) => hasSurvivorMoved && to == cluster.Survivor.NodeId);
+        using var scenario = Create(seedCount, creation);
 
-        cluster.Lost.ForEach(node => node.Start());
+        StartAndWait(scenario, scenario.Cluster.Nodes.Take(startedCount));
 
-        cluster.Scenario.RunUntil(() => cluster.Lost.All(node => RecordAt(node, node) is { IsRemoved: true }), "both know of the removal");
-        Assert.All(cluster.Lost, node => Assert.Equal(OperationStatus.NotServing, cluster.Scenario.Get(node).Status));
-        cluster.RunUntilReportedAsRunning(count: 2);
-        cluster.AssertServesAllKeys(cluster.Survivor);
-        cluster.Lost.ForEach(node => node.Crash());
-        cluster.RunUntilReportedAsRunning(count: 0);
+        Assert.Equal(isCreated, scenario.Cluster.Nodes[0].Engine!.ClusterId is not null);
     }
 
     [Theory]
-    [InlineData(Change.RemovesSurvivor)]
-    [InlineData(Change.ReplacesSurvivor)]
-    [InlineData(Change.AddsNode)]
-    public void Second_cluster_that_gossips_its_own_ring_change_is_reported_but_not_merged(Change change)
+    [InlineData(0)]
+    [InlineData(-400)]
+    public void Creator_stops_serving_once_its_seeds_respond_from_an_older_cluster(int clockSkewDays)
     {
-        using var cluster = new LostMajorityCluster();
-        cluster.LoseMajority();
-        cluster.Recover();
-        StartSecondCluster(cluster, change);
+        using var scenario = Create(3, ClusterCreation.IfNoneFound);
+        var (wiped, members) = CreateSecondCluster(scenario, TimeSpan.FromDays(clockSkewDays));
 
-        // A node contacts its seeds, which include the survivor, while one of its members is unreachable.
-        cluster.Lost[1].Crash();
+        StartAndWait(scenario, members);
 
-        AssertStaySeparateAfterHealing(cluster);
-    }
-
-    [Theory]
-    [InlineData(Change.RemovesSurvivor)]
-    [InlineData(Change.ReplacesSurvivor)]
-    [InlineData(Change.AddsNode)]
-    public void Second_cluster_that_is_found_among_the_seeds_is_reported_but_not_merged(Change change)
-    {
-        using var cluster = new LostMajorityCluster();
-        cluster.LoseMajority();
-        cluster.Recover();
-        var added = Join(cluster);
-        added.Crash();
-        StartSecondCluster(cluster, change);
-        cluster.Scenario.Cluster.Network.Conditions.Block((from, to, _) => from != added.NodeId && to == cluster.Survivor.NodeId);
-
-        // The survivor contacts its seeds, which are the removed members, because the added node is unreachable.
-        AssertStaySeparateAfterHealing(cluster, beforeReads: added.Start);
+        AssertStopped(scenario, wiped);
+        Assert.Equal(["new"], Scenario.ValuesOf(Scenario.StoredAt(wiped)));
+        Assert.All(members, member => Assert.Equal(["old"], Scenario.ValuesOf(scenario.Get(member).Versions)));
     }
 
     [Fact]
-    public void New_node_that_missed_the_recovery_before_it_announced_itself_still_joins()
+    public void Creator_that_was_down_when_the_older_cluster_returned_never_serves()
     {
-        using var cluster = new LostMajorityCluster();
-        cluster.LoseMajority();
-        var release = cluster.Scenario.Cluster.Network.Conditions.Block((_, _, request) => request is SyncMembers);
-        var joiner = cluster.Scenario.Join();
-        cluster.Scenario.RunUntil(() => RecordAt(joiner, joiner) is not null, "the node has found the cluster");
-        joiner.Crash();
-        release();
-        cluster.Recover();
+        using var scenario = Create(3, ClusterCreation.IfNoneFound);
+        var (wiped, members) = CreateSecondCluster(scenario);
+        wiped.Crash();
+        StartAndWait(scenario, members);
+        scenario.Cluster.Network.Conditions.AddLatency(wiped.NodeId, TimeSpan.FromMilliseconds(100));
 
-        joiner.Start();
+        wiped.Start();
 
-        cluster.AssertServesAllKeys(joiner);
+        scenario.RunUntil(
+            () =>
+            {
+                Assert.False(wiped.Engine is { NotServingReason: null });
+                return wiped.Engine?.OlderClusterSeed is not null;
+            },
+            "the node has found the older cluster");
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Removed_member_does_not_take_its_ID_back_from_a_new_node(bool knowsOfRemoval)
+    [Fact]
+    public void Creator_stays_stopped_after_a_restart_while_the_older_cluster_is_down_again()
     {
-        using var cluster = new LostMajorityCluster();
-        var (scenario, node) = (cluster.Scenario, cluster.Lost[0]);
-        cluster.LoseMajority();
-        cluster.Recover();
-        if (knowsOfRemoval)
+        using var scenario = Create(3, ClusterCreation.IfNoneFound);
+        var (wiped, members) = CreateSecondCluster(scenario);
+        StartAndWait(scenario, members);
+        members.ForEach(static member => member.Crash());
+        wiped.Crash();
+
+        StartAndWait(scenario, [wiped]);
+
+        AssertStopped(scenario, wiped);
+    }
+
+    [Fact]
+    public void Creator_serves_its_writes_without_seeds_and_rejoins_with_an_empty_disk()
+    {
+        using var scenario = Create(3, ClusterCreation.IfNoneFound);
+        var (wiped, members) = CreateSecondCluster(scenario);
+        StartAndWait(scenario, members);
+
+        Restart(FixedSeeds.None);
+        Assert.Equal(["new"], Scenario.ValuesOf(scenario.Get(wiped).Versions));
+        Restart(discovery: null);
+        AssertStopped(scenario, wiped);
+
+        wiped.LoseDisk();
+        wiped.Start();
+        RunUntilOneCluster(scenario);
+        Assert.Equal(["old"], Scenario.ValuesOf(scenario.Get(wiped, quorum: 3).Versions));
+
+        void Restart(IDiscovery? discovery)
         {
-            node.Start();
-            scenario.RunUntil(() => RecordAt(node, node) is { IsRemoved: true }, "the node knows of its removal");
-            node.Crash();
+            wiped.Crash();
+            wiped.Discovery = discovery;
+            StartAndWait(scenario, [wiped]);
         }
-
-        var (oldDisk, oldHost) = (node.Disk.TakeSnapshot(), node.Host);
-        node.LoseDisk();
-        node.Host = "new-host";
-        node.Start();
-        scenario.RunUntil(() => HasJoined(cluster.Survivor, node), "a new node has joined with the ID");
-        node.Crash();
-        var successor = RecordAt(cluster.Survivor, node);
-
-        node.RestoreDisk(oldDisk);
-        node.Host = oldHost;
-        node.Start();
-        scenario.Run(UntilDown * 3);
-
-        Assert.Equal(successor, RecordAt(cluster.Survivor, node));
-        Assert.Contains("was removed", node.Engine!.NotServingReason, StringComparison.Ordinal);
     }
 
-    private static void StartSecondCluster(LostMajorityCluster cluster, Change change)
+    [Fact]
+    public void Node_that_has_joined_the_second_cluster_stops_too_and_both_resume_once_the_older_one_is_gone()
     {
-        var scenario = cluster.Scenario;
-        scenario.Cluster.Network.Conditions.Isolate(new HashSet<string> { cluster.Survivor.NodeId });
-        cluster.Lost.ForEach(node => node.Start());
-        scenario.Run(UntilDown);
-        if (change == Change.RemovesSurvivor)
-        {
-            cluster.RemoveByForce(at: cluster.Lost[0], cluster.Survivor);
-        }
-        else
-        {
-            var added = scenario.Join(replaces: change == Change.ReplacesSurvivor ? cluster.Survivor.NodeId : null);
-            scenario.RunUntil(() => HasJoined(cluster.Lost[0], added), "a node has joined the second cluster");
-        }
+        using var scenario = Create(3, ClusterCreation.IfNoneFound);
+        var (wiped, members) = CreateSecondCluster(scenario);
+        members[0].LoseDisk();
+        StartAndWait(scenario, [members[0]]);
+        Assert.Equal(wiped.Engine!.ClusterId, members[0].Engine!.ClusterId);
 
-        scenario.Run(UntilDown);
+        StartAndWait(scenario, [members[1]]);
+        AssertStopped(scenario, wiped);
+        AssertStopped(scenario, members[0]);
+
+        members[1].LoseDisk();
+        members[1].Start();
+        RunUntilOneCluster(scenario);
+        Assert.Equal(["new"], Scenario.ValuesOf(scenario.Get(wiped).Versions));
     }
 
-    private static void AssertStaySeparateAfterHealing(LostMajorityCluster cluster, Action? beforeReads = null)
+    [Fact]
+    public void Empty_node_does_not_join_a_cluster_that_is_known_to_be_the_second()
     {
-        SimulatedNode[] sides = [cluster.Survivor, cluster.Lost[0]];
-        var members = Array.ConvertAll(sides, MembersOf);
+        using var scenario = Create(3, ClusterCreation.IfNoneFound);
+        var (_, members) = CreateSecondCluster(scenario);
+        StartAndWait(scenario, members);
+        members.ForEach(static member => member.Crash());
+        members[0].LoseDisk();
 
-        cluster.Scenario.Cluster.Network.Conditions.Isolate(null);
-        cluster.Scenario.Run(UntilDown * 6);
+        StartAndWait(scenario, [members[0]]);
 
-        Assert.Equal(members, Array.ConvertAll(sides, MembersOf));
-        var warning = cluster.Survivor.Engine!.Admin.RemovedMemberWarnings[cluster.Lost[0].NodeId];
-        Assert.Contains("second cluster", warning, StringComparison.Ordinal);
-        beforeReads?.Invoke();
-        cluster.AssertServesAllKeys(cluster.Survivor);
-
-        static string MembersOf(SimulatedNode node) => string.Join(' ', node.Engine!.Membership.Current.MemberIds);
+        Assert.Null(members[0].Engine!.ClusterId);
     }
 
-    private static SimulatedNode Join(LostMajorityCluster cluster)
+    [Fact]
+    public void Of_two_clusters_that_were_created_apart_only_the_younger_stops()
     {
-        var added = cluster.Scenario.Join();
-        cluster.Scenario.RunUntil(() => HasJoined(cluster.Survivor, added), "the node has joined");
-        return added;
+        using var scenario = Scenario.CreateWithoutBootstrap(new(), SeedsOf("node-1", [1, 2]), SeedsOf("node-2", [2, 1]));
+        var (younger, older) = (scenario.Cluster.Nodes[0], scenario.Cluster.Nodes[1]);
+        StartAndWait(scenario, [older]);
+        older.Crash();
+        StartAndWait(scenario, [younger]);
+
+        StartAndWait(scenario, [older]);
+
+        AssertStopped(scenario, younger);
+        Assert.Null(older.Engine!.NotServingReason);
     }
 
-    private static bool HasJoined(SimulatedNode at, SimulatedNode node) =>
-        RecordAt(at, node) is { State: MemberState.Ready, RingChangePhase: ChangePhase.None };
+    [Fact]
+    public void Forgotten_directory_at_a_seed_does_not_stop_an_established_cluster()
+    {
+        using var scenario = Create(3, ClusterCreation.IfNoneFound);
+        var nodes = scenario.Cluster.Nodes.ToList();
+        StartAndWait(scenario, nodes);
+        var forgotten = nodes[2].Disk.TakeSnapshot();
+        nodes.ForEach(static node => node.LoseDisk());
+        StartAndWait(scenario, [nodes[0]]);
+        StartAndWait(scenario, nodes);
+        nodes.ForEach(static node => node.Crash());
+
+        nodes[2].RestoreDisk(forgotten);
+        StartAndWait(scenario, nodes);
+
+        Assert.NotEqual(nodes[0].Engine!.ClusterId, nodes[2].Engine!.ClusterId);
+        Assert.All(nodes.Take(2), static node => Assert.Null(node.Engine!.NotServingReason));
+    }
+
+    private static Scenario Create(int nodeCount, ClusterCreation creation)
+    {
+        var numbers = Enumerable.Range(1, nodeCount).ToList();
+        var scenario =
+            Scenario.CreateWithoutBootstrap(new StorageNodeOptions(), [.. numbers.Select(number => SeedsOf($"node-{number}", numbers))]);
+        scenario.Cluster.Nodes.ToList().ForEach(node => node.Creation = creation);
+        return scenario;
+    }
+
+    private static FixedSeeds SeedsOf(string selfId, IEnumerable<int> numbers) =>
+        FixedSeeds.Create([.. numbers.Select(static number => $"node-{number}")], selfId, new Uri($"http://{selfId}"));
+
+    /// <summary>Stores "old" in a cluster and stops it. The first seed then starts with an empty disk, and stores "new".</summary>
+    private static (SimulatedNode Wiped, List<SimulatedNode> Members) CreateSecondCluster(Scenario scenario, TimeSpan clockSkew = default)
+    {
+        var (wiped, members) = (scenario.Cluster.Nodes[0], scenario.Cluster.Nodes.Skip(1).ToList());
+        StartAndWait(scenario, scenario.Cluster.Nodes);
+        Assert.Equal(OperationStatus.Written, scenario.Put(wiped, "old", VersionVector.Empty, quorum: 3).Status);
+        members.ForEach(static member => member.Crash());
+        wiped.LoseDisk();
+        wiped.WallClock.Skew = clockSkew;
+        StartAndWait(scenario, [wiped]);
+        Assert.Equal(OperationStatus.Written, scenario.Put(wiped, "new", VersionVector.Empty).Status);
+        return (wiped, members);
+    }
+
+    private static void StartInAnyOrder(Scenario scenario, Random random) =>
+        scenario.Cluster.Nodes.ToList().ForEach(node => node.StartAfter(random.BetweenMs(0, 45_000)));
+
+    private static void StartAndWait(Scenario scenario, IEnumerable<SimulatedNode> nodes)
+    {
+        nodes.ToList().ForEach(static node => node.Start());
+        scenario.Run(LongEnough);
+    }
+
+    private static string RunUntilOneCluster(Scenario scenario)
+    {
+        scenario.RunUntil(
+            () => scenario.Cluster.IsRingStable && scenario.Cluster.Nodes.All(static node => node.Engine!.NotReadyReason is null),
+            "all nodes are ready in one cluster");
+        return Assert.Single(scenario.Cluster.Nodes.Select(static node => node.Engine!.ClusterId).Distinct())!;
+    }
+
+    private static void AssertStopped(Scenario scenario, SimulatedNode node)
+    {
+        Assert.NotNull(node.Engine!.OlderClusterSeed);
+        Assert.NotNull(node.Engine.NotReadyReason);
+        Assert.Equal(OperationStatus.NotServing, scenario.Get(node).Status);
+        Assert.Equal(OperationStatus.NotServing, scenario.Put(node, "lost", VersionVector.Empty).Status);
+    }
 }

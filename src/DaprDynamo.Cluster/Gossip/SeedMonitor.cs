@@ -1,0 +1,100 @@
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Core.Membership;
+
+namespace DaprDynamo.Cluster.Gossip;
+
+/// <summary>
+/// Asks the seeds for their cluster while the node has a <see cref="SeedCheck"/>. That prevents a second cluster in two ways:
+/// <list type="bullet">
+/// <item>A seed that starts late, or restarts after its vote, learns this node's address. It might know no member otherwise, and create a
+/// cluster with other late nodes.</item>
+/// <item>If a seed belongs to an older cluster, this node stops serving. It erases nothing, because its writes exist nowhere else.</item>
+/// </list>
+/// </summary>
+internal sealed class SeedMonitor(NodeContext node, ClusterBootstrapper bootstrapper, IReplicaTransport transport)
+{
+    private const string AlertName = "older cluster";
+
+    // An older cluster may have returned while this node was down.
+    private volatile bool _awaitsFirstPass = node.Members is { SeedCheck: not null, Options.Discovery.IsStandalone: false };
+
+    internal bool MayServe => !_awaitsFirstPass && node.Members.OlderClusterSeed is null;
+
+    /// <summary>Null if the seeds do not keep the node from serving clients.</summary>
+    internal string? NotServingReason => node.Members.OlderClusterSeed switch
+    {
+        { } seed => $"{node.SelfId} belongs to a second cluster: its seed {seed} is a member of an older one. "
+            + "Run 'daprdynamo status' to see how to save its writes and rejoin.",
+        _ => _awaitsFirstPass ? "The node is asking its seeds for their cluster." : null,
+    };
+
+    internal async Task RunAsync(CancellationToken stopping)
+    {
+        while (node.Members is { ClusterId: null } or { SeedCheck: not null } && !node.Members.Options.Discovery.IsStandalone)
+        {
+            if (node.Members is { ClusterId: not null, SeedCheck: { } check } && transport.NotReadyReason is null)
+            {
+                await RunPassAsync(check, stopping);
+            }
+
+            await Task.Delay(TimeSpan.FromMilliseconds(node.Options.HeartbeatIntervalMs), node.Time, stopping);
+        }
+
+        await Task.Delay(Timeout.InfiniteTimeSpan, node.Time, stopping);
+    }
+
+    private async Task RunPassAsync(SeedCheck check, CancellationToken stopping)
+    {
+        var discovered = await node.Members.Options.Discovery.DiscoverAsync(stopping);
+        var unconfirmed = discovered.Seeds.Union(bootstrapper.NodesMetWithoutCluster)
+            .Where(seed => !check.ConfirmedNames.Contains(seed.Name));
+        var responses = new List<(Seed Seed, PeerResponse Response)>();
+        foreach (var batch in unconfirmed.Chunk(node.Options.Capacity.MaxConcurrentSeedRequests))
+        {
+            responses.AddRange(await bootstrapper.AskForClusterAsync(batch, stopping));
+        }
+
+        await node.Members.SetSeedCheckAsync(Advance(check, discovered, responses));
+        _awaitsFirstPass = false;
+        if (NotServingReason is { } reason)
+        {
+            node.Alerts.Warn(AlertName, reason);
+        }
+        else
+        {
+            node.Alerts.Resolve(AlertName);
+        }
+    }
+
+    /// <returns>Null if the check has ended.</returns>
+    private SeedCheck? Advance(SeedCheck check, DiscoveryResult discovered, List<(Seed Seed, PeerResponse Response)> responses)
+    {
+        var confirmedNames = NamesOfSeedsIn(cluster => cluster.ClusterId == node.Members.ClusterId);
+
+        // A lone node keeps looking, because DNS and Consul may not list the nodes that are down.
+        if (discovered.Error is null && confirmedNames.Count == responses.Count && node.Members.Current.MemberIds.Length > 1)
+        {
+            return null;
+        }
+
+        var haveAllResponded = discovered.Error is null && responses.TrueForAll(static pair => pair.Response is not PeerFailure);
+        var olderClusterSeed = NamesOfSeedsIn(cluster => IsOlder(cluster, check)).FirstOrDefault();
+        return check with
+        {
+            ConfirmedNames = check.ConfirmedNames.Count < MemberGossip.MaxMembers
+                ? confirmedNames.Aggregate(check.ConfirmedNames, static (names, name) => names.Add(name))
+                : check.ConfirmedNames,
+            OlderClusterSeed = olderClusterSeed ?? (haveAllResponded ? null : check.OlderClusterSeed),
+        };
+
+        List<string> NamesOfSeedsIn(Func<MembersSynced, bool> isMatch) =>
+            [.. responses.Where(pair => pair.Response is MembersSynced cluster && isMatch(cluster)).Select(static pair => pair.Seed.Name)];
+    }
+
+    /// <summary>A cluster that lists this cluster's creator knew it with an earlier disk. That holds even if a clock was wrong.</summary>
+    private bool IsOlder(MembersSynced other, SeedCheck check) => other.ClusterId != node.Members.ClusterId
+        && (ClusterIds.IsOlder(other.ClusterId, node.Members.ClusterId!)
+            || (check.HasCreatedCluster && other.Records.Any(record => record.NodeId == node.SelfId)));
+}

@@ -1,0 +1,69 @@
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HostTests.PublicApi;
+using DaprDynamo.HostTests.Tool;
+using DaprDynamo.LocalCluster.Clients;
+using DaprDynamo.TestKit.InProcess;
+using Xunit;
+
+namespace DaprDynamo.HostTests.Cluster;
+
+/// <summary>Follows the advice for a node that has created a second cluster.</summary>
+public sealed class SecondClusterRemedyTests
+{
+    [Fact]
+    public async Task Older_cluster_reports_the_node_whose_writes_are_then_saved_before_it_rejoins()
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            3, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite", ["Dynamo:Partitions"] = "16" });
+        var api = new KeyApi(cluster.Http, cluster[1].Address);
+        var seeds = cluster.Nodes.Values.Index()
+            .ToDictionary(static node => $"Dynamo:Seeds:{node.Index}", static string? (node) => node.Item.Address.ToString());
+        var noSeeds = seeds.Keys.ToDictionary(static name => name, static string? (_) => null);
+        using var tool = new ToolRun((ClusterConnectionSettings.AddressVariable, cluster[2].Address.ToString()));
+        var backup = Path.Combine(tool.Folder, "second.backup");
+        (await api.PostAsync("old", "1")).ShouldBe(201);
+
+        // Without seeds, the node need not wait ten seconds for them.
+        await RestartAsync(withEmptyDisk: true, noSeeds);
+        await cluster[1].WaitUntilReadyAsync();
+        (await api.PostAsync("new", "2")).ShouldBe(201);
+        await RestartAsync(withEmptyDisk: false, seeds);
+
+        var problem = await tool.WaitForProblemAsync(ClusterProblemKinds.SecondCluster);
+        Assert.Equal("node-1", problem.GetProperty("nodeIds")[0].GetString());
+        (await api.GetAsync("old")).ShouldBe(503);
+
+        await RestartAsync(withEmptyDisk: false, noSeeds);
+        await cluster[1].WaitUntilReadyAsync();
+        (await tool.RunAsync("backup", backup, "--address", cluster[1].Address.ToString())).ShouldSucceed();
+        await RestartAsync(withEmptyDisk: true, seeds);
+        await cluster[1].WaitUntilReadyAsync();
+        (await tool.RunAsync("restore", backup)).ShouldSucceed();
+
+        (await api.GetAsync("old")).ShouldHaveValues("1");
+        (await api.GetAsync("new")).ShouldHaveValues("2");
+
+        async Task RestartAsync(bool withEmptyDisk, Dictionary<string, string?> settings)
+        {
+            await cluster.StopAsync("node-1");
+            await cluster.RestartAsync("node-1", withEmptyDisk, settings);
+        }
+    }
+
+    [Theory]
+    [InlineData("WithSeedMajority")]
+    [InlineData("Never")]
+    public async Task Safe_setting_needs_seeds_only_with_an_empty_data_directory(string creation)
+    {
+        await using var cluster = await TestCluster.StartAsync(1, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" });
+        var settings = new Dictionary<string, string?> { ["Dynamo:CreateCluster"] = creation };
+        await cluster.StopAsync("node-1");
+
+        var member = await cluster.RestartAsync("node-1", withEmptyDisk: false, settings);
+        await member.WaitUntilReadyAsync();
+        await cluster.StopAsync("node-1");
+
+        await Assert.ThrowsAsync<MembershipOptionsException>(() => cluster.RestartAsync("node-1", withEmptyDisk: true, settings));
+    }
+}
