@@ -57,6 +57,27 @@ public sealed class ChangePanelTests : ClusterPageTestContext
         Assert.EndsWith(new RingChange(RingChangeKind.Remove, "node-2").Href, Navigation.Uri, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(null, "node-5")]
+    [InlineData("mine", "mine")]
+    public async Task Suggested_name_follows_the_cluster_unless_the_user_has_typed_one(string? typed, string expected)
+    {
+        RingChange? submitted = null;
+        var picker = Render<ChangeNodePicker>(with => with
+            .Add(it => it.Change, new RingChange(RingChangeKind.Join, ""))
+            .Add(it => it.Cluster, TestSnapshots.Of(3))
+            .Add(it => it.OnSubmit, change => submitted = change));
+        if (typed is not null)
+        {
+            await picker.InvokeAsync(() => picker.Find("input[type=text]").Change(typed));
+        }
+
+        picker.Render(with => with.Add(it => it.Cluster, TestSnapshots.Of(4)));
+        await picker.InvokeAsync(() => picker.Find("form").Submit());
+
+        Assert.Equal(expected, submitted?.NodeId);
+    }
+
     [Fact]
     public async Task Removal_of_a_dead_node_requires_typing_its_name()
     {
