@@ -20,7 +20,7 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
     /// <summary>Waits until a node that the operator starts separately is a full member.</summary>
     /// <returns>The member list that shows it.</returns>
     internal Task<MembersResponse> JoinAsync(string nodeId, CancellationToken cancellationToken) => PollUntilCompleteAsync(
-        [cluster.Node],
+        cluster.Nodes,
         members => FindMember(members, nodeId) switch
         {
             { State: MemberState.Ready, Phase: ChangePhase.None } => ChangeStatus.Complete,
@@ -36,11 +36,12 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
         var known = await cluster.Admin.ReadMembersAsync(cluster.Node, cancellationToken);
         var member = GetMemberOrThrow(known, nodeId);
         var leaver = cluster.AddressOf(member, known);
+        var isNamed = cluster.Nodes.Contains(leaver);
         try
         {
             await cluster.Admin.LeaveAsync(leaver, cancellationToken);
         }
-        catch (DaprDynamoUnavailableException failure) when (!member.IsSelf && failure.Outcome == OperationOutcome.NotApplied)
+        catch (DaprDynamoUnavailableException failure) when (!isNamed && failure.Outcome == OperationOutcome.NotApplied)
         {
             throw new ToolException(
                 $"{failure.Message} The node's advertised address is {member.Address}. If this machine must use a different address to "
@@ -51,7 +52,7 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
         // Wait until the member has left. Ask the leaving node before any other, because it reports the state Left only after the other
         // members know that it has left.
         await PollUntilCompleteAsync(
-            [leaver, cluster.Node],
+            [leaver, .. cluster.Nodes],
             members => HasLeft(members, nodeId) ? ChangeStatus.Complete : CreatePendingStatus($"{nodeId} is leaving", members),
             cancellationToken);
     }
@@ -77,7 +78,7 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
             cancellationToken);
 
     /// <summary>Starts a rebalance, and waits until all its steps are complete.</summary>
-    /// <returns>The state of the zones afterwards; null if the node runs a release before 0.5.0.</returns>
+    /// <returns>The state of the zones afterwards; null if the node reports none.</returns>
     internal async Task<ZonesResponse?> RebalanceAsync(CancellationToken cancellationToken)
     {
         await cluster.Admin.RebalanceAsync(cluster.Node, cancellationToken);

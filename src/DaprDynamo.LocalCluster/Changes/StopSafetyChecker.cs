@@ -6,10 +6,10 @@ using DaprDynamo.LocalCluster.Output;
 namespace DaprDynamo.LocalCluster.Changes;
 
 /// <summary>Asks one node whether it is safe to stop it or to erase its disk.</summary>
-/// <param name="cluster">The cluster, reached through any of its nodes.</param>
+/// <param name="connection">The cluster. Each check selects among its addresses again, because nodes restart during the wait.</param>
 /// <param name="nodeId">The node to ask; null for the one at the cluster's address.</param>
 /// <param name="select">Selects the verdict that matters to the caller.</param>
-internal sealed class StopSafetyChecker(ClusterClients cluster, string? nodeId, Func<OkToStopResponse, SafetyResponse> select)
+internal sealed class StopSafetyChecker(ClusterConnectionSettings connection, string? nodeId, Func<OkToStopResponse, SafetyResponse> select)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
@@ -51,6 +51,7 @@ internal sealed class StopSafetyChecker(ClusterClients cluster, string? nodeId, 
     /// <summary>Asks the node once whether it is safe to stop.</summary>
     private async Task<OkToStopResponse> CheckAsync(CancellationToken cancellationToken)
     {
+        using var cluster = await ClusterClients.ConnectAsync(connection, ClusterApi.Admin, cancellationToken);
         var members = await cluster.Admin.ReadMembersAsync(cluster.Node, cancellationToken);
         var member = nodeId is null ? members.Members.FirstOrDefault(known => known.IsSelf) : GetMemberOrThrow(members, nodeId);
         var node = member is null ? cluster.Node : cluster.AddressOf(member, members);
@@ -67,7 +68,7 @@ internal sealed class StopSafetyChecker(ClusterClients cluster, string? nodeId, 
 
             return response;
         }
-        catch (DaprDynamoUnavailableException failure) when (node != cluster.Node)
+        catch (DaprDynamoUnavailableException failure) when (!cluster.Nodes.Contains(node))
         {
             throw new ToolException(
                 $"{failure.Message} The node's advertised address is {node.Uri}. "

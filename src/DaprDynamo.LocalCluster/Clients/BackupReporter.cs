@@ -26,7 +26,7 @@ internal sealed class BackupReporter(HttpClient http, Uri address, string? apiTo
             return response.StatusCode switch
             {
                 HttpStatusCode.NoContent => null,
-                HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed => "That needs the address of a node of release 0.4.0 or later.",
+                HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed => "That needs the address of a node, not of the portal.",
                 var status => $"The server responded with {(int)status}.",
             };
         }

@@ -10,30 +10,41 @@ namespace DaprDynamo.LocalCluster.Clients;
 internal sealed class ClusterClients : IDisposable
 {
     private readonly HttpClient _http;
+    private readonly AddressSelection _selection;
 
-    /// <summary>Creates the clients without sending a request.</summary>
+    /// <summary>Creates the clients for one address, without sending a request.</summary>
     /// <param name="address">The address of a node, or of the portal, which serves only the key API.</param>
     /// <param name="apiToken">The bearer token for the key API; null to send none.</param>
     /// <param name="clusterToken">The bearer token for the admin API; null to send none.</param>
-    /// <param name="isAddressOnly">Whether key requests go only to <paramref name="address"/>, without failover to other members.</param>
-    internal ClusterClients(Uri address, string? apiToken, string? clusterToken, bool isAddressOnly = false)
+    internal ClusterClients(Uri address, string? apiToken, string? clusterToken)
+        : this(new SocketsHttpHandler(), AddressSelection.Of(address), new ClusterConnectionSettings([address], apiToken, clusterToken))
     {
-        Node = new NodeAddress(address.GetLeftPart(UriPartial.Authority), address);
-        _http = new HttpClient { Timeout = Timeout.InfiniteTimeSpan };
-        _http.DefaultRequestHeaders.UserAgent.Add(new("daprdynamo", ClientVersion.Current));
-        var options = new DaprDynamoClientOptions
-        {
-            Nodes = [address.ToString()],
-            BearerToken = apiToken,
-            ConfiguredNodesOnly = isAddressOnly,
-        };
-        Keys = new DaprDynamoClient(_http, options);
-        Backups = new BackupReporter(_http, address, apiToken);
-        Admin = new DaprDynamoAdminClient(new SocketsHttpHandler(), clusterToken);
     }
 
-    /// <summary>The address of the node (or portal) that the command connects to.</summary>
-    internal NodeAddress Node { get; }
+    private ClusterClients(SocketsHttpHandler connections, AddressSelection selection, ClusterConnectionSettings settings)
+    {
+        _selection = selection;
+        _http = CreateHttpClient(connections);
+        Nodes = [.. selection.Used.Select(static used => used.Node)];
+        var options = new DaprDynamoClientOptions
+        {
+            Nodes = [.. Nodes.Select(static node => node.Uri.ToString())],
+            BearerToken = settings.ApiToken,
+            ConfiguredNodesOnly = settings.IsApiTokenSaved,
+        };
+        Keys = new DaprDynamoClient(_http, options);
+        Backups = new BackupReporter(_http, Node.Uri, settings.ApiToken);
+        Admin = new DaprDynamoAdminClient(connections, settings.ClusterToken);
+    }
+
+    /// <summary>The nodes (or portals) that the user named and the command may use, best first.</summary>
+    internal IReadOnlyList<NodeAddress> Nodes { get; }
+
+    /// <summary>The best of <see cref="Nodes"/>, and the only one that is asked to start a change.</summary>
+    internal NodeAddress Node => Nodes[0];
+
+    /// <inheritdoc cref="AddressSelection.Obstacles"/>
+    internal IReadOnlyList<string> Obstacles => _selection.Obstacles;
 
     /// <summary>The client of the key API.</summary>
     internal DaprDynamoClient Keys { get; }
@@ -44,22 +55,56 @@ internal sealed class ClusterClients : IDisposable
     /// <summary>The client of the admin API.</summary>
     internal DaprDynamoAdminClient Admin { get; }
 
+    /// <summary>Creates the clients for those of the addresses that respond.</summary>
+    /// <param name="settings">The tokens, and at least one address.</param>
+    /// <inheritdoc cref="AddressSelection.ProbeAsync" path="/exception"/>
+    internal static async Task<ClusterClients> ConnectAsync(
+        ClusterConnectionSettings settings, ClusterApi api, CancellationToken cancellationToken)
+    {
+        // The command reuses the probes' connections, so that a load balancer among the addresses keeps leading to the probed node.
+        var connections = new SocketsHttpHandler();
+        try
+        {
+            using var http = CreateHttpClient(connections);
+            var probe = new AddressProbe(http, api, api == ClusterApi.Admin ? settings.ClusterToken : settings.ApiToken);
+            var selection = settings.Addresses is [var only]
+                ? AddressSelection.Of(only)
+                : await AddressSelection.ProbeAsync(settings.Addresses, probe, cancellationToken);
+            return new ClusterClients(connections, selection, settings);
+        }
+        catch
+        {
+            connections.Dispose();
+            throw;
+        }
+    }
+
     /// <summary>
-    /// Returns a member's address. It includes the cluster ID, so that a node of another cluster at that address rejects the requests.
+    /// Returns the address that the user named for a member, or else the advertised one. That includes the cluster ID, so that a node of
+    /// another cluster at that address rejects the requests.
     /// </summary>
-    /// <param name="members">The response of <see cref="Node"/> that listed the member.</param>
+    /// <param name="members">The response that listed the member.</param>
     /// <exception cref="ToolException">
     /// The member advertises only a Dapr app ID. Used as a host name, that ID could resolve to an unrelated machine.
     /// </exception>
     internal NodeAddress AddressOf(MemberResponse member, MembersResponse members)
     {
+        // Prefer the advertised address among several of one member, because another may be a load balancer's.
+        var named = _selection.Used.Where(used => used.NodeId == member.NodeId)
+            .OrderBy(used => used.Uri.AbsoluteUri != member.Address)
+            .FirstOrDefault();
+        if (named is not null)
+        {
+            return named.Node;
+        }
+
         if (member.IsSelf)
         {
             return Node;
         }
 
         var address = new Uri(member.Address);
-        if (NodeNames.AdvertisesOnlyAppId(member.NodeId, address, [Node]))
+        if (NodeNames.AdvertisesOnlyAppId(member.NodeId, address, Nodes))
         {
             throw new ToolException(
                 $"{member.NodeId} advertises only its Dapr app ID. Pass that node's own URL with --address.", ExitCodes.BadArguments);
@@ -73,5 +118,12 @@ internal sealed class ClusterClients : IDisposable
     {
         Admin.Dispose();
         _http.Dispose();
+    }
+
+    private static HttpClient CreateHttpClient(SocketsHttpHandler connections)
+    {
+        var http = new HttpClient(connections, disposeHandler: false) { Timeout = Timeout.InfiniteTimeSpan };
+        http.DefaultRequestHeaders.UserAgent.Add(new("daprdynamo", ClientVersion.Current));
+        return http;
     }
 }

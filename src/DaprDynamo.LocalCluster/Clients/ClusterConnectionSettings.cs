@@ -4,18 +4,18 @@ using DaprDynamo.LocalCluster.Settings;
 namespace DaprDynamo.LocalCluster.Clients;
 
 /// <summary>The command-line options that select a cluster. Null means that the option was not given.</summary>
-/// <param name="Address">Address of a node or the portal.</param>
+/// <param name="Address">An <see cref="AddressList"/>.</param>
 /// <param name="LocalPort">The port of a local cluster's portal.</param>
 /// <param name="ApiToken">The bearer token for the key API.</param>
 /// <param name="ClusterToken">The bearer token for the admin API.</param>
 internal sealed record ClusterArguments(
     string? Address = null, int? LocalPort = null, string? ApiToken = null, string? ClusterToken = null);
 
-/// <summary>The address and tokens that a command uses, resolved from options, environment and saved settings.</summary>
-/// <param name="Address">The address of a node or the portal; null for the local cluster.</param>
+/// <summary>The addresses and tokens that a command uses, resolved from options, environment and saved settings.</summary>
+/// <param name="Addresses">The addresses of nodes or portals; empty for the local cluster.</param>
 /// <param name="ApiToken">The bearer token for the key API; null to send none.</param>
 /// <param name="ClusterToken">The bearer token for the admin API; null to send none.</param>
-internal sealed record ClusterConnectionSettings(Uri? Address, string? ApiToken, string? ClusterToken)
+internal sealed record ClusterConnectionSettings(IReadOnlyList<Uri> Addresses, string? ApiToken, string? ClusterToken)
 {
     internal const string AddressVariable = "DAPRDYNAMO_ADDRESS";
 
@@ -29,36 +29,42 @@ internal sealed record ClusterConnectionSettings(Uri? Address, string? ApiToken,
     private const string LocalClusterTokenVariable = "Dynamo__ClusterToken";
 
     /// <summary>
-    /// Whether <see cref="ApiToken"/> comes from the settings file. A saved token is sent only to the saved address, and never to other
+    /// Whether <see cref="ApiToken"/> comes from the settings file. A saved token is sent only to saved addresses, and never to other
     /// nodes that the client discovers.
     /// </summary>
     internal bool IsApiTokenSaved { get; init; }
 
+    internal bool IsLocal => Addresses.Count == 0;
+
     /// <summary>
-    /// Resolves each setting from the command line, then the environment, then the settings file. Saved tokens are used only with the saved
-    /// address, because any other address may belong to an untrusted server.
+    /// Resolves each setting from the command line, then the environment, then the settings file. Saved tokens are used only if every
+    /// address is a saved one, because any other may belong to an untrusted server.
     /// </summary>
     /// <exception cref="ToolException">The address or a token is malformed.</exception>
     internal static ClusterConnectionSettings Resolve(ClusterArguments given, Func<string, string?> variable, SavedSettings saved)
     {
         string? Known(string name) => variable(name) is { Length: > 0 } value ? value : null;
-        var savedAddress = saved.Address is null ? null : ParseAddress(saved.Address);
-        var address = given switch
+        var savedAddresses = saved.Address is null ? [] : AddressList.Parse(saved.Address);
+        var addresses = given switch
         {
-            { Address: { } text } => ParseAddress(text),
-            { LocalPort: not null } => null,
-            _ => Known(AddressVariable) is { } named ? ParseAddress(named) : savedAddress,
+            { Address: { } text } => AddressList.Parse(text),
+            { LocalPort: not null } => [],
+            _ => Known(AddressVariable) is { } named ? AddressList.Parse(named) : savedAddresses,
         };
-        var usable = address == savedAddress ? saved : new SavedSettings();
-        string? Local(string name) => address is null ? Known(name) : null;
+        var usable = AllowsSavedTokens(savedAddresses, addresses) ? saved : new SavedSettings();
+        string? Local(string name) => addresses.Count == 0 ? Known(name) : null;
         var explicitApiToken = given.ApiToken ?? Known(ApiTokenVariable);
         var apiToken = explicitApiToken ?? usable.ApiToken ?? Local(LocalApiTokenVariable);
         var clusterToken = given.ClusterToken ?? Known(ClusterTokenVariable) ?? usable.ClusterToken ?? Local(LocalClusterTokenVariable);
-        return new ClusterConnectionSettings(address, ParseToken(apiToken, "api-token"), ParseToken(clusterToken, "cluster-token"))
+        return new ClusterConnectionSettings(addresses, ParseToken(apiToken, "api-token"), ParseToken(clusterToken, "cluster-token"))
         {
             IsApiTokenSaved = explicitApiToken is null && usable.ApiToken is not null,
         };
     }
+
+    /// <summary>Whether tokens that were saved for some addresses may go to others. No address stands for the local cluster.</summary>
+    internal static bool AllowsSavedTokens(IReadOnlyList<Uri> saved, IReadOnlyList<Uri> selected) =>
+        selected.Count == 0 ? saved.Count == 0 : selected.All(saved.Contains);
 
     /// <summary>Removes a byte order mark and surrounding white space, which come with a token that was read from a file.</summary>
     /// <returns>Null if there is no token.</returns>
@@ -75,17 +81,5 @@ internal sealed record ClusterConnectionSettings(Uri? Address, string? ApiToken,
         return string.IsNullOrEmpty(token) ? null : token;
     }
 
-    /// <summary>Parses an address. The default scheme is http.</summary>
-    /// <exception cref="ToolException">The text is not an HTTP or HTTPS address.</exception>
-    internal static Uri ParseAddress(string text) => TryParseAddress(text)
-        ?? throw new ToolException($"'{text}' is not a valid address. Use a URL such as http://10.0.0.1:5081.", ExitCodes.BadArguments);
-
-    /// <summary>Like <see cref="ParseAddress"/>, but returns null for an invalid address.</summary>
-    internal static Uri? TryParseAddress(string text) =>
-        Uri.TryCreate(text.Contains("://", StringComparison.Ordinal) ? text : "http://" + text, UriKind.Absolute, out var address)
-            && (address.Scheme == Uri.UriSchemeHttp || address.Scheme == Uri.UriSchemeHttps) && address.Host.Length > 0
-            ? address
-            : null;
-
-    public override string ToString() => $"{nameof(ClusterConnectionSettings)} of {Address}";
+    public override string ToString() => $"{nameof(ClusterConnectionSettings)} of {AddressList.Format(Addresses)}";
 }

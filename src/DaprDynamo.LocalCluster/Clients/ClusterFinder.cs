@@ -3,19 +3,16 @@ using DaprDynamo.LocalCluster.Output;
 
 namespace DaprDynamo.LocalCluster.Clients;
 
-/// <summary>Connects to the selected cluster. For the local cluster, it first asks the control API for a ready node.</summary>
+/// <summary>Finds the selected cluster. For the local cluster, it asks the control API for a ready node.</summary>
 internal static class ClusterFinder
 {
-    /// <summary>Creates the clients for the selected cluster.</summary>
-    /// <param name="choice">The address and tokens.</param>
+    /// <summary>Returns the settings with at least one address.</summary>
+    /// <param name="choice">The addresses and tokens.</param>
     /// <param name="localPort">The port of the local cluster's portal. It is used only if no address is selected.</param>
     /// <exception cref="ToolException">There is no local cluster, or none of its nodes is ready.</exception>
-    internal static async Task<ClusterClients> ConnectAsync(
-        ClusterConnectionSettings choice, int localPort, CancellationToken cancellationToken)
-    {
-        var address = choice.Address ?? await FindReadyLocalNodeAsync(localPort, cancellationToken);
-        return new ClusterClients(address, choice.ApiToken, choice.ClusterToken, isAddressOnly: choice.IsApiTokenSaved);
-    }
+    internal static async Task<ClusterConnectionSettings> FindAsync(
+        ClusterConnectionSettings choice, int localPort, CancellationToken cancellationToken) =>
+        choice.IsLocal ? choice with { Addresses = [await FindReadyLocalNodeAsync(localPort, cancellationToken)] } : choice;
 
     private static async Task<Uri> FindReadyLocalNodeAsync(int port, CancellationToken cancellationToken)
     {

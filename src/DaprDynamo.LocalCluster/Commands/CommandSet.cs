@@ -17,8 +17,8 @@ internal sealed class CommandSet(Terminal terminal, CancellationToken stopping)
     private readonly Option<bool> _noColor = new("--no-color") { Description = "Disable colors. Setting NO_COLOR has the same effect." };
     private readonly Option<string?> _address = new("--address")
     {
-        Description = "Address of a node, such as http://10.0.0.1:5081. "
-            + "Default: the address saved with 'config set', or the local cluster if no address is saved.",
+        Description = "Address of a node, such as http://10.0.0.1:5081. Of several, separated by commas, one must respond. "
+            + "Default: those saved with 'config set', or the local cluster if none is saved.",
         HelpName = "url",
     };
     private readonly Option<string?> _apiToken = new("--api-token")
@@ -93,7 +93,8 @@ internal sealed class CommandSet(Terminal terminal, CancellationToken stopping)
         try
         {
             var choice = new Lazy<ClusterConnectionSettings>(() => ResolveConnection(parsed));
-            return await run(new Invocation(parsed, used, parsed.GetValue(_json), choice, parsed.GetValue(Port), stopping));
+            var api = parsed.CommandResult.Command.Options.Contains(_clusterToken) ? ClusterApi.Admin : ClusterApi.Keys;
+            return await run(new Invocation(parsed, used, parsed.GetValue(_json), choice, parsed.GetValue(Port), stopping) { Api = api });
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {

@@ -34,11 +34,11 @@ internal static class ConfigCommand
         var name = NameArgument();
         var value = new Argument<string?>("value")
         {
-            Description =
-                "The value. For a token, omit the value and type it at the hidden prompt. This keeps the token out of the shell history.",
+            Description = "The value. Separate several addresses by commas. "
+                + "For a token, omit the value and type it at the hidden prompt. This keeps the token out of the shell history.",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var command = new Command("set", "Saves a setting. Replacing the saved address removes the saved tokens.") { name, value };
+        var command = new Command("set", "Saves a setting. Saving a new address removes the saved tokens.") { name, value };
         return set.ConfigureCommandWithoutCluster(command, async run =>
         {
             var setting = Find(run.ValueOf(name));
@@ -56,7 +56,7 @@ internal static class ConfigCommand
 
             var normalized = setting.IsSecret
                 ? ClusterConnectionSettings.ParseToken(text, setting.Name)
-                : ClusterConnectionSettings.ParseAddress(text).ToString().TrimEnd('/');
+                : AddressList.Format(AddressList.Parse(text));
             return await SaveAsync(run, setting, normalized);
         });
     }
@@ -95,12 +95,16 @@ internal static class ConfigCommand
     }
 
     /// <summary>
-    /// Whether the saved address is changed or removed, in which case the saved tokens must be discarded. Otherwise they would be sent to
+    /// Whether an address is new or all are removed, in which case the saved tokens must be discarded. Otherwise they would be sent to
     /// another server: the new address or, after a removal, the local cluster and any address saved later.
     /// </summary>
-    private static bool IsAddressReplaced(SavedSettings before, SavedSettings after) => before.Address is not null
-        && (after.Address is null
-            || ClusterConnectionSettings.TryParseAddress(before.Address) != ClusterConnectionSettings.TryParseAddress(after.Address));
+    private static bool IsAddressReplaced(SavedSettings before, SavedSettings after) => (before.Address, after.Address) switch
+    {
+        (null, _) => false,
+        (_, null) => true,
+        var (old, next) when old == next => false,
+        var (old, next) => !ClusterConnectionSettings.AllowsSavedTokens(AddressList.TryParse(old) ?? [], AddressList.Parse(next)),
+    };
 
     private static async Task<int> ShowAsync(Invocation run)
     {

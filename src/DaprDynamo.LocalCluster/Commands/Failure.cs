@@ -22,7 +22,7 @@ internal sealed record Failure(string? Message, int ExitCode)
             new(unknown.Message, ExitCodes.OutcomeUnknown),
         DaprDynamoUnauthorizedException => new(
             "The token is missing or wrong. Pass --api-token to read or write keys, or --cluster-token to manage nodes. "
-            + "A token saved with 'config set' is not used if --address differs from the saved address.",
+            + "A token saved with 'config set' is used only if every address is a saved one.",
             ExitCodes.Unauthorized),
         DaprDynamoException { ProblemType: ProblemTypes.MissingRight } denied => new(denied.Message, ExitCodes.Unauthorized),
         DaprDynamoUnavailableException
@@ -36,7 +36,7 @@ internal sealed record Failure(string? Message, int ExitCode)
             new(exception.Message, ExitCodes.Unavailable),
         DaprDynamoRequestException { ProblemType: ProblemTypes.NoSuchPath } => new(
             "The server does not support this command. Set --address to a node, not to the portal. "
-            + "For nodes of a release before 0.4.0, use the tool of that release.",
+            + "For nodes of a release before 0.5.0, use the tool of that release.",
             ExitCodes.BadArguments),
         DaprDynamoRequestException { Status: System.Net.HttpStatusCode.Conflict } conflict => new(conflict.Message, ExitCodes.Failed),
         DaprDynamoRequestException invalid => new(invalid.Message, ExitCodes.BadArguments),

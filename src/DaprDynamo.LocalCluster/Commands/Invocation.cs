@@ -15,13 +15,27 @@ internal sealed record Invocation(
     ParseResult Parsed, Terminal Terminal, bool IsJson, Lazy<ClusterConnectionSettings> Connection, int LocalPort,
     CancellationToken Stopping)
 {
+    internal ClusterApi Api { get; init; }
+
     internal T? ValueOf<T>(Option<T> option) => Parsed.GetValue(option);
 
     internal T ValueOf<T>(Argument<T> argument) => Parsed.GetValue(argument)!;
 
-    /// <summary>Creates the clients for the selected cluster.</summary>
-    /// <exception cref="ToolException">The address or a token is invalid, or the local cluster is not ready.</exception>
-    internal Task<ClusterClients> ConnectAsync() => ClusterFinder.ConnectAsync(Connection.Value, LocalPort, Stopping);
+    /// <inheritdoc cref="ClusterFinder.FindAsync"/>
+    internal Task<ClusterConnectionSettings> FindClusterAsync() => ClusterFinder.FindAsync(Connection.Value, LocalPort, Stopping);
+
+    /// <summary>Creates the clients for the selected cluster, and names the addresses that they do not use.</summary>
+    /// <exception cref="ToolException">An address or a token is invalid, or the local cluster is not ready.</exception>
+    internal async Task<ClusterClients> ConnectAsync()
+    {
+        var cluster = await ClusterClients.ConnectAsync(await FindClusterAsync(), Api, Stopping);
+        foreach (var obstacle in cluster.Obstacles)
+        {
+            await Terminal.WriteMessageAsync($"Note: {obstacle} Using {cluster.Node.Name}.");
+        }
+
+        return cluster;
+    }
 
     /// <summary>Prints the result as JSON if <c>--json</c> was given, and otherwise the message.</summary>
     internal async Task PrintAsync<T>(T result, string message) =>

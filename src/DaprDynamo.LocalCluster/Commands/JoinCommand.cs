@@ -20,7 +20,7 @@ internal static class JoinCommand
         var zone = new Option<string?>("--zone") { Description = "Failure domain of the new node (local cluster only)." };
         return set.ConfigureAdminApiCommand(new Command(
             Name, "Adds a node to the running cluster.") { node, zone }, isMutating: true, run =>
-            run.Connection.Value.Address is null
+            run.Connection.Value.IsLocal
                 ? JoinLocalAsync(run, run.ValueOf(node), run.ValueOf(zone))
                 : JoinAsync(run, run.ValueOf(node), run.ValueOf(zone)));
     }

@@ -15,7 +15,7 @@ internal static class LeaveCommand
         return set.ConfigureAdminApiCommand(command, isMutating: true, async run =>
         {
             var id = run.ValueOf(node);
-            if (run.Connection.Value.Address is null)
+            if (run.Connection.Value.IsLocal)
             {
                 await run.ChangeLocalMembershipAsync(async changes =>
                 {

@@ -17,7 +17,7 @@ internal static class OkToStopCommand
     {
         var node = new Argument<string?>("node")
         {
-            Description = "ID of the node. Default: the node at --address.",
+            Description = "ID of the node. Default: the node at --address, if that is a single one.",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var disk = new Option<bool>("--disk")
@@ -41,14 +41,13 @@ internal static class OkToStopCommand
                 throw new ToolException("--timeout applies only to --wait.", ExitCodes.BadArguments);
             }
 
-            if (run.ValueOf(node) is null && run.Connection.Value.Address is null)
+            if (run.ValueOf(node) is null && run.Connection.Value.Addresses.Count != 1)
             {
-                throw new ToolException("Specify the node to check, such as node-1, or set --address.", ExitCodes.BadArguments);
+                throw new ToolException("Specify the node to check, such as node-1, or give only its --address.", ExitCodes.BadArguments);
             }
 
             SafetyResponse Select(OkToStopResponse response) => run.ValueOf(disk) ? response.LoseDisk : response.Stop;
-            using var cluster = await run.ConnectAsync();
-            var checks = new StopSafetyChecker(cluster, run.ValueOf(node), Select);
+            var checks = new StopSafetyChecker(await run.FindClusterAsync(), run.ValueOf(node), Select);
             var limit = run.ValueOf(wait) ? TimeSpan.FromSeconds(run.ValueOf(timeout)) : TimeSpan.Zero;
             var result = await run.Terminal.ShowProgressAsync("Checking", show => checks.RunAsync(limit, show, run.Stopping));
             await PrintAsync(run, result);

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Net;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.LocalCluster.Clients;
@@ -9,7 +8,7 @@ using DaprDynamo.Portal.Live.Health;
 namespace DaprDynamo.LocalCluster.Commands;
 
 /// <summary>
-/// The <c>status</c> command: has the addressed node collect every member's problems, and merges them as the portal does. It contacts only
+/// The <c>status</c> command: has one addressed node collect every member's problems, and merges them as the portal does. It contacts only
 /// the members that are missing from that collection, because the others may be unreachable from here, as behind a port forward.
 /// </summary>
 internal static class StatusCommand
@@ -19,8 +18,7 @@ internal static class StatusCommand
         var command = new Command("status", "Shows the cluster's health, and each problem with its remedy. Exits with 0 only if healthy.");
         return set.ConfigureAdminApiCommand(command, isMutating: false, async run =>
         {
-            using var cluster = await run.ConnectAsync();
-            var status = await ReadAsync(cluster, run.Stopping);
+            var status = await ReadAsync(run);
             await PrintAsync(run, status);
             return status.Level switch
             {
@@ -31,41 +29,70 @@ internal static class StatusCommand
         });
     }
 
-    private static async Task<ClusterStatus> ReadAsync(ClusterClients cluster, CancellationToken cancellationToken)
+    private static async Task<ClusterStatus> ReadAsync(Invocation run)
     {
         try
         {
-            // Read the members second, so that their health reflects the requests that have just failed.
-            var collected = await CollectAsync(cluster, cancellationToken);
-            var members = await cluster.Admin.ReadMembersAsync(cluster.Node, cancellationToken);
-            var ring = await cluster.Admin.ReadRingAsync(cluster.Node, key: null, cancellationToken);
-
-            // The addressed node counts even if it is no member, so that its own fault is not hidden by the cluster's health.
-            var asked = members.Members.Where(member => member is { IsSelf: true } or { IsRemoved: false, State: not MemberState.Left });
-            var nodes = await Task.WhenAll(asked.Select(async member => collected.GetValueOrDefault(member.NodeId) is { } problems
-                ? NodeProblems.Of(member.NodeId, problems)
-                : await AskAsync(cluster, member, members, cancellationToken)));
-            return ClusterStatus.Of(nodes, members, ring);
+            using var cluster = await run.ConnectAsync();
+            var (status, obstacles) = await ReadFromAnyAsync(cluster, run.Stopping);
+            return status ?? DescribeUnknown(string.Join(' ', obstacles.Concat(cluster.Obstacles)));
         }
         catch (DaprDynamoUnavailableException failure)
         {
-            return ClusterStatus.Unreachable($"{failure.Message} If other nodes are running, pass the URL of one with --address.");
+            return DescribeUnknown(failure.Message);
         }
     }
 
-    private static async Task<IReadOnlyDictionary<string, IReadOnlyList<ClusterProblem>>> CollectAsync(
+    /// <returns>The status; or else why no node could provide it.</returns>
+    private static async Task<(ClusterStatus? Status, List<string> Obstacles)> ReadFromAnyAsync(
         ClusterClients cluster, CancellationToken cancellationToken)
     {
-        try
+        List<string> obstacles = [];
+        foreach (var node in cluster.Nodes)
         {
-            return (await cluster.Admin.ReadProblemsAsync(cluster.Node, cancellationToken)).ByNode;
+            try
+            {
+                return (await ReadFromAsync(cluster, node, cancellationToken), obstacles);
+            }
+            catch (DaprDynamoException failure) when (failure is DaprDynamoUnavailableException or DaprDynamoOverloadedException)
+            {
+                obstacles.Add(failure.Message);
+            }
         }
-        catch (DaprDynamoException failure) when (failure.Status == HttpStatusCode.NotFound)
-        {
-            // The node runs release 0.4.0.
-            return new Dictionary<string, IReadOnlyList<ClusterProblem>>(StringComparer.Ordinal);
-        }
+
+        return (null, obstacles);
     }
+
+    /// <exception cref="DaprDynamoUnavailableException">The node does not respond, or knows no member.</exception>
+    private static async Task<ClusterStatus> ReadFromAsync(ClusterClients cluster, NodeAddress node, CancellationToken cancellationToken)
+    {
+        // Read the members second, so that their health reflects the requests that have just failed.
+        var collected = (await cluster.Admin.ReadProblemsAsync(node, cancellationToken)).ByNode;
+        var members = await cluster.Admin.ReadMembersAsync(node, cancellationToken);
+        if (members.Members.Count == 0)
+        {
+            throw new DaprDynamoUnavailableException($"{node.Name} has not found its cluster. {members.Trouble}".TrimEnd());
+        }
+
+        var ring = await cluster.Admin.ReadRingAsync(node, key: null, cancellationToken);
+
+        // The addressed node counts even if it is no member, so that its own fault is not hidden by the cluster's health.
+        var asked = members.Members.Where(member => member is { IsSelf: true } or { IsRemoved: false, State: not MemberState.Left });
+        var nodes = await Task.WhenAll(asked.Select(async member => collected.GetValueOrDefault(member.NodeId) is { } problems
+            ? NodeProblems.Of(member.NodeId, problems)
+            : await AskAsync(cluster, member, members, cancellationToken)));
+        return ClusterStatus.Of(nodes, members, ring);
+    }
+
+    /// <summary>Unlike the portal, the tool knows no member but those that the user named, so their failure proves no outage.</summary>
+    private static ClusterStatus DescribeUnknown(string obstacles) => new(
+        HealthLevel.Unreachable,
+        [
+            new(
+                ClusterStatus.UnreachableKind, ProblemSeverity.Warning, "The cluster's state is unknown", NodeIds: [], obstacles,
+                "Only the given addresses were tried. Any other nodes may be serving normally.",
+                "Check those nodes and the network. To ask others, list them in --address or 'config set address', separated by commas."),
+        ]);
 
     private static async Task<NodeProblems> AskAsync(
         ClusterClients cluster, MemberResponse member, MembersResponse members, CancellationToken cancellationToken)
@@ -88,7 +115,7 @@ internal static class StatusCommand
             return NodeProblems.Unchecked(
                 nodeId,
                 $"{nodeId} responds to heartbeats, but its problems could not be read.",
-                "If a node runs release 0.4.0, upgrade it. Otherwise try again.");
+                "Try again.");
         }
         catch (DaprDynamoException failure)
         {

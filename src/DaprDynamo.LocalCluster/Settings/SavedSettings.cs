@@ -1,7 +1,7 @@
 namespace DaprDynamo.LocalCluster.Settings;
 
 /// <summary>The content of the tool's settings file. Null means that a setting is not saved.</summary>
-/// <param name="Address">The address of a node or the portal.</param>
+/// <param name="Address">The addresses of nodes or portals, with commas between them.</param>
 /// <param name="ApiToken">The nodes' <c>Dynamo:ApiToken</c>, or the portal's token where the address is the portal's.</param>
 /// <param name="ClusterToken">The nodes' <c>Dynamo:ClusterToken</c>.</param>
 internal sealed record SavedSettings(string? Address = null, string? ApiToken = null, string? ClusterToken = null)

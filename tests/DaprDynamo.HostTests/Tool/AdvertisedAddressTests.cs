@@ -89,10 +89,10 @@ public sealed class AdvertisedAddressTests : IDisposable
 
     public void Dispose() => _tool.Dispose();
 
-    private static MembersResponse MembersOf(params MemberResponse[] members) =>
+    internal static MembersResponse MembersOf(params MemberResponse[] members) =>
         new() { Members = members, Formation = "own", ViewDigest = "digest", Epoch = 1 };
 
-    private static MemberResponse Member(string nodeId, string address) => new()
+    internal static MemberResponse Member(string nodeId, string address) => new()
     {
         NodeId = nodeId,
         Address = address,

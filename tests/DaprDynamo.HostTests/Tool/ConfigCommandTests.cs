@@ -36,6 +36,9 @@ public sealed class ConfigCommandTests : IDisposable
     [InlineData("two words", "set address a:1", false)]
     [InlineData("http://a:1", "unset address", false)]
     [InlineData("http://a:1", "set address A:1/", true)]
+    [InlineData("http://a:1", "set address a:1,b:1", false)]
+    [InlineData("http://a:1,http://b:1", "set address b:1,a:1", true)]
+    [InlineData("http://a:1,http://b:1", "set address b:1", true)]
     [InlineData(null, "set address a:1", true)]
     [InlineData(null, "unset address", true)]
     public async Task Replacing_the_saved_address_removes_the_tokens(string? address, string command, bool areKept)
@@ -48,6 +51,18 @@ public sealed class ConfigCommandTests : IDisposable
         Assert.Equal(areKept ? "api" : null, file.Read().ApiToken);
         Assert.Equal(areKept ? "cluster" : null, file.Read().ClusterToken);
         Assert.Equal(!areKept, result.Messages.Contains("Removed the saved tokens", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("a:1, https://b:2/ ,A:1", "http://a:1,https://b:2")]
+    [InlineData("http://a:1/,b:2", "http://a:1,http://b:2")]
+    [InlineData("http://proxy/one,http://proxy/two", "http://proxy/one,http://proxy/two")]
+    [InlineData("http://proxy/eu,shop", "http://proxy/eu,shop")]
+    public async Task Addresses_are_saved_as_one_text(string given, string saved)
+    {
+        (await _tool.RunAsync("config", "set", "address", given)).ShouldSucceed();
+
+        Assert.Equal(new SavedSettings(saved), new SettingsFile(_tool.SettingsPath).Read());
     }
 
     [Fact]
@@ -80,15 +95,10 @@ public sealed class ConfigCommandTests : IDisposable
             [ClusterConnectionSettings.ApiTokenVariable] = "named-token",
         };
 
-        Assert.Equal(
-            new ClusterConnectionSettings(new Uri("http://saved"), "saved-token", null) { IsApiTokenSaved = true },
-            ClusterConnectionSettings.Resolve(new(), _ => null, saved));
-        Assert.Equal(
-            new ClusterConnectionSettings(new Uri("http://named"), "named-token", null),
-            ClusterConnectionSettings.Resolve(new(), environment.GetValueOrDefault, saved));
-        Assert.Equal(new ClusterConnectionSettings(new Uri("http://given"), "given-token", null),
-            ClusterConnectionSettings.Resolve(new("given", ApiToken: "given-token"), environment.GetValueOrDefault, saved));
-        Assert.Null(ClusterConnectionSettings.Resolve(new(LocalPort: 7000), environment.GetValueOrDefault, saved).Address);
+        Assert.Equal(("http://saved", "saved-token", null, true), Resolve(new(), [], saved));
+        Assert.Equal(("http://named", "named-token", null, false), Resolve(new(), environment, saved));
+        Assert.Equal(("http://given", "given-token", null, false), Resolve(new("given", ApiToken: "given-token"), environment, saved));
+        Assert.Empty(Resolve(new(LocalPort: 7000), environment, saved).Addresses);
     }
 
     [Fact]
@@ -96,32 +106,43 @@ public sealed class ConfigCommandTests : IDisposable
     {
         var environment = new Dictionary<string, string> { ["Dynamo__ApiToken"] = "api", ["Dynamo__ClusterToken"] = "cluster" };
 
-        Assert.Equal(
-            new ClusterConnectionSettings(null, "api", "cluster"),
-            ClusterConnectionSettings.Resolve(new(), environment.GetValueOrDefault, new()));
-        Assert.Equal(new ClusterConnectionSettings(new Uri("http://other"), null, null),
-            ClusterConnectionSettings.Resolve(new("http://other"), environment.GetValueOrDefault, new()));
+        Assert.Equal(("", "api", "cluster", false), Resolve(new(), environment, new()));
+        Assert.Equal(("http://other", null, null, false), Resolve(new("http://other"), environment, new()));
     }
 
-    [Fact]
-    public void Saved_token_is_sent_only_to_the_saved_address()
+    [Theory]
+    [InlineData("http://a", "http://other", false)]
+    [InlineData("http://a", null, false)]
+    [InlineData("http://a,http://b", "http://b", true)]
+    [InlineData("http://a,http://b", "http://b,http://a", true)]
+    [InlineData("http://a,http://b", "http://a,http://other", false)]
+    [InlineData("http://proxy/a,b", "http://b", false)]
+    public void Saved_tokens_are_sent_only_to_saved_addresses(string saved, string? given, bool areSent)
     {
-        var saved = new SavedSettings("http://saved", "api", "cluster");
+        var arguments = given is null ? new ClusterArguments(LocalPort: 5080) : new(given);
 
-        Assert.Equal(
-            new ClusterConnectionSettings(new Uri("http://other"), null, null),
-            ClusterConnectionSettings.Resolve(new("http://other"), _ => null, saved));
-        Assert.Equal(
-            new ClusterConnectionSettings(null, null, null), ClusterConnectionSettings.Resolve(new(LocalPort: 5080), _ => null, saved));
+        var resolved = Resolve(arguments, [], new SavedSettings(saved, "api", "cluster"));
+
+        Assert.Equal((given ?? "", areSent ? "api" : null, areSent ? "cluster" : null, areSent), resolved);
     }
 
     [Theory]
     [InlineData("ftp://host")]
     [InlineData("http://")]
     [InlineData("two words")]
+    [InlineData("a:1,")]
+    [InlineData("a:1,,b:1")]
+    [InlineData("a:1,ftp://b")]
     public void Invalid_address_is_rejected(string address) =>
-        Assert.Equal(ExitCodes.BadArguments, Assert.Throws<ToolException>(() => ClusterConnectionSettings.ParseAddress(address)).ExitCode);
+        Assert.Equal(ExitCodes.BadArguments, Assert.Throws<ToolException>(() => AddressList.Parse(address)).ExitCode);
 
     /// <inheritdoc/>
     public void Dispose() => _tool.Dispose();
+
+    private static (string Addresses, string? ApiToken, string? ClusterToken, bool IsApiTokenSaved) Resolve(
+        ClusterArguments given, Dictionary<string, string> environment, SavedSettings saved)
+    {
+        var resolved = ClusterConnectionSettings.Resolve(given, environment.GetValueOrDefault, saved);
+        return (AddressList.Format(resolved.Addresses), resolved.ApiToken, resolved.ClusterToken, resolved.IsApiTokenSaved);
+    }
 }

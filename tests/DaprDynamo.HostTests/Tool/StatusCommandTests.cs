@@ -105,16 +105,6 @@ public sealed partial class StatusCommandTests
     }
 
     [Fact]
-    public async Task Address_without_a_node_is_unreachable()
-    {
-        using var tool = new ToolRun((ClusterConnectionSettings.AddressVariable, $"http://127.0.0.1:{LoopbackPorts.FindFreeRange(1)}"));
-
-        var result = (await tool.RunAsync("status", "--json")).ShouldEndWith(ExitCodes.Unavailable);
-
-        Assert.Equal("Unreachable", result.Json.GetProperty("health").GetString());
-    }
-
-    [Fact]
     public void Every_command_in_a_remedy_is_one_that_the_tool_accepts()
     {
         string[] projects = ["DaprDynamo.Node", "DaprDynamo.HttpApi"];

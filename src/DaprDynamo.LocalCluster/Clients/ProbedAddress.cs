@@ -1,0 +1,34 @@
+using DaprDynamo.Client;
+
+namespace DaprDynamo.LocalCluster.Clients;
+
+/// <summary>How well an address can serve a command, best first.</summary>
+internal enum AddressState
+{
+    /// <summary>A node that serves clients.</summary>
+    Serving,
+
+    /// <summary>A portal, or a node that knows its cluster but does not serve clients.</summary>
+    InCluster,
+
+    /// <summary>A server that responds without a cluster ID, for example because it has no cluster yet or rejects the token.</summary>
+    Unidentified,
+
+    /// <summary>A node that is dead, frozen or cut off, or a proxy in front of one.</summary>
+    Unresponsive,
+}
+
+/// <summary>What an <see cref="AddressProbe"/> found at an address.</summary>
+internal sealed record ProbedAddress(Uri Uri, AddressState State)
+{
+    /// <summary>Null unless the state is <see cref="AddressState.Serving"/> or <see cref="AddressState.InCluster"/>.</summary>
+    internal string? ClusterId { get; init; }
+
+    /// <summary>The member that responded; null unless the admin API was probed.</summary>
+    internal string? NodeId { get; init; }
+
+    /// <summary>Why there is no cluster ID, as a sentence that names the address.</summary>
+    internal string? Obstacle { get; init; }
+
+    internal NodeAddress Node => new(Uri.GetLeftPart(UriPartial.Authority), Uri);
+}
