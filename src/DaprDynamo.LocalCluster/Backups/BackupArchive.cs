@@ -18,26 +18,6 @@ internal sealed class BackupArchive(IBackupStore store, Func<string, Task> repor
     /// <exception cref="ToolException">The backup could not be written or verified.</exception>
     internal async Task<(BackupSummary Summary, BackupInfo Backup)> AddAsync(BackupWriter write, CancellationToken cancellationToken)
     {
-        var (name, backup) = await WriteAsync(write, cancellationToken);
-        var summary = BackupSummary.Of(name, backup, await VerifyAsync(name, backup, cancellationToken));
-        try
-        {
-            await using var file = await store.CreateAsync(summary.ToString(), cancellationToken);
-            await file.Stream.WriteAsync(SummaryContent, cancellationToken);
-            await file.CommitAsync();
-        }
-        catch (Exception failure) when (DataFiles.IsStorageFailure(failure))
-        {
-            await report(
-                $"Warning: '{store.LocationOf(summary.ToString())}' could not be written, so --keep will know only the backup's size. "
-                + DataFiles.Explain(failure));
-        }
-
-        return (summary, backup);
-    }
-
-    private async Task<(BackupName Name, BackupInfo Backup)> WriteAsync(BackupWriter write, CancellationToken cancellationToken)
-    {
         BackupName? name = null;
         IPendingFile? file = null;
         try
@@ -48,8 +28,9 @@ internal sealed class BackupArchive(IBackupStore store, Func<string, Task> repor
                 file = await store.CreateAsync(name.ToString(), cancellationToken);
                 return file.Stream;
             });
-            await file!.CommitAsync();
-            return (name!, backup);
+            var summary = BackupSummary.Of(name!, backup, file!.Stream.Length);
+            await CommitAsync(file, summary, backup, cancellationToken);
+            return (summary, backup);
         }
         catch (Exception failure) when (DataFiles.IsStorageFailure(failure))
         {
@@ -61,20 +42,61 @@ internal sealed class BackupArchive(IBackupStore store, Func<string, Task> repor
         }
     }
 
-    /// <returns>The size of the stored file, in bytes.</returns>
-    private async Task<long> VerifyAsync(BackupName name, BackupInfo backup, CancellationToken cancellationToken)
+    /// <summary>Starts the summary before the backup appears. While it is unfinished, a concurrent job does not prune the backup.</summary>
+    private async Task CommitAsync(IPendingFile file, BackupSummary summary, BackupInfo backup, CancellationToken cancellationToken)
+    {
+        IPendingFile? summaryFile = null;
+        try
+        {
+            await TryForSummaryAsync(summary, async () => summaryFile = await store.CreateAsync(summary.ToString(), cancellationToken));
+            await file.CommitAsync();
+            await VerifyAsync(summary.Name, backup, cancellationToken);
+            if (summaryFile is not null)
+            {
+                await TryForSummaryAsync(summary, async () =>
+                {
+                    await summaryFile.Stream.WriteAsync(SummaryContent, cancellationToken);
+                    await summaryFile.CommitAsync();
+                });
+            }
+        }
+        finally
+        {
+            await TryForSummaryAsync(summary, async () => await (summaryFile?.DisposeAsync() ?? ValueTask.CompletedTask));
+        }
+    }
+
+    private async Task TryForSummaryAsync(BackupSummary summary, Func<Task> step)
+    {
+        try
+        {
+            await step();
+        }
+        catch (Exception failure) when (DataFiles.IsStorageFailure(failure))
+        {
+            await report(
+                $"Warning: '{store.LocationOf(summary.ToString())}' could not be written, so --keep will know only the backup's size. "
+                + DataFiles.Explain(failure));
+        }
+    }
+
+    private async Task VerifyAsync(BackupName name, BackupInfo backup, CancellationToken cancellationToken)
     {
         var location = store.LocationOf(name.ToString());
         try
         {
-            if (await MeasureIfIntactAsync(name, backup, cancellationToken) is { } sizeBytes)
+            var stored = await ReadIfIntactAsync(name, cancellationToken);
+            if (stored is null)
             {
-                return sizeBytes;
+                // A restore would otherwise select the damaged file as the newest backup.
+                await store.DeleteAsync(name.ToString(), cancellationToken);
+                throw new ToolException($"The backup in '{location}' was damaged when it was read back, and has been deleted.");
             }
 
-            // A restore would otherwise select the damaged file as the newest backup.
-            await store.DeleteAsync(name.ToString(), cancellationToken);
-            throw new ToolException($"The backup in '{location}' was damaged when it was read back, and has been deleted.");
+            if (stored.StartedAt != backup.StartedAt)
+            {
+                throw new ToolException($"Another job began in the same millisecond, and has replaced '{location}' with its own backup.");
+            }
         }
         catch (Exception failure) when (DataFiles.IsStorageFailure(failure))
         {
@@ -82,14 +104,13 @@ internal sealed class BackupArchive(IBackupStore store, Func<string, Task> repor
         }
     }
 
-    /// <returns>Null if the file is damaged or missing, or holds another backup.</returns>
-    private async Task<long?> MeasureIfIntactAsync(BackupName name, BackupInfo backup, CancellationToken cancellationToken)
+    /// <returns>Null if the file is damaged or missing.</returns>
+    private async Task<BackupInfo?> ReadIfIntactAsync(BackupName name, CancellationToken cancellationToken)
     {
         try
         {
             await using var file = await store.OpenAsync(name.ToString(), cancellationToken);
-            var stored = await new BackupFileReader(file).VerifyAsync(cancellationToken);
-            return stored.StartedAt == backup.StartedAt ? file.Length : null;
+            return await new BackupFileReader(file).VerifyAsync(cancellationToken);
         }
         catch (Exception failure) when (failure is BackupFileException or FileNotFoundException)
         {

@@ -5,12 +5,19 @@ using DaprDynamo.LocalCluster.Transfers;
 namespace DaprDynamo.LocalCluster.Backups;
 
 /// <summary>
-/// Deletes the oldest backups of a new backup's series, and what killed backups have left. It decides from one listing, and reads no file.
-/// It never deletes a backup that began after the new one, because two concurrent jobs would then delete each other's.
+/// Deletes the oldest backups of a new backup's series, and what killed backups have left. It decides from listings, and reads no file.
+/// It never deletes a backup that began after the new one, because two concurrent jobs would then delete each other's. An earlier one that
+/// its job may still be writing or verifying is neither deleted nor counted.
 /// </summary>
 /// <param name="report">Shows a warning or a note.</param>
 internal sealed class BackupPruner(IBackupStore store, Func<string, Task> report)
 {
+    // An S3 upload shows no sign of life, so only its age distinguishes it from that of a slow job.
+    private static readonly TimeSpan MaxUploadTime = TimeSpan.FromDays(7);
+
+    // A file's lock is not enough: it ends before the rename, and some network file systems have none.
+    private static readonly TimeSpan MaxIdleTimeOfFile = TimeSpan.FromHours(1);
+
     /// <param name="added">The summary of the new backup.</param>
     /// <param name="keep">The number of backups to keep, including the new one.</param>
     /// <returns>The locations of the deleted backups.</returns>
@@ -19,7 +26,10 @@ internal sealed class BackupPruner(IBackupStore store, Func<string, Task> report
     {
         var files = await ListAsync(added.Name, cancellationToken);
         var all = StoredBackup.FindAll(files);
-        var older = all.FindAll(each => each.Name.Precedes(added.Name));
+        var unfinished = await ListUnfinishedAsync(added.Name, cancellationToken);
+        var abandoned = unfinished.FindAll(static each => IsAbandoned(each.File, each.Backup));
+        var running = unfinished.Except(abandoned).Select(static each => each.Backup).ToHashSet();
+        var older = all.FindAll(each => each.Name.Precedes(added.Name) && (each.Summary is not null || !running.Contains(each.Name)));
         List<StoredBackup> kept = [new(added.Name, added.SizeBytes, added), .. older.Take(keep - 1)];
         var deleted = new List<BackupName>();
         foreach (var old in older.Skip(keep - 1))
@@ -45,10 +55,20 @@ internal sealed class BackupPruner(IBackupStore store, Func<string, Task> report
             await TryDeleteAsync(orphan.ToString(), cancellationToken);
         }
 
-        await DeleteUnfinishedAsync(added.Name, cancellationToken);
+        foreach (var (file, _) in abandoned)
+        {
+            await TryAsync(
+                $"the unfinished '{store.LocationOf(file.Name)}' could not be deleted",
+                () => store.DeleteUnfinishedAsync(file, cancellationToken));
+        }
+
         await MentionIgnoredAsync(all, firstOfSeries: older.LastOrDefault()?.Name ?? added.Name);
         return deleted.ConvertAll(LocationOf);
     }
+
+    private static bool IsAbandoned(UnfinishedFile file, BackupName backup) => file.LastWrittenAt is { } lastWrittenAt
+        ? DateTime.UtcNow - lastWrittenAt > MaxIdleTimeOfFile
+        : DateTime.UtcNow - backup.StartedAt > MaxUploadTime;
 
     private string LocationOf(BackupName name) => store.LocationOf(name.ToString());
 
@@ -64,20 +84,20 @@ internal sealed class BackupPruner(IBackupStore store, Func<string, Task> report
         }
     }
 
-    private async Task DeleteUnfinishedAsync(BackupName added, CancellationToken cancellationToken)
+    /// <summary>Lists the unfinished backups and summaries that precede the new backup.</summary>
+    private async Task<List<(UnfinishedFile File, BackupName Backup)>> ListUnfinishedAsync(
+        BackupName added, CancellationToken cancellationToken)
     {
         List<UnfinishedFile> unfinished = [];
         await TryAsync(
             "unfinished backups could not be listed", async () => unfinished = await store.ListUnfinishedAsync(cancellationToken));
-        foreach (var file in unfinished)
-        {
-            if ((BackupName.Parse(file.Name) ?? BackupSummary.Parse(file.Name)?.Name) is { } name && name.Precedes(added))
-            {
-                await TryAsync(
-                    $"the unfinished '{store.LocationOf(file.Name)}' could not be deleted",
-                    () => store.DeleteUnfinishedAsync(file, cancellationToken));
-            }
-        }
+        return
+        [
+            .. from file in unfinished
+               let backup = BackupName.Parse(file.Name) ?? BackupSummary.Parse(file.Name)?.Name
+               where backup is not null && backup.Precedes(added)
+               select (file, backup),
+        ];
     }
 
     /// <summary>Names the backups that no run of this job will ever delete.</summary>

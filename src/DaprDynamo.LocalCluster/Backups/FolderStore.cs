@@ -25,7 +25,7 @@ internal sealed class FolderStore(string folder) : IBackupStore
     }
 
     public Task<List<UnfinishedFile>> ListUnfinishedAsync(CancellationToken cancellationToken) => Task.FromResult<List<UnfinishedFile>>(
-        [.. ListAll().Where(IsPartial).Select(static file => new UnfinishedFile(file.Name[..^Partial.Length], file.FullName))]);
+        [.. ListAll().Where(IsPartial).Select(DescribePartial)]);
 
     public Task DeleteUnfinishedAsync(UnfinishedFile file, CancellationToken cancellationToken)
     {
@@ -51,6 +51,9 @@ internal sealed class FolderStore(string folder) : IBackupStore
         var content = file.LinkTarget is null ? file : new FileInfo(ReplacementFile.TargetOf(file.FullName));
         return content.Exists ? new(file.Name, content.Length) : null;
     }
+
+    private static UnfinishedFile DescribePartial(FileInfo file) =>
+        new(file.Name[..^Partial.Length], file.FullName) { LastWrittenAt = file.LastWriteTimeUtc };
 
     private static bool IsPartial(FileInfo file) => file.Name.EndsWith(Partial, StringComparison.Ordinal);
 

@@ -7,7 +7,11 @@ internal sealed record StoredFile(string Name, long SizeBytes);
 /// <summary>A file that has not been committed, because its writer is still running or was killed.</summary>
 /// <param name="Name">The name that the file would get.</param>
 /// <param name="Id">Identifies the content within its store.</param>
-internal sealed record UnfinishedFile(string Name, string Id);
+internal sealed record UnfinishedFile(string Name, string Id)
+{
+    /// <summary>In UTC. Null in S3, where finding it out needs another permission.</summary>
+    internal DateTime? LastWrittenAt { get; init; }
+}
 
 /// <summary>A folder or an S3 prefix that holds backups. Its methods report a failure of the storage as an I/O exception.</summary>
 internal interface IBackupStore : IDisposable

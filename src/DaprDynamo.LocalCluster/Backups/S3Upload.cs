@@ -17,12 +17,13 @@ internal sealed class S3Upload(IAmazonS3 s3, S3Url url, string uploadId, Cancell
 
     private const int MaxParts = 10_000;
 
-    // Short, so that Ctrl-C ends the command promptly. An upload that remains is aborted by the next pruning.
+    // Short, so that Ctrl-C ends the command promptly. An upload that remains is aborted by a later pruning.
     private static readonly TimeSpan AbortTimeout = TimeSpan.FromSeconds(2);
 
     private readonly byte[] _part = new byte[PartSizeBytes];
     private readonly List<PartETag> _uploadedParts = [];
     private int _partLength;
+    private long _length;
     private bool _hasFailed;
     private bool _isClosed;
 
@@ -34,7 +35,7 @@ internal sealed class S3Upload(IAmazonS3 s3, S3Url url, string uploadId, Cancell
 
     public override bool CanWrite => true;
 
-    public override long Length => throw new NotSupportedException();
+    public override long Length => _length;
 
     public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
@@ -50,6 +51,7 @@ internal sealed class S3Upload(IAmazonS3 s3, S3Url url, string uploadId, Cancell
             var sizeBytes = Math.Min(rest.Length, PartSizeBytes - _partLength);
             rest[..sizeBytes].CopyTo(_part.AsMemory(_partLength));
             _partLength += sizeBytes;
+            _length += sizeBytes;
             rest = rest[sizeBytes..];
         }
     }

@@ -112,6 +112,7 @@ public sealed class BackupArchiveTests : IDisposable
         foreach (var path in others.Append(killed))
         {
             await File.WriteAllTextAsync(path, "content");
+            File.SetLastWriteTimeUtc(path, DateTime.UnixEpoch);
         }
 
         var added = await AddAsync(day: 1, 'c', keep: 1);
@@ -158,6 +159,46 @@ public sealed class BackupArchiveTests : IDisposable
         Assert.True(File.Exists(later));
     }
 
+    [Fact]
+    public async Task Pruning_spares_a_partial_file_that_its_job_has_closed_but_not_yet_renamed()
+    {
+        var name = BackupName.Of(new(DateTimeOffset.UnixEpoch, "", "first"));
+        var closed = Path.Combine(_tool.Folder, $"{name}{ReplacementFile.PartialSuffix}");
+        await File.WriteAllTextAsync(closed, "content");
+
+        await AddAsync(day: 1, 'c', keep: 1);
+
+        Assert.True(File.Exists(closed));
+    }
+
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(2, true)]
+    public async Task Backup_that_is_being_verified_is_neither_pruned_nor_counted(int keep, bool isOldestKept)
+    {
+        var oldest = await AddAsync(day: 0, 'c', keep: 9);
+        var (wasKept, later) = (false, "");
+
+        var overtaken = await AddAsync(day: 1, 'c', keep, beforeVerification: async () =>
+        {
+            later = await AddAsync(day: 2, 'c', keep);
+            wasKept = File.Exists(oldest);
+        });
+
+        Assert.Equal((isOldestKept, true, true), (wasKept, File.Exists(overtaken), File.Exists(later)));
+    }
+
+    [Fact]
+    public async Task Job_does_not_delete_the_backup_of_one_that_began_in_the_same_millisecond()
+    {
+        var other = "";
+
+        await Assert.ThrowsAsync<ToolException>(() => AddAsync(
+            day: 0, 'c', keep: 1, beforeVerification: async () => other = await AddAsync(day: 1e-9, 'l', keep: 1)));
+
+        Assert.True(File.Exists(other));
+    }
+
     [Theory]
     [InlineData('l', 1, 'c', "less than half")]
     [InlineData('c', 100_000, 'c', "in the future")]
@@ -182,12 +223,13 @@ public sealed class BackupArchiveTests : IDisposable
         return Task.CompletedTask;
     }
 
-    private async Task<string> AddAsync(int day, char letter, int keep, bool losesEnd = false)
+    private async Task<string> AddAsync(double day, char letter, int keep, bool losesEnd = false, Func<Task>? beforeVerification = null)
     {
         using var store = new FolderStore(_tool.Folder);
+        using var observed = new ObservedStore(store, _locked, beforeVerification ?? (() => Task.CompletedTask));
         var kind = char.ToLowerInvariant(letter);
         var origin = new BackupOrigin(DateTimeOffset.UnixEpoch.AddDays(day), kind == 'p' ? "k" : "", kind == 'o' ? "other" : "first");
-        var (summary, _) = await new BackupArchive(store, RecordAsync).AddAsync(
+        var (summary, _) = await new BackupArchive(observed, RecordAsync).AddAsync(
             async open =>
             {
                 var output = await open(origin);
@@ -212,21 +254,26 @@ public sealed class BackupArchiveTests : IDisposable
         }
         else
         {
-            using var archived = new ArchivedStore(store, _locked);
+            using var archived = new ObservedStore(store, _locked, () => throw new NotSupportedException("It is in Glacier."));
             await new BackupPruner(archived, RecordAsync).PruneAsync(summary, keep, CancellationToken.None);
         }
 
         return store.LocationOf(summary.Name.ToString());
     }
 
-    /// <summary>A store in which no file can be read, as in Glacier, and locked ones cannot be deleted.</summary>
-    private sealed class ArchivedStore(FolderStore folder, HashSet<string> locked) : IBackupStore
+    /// <summary>A store that runs a step before it opens a file, and in which locked files cannot be deleted.</summary>
+    private sealed class ObservedStore(FolderStore folder, HashSet<string> locked, Func<Task> beforeOpen) : IBackupStore
     {
         public string LocationOf(string name) => folder.LocationOf(name);
 
-        public Task<IPendingFile> CreateAsync(string name, CancellationToken cancellationToken) => throw new NotSupportedException();
+        public Task<IPendingFile> CreateAsync(string name, CancellationToken cancellationToken) =>
+            folder.CreateAsync(name, cancellationToken);
 
-        public Task<Stream> OpenAsync(string name, CancellationToken cancellationToken) => throw new NotSupportedException();
+        public async Task<Stream> OpenAsync(string name, CancellationToken cancellationToken)
+        {
+            await beforeOpen();
+            return await folder.OpenAsync(name, cancellationToken);
+        }
 
         public Task<List<StoredFile>> ListAsync(CancellationToken cancellationToken) => folder.ListAsync(cancellationToken);
 

@@ -54,7 +54,9 @@ public sealed partial class RecoveryDrillTests : IAsyncLifetime, IDisposable
             }
 
             Assert.Equal(2, (await _s3.ListBackupsAsync(Prefix)).Count);
-            Assert.Empty(await _s3.CountPartsOfUploadsAsync(Prefix));
+
+            // The killed job's upload is still too recent to be distinguished from that of a slow job.
+            Assert.Single(await _s3.CountPartsOfUploadsAsync(Prefix));
         }
 
         // An application and the schedule reach the new cluster before the operator does.
