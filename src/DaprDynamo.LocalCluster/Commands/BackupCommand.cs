@@ -36,7 +36,8 @@ internal static class BackupCommand
         var s3 = new S3Arguments();
         var command = new Command("backup", "Writes all keys to a compressed file while the cluster keeps serving.")
         {
-            file, prefix, consistent, allowDegraded, keep, transfer.Rate, transfer.Timeout, s3.Endpoint, s3.Encryption, s3.KmsKey,
+            file, prefix, consistent, allowDegraded, keep, transfer.Rate, transfer.Timeout,
+            s3.Endpoint, s3.Addressing, s3.Encryption, s3.KmsKey,
         };
         return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {

@@ -38,7 +38,8 @@ internal static class RestoreCommand
         var s3 = new S3Arguments();
         var command = new Command("restore", "Writes the keys of a backup to a cluster of any size. It is safe to repeat.")
         {
-            file, prefix, exclude, overwrite, deleteExtra, yes, dryRun, salvage, fast, transfer.Rate, transfer.Timeout, s3.Endpoint,
+            file, prefix, exclude, overwrite, deleteExtra, yes, dryRun, salvage, fast, transfer.Rate, transfer.Timeout,
+            s3.Endpoint, s3.Addressing,
         };
         command.RejectTogether(deleteExtra, salvage, "--delete-extra needs an intact backup, so it cannot be used with --salvage.");
         command.RejectTogether(fast, overwrite, "--fast only creates keys, so it cannot be used with --overwrite.");

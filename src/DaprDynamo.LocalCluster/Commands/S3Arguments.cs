@@ -4,7 +4,7 @@ using DaprDynamo.LocalCluster.Output;
 
 namespace DaprDynamo.LocalCluster.Commands;
 
-/// <summary>The options for a location that starts with <c>s3://</c>. Commands that only read take just the endpoint.</summary>
+/// <summary>The options for a location that starts with <c>s3://</c>. Commands that only read take no encryption.</summary>
 internal sealed class S3Arguments
 {
     private const string S3Managed = "AES256";
@@ -15,6 +15,15 @@ internal sealed class S3Arguments
         Description = "URL of an S3-compatible server. Default: AWS_ENDPOINT_URL, or AWS.",
         HelpName = "url",
     }.Require(S3Settings.IsEndpoint, text => $"--s3-endpoint must be an http or https URL, not '{text}'.");
+
+    internal Option<string?> Addressing { get; } = new Option<string?>("--s3-addressing")
+    {
+        Description = $"Where the bucket's name goes: {S3Settings.PathStyle}, or {S3Settings.VirtualHostedStyle} for the host name. "
+            + $"Default: {S3Settings.AddressingVariable}, or else {S3Settings.PathStyle} with an endpoint.",
+        HelpName = "style",
+    }.Require(
+        text => text is S3Settings.PathStyle or S3Settings.VirtualHostedStyle,
+        text => $"--s3-addressing must be {S3Settings.PathStyle} or {S3Settings.VirtualHostedStyle}, not '{text}'.");
 
     internal Option<string?> Encryption { get; } = new Option<string?>("--s3-encryption")
     {
@@ -31,7 +40,7 @@ internal sealed class S3Arguments
     /// <exception cref="ToolException">An option would have no effect.</exception>
     internal S3Settings ToSettings(Invocation run, string location)
     {
-        var given = new[] { Endpoint, Encryption, KmsKey }.FirstOrDefault(option => run.ValueOf(option) is not null);
+        var given = new[] { Endpoint, Addressing, Encryption, KmsKey }.FirstOrDefault(option => run.ValueOf(option) is not null);
         if (given is not null && S3Url.Parse(location) is null)
         {
             throw new ToolException($"{given.Name} applies only to a location that starts with s3://.", ExitCodes.BadArguments);
@@ -45,6 +54,7 @@ internal sealed class S3Arguments
         return new(run.Terminal.GetVariable)
         {
             Endpoint = run.ValueOf(Endpoint),
+            Addressing = run.ValueOf(Addressing),
             Encryption = run.ValueOf(Encryption),
             KmsKeyId = run.ValueOf(KmsKey),
         };

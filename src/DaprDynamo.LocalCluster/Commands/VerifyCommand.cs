@@ -17,7 +17,7 @@ internal static class VerifyCommand
         var s3 = new S3Arguments();
         var command = new Command("verify", "Checks a backup without a cluster. The exit code is 1 unless it is intact and complete.")
         {
-            file, allowDegraded, s3.Endpoint,
+            file, allowDegraded, s3.Endpoint, s3.Addressing,
         };
         return set.ConfigureCommandWithoutCluster(command, async run =>
         {

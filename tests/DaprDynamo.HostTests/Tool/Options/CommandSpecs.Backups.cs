@@ -15,6 +15,7 @@ internal static partial class CommandSpecs
             ["--timeout"] = FaultFlag with { Value = _ => "5m" },
             ["--keep"] = FaultFlag with { Value = _ => "1" },
             ["--s3-endpoint"] = UnusedS3Option("http://127.0.0.1:1"),
+            ["--s3-addressing"] = UnusedS3Option("path"),
             ["--s3-encryption"] = UnusedS3Option("aws:kms"),
             ["--s3-kms-key"] = UnusedS3Option("key"),
         }),
@@ -25,14 +26,19 @@ internal static partial class CommandSpecs
         },
         new CommandForm(t => [t.Tool.Folder], t => Directory.GetFiles(t.Tool.Folder, "*.backup").Length == 1) { Always = ["--prefix"] })
     {
-        NeedServer = ["--s3-endpoint", "--s3-encryption", "--s3-kms-key"],
+        NeedServer = ["--s3-endpoint", "--s3-addressing", "--s3-encryption", "--s3-kms-key"],
     };
 
     private static CommandSpec Verify() => new(
-        ForOutput(new() { ["--allow-degraded"] = FaultFlag, ["--s3-endpoint"] = UnusedS3Option("http://127.0.0.1:1") }),
+        ForOutput(new()
+        {
+            ["--allow-degraded"] = FaultFlag,
+            ["--s3-endpoint"] = UnusedS3Option("http://127.0.0.1:1"),
+            ["--s3-addressing"] = UnusedS3Option("path"),
+        }),
         new CommandForm(t => [t.WriteBackup()], t => t.Prints("complete") && t.Requests.Count == 0))
     {
-        NeedServer = ["--s3-endpoint"],
+        NeedServer = ["--s3-endpoint", "--s3-addressing"],
     };
 
     private static CommandSpec Restore() => new(
@@ -50,6 +56,7 @@ internal static partial class CommandSpecs
             ["--fast"] = Flag(t => t.KeyRequests.All(request => request.BodySize is null or < 200)),
             ["--rate"] = new(_ => "19", t => t.Has("--prefix") || t.KeyRequests.Count(request => request.Method == "POST") >= 2),
             ["--s3-endpoint"] = UnusedS3Option("http://127.0.0.1:1"),
+            ["--s3-addressing"] = UnusedS3Option("path"),
             ["--timeout"] = FaultFlag with { Value = _ => "5m" },
         }),
         new CommandForm(t => [t.WriteBackup()], t => IsRestored(t) && (t.Has("--overwrite") || t.After.ETag == t.Before.ETag))
@@ -61,7 +68,7 @@ internal static partial class CommandSpecs
     {
         // This exclusion lies outside this prefix. UndoTests combines the two options.
         Exclusive = [["--fast", "--overwrite"], ["--prefix", "--exclude"]],
-        NeedServer = ["--s3-endpoint"],
+        NeedServer = ["--s3-endpoint", "--s3-addressing"],
     };
 
     private static bool IsRestored(Trial trial) => trial.Keys.Contains($"{trial.Prefix}z") != trial.Has("--dry-run");

@@ -13,9 +13,18 @@ namespace DaprDynamo.IntegrationTests.Backups;
 public sealed class AwsCredentialTests
 {
     private const string WebIdentity = $"AWS_ROLE_ARN={FakeAws.RoleArn} AWS_WEB_IDENTITY_TOKEN_FILE=FOLDER/token";
+    private const string Keys = "AWS_ACCESS_KEY_ID=given AWS_SECRET_ACCESS_KEY=s";
+    private const string DefaultProfile = "AWS_SHARED_CREDENTIALS_FILE=FOLDER/default";
+
+    // The fake is the proxy for this reserved name, so it is never resolved.
+    private const string NamedEndpoint = "AWS_ENDPOINT_URL=http://s3.test";
     private const string Container = "AWS_CONTAINER_CREDENTIALS_FULL_URI=URL/container";
 
     private const string Profiles = $"""
+        [profile garage]
+        region = garage
+        aws_access_key_id = profile
+        aws_secret_access_key = s
         [profile keys]
         aws_access_key_id = profile
         aws_secret_access_key = s
@@ -75,6 +84,24 @@ public sealed class AwsCredentialTests
         Assert.Empty(aws.Signers);
     }
 
+    [Theory]
+    [InlineData("AWS_REGION= AWS_PROFILE=garage", "127.0.0.1", "garage")]
+    [InlineData("AWS_PROFILE=garage", "127.0.0.1", "eu-west-1")]
+    [InlineData("AWS_REGION= AWS_PROFILE=keys", "127.0.0.1", "us-east-1")]
+    [InlineData($"AWS_REGION= {DefaultProfile}", "127.0.0.1", "of-default")]
+    [InlineData($"AWS_REGION= {DefaultProfile} {Keys}", "127.0.0.1", "us-east-1")]
+    [InlineData($"{Keys} {NamedEndpoint}", "s3.test", "eu-west-1")]
+    [InlineData($"{Keys} {NamedEndpoint} DAPRDYNAMO_S3_ADDRESSING=virtual", "backups.s3.test", "eu-west-1")]
+    public async Task Requests_to_an_endpoint_have_the_selected_host_and_region(string variables, string host, string region)
+    {
+        await using var aws = await StartAwsAsync();
+
+        var (exitCode, output) = await VerifyAsync(aws, variables);
+
+        Assert.True(exitCode == ExitCodes.Success, output);
+        Assert.Equal((host, region), Assert.Single(aws.Targets));
+    }
+
     private static async Task<FakeAws> StartAwsAsync() => await FakeAws.StartAsync(await Samples.FileOfAsync(Samples.Numbered("k", 1)));
 
     private static async Task<(int ExitCode, string Output)> VerifyAsync(FakeAws aws, string moreVariables)
@@ -84,6 +111,8 @@ public sealed class AwsCredentialTests
         var cache = Directory.CreateDirectory(Path.Combine(home.Path, ".aws", "sso", "cache")).FullName;
         await File.WriteAllTextAsync(Path.Combine(home.Path, "token"), FakeAws.IdentityToken);
         await File.WriteAllTextAsync(Path.Combine(home.Path, ".aws", "config"), Expand(Profiles));
+        await File.WriteAllLinesAsync(
+            Path.Combine(home.Path, "default"), ["[default]", "region=of-default", "aws_access_key_id=default", "aws_secret_access_key=s"]);
         await File.WriteAllTextAsync(
             Path.Combine(cache, SsoCacheFile),
             $$"""{"accessToken":"{{FakeAws.IdentityToken}}","expiresAt":"{{Samples.Tomorrow.UtcDateTime:s}}Z","region":"eu-west-1"}""");

@@ -23,12 +23,16 @@ internal sealed class FakeAws(WebApplication app, byte[] content) : IAsyncDispos
     private const string InstanceRoles = "/latest/meta-data/iam/security-credentials";
 
     private readonly ConcurrentQueue<(string Key, string Token)> _signers = [];
+    private readonly ConcurrentQueue<(string Host, string Region)> _targets = [];
     private readonly DateTimeOffset _expiry = DateTimeOffset.UtcNow.AddHours(6);
 
     internal string Url => app.Urls.Single();
 
     /// <summary>The access keys and session tokens of the requests to S3.</summary>
     internal IEnumerable<(string Key, string Token)> Signers => _signers.Distinct();
+
+    /// <summary>The hosts of the requests to S3, and the regions in their signatures.</summary>
+    internal IEnumerable<(string Host, string Region)> Targets => _targets.Distinct();
 
     private string ExpiryText => $"{_expiry.UtcDateTime:s}Z";
 
@@ -52,6 +56,7 @@ internal sealed class FakeAws(WebApplication app, byte[] content) : IAsyncDispos
     private async Task<IResult> RespondAsync(HttpRequest request) => request.Path.Value?.TrimEnd('/') switch
     {
         ObjectPath => ReadObject(request),
+        "/shop.backup" when request.Host.Host.StartsWith("backups.", StringComparison.Ordinal) => ReadObject(request),
         "" when request.HasFormContentType => AssumeRole(request, await request.ReadFormAsync()),
         "/container" when request.Headers.Authorization == IdentityToken => IssueAsJson("container"),
         "/latest/api/token" => Results.Text("metadata-token"),
@@ -67,6 +72,7 @@ internal sealed class FakeAws(WebApplication app, byte[] content) : IAsyncDispos
     private IResult ReadObject(HttpRequest request)
     {
         _signers.Enqueue((SignerOf(request), request.Headers["X-Amz-Security-Token"].ToString()));
+        _targets.Enqueue((request.Host.Host, Regex.Match(request.Headers.Authorization.ToString(), "/([^/]*)/s3/").Groups[1].Value));
         return Results.Bytes(content, enableRangeProcessing: true, entityTag: new("\"1\""));
     }
 

@@ -22,7 +22,8 @@ public sealed class S3Tests(SeaweedServer s3, RecordingNode node) : IClassFixtur
     {
         using var tool = await CreateToolAsync();
         tool.Environment["AWS_ENDPOINT_URL"] = "not a URL";
-        string[] endpoint = ["--s3-endpoint", s3.Endpoint];
+        tool.Environment[S3Settings.AddressingVariable] = "no style";
+        string[] endpoint = ["--s3-endpoint", s3.Endpoint, "--s3-addressing", "path"];
         var files = new List<string>();
         foreach (var number in Enumerable.Range(1, 3))
         {
@@ -76,18 +77,23 @@ public sealed class S3Tests(SeaweedServer s3, RecordingNode node) : IClassFixtur
     }
 
     [Fact]
-    public async Task Abandoned_uploads_are_aborted()
+    public async Task Pruning_aborts_an_abandoned_upload_but_not_that_of_a_slower_job()
     {
         using var store = await CreateStoreAsync();
-        await using var killed = await store.CreateAsync("killed", CancellationToken.None);
-        await using var running = await store.CreateAsync("running", CancellationToken.None);
-        await (await store.CreateAsync("failed", CancellationToken.None)).DisposeAsync();
+        await using var killed = await store.CreateAsync($"{NameOf(daysAgo: 8)}", CancellationToken.None);
+        var slower = NameOf(daysAgo: 2);
+        await using var running = await store.CreateAsync($"{slower}", CancellationToken.None);
+        await (await store.CreateAsync($"{NameOf(daysAgo: 1)}", CancellationToken.None)).DisposeAsync();
+        var added = new BackupSummary(NameOf(daysAgo: 0), KeyCount: 1, SizeBytes: 1, BackupQuality.Complete);
 
-        var unfinished = await store.ListUnfinishedAsync(CancellationToken.None);
-        await store.DeleteUnfinishedAsync(unfinished.Single(file => file.Name == "killed"), CancellationToken.None);
+        await new BackupPruner(store, message => throw new InvalidOperationException(message)).PruneAsync(added, keep: 1, default);
 
         var remaining = await s3.Client.ListMultipartUploadsAsync(SeaweedServer.Bucket, _prefix);
-        Assert.Equal($"{_prefix}running", Assert.Single(remaining.MultipartUploads).Key);
+        Assert.Equal([$"{_prefix}{slower}"], (remaining.MultipartUploads ?? []).Select(upload => upload.Key));
+        await running.Stream.WriteAsync(new byte[1]);
+        await running.CommitAsync();
+
+        static BackupName NameOf(int daysAgo) => BackupName.Of(new(DateTimeOffset.UtcNow.AddDays(-daysAgo), "", "cluster"));
     }
 
     [Theory]
@@ -95,6 +101,8 @@ public sealed class S3Tests(SeaweedServer s3, RecordingNode node) : IClassFixtur
     [InlineData("verify", "AWS_SECRET_ACCESS_KEY", "wrong", ExitCodes.Failed, "S3 responded with 403")]
     [InlineData("backup", "AWS_SECRET_ACCESS_KEY", "", ExitCodes.BadArguments, "Set both")]
     [InlineData("backup", "AWS_ENDPOINT_URL", "127.0.0.1", ExitCodes.BadArguments, "is not an http or https URL")]
+    [InlineData("backup", "DAPRDYNAMO_S3_ADDRESSING", "host", ExitCodes.BadArguments, "must be path or virtual")]
+    [InlineData("verify", "DAPRDYNAMO_S3_ADDRESSING", "virtual", ExitCodes.BadArguments, "IP address")]
     public async Task Wrong_setting_is_named(string command, string variable, string value, int exitCode, string cause)
     {
         using var tool = await CreateToolAsync();
