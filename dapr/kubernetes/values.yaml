@@ -137,6 +137,8 @@ backup:
     url: ""
     # The URL of an S3-compatible server. If empty, AWS is used.
     endpoint: ""
+    # Where the bucket's name goes: path, or virtual for the host name. If empty, it is path with an endpoint, and virtual for AWS.
+    addressing: ""
     region: ""
     # A secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. If empty, the pod needs a role: see serviceAccount.
     existingSecret: ""
@@ -151,7 +153,7 @@ backup:
   schedule: "0 3 * * *"
   # The time zone of the schedule, such as Europe/Berlin. If empty, the time zone of the Kubernetes control plane is used.
   timeZone: ""
-  # Additional arguments of the command, such as ["--rate=2000"].
+  # Additional arguments of the command, such as ["--rate=2000"]. With "--allow-degraded", the job also succeeds while a node is down.
   arguments: []
   image:
     repository: daprdynamo-tool
