@@ -7,7 +7,7 @@
 {{- if and $s3.url $backup.existingClaim }}
 {{- fail "Set either backup.existingClaim or backup.s3.url, not both." }}
 {{- end }}
-{{- if and (not $s3.url) (or $s3.endpoint $s3.region $s3.existingSecret $s3.encryption $s3.kmsKey) }}
+{{- if and (not $s3.url) (or $s3.endpoint $s3.addressing $s3.region $s3.existingSecret $s3.encryption $s3.kmsKey) }}
 {{- fail "The other values of backup.s3 require backup.s3.url." }}
 {{- end }}
 {{- if and $s3.kmsKey (ne ($s3.encryption | default "") "aws:kms") }}
@@ -29,6 +29,16 @@
 {{- end }}
 {{- with $s3.kmsKey }}
 {{- $arguments = append $arguments (printf "--s3-kms-key=%s" .) }}
+{{- end }}
+{{- $isToolBefore6 := regexMatch "^v?0\\.[0-5]\\." (.Values.image.tag | default "" | toString) }}
+{{- if and $s3.addressing $isToolBefore6 }}
+{{- fail "backup.s3.addressing requires an image of release 0.6.0 or later." }}
+{{- end }}
+{{- /* The service can lead to a dead or frozen node until its probes fail, so also name some pods. Older tools take one address. */}}
+{{- $addresses := list (printf "http://%s.%s.svc:5081" $name .Release.Namespace) }}
+{{- range $index := until (ternary 0 (min 3 .Values.nodes.count | int) $isToolBefore6) }}
+{{- $pod := printf (ternary "%s-%d-0" "%s-%d" (eq $.Values.nodes.transport "Dapr")) $name $index }}
+{{- $addresses = append $addresses (printf "http://%s.%s-nodes.%s.svc:5081" $pod $name $.Release.Namespace) }}
 {{- end }}
 apiVersion: batch/v1
 kind: CronJob
@@ -73,12 +83,15 @@ spec:
                   valueFrom:
                     fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/job-name']"}
                 - name: DAPRDYNAMO_ADDRESS
-                  value: http://{{ $name }}.{{ .Release.Namespace }}.svc:5081
+                  value: {{ join "," $addresses | quote }}
                 {{- if not .Values.tokens.anonymousClients }}
                 {{- include "daprdynamo.token" (dict "root" . "variable" "DAPRDYNAMO_API_TOKEN" "key" "api-token") | nindent 16 }}
                 {{- end }}
                 {{- with $s3.endpoint }}
                 - {name: AWS_ENDPOINT_URL_S3, value: {{ . | quote }}}
+                {{- end }}
+                {{- with $s3.addressing }}
+                - {name: DAPRDYNAMO_S3_ADDRESSING, value: {{ . | quote }}}
                 {{- end }}
                 {{- with $s3.region }}
                 - {name: AWS_REGION, value: {{ . | quote }}}

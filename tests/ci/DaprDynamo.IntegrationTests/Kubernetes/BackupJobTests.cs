@@ -90,6 +90,31 @@ public sealed class BackupJobTests(SeaweedServer s3) : IClassFixture<SeaweedServ
     }
 
     [Theory]
+    [InlineData("nodes.count=5", "0 1 2")]
+    [InlineData("image.tag=0.5.0", "")]
+    [InlineData("nodes.transport=Dapr", "0-0 1-0 2-0")]
+    public async Task Job_has_the_addresses_of_the_service_and_of_several_pods(string value, string podSuffixes)
+    {
+        var chart = await RenderedChart.RenderAsync("backup.enabled=true", "backup.existingClaim=backups", value);
+
+        var pod = new Pod(chart, chart.One("CronJob", $"{Name}-backup")["spec"]!["jobTemplate"]!, "pod") { JobName = "job" };
+
+        var hosts = pod.Environment[ClusterConnectionSettings.AddressVariable].Split(',').Select(url => new Uri(url).Host.Split('.')[..^2]);
+        var pods = podSuffixes.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(suffix => $"{Name}-{suffix}.{Name}-nodes");
+        Assert.Equal([Name, .. pods], hosts.Select(labels => string.Join('.', labels)));
+    }
+
+    [Fact]
+    public async Task Addressing_style_is_a_variable_so_that_a_restore_with_other_arguments_keeps_it()
+    {
+        var chart = await RenderedChart.RenderAsync("backup.enabled=true", "backup.s3.url=s3://backups", "backup.s3.addressing=virtual");
+
+        var pod = new Pod(chart, chart.One("CronJob", $"{Name}-backup")["spec"]!["jobTemplate"]!, "pod") { JobName = "job" };
+
+        Assert.Equal("virtual", pod.Environment["DAPRDYNAMO_S3_ADDRESSING"]);
+    }
+
+    [Theory]
     [InlineData("backup.consistent=null", true)]
     [InlineData("image.tag=0.10.0", true)]
     [InlineData("backup.consistent=false", false)]
