@@ -16,7 +16,9 @@ public sealed class OperatorWrites(DaprDynamoClient client)
 {
     private const string ClockReason = "it has an explicit clock";
     private const string QuorumReason = "it has an explicit quorum";
-    private const string OldNodeReason = "a node runs a release before 0.5.0";
+
+    // Only a node before 0.5.0 rejects this parameter, which the operator has not written.
+    private const string QuotedConsistency = $"'{KeyApi.ConsistencyParameter}'";
 
     // A key whose transaction has lost its coordinator stays locked for about as long as one request waits.
     private const int MaxProbes = 2;
@@ -112,6 +114,11 @@ public sealed class OperatorWrites(DaprDynamoClient client)
             failure.SetOutcome(OperationOutcome.Unknown);
             throw;
         }
+        catch (DaprDynamoRequestException rejection) when (rejection.Message.Contains(QuotedConsistency, StringComparison.Ordinal))
+        {
+            rejection.SetMessage("A delete by prefix needs nodes of release 0.5.0 or later. Upgrade them.");
+            throw;
+        }
 
         // A page is sent at most once, so its response covers every attempt. Nodes report a delete with an unknown outcome first.
         async Task<KeyResponse> DeletePageAsync(KeyRequest page)
@@ -127,9 +134,7 @@ public sealed class OperatorWrites(DaprDynamoClient client)
                 MultiKeyPathAndQuery = $"{page.MultiKeyPathAndQuery}&{KeyApi.ConsistencyParameter}={KeyApi.StrongConsistency}",
             };
             var response = await client.KeyConnection.SendAtMostOnceAsync(StoppingAtObstacles(strong), cancellationToken);
-
-            // If the 400 has another cause than the parameter, the second request reports it.
-            if ((response.IsBadRequest ? OldNodeReason : ReasonFor(response.ProblemType)) is not { } reason)
+            if (ReasonFor(response.ProblemType) is not { } reason)
             {
                 return response;
             }

@@ -5,8 +5,8 @@ using DaprDynamo.Contracts.PublicApi;
 namespace DaprDynamo.Backup.Usage;
 
 /// <summary>
-/// Measures which folders and keys hold the most data. It lists sizes through the key API, so it needs only the right to read its prefix,
-/// and only nodes of release 0.4.0 send values. The result is not a snapshot. Not thread-safe, and only one run may be in progress.
+/// Measures which folders and keys hold the most data. It lists sizes through the key API, so it needs only the right to read its prefix.
+/// The result is not a snapshot. Not thread-safe, and only one run may be in progress.
 /// </summary>
 public sealed class UsageScan(DaprDynamoClient client, UsageOptions options)
 {

@@ -57,10 +57,10 @@ public sealed class FailoverHandlerTests
     }
 
     [Theory]
-    [InlineData("?delimiter=/", "0.3.0", HttpStatusCode.ServiceUnavailable)]
-    [InlineData("?delimiter=/", "0.4.0", HttpStatusCode.OK)]
+    [InlineData("?delimiter=/", "0.4.0", HttpStatusCode.ServiceUnavailable)]
+    [InlineData("?delimiter=/", "0.5.0", HttpStatusCode.OK)]
     [InlineData("?delimiter=", "0.3.0", HttpStatusCode.OK)]
-    public async Task List_is_rejected_if_a_node_would_ignore_its_delimiter(string query, string version, HttpStatusCode expected)
+    public async Task List_with_a_delimiter_is_rejected_if_a_node_is_too_old(string query, string version, HttpStatusCode expected)
     {
         var cluster = new LiveCluster();
         cluster.Update(_ => TestSnapshots.Of(3).With("node-2", node => node with { Stats = TestStats.Of(1) with { Version = version } }));

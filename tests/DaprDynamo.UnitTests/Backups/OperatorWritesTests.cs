@@ -89,7 +89,6 @@ public sealed class OperatorWritesTests : IDisposable
     }
 
     [Theory]
-    [InlineData("old node", 2)]
     [InlineData("no majority", 2)]
     [InlineData("full after 3 keys", 5)]
     public async Task Rejected_page_of_a_prefix_is_deleted_unconditionally(string response, long count)
@@ -112,6 +111,17 @@ public sealed class OperatorWritesTests : IDisposable
         var failure = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => DeleteAllAsync(quorum: null));
 
         Assert.Equal(OperationOutcome.Unknown, failure.Outcome);
+        Assert.Empty(_unconditionalDeletes);
+    }
+
+    [Fact]
+    public async Task Node_that_is_too_old_for_a_linearizable_page_causes_no_fallback()
+    {
+        _responsesToDeletes = ["old node"];
+
+        var failure = await Assert.ThrowsAsync<DaprDynamoRequestException>(() => DeleteAllAsync(quorum: null));
+
+        Assert.Contains("0.5.0", failure.Message, StringComparison.Ordinal);
         Assert.Empty(_unconditionalDeletes);
     }
 
@@ -145,7 +155,10 @@ public sealed class OperatorWritesTests : IDisposable
             "no majority" => ScriptedNodes.Rejection(ProblemTypes.NoMajority),
             "overloaded" => ScriptedNodes.Rejection(ProblemTypes.Overloaded),
             "unknown" => ScriptedNodes.Problem(504, ProblemTypes.QuorumNotReached),
-            "old node" => ScriptedNodes.Problem(400, ProblemTypes.BadRequest),
+            "old node" => ScriptedNodes.CreateResponse(
+                HttpStatusCode.BadRequest,
+                $$"""{"type":"{{ProblemTypes.BadRequest}}","detail":"'consistency' is not supported here."}""",
+                "application/problem+json"),
             "Read denied" or "Write denied" => ScriptedNodes.CreateResponse(
                 HttpStatusCode.Forbidden,
                 $$"""{"type":"{{ProblemTypes.MissingRight}}","detail":"{{name}}"}""",

@@ -28,7 +28,8 @@ public sealed record NodeProblems
         ArgumentNullException.ThrowIfNull(stats);
         return stats.Problems is { } problems
             ? Of(nodeId, problems)
-            : Unchecked(nodeId, $"{nodeId} runs release {stats.Version}, which publishes no list of problems.", "Upgrade the node.");
+            : Unchecked(
+                nodeId, $"{nodeId} runs release {stats.Version}. The tool and the portal need 0.5.0 or later.", "Upgrade the node.");
     }
 
     /// <summary>Describes a node whose statistics could not be read.</summary>

@@ -1,12 +1,12 @@
 namespace DaprDynamo.Portal.Live.Health;
 
 /// <summary>
-/// Recognizes the nodes that are too old for this portal by the version in their statistics. They ignore parameters, so the proxy
+/// Recognizes the nodes that are too old for this portal by the version in their statistics. Some ignore parameters, so the proxy
 /// would otherwise return misleading results.
 /// </summary>
 internal static class UnsupportedNodes
 {
-    private static readonly Version OldestSupportedRelease = new(0, 4, 0);
+    private static readonly Version OldestSupportedRelease = new(0, 5, 0);
 
     /// <summary>Describes the responding nodes that are too old.</summary>
     /// <returns>The description, without a final period; null if there is no such node.</returns>

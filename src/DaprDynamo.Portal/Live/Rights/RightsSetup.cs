@@ -16,8 +16,7 @@ internal static class RightsSetup
             TimeSpan.FromMilliseconds(provider.GetRequiredService<PortalOptions>().NodeTimeoutMs)));
         services.AddSingleton(provider => new RightsReader(
             Create(provider, NodeHttp.CreateKeyHandler),
-            provider.GetRequiredService<PortalOptions>(),
-            provider.GetRequiredService<TimeProvider>()));
+            provider.GetRequiredService<PortalOptions>()));
         services.AddSingleton<RightsFile>();
         services.AddSingleton<ScopeTracker>();
         services.AddHostedService(provider => provider.GetRequiredService<ScopeTracker>());

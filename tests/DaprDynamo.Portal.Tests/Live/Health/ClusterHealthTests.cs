@@ -42,14 +42,14 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
-    public void Node_of_the_previous_release_is_not_taken_for_healthy() =>
+    public void Unchecked_node_is_not_taken_for_healthy() =>
         Assert.Equal("Degraded: unchecked node-2", Report(Three.WithProblems(), "node-2", problems: null).Summarize());
 
     [Theory]
     [InlineData(3, 1, "Degraded: member-down node-1, unchecked node-2 node-3")]
     [InlineData(3, 2, "Unavailable: no-quorum, most-members-down, member-down node-1 node-2, unchecked node-3")]
     [InlineData(5, 2, "AtRisk: too-few-copies, no-majority, member-down node-1 node-2, unchecked node-3 node-4 node-5")]
-    public void Nodes_of_the_previous_release_are_judged_by_their_member_list(int count, int deadCount, string expected)
+    public void Unchecked_nodes_are_judged_by_their_member_list(int count, int deadCount, string expected)
     {
         var cluster = TestSnapshots.Of(count).WithDead([.. Enumerable.Range(1, deadCount).Select(number => $"node-{number}")]);
 
@@ -59,7 +59,7 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
-    public void Node_of_the_previous_release_shares_the_outage_of_an_upgraded_one()
+    public void Unchecked_node_shares_the_outage_of_a_checked_one()
     {
         var full = Three.Nodes.Keys.Aggregate(Three, (all, id) => all.With(id, member => member with { Disk = MemberDisk.Full }));
 
@@ -67,7 +67,7 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
-    public void Upgraded_node_that_is_starting_is_no_outage_among_older_ones()
+    public void Node_that_is_starting_is_no_outage_among_unchecked_ones()
     {
         var starting = Three.WithProblems(facts => facts with { Members = facts.Members with { Trouble = "It has just started." } });
 

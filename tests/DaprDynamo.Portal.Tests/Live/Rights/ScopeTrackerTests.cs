@@ -25,7 +25,7 @@ public sealed class ScopeTrackerTests : IDisposable
     public ScopeTrackerTests()
     {
         _node = new(request => _respond(request.RequestUri!.AbsolutePath));
-        _reader = new(_node, new PortalOptions(), _time);
+        _reader = new(_node, new PortalOptions());
     }
 
     public void Dispose()
@@ -84,23 +84,18 @@ public sealed class ScopeTrackerTests : IDisposable
     }
 
     [Theory]
-    [InlineData(KeyApi.ApiTokenClient, HttpStatusCode.OK, true, 0)]
-    [InlineData("backup", HttpStatusCode.OK, true, 1)]
-    [InlineData("cart", HttpStatusCode.Forbidden, false, 1)]
-    public async Task Older_node_shows_keys_only_to_a_token_with_all_rights(string client, HttpStatusCode list, bool showsAll, int lists)
+    [InlineData(HttpStatusCode.NotFound)]
+    [InlineData(HttpStatusCode.Forbidden)]
+    public async Task Node_that_cannot_state_the_rights_hides_all_keys_even_after_a_restart(HttpStatusCode status)
     {
         await StartAsync("token");
-        _respond = path => path switch
-        {
-            KeyApi.NodesPath => new() { Headers = { { KeyApi.ClientHeader, client } } },
-            KeyApi.Path => new(list),
-            _ => new(HttpStatusCode.NotFound),
-        };
+        Grant("");
+        Assert.Equal(KeyScope.All, await RefreshAsync());
 
-        await RefreshAsync();
+        _respond = path => new(path == KeyApi.RightsPath ? status : HttpStatusCode.OK);
 
-        Assert.Equal(showsAll ? KeyScope.All : KeyScope.Unknown, await RefreshAsync());
-        Assert.Equal(lists, _node.Sent.Count(sent => sent.Contains(KeyApi.Path, StringComparison.Ordinal)));
+        Assert.Equal(KeyScope.Unknown, await RefreshAsync());
+        Assert.Equal(KeyScope.Unknown, await StartAsync("token"));
     }
 
     private void Grant(string prefix) => _respond = _ => StubHandler.Json($$"""{"read":["{{prefix}}"],"write":[]}""");
