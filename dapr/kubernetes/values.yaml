@@ -88,8 +88,8 @@ service:
   annotations: {}
 
 tokens:
-  # The name of an existing secret with the keys cluster-token, api-token and portal-token. If empty, the chart generates a secret and keeps
-  # it across upgrades.
+  # The name of an existing secret with the keys cluster-token, api-token and portal-token. If empty, the chart generates one in a hook.
+  # Upgrades, rollbacks and "helm uninstall" keep it.
   existingSecret: ""
   # Whether clients may read and write keys without sending the API token.
   anonymousClients: false

@@ -63,6 +63,15 @@ serviceAccountName: {{ . | quote }}
 {{ .Values.tokens.existingSecret | default (printf "%s-tokens" (include "daprdynamo.fullname" .)) }}
 {{- end }}
 
+{{/* Not empty if Helm would delete the generated secret when it leaves the manifest. See tokens.yaml. */}}
+{{- define "daprdynamo.tokensAreInManifest" -}}
+{{- if not .Values.tokens.existingSecret }}
+{{- with lookup "v1" "Secret" .Release.Namespace (include "daprdynamo.tokens" .) }}
+{{- if ne (get (.metadata.annotations | default dict) "helm.sh/resource-policy") "keep" }}true{{ end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{/* The chart's and the user's settings as environment variables. The user may not override addresses, identity or tokens. */}}
 {{- define "daprdynamo.settings" -}}
 {{- $section := .section }}

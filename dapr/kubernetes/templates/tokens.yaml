@@ -1,18 +1,46 @@
+{{- /*
+A rollback applies an old revision's manifest again, which would restore revoked tokens. So the secret is a hook, which a rollback does not
+run, and it is rendered only if a token is missing. Helm replaces a hook's resource, so the hook repeats all that the secret already has.
+
+Charts before 0.6.0 had the secret in the manifest. Helm deletes what leaves the manifest, unless the resource in the cluster has the policy
+"keep". So such a secret stays in the manifest for one more revision, which adds that policy.
+*/}}
 {{- if not .Values.tokens.existingSecret }}
 {{- $name := include "daprdynamo.tokens" . }}
-{{- $data := (lookup "v1" "Secret" .Release.Namespace $name).data | default dict }}
+{{- $existing := lookup "v1" "Secret" .Release.Namespace $name }}
+{{- $labels := include "daprdynamo.labels" (dict "root" . "component" "tokens") | fromYaml }}
+{{- $annotations := dict "helm.sh/resource-policy" "keep" }}
+{{- $data := $existing.data | default dict }}
+{{- $keys := list "cluster-token" "api-token" "portal-token" }}
+{{- /* A new secret always gets the metrics token, so that enabling it later replaces nothing. */}}
+{{- if or .Values.tokens.metrics (not $existing) }}
+{{- $keys = append $keys "metrics-token" }}
+{{- end }}
+{{- $tokens := dict }}
+{{- $isComplete := true }}
+{{- range $key := $keys }}
+{{- $isComplete = and $isComplete (not (empty (get $data $key))) }}
+{{- $_ := set $tokens $key (get $data $key | default (randAlphaNum 40 | b64enc)) }}
+{{- end }}
+{{- $isInManifest := include "daprdynamo.tokensAreInManifest" . }}
+{{- if not $isInManifest }}
+{{- $_ := set $annotations "helm.sh/hook" "pre-install,pre-upgrade" }}
+{{- $_ = set $annotations "helm.sh/hook-delete-policy" "before-hook-creation" }}
+{{- /* Lets an earlier chart adopt the secret. */}}
+{{- $_ = set $annotations "meta.helm.sh/release-name" .Release.Name }}
+{{- $_ = set $annotations "meta.helm.sh/release-namespace" .Release.Namespace }}
+{{- $annotations = merge $annotations (($existing.metadata).annotations | default dict) }}
+{{- $labels = merge $labels (($existing.metadata).labels | default dict) }}
+{{- $tokens = merge $tokens $data }}
+{{- end }}
+{{- if or $isInManifest (not $isComplete) }}
 apiVersion: v1
 kind: Secret
 metadata:
   name: {{ $name }}
-  labels: {{- include "daprdynamo.labels" (dict "root" . "component" "tokens") | nindent 4 }}
+  labels: {{- toYaml $labels | nindent 4 }}
+  annotations: {{- toYaml $annotations | nindent 4 }}
 type: Opaque
-data:
-  {{- $keys := list "cluster-token" "api-token" "portal-token" }}
-  {{- if .Values.tokens.metrics }}
-  {{- $keys = append $keys "metrics-token" }}
-  {{- end }}
-  {{- range $key := $keys }}
-  {{ $key }}: {{ get $data $key | default (randAlphaNum 40 | b64enc) }}
-  {{- end }}
+data: {{- toYaml $tokens | nindent 2 }}
+{{- end }}
 {{- end }}

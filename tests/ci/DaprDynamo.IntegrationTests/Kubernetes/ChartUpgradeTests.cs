@@ -133,15 +133,9 @@ public sealed class ChartUpgradeTests
     {
         await using var api = await KubernetesApi.StartAsync(pods);
         using var folder = new TempFolder();
-        var kubeconfig = Path.Combine(folder.Path, "kubeconfig");
-        await File.WriteAllTextAsync(kubeconfig, $$$"""
-            clusters: [{name: fake, cluster: {server: "{{{api.Urls.Single()}}}"}}]
-            contexts: [{name: fake, context: {cluster: fake}}]
-            current-context: fake
-            """);
+        var options = await KubernetesApi.CreateUpgradeOptionsAsync(api, folder);
         return await RenderedChart.HelmAsync(
-            "template", RenderedChart.Release, RenderedChart.Folder, "--namespace", RenderedChart.Namespace, "--set", value,
-            "--is-upgrade", "--dry-run=server", "--disable-openapi-validation", "--kubeconfig", kubeconfig);
+            ["template", RenderedChart.Release, RenderedChart.Folder, "--namespace", RenderedChart.Namespace, "--set", value, .. options]);
     }
 
     private static void AssertJson(string expected, JsonNode? actual) =>

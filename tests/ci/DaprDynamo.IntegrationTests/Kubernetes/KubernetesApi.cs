@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+using DaprDynamo.TestKit.Processes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -5,12 +7,13 @@ using Microsoft.Extensions.Logging;
 
 namespace DaprDynamo.IntegrationTests.Kubernetes;
 
-/// <summary>A fake Kubernetes API server with what Helm's <c>lookup</c> needs: discovery, and the pods of one StatefulSet.</summary>
+/// <summary>A fake Kubernetes API server with what Helm's <c>lookup</c> needs: discovery, the nodes' pods and the tokens' secret.</summary>
 internal static class KubernetesApi
 {
     /// <summary>Starts the server on a free port.</summary>
     /// <param name="pods">One letter for each ordinal: <c>R</c> ready, <c>U</c> unready, <c>T</c> terminating, <c>-</c> missing.</param>
-    internal static async Task<WebApplication> StartAsync(string pods)
+    /// <param name="secret">The tokens' secret; null if it does not exist.</param>
+    internal static async Task<WebApplication> StartAsync(string pods, JsonNode? secret = null)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
@@ -25,8 +28,24 @@ internal static class KubernetesApi
         server.MapGet(
             $"/api/v1/namespaces/{RenderedChart.Namespace}/pods/{RenderedChart.Release}-daprdynamo-{{ordinal:int}}",
             (int ordinal) => ordinal < pods.Length && pods[ordinal] != '-' ? Results.Json(PodIn(pods[ordinal])) : Results.NotFound());
+        server.MapGet(
+            $"/api/v1/namespaces/{RenderedChart.Namespace}/secrets/{RenderedChart.Release}-daprdynamo-tokens",
+            () => secret is null ? Results.NotFound() : Results.Json(secret));
         await server.StartAsync();
         return server;
+    }
+
+    /// <summary>Returns the options with which <c>helm template</c> renders an upgrade against the server.</summary>
+    /// <param name="folder">Receives the kubeconfig file.</param>
+    internal static async Task<string[]> CreateUpgradeOptionsAsync(WebApplication server, TempFolder folder)
+    {
+        var kubeconfig = Path.Combine(folder.Path, "kubeconfig");
+        await File.WriteAllTextAsync(kubeconfig, $$$"""
+            clusters: [{name: fake, cluster: {server: "{{{server.Urls.Single()}}}"}}]
+            contexts: [{name: fake, context: {cluster: fake}}]
+            current-context: fake
+            """);
+        return ["--is-upgrade", "--dry-run=server", "--disable-openapi-validation", "--kubeconfig", kubeconfig];
     }
 
     private static object Group(string name) => new { name, versions = new[] { new { groupVersion = $"{name}/v1", version = "v1" } } };
