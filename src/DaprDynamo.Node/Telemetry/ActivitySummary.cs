@@ -1,5 +1,6 @@
 using DaprDynamo.Node.Hosting;
 using Serilog.Core;
+using Serilog.Events;
 
 namespace DaprDynamo.Node.Telemetry;
 
@@ -59,10 +60,8 @@ internal sealed class ActivitySummary(
             }
 
             var usage = store.LatestUsage;
-            var operations = all.Operations.ToDictionary(
-                name => name, name => ToLogProperties(all.Where(series => series.Operation == name)));
             _logger
-                .ForContext("Operations", operations, destructureObjects: true)
+                .ForContext(new OperationsProperty(all))
                 .ForContext("Outcomes", all.Outcomes)
                 .ForContext("P95Ms", PercentileMs(all, 0.95))
                 .ForContext("StoreSizeBytes", usage?.SizeBytes)
@@ -86,16 +85,27 @@ internal sealed class ActivitySummary(
         return own == 0 ? null : keys * partitions / own;
     }
 
-    private static object ToLogProperties(RequestTotals counts) => new
-    {
-        Requests = counts.Count,
-        counts.Failures,
-        counts.Outcomes,
-        P50Ms = PercentileMs(counts, 0.5),
-        P95Ms = PercentileMs(counts, 0.95),
-        P99Ms = PercentileMs(counts, 0.99),
-    };
-
     private static double? PercentileMs(RequestTotals counts, double share) =>
         counts.Where(static series => series.HasLatency).PercentileMs(share);
+
+    /// <summary>Builds the statistics of each operation, because Serilog cannot destructure an object in a native program.</summary>
+    private sealed class OperationsProperty(RequestTotals all) : ILogEventEnricher
+    {
+        public void Enrich(LogEvent logEvent, ILogEventPropertyFactory propertyFactory)
+        {
+            var operations = all.Operations.Select(name => KeyValuePair.Create<ScalarValue, LogEventPropertyValue>(
+                new(name), Describe(all.Where(series => series.Operation == name), propertyFactory)));
+            logEvent.AddPropertyIfAbsent(new("Operations", new DictionaryValue(operations)));
+        }
+
+        private static StructureValue Describe(RequestTotals counts, ILogEventPropertyFactory factory) => new(
+        [
+            factory.CreateProperty("Requests", counts.Count),
+            factory.CreateProperty("Failures", counts.Failures),
+            factory.CreateProperty("Outcomes", counts.Outcomes),
+            factory.CreateProperty("P50Ms", PercentileMs(counts, 0.5)),
+            factory.CreateProperty("P95Ms", PercentileMs(counts, 0.95)),
+            factory.CreateProperty("P99Ms", PercentileMs(counts, 0.99)),
+        ]);
+    }
 }

@@ -1,11 +1,13 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.HostTests.Node;
 using DaprDynamo.HostTests.ServiceDefaults;
+using DaprDynamo.ServiceDefaults.Options;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
@@ -13,8 +15,8 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests;
 
 /// <summary>
-/// Tests the parts of a node that depend on generated code or on reflection, in a process of its own. That process has no JSON reflection,
-/// and in the release check it is the native program.
+/// Tests the parts of a node that depend on generated code or on reflection, in a process of its own. That process serializes and logs
+/// without reflection, and in the release check it is the native program.
 /// </summary>
 public sealed class NodeProgramTests : IDisposable
 {
@@ -26,11 +28,13 @@ public sealed class NodeProgramTests : IDisposable
     [Theory]
     [InlineData("DaprDynamo.Node")]
     [InlineData("DaprDynamo.StateStore")]
-    public void Programs_run_without_JSON_reflection(string program)
+    public void Programs_serialize_and_log_without_reflection(string program)
     {
         var file = JsonNode.Parse(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, $"{program}.runtimeconfig.json")))!;
 
-        Assert.False((bool)file["runtimeOptions"]!["configProperties"]!["System.Text.Json.JsonSerializer.IsReflectionEnabledByDefault"]!);
+        var switches = file["runtimeOptions"]!["configProperties"]!;
+        Assert.False((bool?)switches["System.Text.Json.JsonSerializer.IsReflectionEnabledByDefault"]);
+        Assert.False((bool?)switches["Serilog.Capturing.IsStructureValueSupported"]);
     }
 
     [Fact]
@@ -106,6 +110,58 @@ public sealed class NodeProgramTests : IDisposable
         var metrics = await GetTextAsync(cluster, "/metrics");
         string[] names = ["dynamo_ready", "dotnet_gc_collections_total", "kestrel_active_connections", "http_server_request_duration"];
         Assert.All(names, name => Assert.Contains($"\n{name}", metrics, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Log_events_have_the_same_structure_as_those_of_a_host_with_reflection()
+    {
+        await using var seq = await FakeSeq.StartAsync();
+        await using var referenceSeq = await FakeSeq.StartAsync();
+        await using (var cluster = await StartAsync($"--Seq:ServerUrl={seq.Url}", $"--{HostSettings.MinimumLogLevel}=Debug"))
+        {
+            await CauseLogEventsAsync(cluster.Http, cluster.Nodes[0].Address);
+            await cluster.Nodes[0].StopAsync();
+        }
+
+        await using (var reference = await TestNode.StartAsync(
+            new Dictionary<string, string?> { ["Seq:ServerUrl"] = referenceSeq.Url, [HostSettings.MinimumLogLevel] = "Debug" }))
+        {
+            await reference.WaitUntilReadyAsync();
+            await CauseLogEventsAsync(reference.Http, reference.Address);
+        }
+
+        // Which other events occur depends on timing.
+        var (actual, expected) = (DescribeProperties(seq), DescribeProperties(referenceSeq));
+        var shared = expected.Select(property => property.Key).Where(actual.Contains).ToList();
+        Assert.All(shared, key => Assert.Equal((key, expected[key].Max()), (key, actual[key].Max())));
+        Assert.All(["Operations", "Outcomes", "Action", "KeyHash"], name => Assert.Contains(shared, key => key.Property == name));
+        Assert.Contains(
+            seq.EventsOf("DaprDynamo.Summary"),
+            summary => summary.GetProperty("Operations").GetProperty("get").GetProperty("Outcomes").GetProperty("Found").GetInt32() == 1);
+
+        static async Task CauseLogEventsAsync(HttpClient http, Uri node)
+        {
+            using var created = await http.PostAsJsonAsync(new Uri(node, "/v1/cart"), new { value = 1 });
+            string[] requests = ["GET /v1/cart", "GET /v1/absent", "GET /v1?limit=0", "DELETE /v1?prefix=c", "POST /admin/rebalance"];
+            foreach (var parts in requests.Select(request => request.Split(' ')))
+            {
+                using var response = await http.SendAsync(new(new(parts[0]), new Uri(node, parts[1])));
+            }
+        }
+
+        static ILookup<(string Template, string Property), string> DescribeProperties(FakeSeq seq) => seq.Events
+            .SelectMany(logged => logged.EnumerateObject(), (logged, property) => (Event: logged, Property: property))
+            .Where(each => each.Property.Value.ValueKind != JsonValueKind.Null)
+            .ToLookup(each => (each.Event.GetProperty("@mt").GetString()!, each.Property.Name), each => Describe(each.Property.Value));
+
+        static string Describe(JsonElement value) => value.ValueKind switch
+        {
+            JsonValueKind.Object =>
+                $"{{{string.Join(',', value.EnumerateObject().Select(each => $"{each.Name}:{Describe(each.Value)}").Order())}}}",
+            JsonValueKind.Array => $"[{string.Join(',', value.EnumerateArray().Select(Describe).Distinct())}]",
+            JsonValueKind.True or JsonValueKind.False => "Boolean",
+            var kind => kind.ToString(),
+        };
     }
 
     [Theory]
