@@ -36,6 +36,7 @@ public static class ServiceDefaultsExtensions
 
         var options = new ServiceDefaultsOptions();
         configure?.Invoke(options);
+        OtlpSignal.LimitSdkSwitchToExports(builder.Configuration);
         options.CollectsTelemetry &= options.ServesMetrics || OtlpSignal.IsAnyExported(builder.Configuration);
 
         builder.Services.AddSingleton(identity);
@@ -45,6 +46,7 @@ public static class ServiceDefaultsExtensions
             builder.AddTelemetry(identity, options);
         }
 
+        builder.Services.AddHostedService<UnsupportedExporterWarning>();
         builder.Services.AddReadinessChecks();
         builder.Services.AddSingleton<KestrelBadRequestHandler>();
         builder.WebHost.ConfigureKestrel(static kestrel =>
@@ -61,7 +63,7 @@ public static class ServiceDefaultsExtensions
         return builder;
     }
 
-    /// <summary>Returns whether the settings name an OTLP endpoint for traces.</summary>
+    /// <summary>Returns whether the host exports traces.</summary>
     public static bool ExportsTraces(this IConfiguration configuration) => OtlpSignal.Traces(configuration).IsExported;
 
     /// <summary>Maps <c>/healthz/live</c> and <c>/healthz/ready</c>, and <c>/metrics</c> where the host collects them.</summary>

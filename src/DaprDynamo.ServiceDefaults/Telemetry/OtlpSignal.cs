@@ -12,9 +12,22 @@ namespace DaprDynamo.ServiceDefaults.Telemetry;
 /// <param name="name">The signal's name in the variables: <c>TRACES</c>, <c>METRICS</c> or <c>LOGS</c>.</param>
 internal sealed class OtlpSignal(IConfiguration configuration, string name)
 {
-    /// <summary>Whether an OTLP endpoint is configured for this signal.</summary>
+    private const string SdkDisabledVariable = "OTEL_SDK_DISABLED";
+    private const string OtlpExporter = "otlp";
+    private const string NoExporter = "none";
+
+    /// <summary>Whether an OTLP endpoint is configured for this signal, and its choice of exporters does not leave OTLP out.</summary>
     internal bool IsExported =>
-        ReadVariable("ENDPOINT") is not null || !string.IsNullOrWhiteSpace(configuration[HostSettings.OtlpEndpoint]);
+        (ReadVariable("ENDPOINT") is not null || !string.IsNullOrWhiteSpace(configuration[HostSettings.OtlpEndpoint]))
+        && Exporters.Where(IsSupported).DefaultIfEmpty(OtlpExporter).Contains(OtlpExporter, StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>The variable that chooses the signal's exporters. The .NET SDK does not read it.</summary>
+    internal string ExporterVariable => $"OTEL_{name}_EXPORTER";
+
+    internal IEnumerable<string> UnsupportedExporters => Exporters.Where(exporter => !IsSupported(exporter));
+
+    private string[] Exporters =>
+        configuration[ExporterVariable]?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [];
 
     internal static OtlpSignal Traces(IConfiguration configuration) => new(configuration, "TRACES");
 
@@ -22,8 +35,23 @@ internal sealed class OtlpSignal(IConfiguration configuration, string name)
 
     internal static OtlpSignal Logs(IConfiguration configuration) => new(configuration, "LOGS");
 
-    internal static bool IsAnyExported(IConfiguration configuration) =>
-        Traces(configuration).IsExported || Metrics(configuration).IsExported || Logs(configuration).IsExported;
+    internal static OtlpSignal[] All(IConfiguration configuration) => [Traces(configuration), Metrics(configuration), Logs(configuration)];
+
+    internal static bool IsAnyExported(IConfiguration configuration) => All(configuration).Any(static signal => signal.IsExported);
+
+    /// <summary>
+    /// Makes <c>OTEL_SDK_DISABLED</c> turn off only the exports. The SDK would also stop collecting, and <c>/metrics</c> would respond with
+    /// an empty page, which silences every alert while the scrape looks healthy.
+    /// </summary>
+    internal static void LimitSdkSwitchToExports(IConfigurationManager configuration)
+    {
+        if (bool.TryParse(configuration[SdkDisabledVariable], out var isDisabled) && isDisabled)
+        {
+            var overrides = All(configuration).ToDictionary(static signal => signal.ExporterVariable, static string? (_) => NoExporter);
+            overrides[SdkDisabledVariable] = bool.FalseString;
+            configuration.AddInMemoryCollection(overrides);
+        }
+    }
 
     /// <summary>Applies the signal-specific variables to the exporter's options.</summary>
     /// <exception cref="StartupFailureException">A variable has an invalid value.</exception>
@@ -53,6 +81,9 @@ internal sealed class OtlpSignal(IConfiguration configuration, string name)
                 : throw Invalid("TIMEOUT", timeout, "is not a number of milliseconds");
         }
     }
+
+    private bool IsSupported(string exporter) =>
+        (exporter.ToLowerInvariant(), name) is (OtlpExporter or NoExporter, _) or ("prometheus", "METRICS");
 
     private string? ReadVariable(string suffix) =>
         configuration[NameOf(suffix)] is { } value && !string.IsNullOrWhiteSpace(value) ? value.Trim() : null;

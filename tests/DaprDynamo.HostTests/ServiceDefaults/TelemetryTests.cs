@@ -42,6 +42,40 @@ public sealed class TelemetryTests
         Assert.DoesNotContain("daprdynamo-test", collector.BodiesAt("/own/traces"), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("OTEL_TRACES_EXPORTER", "none", "/v1/logs /v1/metrics")]
+    [InlineData("OTEL_LOGS_EXPORTER", " None ", "/v1/metrics /v1/traces")]
+    [InlineData("OTEL_METRICS_EXPORTER", "none", "/v1/logs /v1/traces")]
+    [InlineData("OTEL_METRICS_EXPORTER", "prometheus", "/v1/logs /v1/traces")]
+    [InlineData("OTEL_METRICS_EXPORTER", "prometheus, otlp", "/v1/logs /v1/metrics /v1/traces")]
+    [InlineData("OTEL_SDK_DISABLED", "TRUE", "")]
+    [InlineData("OTEL_SDK_DISABLED", "false", "/v1/logs /v1/metrics /v1/traces")]
+    public async Task Standard_variables_turn_exports_off_but_keep_the_metrics_endpoint(string variable, string value, string exported)
+    {
+        await using var collector = await FakeCollector.StartAsync();
+        await using (var host = await StartAsync([.. Otlp(collector.Url), (variable, value)]))
+        {
+            await SendRequestsAsync(host);
+            var metrics = PrometheusText.Parse(await host.Client.GetStringAsync(new Uri("/metrics", UriKind.Relative)));
+            Assert.Contains(metrics, metric => metric is { Name: "test_operations_total", Value: 1 });
+            Assert.DoesNotContain(variable, host.Log, StringComparison.Ordinal);
+        }
+
+        Assert.Equal(exported, string.Join(' ', collector.All.Select(received => received.Path).Distinct().Order()));
+    }
+
+    [Fact]
+    public async Task Unsupported_exporter_is_reported_and_changes_nothing()
+    {
+        await using var collector = await FakeCollector.StartAsync();
+        var host = await StartAsync([.. Otlp(collector.Url), ("OTEL_TRACES_EXPORTER", "zipkin")]);
+
+        await UseAndStopAsync(host);
+
+        ShouldContain(host.Log, "OTEL_TRACES_EXPORTER", "zipkin");
+        ShouldContain(collector.BodiesAt("/v1/traces"), "some operation");
+    }
+
     [Fact]
     public async Task Metrics_are_served_in_Prometheus_format()
     {
