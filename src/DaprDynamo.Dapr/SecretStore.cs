@@ -22,13 +22,14 @@ public static class SecretStore
     /// Adds the secrets of a section to the configuration, where they override all other sources. A secret can be named
     /// <c>Dynamo:ClusterToken</c>, <c>Dynamo__ClusterToken</c> or <c>Dynamo--ClusterToken</c>. Does nothing if the section names no store.
     /// </summary>
+    /// <returns>The settings that were added.</returns>
     /// <exception cref="OptionsValidationException">The store cannot be read, or has no secret for the section.</exception>
-    public static void AddSecretStore(this IConfigurationManager configuration, string section)
+    public static IReadOnlyList<KeyValuePair<string, string?>> AddSecretStore(this IConfigurationManager configuration, string section)
     {
         ArgumentNullException.ThrowIfNull(configuration);
         if (configuration[$"{section}:{StoreNameSetting}"] is not { Length: > 0 } store)
         {
-            return;
+            return [];
         }
 
         var secrets = ReadAsync(configuration, section, store).GetAwaiter().GetResult()
@@ -42,6 +43,7 @@ public static class SecretStore
         }
 
         configuration.AddInMemoryCollection(secrets);
+        return secrets;
     }
 
     private static async Task<Dictionary<string, Dictionary<string, string>>> ReadAsync(

@@ -89,8 +89,8 @@ public static class PortalHost
         }
 
         builder.Configuration.AddSecretFiles<PortalOptions>(PortalOptions.Section);
-        builder.Configuration.AddSecretStore(PortalOptions.Section);
-        builder.AddReloadingCredentials<PortalOptions, PortalTokens>(PortalOptions.Section);
+        var storedSecrets = builder.Configuration.AddSecretStore(PortalOptions.Section);
+        builder.AddReloadingCredentials<PortalOptions, PortalTokens>(PortalOptions.Section, storedSecrets);
         builder.AddServiceDefaults(new ServiceIdentity("daprdynamo-portal", "portal", Version), configureDefaults);
         builder.WebHost.ConfigureKestrel(kestrel =>
         {

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.ServiceDefaults.Credentials;
@@ -6,35 +7,19 @@ using DaprDynamo.Transport.Links;
 namespace DaprDynamo.Node.Access;
 
 /// <summary>The tokens that this node accepts now. Read tokens here: those in <see cref="NodeOptions"/> are from startup.</summary>
-internal sealed class NodeTokens : IHostTokens<NodeOptions>, IDisposable
+internal sealed class NodeTokens(NodeOptions initial, ILogger<NodeTokens> logger) : IHostTokens<NodeOptions>, IDisposable
 {
     private const string Section = NodeOptions.Section;
 
     // Cluster and metrics tokens have no rights to choose from.
     private static readonly object Granted = new();
 
-    private readonly string _nodeId;
-    private readonly SecretErrors _errors;
-    private readonly ILogger _logger;
-    private readonly CancellationTokenSource _anonymousAccessEnded = new();
+    private volatile CancellationTokenSource _anonymousAccessEnded = new();
     private CancellationTokenSource _ownTokenReplaced = new();
     private volatile LinkTokens? _links;
+    private volatile IReadOnlyList<string> _faults = [];
 
-    public NodeTokens(NodeOptions options, IConfiguration configuration, SecretErrors errors, ILogger<NodeTokens> logger)
-    {
-        _nodeId = options.NodeId;
-        _errors = errors;
-        _logger = logger;
-        RequiresClusterToken = options.ClusterToken.Length > 0;
-        var clients = Replace(options, configuration);
-        errors.RecordStartup(configuration, clients.Errors);
-
-        // The file may hold the only clients.
-        if (configuration.HasInvalidSecretFiles())
-        {
-            _anonymousAccessEnded.Cancel();
-        }
-    }
+    public bool HasRoutesWithoutToken => !HasClusterToken || !HasApiCredentials;
 
     internal TokenSet<KeyRights> Api { get; } = new(static (before, after) => after.CanReadAllOf(before));
 
@@ -43,15 +28,23 @@ internal sealed class NodeTokens : IHostTokens<NodeOptions>, IDisposable
 
     internal TokenSet<object> Metrics { get; } = new();
 
-    internal bool RequiresClusterToken { get; }
+    internal bool HasClusterToken => initial.ClusterToken.Length > 0;
+
+    /// <summary>Whether the key API has had a token or a client. An invalid client counts too, so that a mistake never opens it.</summary>
+    internal bool HasApiCredentials { get; private set; }
 
     internal bool HasClients => Api.All.Any(static token => token.Grant.Client is not null);
 
     /// <summary>Whether callers can bypass the clients' rights, because the admin API shows keys and values to anyone.</summary>
-    internal bool HasClientsWithoutClusterToken => !RequiresClusterToken && HasClients;
+    internal bool HasClientsWithoutClusterToken => !HasClusterToken && HasClients;
 
     /// <summary>Why files, clients or a whole edit are not in effect.</summary>
-    internal IReadOnlyList<string> Errors => _errors.All;
+    internal IReadOnlyList<string> Errors => _faults;
+
+    /// <summary>Whether a fault closes the routes that have no token.</summary>
+    internal bool IsClosed => _faults.Count > 0 && !initial.AllowAnonymous;
+
+    internal bool RequiresClusterToken => HasClusterToken || IsClosed;
 
     internal bool RequiresApiToken => _anonymousAccessEnded.IsCancellationRequested;
 
@@ -59,7 +52,7 @@ internal sealed class NodeTokens : IHostTokens<NodeOptions>, IDisposable
     internal CancellationToken AnonymousAccessEnded => _anonymousAccessEnded.Token;
 
     /// <summary>The cluster tokens for the handshake with a peer; null if peers are not authenticated.</summary>
-    internal LinkTokens? Links => _links;
+    internal LinkTokens? Links => _links ?? (IsClosed ? CreateUnknownLinkTokens() : null);
 
     internal IEnumerable<string> Secrets =>
         Api.All.Select(static token => token.Secret).Concat(Cluster.All.Concat(Metrics.All).Select(static token => token.Secret));
@@ -69,23 +62,44 @@ internal sealed class NodeTokens : IHostTokens<NodeOptions>, IDisposable
         or nameof(NodeOptions.ApiToken) or nameof(NodeOptions.AcceptedApiTokens)
         or nameof(NodeOptions.MetricsToken) or nameof(NodeOptions.AcceptedMetricsTokens);
 
-    public TokenUpdate Apply(NodeOptions options, IConfiguration configuration)
+    public TokenUpdate Apply(NodeOptions options, IConfiguration configuration, bool hasSkippedClients)
     {
         // A file that was emptied by mistake must neither open the node to everyone, nor lock everyone out.
-        if (RequiresApiToken && !HasApiCredentials(options, configuration) && !configuration.HasInvalidSecretFiles())
+        var hasApiCredentials = options.ApiToken.Length > 0 || ClientTokens.ListSections(configuration).Any() || hasSkippedClients;
+        if (HasApiCredentials && !hasApiCredentials)
         {
             return TokenUpdate.Rejected(
-                $"without {Section}:ApiToken and {Section}:Clients, anyone could use the key API. "
+                $"without {Section}:ApiToken and {Section}:Clients, anyone could use the key API, which needs a restart. "
                 + "To revoke the last client's tokens, keep the client and remove only its tokens");
         }
 
-        if (RequiresClusterToken != options.ClusterToken.Length > 0)
+        if (HasClusterToken != options.ClusterToken.Length > 0)
         {
             return TokenUpdate.Rejected($"adding or removing {Section}:ClusterToken needs a restart");
         }
 
+        HasApiCredentials = hasApiCredentials;
         var clients = Replace(options, configuration);
         return new(Rejection: null, clients.Errors);
+    }
+
+    public void SetFaults(IReadOnlyList<string> faults)
+    {
+        var wasClosed = IsClosed;
+        _faults = faults;
+        if (HasApiCredentials || IsClosed)
+        {
+            _ = _anonymousAccessEnded.CancelAsync();
+        }
+        else if (RequiresApiToken)
+        {
+            _anonymousAccessEnded = new();
+        }
+
+        if (IsClosed && !wasClosed && HasRoutesWithoutToken)
+        {
+            logger.LogWarning("Routes without a token are closed until the fault in the secrets is corrected");
+        }
     }
 
     public void Dispose()
@@ -95,7 +109,7 @@ internal sealed class NodeTokens : IHostTokens<NodeOptions>, IDisposable
     }
 
     internal TokensResponse ReadUsage() =>
-        new() { NodeId = _nodeId, Tokens = [.. Cluster.ReadUsage(), .. Metrics.ReadUsage(), .. Api.ReadUsage()], Errors = Errors };
+        new() { NodeId = initial.NodeId, Tokens = [.. Cluster.ReadUsage(), .. Metrics.ReadUsage(), .. Api.ReadUsage()], Errors = Errors };
 
     private static LinkToken ToLinkToken(AcceptedToken<object> token) => new(
         token.Secret,
@@ -106,9 +120,9 @@ internal sealed class NodeTokens : IHostTokens<NodeOptions>, IDisposable
         },
         token.Revoked);
 
-    /// <summary>An invalid client counts too, so that a mistake never leaves the key API open.</summary>
-    private static bool HasApiCredentials(NodeOptions options, IConfiguration configuration) =>
-        options.ApiToken.Length > 0 || ClientTokens.ListSections(configuration).Any();
+    /// <summary>Creates tokens that no peer can prove. Any peer could otherwise read and write every key of a closed node.</summary>
+    private static LinkTokens CreateUnknownLinkTokens() =>
+        new(RandomNumberGenerator.GetHexString(32), Accepted: [], CancellationToken.None);
 
     private ClientTokens Replace(NodeOptions options, IConfiguration configuration)
     {
@@ -117,19 +131,14 @@ internal sealed class NodeTokens : IHostTokens<NodeOptions>, IDisposable
         Api.Replace(options.ApiTokenSetting.Define(Section, KeyRights.Unrestricted).Concat(clients.Definitions));
         Metrics.Replace(options.MetricsTokenSetting.Define(Section, Granted));
         Cluster.Replace(options.ClusterTokenSetting.Define(Section, Granted));
-        if (RequiresClusterToken)
+        if (HasClusterToken)
         {
             ReplaceLinkTokens(options.ClusterToken);
         }
 
-        if (HasApiCredentials(options, configuration))
-        {
-            _ = _anonymousAccessEnded.CancelAsync();
-        }
-
         if (HasClientsWithoutClusterToken && !wasWarned)
         {
-            _logger.LogWarning("Named clients are configured, but /admin shows all keys and values to anyone. Set Dynamo:ClusterToken");
+            logger.LogWarning("Named clients are configured, but /admin shows all keys and values to anyone. Set Dynamo:ClusterToken");
         }
 
         return clients;

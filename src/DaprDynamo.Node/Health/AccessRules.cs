@@ -15,7 +15,8 @@ internal static class AccessRules
         NodeId = facts.NodeId,
         Title = "Invalid tokens or clients",
         Detail = facts.SecretErrors.Count == 1 ? $"{first}." : $"{first}. This is the first of {facts.SecretErrors.Count} errors.",
-        Impact = "These settings are not in effect. After a restart, their tokens are rejected, or the node does not start.",
+        Impact = "These settings are not in effect, and routes without a token are closed unless Dynamo:AllowAnonymous is set. "
+            + "After a restart, their tokens are rejected, or the node does not start.",
         Remedy = "Correct the setting or the file. 'daprdynamo tokens' lists all errors, and the tokens that are in effect.",
     };
 

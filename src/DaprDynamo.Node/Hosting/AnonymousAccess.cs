@@ -11,7 +11,8 @@ internal sealed class AnonymousAccess(NodeOptions options, NodeTokens tokens, IL
     /// <exception cref="StartupFailureException">A token is missing, and anonymous access is not allowed.</exception>
     internal void CheckNonLoopbackAddress(string address)
     {
-        var (missing, exposure) = (tokens.RequiresClusterToken, tokens.RequiresApiToken) switch
+        // Being closed is not enough, because the routes open when the fault is corrected.
+        var (missing, exposure) = (tokens.HasClusterToken, tokens.HasApiCredentials) switch
         {
             (false, false) => (
                 $"{SettingKey(nameof(NodeOptions.ClusterToken))} and {SettingKey(nameof(NodeOptions.ApiToken))}",

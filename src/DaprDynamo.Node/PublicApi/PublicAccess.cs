@@ -13,6 +13,9 @@ namespace DaprDynamo.Node.PublicApi;
 /// </summary>
 internal sealed class PublicAccess(NodeTokens tokens, AdmissionControl admission, RejectionPacer rejections) : IEndpointFilter
 {
+    /// <summary>The response to a request for which <see cref="FindRights"/> finds no rights.</summary>
+    internal Problem Unauthorized => tokens.HasApiCredentials ? Problem.Unauthorized : Problem.ClosedBySecretFault;
+
     public ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next) =>
         Check(context.HttpContext) is { } rejection ? RejectAsync(context.HttpContext, rejection) : next(context);
 
@@ -45,7 +48,7 @@ internal sealed class PublicAccess(NodeTokens tokens, AdmissionControl admission
         var rights = FindRights(context);
         if (rights is null)
         {
-            return Problem.Unauthorized;
+            return Unauthorized;
         }
 
         PublicRequest.Attach(context, rights);

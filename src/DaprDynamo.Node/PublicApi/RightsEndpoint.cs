@@ -1,5 +1,4 @@
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.Node.PublicApi.Problems;
 
 namespace DaprDynamo.Node.PublicApi;
 
@@ -14,5 +13,5 @@ internal static class RightsEndpoint
             .Produces<RightsResponse>().WithSummary("List the key prefixes that the token may read and write");
 
     private static IResult Handle(HttpContext context, PublicAccess access) =>
-        access.FindRights(context) is { } rights ? Results.Ok(rights.Describe()) : new ProblemResult(Problem.Unauthorized);
+        access.FindRights(context) is { } rights ? Results.Ok(rights.Describe()) : new ProblemResult(access.Unauthorized);
 }

@@ -134,6 +134,12 @@ internal static class AccessSetup
 
     private static string ChooseScheme(HttpContext context)
     {
+        // Only the tokens that the nodes accept can pass.
+        if (context.RequestServices.GetRequiredService<PortalTokens>().IsClosed)
+        {
+            return BearerHandler.SchemeName;
+        }
+
         if (!context.RequestServices.GetRequiredService<PortalOptions>().RequiresSignIn)
         {
             var mayBeClient = BearerHandler.GetToken(context) is not null

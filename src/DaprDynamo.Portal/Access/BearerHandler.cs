@@ -47,7 +47,8 @@ internal sealed class BearerHandler(
     }
 
     /// <summary>Returns the error response for a failed authentication.</summary>
-    internal static Problem GetRejection(HttpContext context) => context.Features.Get<TokenRejection>()?.Problem ?? Problem.Unauthorized;
+    internal static Problem GetRejection(HttpContext context) => context.Features.Get<TokenRejection>()?.Problem
+        ?? (context.RequestServices.GetRequiredService<PortalTokens>().IsClosed ? Problem.ClosedBySecretFault : Problem.Unauthorized);
 
     protected override async Task<AuthenticateResult> HandleAuthenticateAsync()
     {

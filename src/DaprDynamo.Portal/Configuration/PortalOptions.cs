@@ -81,6 +81,12 @@ public sealed record PortalOptions : IValidatableObject
     public IReadOnlyList<string> AcceptedMetricsTokens { get; init; } = [];
 
     /// <summary>
+    /// Whether a portal without <c>Token</c> and <c>Oidc:Authority</c> stays open while its secrets have a fault. It must still listen only
+    /// on loopback addresses.
+    /// </summary>
+    public bool AllowAnonymous { get; init; }
+
+    /// <summary>
     /// Path prefix under which a reverse proxy serves the portal, such as <c>/dynamo</c>. The proxy may strip the prefix or keep it. An
     /// <c>X-Forwarded-Prefix</c> header from a trusted proxy overrides this setting.
     /// </summary>

@@ -12,6 +12,7 @@ internal sealed class PortalTokens : IHostTokens<PortalOptions>
 
     private readonly PortalOptions _initial;
     private volatile PortalOptions _current;
+    private volatile IReadOnlyList<string> _faults = [];
 
     public PortalTokens(PortalOptions options)
     {
@@ -19,6 +20,11 @@ internal sealed class PortalTokens : IHostTokens<PortalOptions>
         _current = options;
         Replace(options);
     }
+
+    public bool HasRoutesWithoutToken => !_initial.RequiresSignIn;
+
+    /// <summary>Whether the portal has no sign-in, and a fault in its secrets keeps it from treating every caller as an operator.</summary>
+    internal bool IsClosed => HasRoutesWithoutToken && _faults.Count > 0 && !_initial.AllowAnonymous;
 
     /// <summary>The operators' and viewers' tokens, with their roles.</summary>
     internal TokenSet<string> Users { get; } = new();
@@ -34,7 +40,7 @@ internal sealed class PortalTokens : IHostTokens<PortalOptions>
     public bool Reloads(string setting) =>
         setting.EndsWith("Token", StringComparison.Ordinal) || setting.EndsWith("Tokens", StringComparison.Ordinal);
 
-    public TokenUpdate Apply(PortalOptions options, IConfiguration configuration)
+    public TokenUpdate Apply(PortalOptions options, IConfiguration configuration, bool hasSkippedClients)
     {
         // The portal's guards and pages are set up once, for the tokens that exist at startup.
         if (Presence(options) != Presence(_initial))
@@ -43,11 +49,19 @@ internal sealed class PortalTokens : IHostTokens<PortalOptions>
                 $"adding or removing one of {PortalOptions.Section}:Token, ApiToken and ClusterToken needs a restart");
         }
 
+        if (options.RequiresSignIn != _initial.RequiresSignIn)
+        {
+            return TokenUpdate.Rejected($"adding or removing {OidcOptions.Section}:{nameof(OidcOptions.Authority)} needs a restart");
+        }
+
         Replace(options);
         return new(Rejection: null, SkippedParts: []);
     }
 
-    internal TokensResponse ReadUsage() => new() { NodeId = "portal", Tokens = [.. Users.ReadUsage(), .. Scrapers.ReadUsage()] };
+    public void SetFaults(IReadOnlyList<string> faults) => _faults = faults;
+
+    internal TokensResponse ReadUsage() =>
+        new() { NodeId = "portal", Tokens = [.. Users.ReadUsage(), .. Scrapers.ReadUsage()], Errors = _faults };
 
     private static (bool, bool, bool) Presence(PortalOptions options) =>
         (options.Token.Length > 0, options.ApiToken.Length > 0, options.ClusterToken.Length > 0);

@@ -13,6 +13,11 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
     internal static Problem Unauthorized { get; } = new(
         401, ProblemTypes.Unauthorized, "Missing or invalid token. Send a portal token in the 'Authorization: Bearer' header.");
 
+    internal static Problem ClosedBySecretFault { get; } = new(
+        401,
+        ProblemTypes.Unauthorized,
+        "The portal has no token, and is closed because its secrets have a fault. Its log names the cause.");
+
     internal static Problem SignInEnded { get; } = new(401, ProblemTypes.Unauthorized, "The sign-in has ended. Sign in again.");
 
     internal static Problem TooManyInvalidTokens(TimeSpan retryAfter) =>

@@ -24,31 +24,35 @@ public static class CredentialsExtensions
         }
     }
 
-    /// <summary>Returns whether a secret file was invalid when the configuration was loaded, so that its clients may be missing.</summary>
-    public static bool HasInvalidSecretFiles(this IConfiguration configuration) => SecretFiles.ListErrorsIn(configuration).Any();
-
     /// <summary>
     /// Registers <typeparamref name="TTokens"/>, and keeps it and the TLS certificates up to date with their files. Call it before
     /// configuring an endpoint, because it replaces Kestrel's configuration loader.
     /// </summary>
+    /// <param name="storedSecrets">The settings that the host has read from a Dapr secret store.</param>
     public static void AddReloadingCredentials<
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] TOptions,
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TTokens>(
-        this WebApplicationBuilder builder, string section)
+        this WebApplicationBuilder builder, string section, IEnumerable<KeyValuePair<string, string?>> storedSecrets)
         where TOptions : class, new()
         where TTokens : class, IHostTokens<TOptions>
     {
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
-        services.AddSingleton<TTokens>();
-        services.AddSingleton<SecretErrors>();
-        services.AddSingleton<IReloadable>(provider => new TokenReloader<TOptions>(
-            section,
-            [.. builder.Configuration.Sources],
-            provider.GetRequiredService<TOptions>(),
-            provider.GetRequiredService<TTokens>(),
-            provider.GetRequiredService<SecretErrors>(),
-            provider.GetRequiredService<ILogger<FileMonitor>>()));
+        services.AddSingleton(provider =>
+        {
+            var options = provider.GetRequiredService<TOptions>();
+            var loader = new TokenLoader<TOptions>(
+                section,
+                [.. builder.Configuration.Sources],
+                [.. SecretFaults.FindBlankTokens("the Dapr secret store", storedSecrets)],
+                options,
+                ActivatorUtilities.CreateInstance<TTokens>(provider),
+                provider.GetRequiredService<ILogger<FileMonitor>>());
+            loader.Load(options, builder.Configuration);
+            return loader;
+        });
+        services.AddSingleton(static provider => (TTokens)provider.GetRequiredService<TokenLoader<TOptions>>().Tokens);
+        services.AddSingleton<IReloadable>(static provider => provider.GetRequiredService<TokenLoader<TOptions>>());
         services.AddSingleton<RenewedCertificates>();
         services.AddSingleton<IReloadable>(static provider => provider.GetRequiredService<RenewedCertificates>());
         services.AddHostedService<FileMonitor>();

@@ -22,6 +22,10 @@ internal sealed partial record SecretFile(string Path)
     /// <summary>Why the file is invalid; null if it is valid. It never quotes a value.</summary>
     internal string? Error { get; init; }
 
+    internal bool IsJson { get; private init; }
+
+    internal bool MayHoldClients => PossibleKeys.Any(static key => ClientSectionOf(key) is not null);
+
     /// <summary>The file's name as a configuration key.</summary>
     private string Name { get; init; } = "";
 
@@ -36,7 +40,7 @@ internal sealed partial record SecretFile(string Path)
     internal static SecretFile Read(string path, bool isJson)
     {
         var name = ToConfigurationKey(isJson ? System.IO.Path.GetFileNameWithoutExtension(path) : System.IO.Path.GetFileName(path));
-        var file = new SecretFile(path) { Name = name, PossibleKeys = isJson || IsMeantAsSetting(name) ? [name] : [] };
+        var file = new SecretFile(path) { Name = name, IsJson = isJson, PossibleKeys = isJson || IsMeantAsSetting(name) ? [name] : [] };
         if (Directory.Exists(path))
         {
             return file.Reject("is a folder, but must be a file");
@@ -69,18 +73,10 @@ internal sealed partial record SecretFile(string Path)
     internal bool MayHoldHostSettings(Func<string, bool> isKnown) =>
         PossibleKeys.Any(key => ClientSectionOf(key) is null && (!IsNamedAfterClients || isKnown(key)));
 
-    /// <summary>Returns whether the file is named after a client's key or a section of clients that contains it.</summary>
-    internal bool NameCovers(string key) => IsNamedAfterClients && IsWithin(key, Name);
+    /// <summary>Returns whether a key is neither a client's, nor one of the sections above the clients, which files may share.</summary>
+    internal static bool IsHostSetting(string key) => key.Contains(':', StringComparison.Ordinal) && !IsWithin(key, ClientsKey);
 
-    /// <summary>Returns whether the file's name shows the client that a key belongs to, as <c>cart.json</c> does too.</summary>
-    internal bool IsNamedAfterClientOf(string key) =>
-        (NameCovers(key) && ClientSectionOf(Name) != ClientsKey) || IsWithin(key, $"{ClientsKey}:{Name.Split(':')[^1]}");
-
-    /// <summary>Returns whether the file is a valid one for several clients or for the host, rather than for one key's client.</summary>
-    internal bool IsSharedBeyondClientOf(string key) => Error is null
-        && (ClientSectionOf(Name) == ClientsKey || ListKeys().Any(own => ClientSectionOf(own) != ClientSectionOf(key)));
-
-    /// <summary>Returns the keys that no other file may set. An empty section of clients sets nothing.</summary>
+    /// <summary>Returns the keys that the file sets. An empty section of clients sets nothing.</summary>
     internal IEnumerable<string> ListKeys() => Settings
         .Where(static setting => !IsWithin(ClientsKey, setting.Key) || !string.IsNullOrEmpty(setting.Value))
         .Select(static setting => setting.Key);

@@ -19,17 +19,15 @@ internal sealed partial class SecretFiles(string section, string path, IReadOnly
     // Nodes and a portal can share the files. Each takes only its own section.
     private static readonly string[] Sections = ["Dynamo", "Portal"];
 
-    // Null until the first load has succeeded.
-    private Dictionary<string, SecretFile>? _lastValidByPath;
-
-    // The files that have been invalid since the start.
-    private List<SecretFile> _neverLoaded = [];
+    // What each file stands for: its last valid content, or the invalid file itself if it has been invalid since the first load.
+    private Dictionary<string, SecretFile>? _effectiveByPath;
+    private bool _isFolder;
 
     public IConfigurationProvider Build(IConfigurationBuilder builder) => new Provider(this);
 
-    /// <summary>Returns why files were skipped when the configuration was loaded.</summary>
-    internal static IEnumerable<string> ListErrorsIn(IConfiguration configuration) =>
-        ((IConfigurationRoot)configuration).Providers.OfType<Provider>().SelectMany(static provider => provider.Errors);
+    /// <summary>Returns what went wrong when the configuration loaded its secret files.</summary>
+    internal static SecretFaults FindFaultsIn(IConfigurationRoot configuration) =>
+        configuration.Providers.OfType<Provider>().SingleOrDefault()?.Faults ?? SecretFaults.None;
 
     /// <summary>Lists the files, except documentation and those of editors and Kubernetes. A backup can hold a revoked token.</summary>
     internal IEnumerable<string> List() => Directory.Exists(path)
@@ -47,78 +45,48 @@ internal sealed partial class SecretFiles(string section, string path, IReadOnly
 
     private static bool AreEqual(string key, string other) => key.Equals(other, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Rejects the files that set the same key, except its clear owner: a copy must not disable its original.</summary>
-    private List<SecretFile> RejectDuplicates(List<SecretFile> files)
-    {
-        var reasonsByPath = files.SelectMany(file => ClaimsOf(file, files), static (file, key) => (Key: key, File: file))
-            .GroupBy(static use => use.Key, static use => use.File, StringComparer.OrdinalIgnoreCase)
-            .Where(static setters => setters.Count() > 1)
-            .SelectMany(setters => setters.Except(FindOwner(setters)).Select(file => (file.Path, Reason: Explain(file, setters))))
-            .ToLookup(static loss => loss.Path, static loss => loss.Reason, StringComparer.Ordinal);
-        return files.ConvertAll(file =>
-            file.Error is null && reasonsByPath[file.Path].FirstOrDefault() is { } reason ? file.Reject(reason) : file);
-
-        static string Explain(SecretFile file, IGrouping<string, SecretFile> setters) =>
-            setters.First(other => other.Path != file.Path) switch
-            {
-                { Error: null } rival => $"sets '{setters.Key}', which conflicts with '{rival.Path}'",
-                var rival => $"sets '{setters.Key}', which may conflict with the invalid file '{rival.Path}'",
-            };
-    }
-
-    /// <summary>
-    /// Returns the keys that no other file may set. An invalid file keeps its claims, or a stale copy could revive a revoked token. If it
-    /// has been invalid since the start, they are the keys of the clients that it is named after.
-    /// </summary>
-    private IEnumerable<string> ClaimsOf(SecretFile file, List<SecretFile> files)
-    {
-        if ((file.Error is null ? file : _lastValidByPath?.GetValueOrDefault(file.Path)) is { } valid)
-        {
-            return valid.ListKeys();
-        }
-
-        return _lastValidByPath is null || _neverLoaded.Exists(old => old.Path == file.Path)
-            ? files.SelectMany(static other => other.ListKeys()).Where(file.NameCovers)
-            : [];
-    }
-
-    /// <summary>
-    /// Between a client's own file and a shared one, either can be the stale one, with a revoked token. So a name decides only between
-    /// files of one client.
-    /// </summary>
-    /// <returns>The file that has set the key so far, or else is named after its client; empty if there is none.</returns>
-    private IEnumerable<SecretFile> FindOwner(IGrouping<string, SecretFile> setters)
-    {
-        var key = setters.Key;
-        var previous = setters.Where(file =>
-            _lastValidByPath?.GetValueOrDefault(file.Path)?.Settings.Any(setting => AreEqual(setting.Key, key)) == true);
-        var named = setters.Where(file =>
-            file.IsNamedAfterClientOf(key) && !setters.Any(other => other.Path != file.Path && other.IsSharedBeyondClientOf(key)));
-        return previous.Concat(named).Take(1);
-    }
-
     private bool IsKnown(string key) =>
         key.Split(':') is [_, var name, ..] && IsIn(section, key) && settingNames.Contains(name, StringComparer.OrdinalIgnoreCase);
 
-    private (Dictionary<string, string?> Settings, List<SecretFile> Invalid) Load()
+    private Content Load()
     {
-        var files = RejectDuplicates(ReadFiles());
-        var invalid = files.FindAll(static file => file.Error is not null);
-        if (_lastValidByPath is null && invalid.Find(file => file.MayHoldHostSettings(IsKnown)) is { } needed)
+        var files = ReadFiles();
+        var previous = _effectiveByPath;
+        var effective = files.Select(file => file.Error is null || previous is null ? file : previous.GetValueOrDefault(file.Path))
+            .OfType<SecretFile>().ToList();
+        _effectiveByPath = effective.ToDictionary(static file => file.Path, StringComparer.Ordinal);
+        var neverLoaded = effective.FindAll(static file => file.Error is not null);
+        if (neverLoaded.Find(file => file.MayHoldHostSettings(IsKnown)) is { } needed)
         {
             throw Invalid($"{needed.Error}. Only a file of clients, such as Dynamo__Clients__NAME.json, can be skipped at startup");
         }
 
-        _neverLoaded = _lastValidByPath is null ? invalid : _neverLoaded.FindAll(old => invalid.Exists(file => file.Path == old.Path));
-        _lastValidByPath = files.Select(file => file.Error is null ? file : _lastValidByPath?.GetValueOrDefault(file.Path))
-            .OfType<SecretFile>().ToDictionary(static file => file.Path, StringComparer.Ordinal);
-        var settings = _lastValidByPath.Values.SelectMany(static file => file.Settings).Where(setting => IsIn(section, setting.Key))
-            .DistinctBy(static setting => setting.Key, StringComparer.OrdinalIgnoreCase);
-        return (new(settings, StringComparer.OrdinalIgnoreCase), invalid);
+        var own = effective.ConvertAll(file => file with { Settings = [.. file.Settings.Where(setting => IsIn(section, setting.Key))] });
+        var merge = SecretMerge.Of(own);
+        if (merge.HostConflict is { } conflict)
+        {
+            throw Invalid(conflict);
+        }
+
+        var skipped = files.FindAll(static file => file.Error is not null);
+        var blankTokens = own.SelectMany(static file => SecretFaults.FindBlankTokens($"'{file.Path}'", file.Settings));
+        var faults = new SecretFaults(
+            [.. skipped.Select(static file => file.Error!), .. merge.ListConflicts, .. blankTokens],
+            skipped.Exists(static file => file.MayHoldClients),
+            EmptyFolder: files.Count == 0 ? path : null);
+        return new(merge.Settings, neverLoaded, faults);
     }
 
     private List<SecretFile> ReadFiles()
     {
+        // A lost mount is not an edit that deletes all files, which would make the environment's tokens valid again.
+        var isFolder = Directory.Exists(path);
+        if (_isFolder && !isFolder)
+        {
+            throw Invalid($"the folder '{path}' is missing");
+        }
+
+        _isFolder = isFolder;
         try
         {
             return [.. List().Select(file => SecretFile.Read(file, isJson: file == path || HasJsonExtension(file))).Select(CheckKeys)];
@@ -154,31 +122,29 @@ internal sealed partial class SecretFiles(string section, string path, IReadOnly
     private OptionsValidationException Invalid(string reason) =>
         new(section, typeof(SecretFiles), [$"'{section}:{Secrets.PathSetting}': {reason}"]);
 
+    private sealed record Content(Dictionary<string, string?> Settings, List<SecretFile> NeverLoaded, SecretFaults Faults);
+
     private sealed class Provider(SecretFiles source) : ConfigurationProvider
     {
-        private List<SecretFile> _invalid = [];
         private List<SecretFile> _neverLoaded = [];
 
-        internal IEnumerable<string> Errors => _invalid.Select(static file => file.Error!);
+        internal SecretFaults Faults { get; private set; } = SecretFaults.None;
 
-        public override void Load()
-        {
-            (Data, _invalid) = source.Load();
-            _neverLoaded = source._neverLoaded;
-        }
+        public override void Load() => (Data, _neverLoaded, Faults) = source.Load();
 
-        // .NET merges lists by index, so a longer list in the environment would keep tokens and rights that the files have removed.
         public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath)
         {
+            // The values of a file that was never loaded are unknown, so a value of any other source may be one that the file has revoked.
+            if (parentPath is not null && _neverLoaded.Exists(file => file.MayReplaceListOfClient(parentPath)))
+            {
+                return [];
+            }
+
+            // .NET merges lists by index, so a longer list in the environment would keep tokens and rights that the files have removed.
             var own = base.GetChildKeys([], parentPath).ToList();
             var isList = own.Count > 0 ? own.TrueForAll(IsIndex) : parentPath is not null && Data.ContainsKey(parentPath);
-            var inherited = MayBeOverriddenBySkippedFile(parentPath) ? [] : earlierKeys.Where(key => !isList || !IsIndex(key));
-            return own.Concat(inherited).Order(ConfigurationKeyComparer.Instance);
+            return own.Concat(earlierKeys.Where(key => !isList || !IsIndex(key))).Order(ConfigurationKeyComparer.Instance);
         }
-
-        // Without the file, a token or a right that it has replaced would be valid again.
-        private bool MayBeOverriddenBySkippedFile(string? listPath) =>
-            listPath is not null && _neverLoaded.Exists(file => file.MayReplaceListOfClient(listPath));
 
         private static bool IsIndex(string key) => key.All(char.IsAsciiDigit);
     }

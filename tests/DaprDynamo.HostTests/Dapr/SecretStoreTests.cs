@@ -33,6 +33,16 @@ public sealed class SecretStoreTests : IDisposable
         Assert.Equal(HttpStatusCode.NotFound, (await node.Http.GetAsync("/v1/key")).StatusCode);
     }
 
+    [Fact]
+    public async Task Blank_token_in_the_secret_store_closes_the_routes_without_a_token()
+    {
+        await using var sidecar = await InProcessSidecar.StartAsync("node-1", secrets: Read("""{"Dynamo":{"ApiToken":""}}"""));
+        await using var node = await TestNode.StartAsync(SettingsOf(sidecar));
+
+        Assert.Equal(HttpStatusCode.Unauthorized, (await node.Http.GetAsync("/v1/key")).StatusCode);
+        Assert.Equal(HttpStatusCode.Unauthorized, (await node.Http.GetAsync("/admin/keys")).StatusCode);
+    }
+
     [Theory]
     [InlineData(null, "cannot be read: failed finding secret store")]
     [InlineData("""{"Portal":{"Token":"another's"}}""", "has no secret whose name starts with Dynamo:")]

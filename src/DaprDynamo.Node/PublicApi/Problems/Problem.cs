@@ -135,6 +135,11 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
         "Missing or invalid token. Send the token in the 'Authorization: Bearer' header. "
         + "Use Dynamo:ApiToken or a client's token for /v1, /nodes and /rights, and Dynamo:ClusterToken for all other routes.");
 
+    internal static Problem ClosedBySecretFault { get; } = new(
+        401,
+        ProblemTypes.Unauthorized,
+        "This route has no token, and is closed because the node's secrets have a fault. The node's log names the cause.");
+
     internal static Problem WrongAppToken { get; } = new(401, ProblemTypes.Unauthorized, WrongAppTokenDetail);
 
     internal static Problem NoSuchPath { get; } = new(404, ProblemTypes.NoSuchPath, NoSuchPathDetail);

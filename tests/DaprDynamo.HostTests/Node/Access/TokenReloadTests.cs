@@ -54,6 +54,7 @@ public sealed class TokenReloadTests : IDisposable
     [Fact]
     public async Task First_token_ends_anonymous_watches()
     {
+        _secrets.Write(("secrets.json", "{}"));
         await using var node = await StartAsync();
         using var stream = await WatchResponse.OpenAsync(node.Http);
 
@@ -85,6 +86,7 @@ public sealed class TokenReloadTests : IDisposable
     public async Task Mistakes_of_other_teams_block_no_revocation_and_grant_nothing()
     {
         _secrets.Write(
+            ("Dynamo__ClusterToken", "admin"),
             ("cart.json", Client("cart", """["cart-1"]""", """["cart/"]""")),
             ("typo.json", Client("typo", """["typo-1", "typo-2"]""", """["typo/"]""")),
             ("torn.json", Client("torn", """["torn-1"]""", """["torn/"]""")));
@@ -102,7 +104,7 @@ public sealed class TokenReloadTests : IDisposable
         var statuses = await Task.WhenAll(reads.Select(ReadAsync));
         Assert.Equal([401, 401, 404, 403, 401, 404, 401], statuses);
         await Poll.ForValueAsync(CountErrorsAsync, count => count == 4, "The errors are not listed.");
-        using var tool = new ToolRun();
+        using var tool = new ToolRun(("DAPRDYNAMO_CLUSTER_TOKEN", "admin"));
         var listed = await tool.RunAsync("tokens", "--address", node.Address.ToString());
         Assert.Contains("torn.json", listed.Messages, StringComparison.Ordinal);
 
@@ -116,7 +118,8 @@ public sealed class TokenReloadTests : IDisposable
         async Task<int> ReadAsync(string tokenAndKey) =>
             (await node.Http.CallAsync($"GET /v1/{tokenAndKey[7..]}", body: null, $"Authorization: Bearer {tokenAndKey[..6]}")).Status;
 
-        async Task<int> CountErrorsAsync() => (await node.Http.CallAsync("GET /admin/tokens")).Json["errors"]!.AsArray().Count;
+        async Task<int> CountErrorsAsync() =>
+            (await node.Http.CallAsync("GET /admin/tokens", body: null, "Authorization: Bearer admin")).Json["errors"]!.AsArray().Count;
     }
 
     [Fact]
@@ -138,22 +141,21 @@ public sealed class TokenReloadTests : IDisposable
     }
 
     [Theory]
-    [InlineData("Dynamo__Clients__a.json", "a.json", false, 404)]
-    [InlineData("Dynamo__Clients__a.json", "a.json", true, 401)]
-    [InlineData("Dynamo__Clients.json", "copy.json", true, 401)]
-    public async Task Stale_copy_revives_no_token_while_its_original_is_broken(
-        string original, string copy, bool isBrokenAtStart, int currentStatus)
+    [InlineData(false, 404)]
+    [InlineData(true, 401)]
+    public async Task Stale_copy_revives_no_token_while_its_original_is_broken(bool isBrokenAtStart, int currentStatus)
     {
         const string Current = """{"Dynamo":{"Clients":{"a":{"Tokens":["current"],"Read":["*"]}}}}""";
-        var stale = Current.Replace("current", "old", StringComparison.Ordinal);
-        _secrets.Write((original, isBrokenAtStart ? "{" : Current), (copy, stale));
+        const string Stale = """{"Dynamo":{"Clients":{"a":{"Tokens":["old","current"],"Read":["*"]}}}}""";
+        const string Original = "Dynamo__Clients__a.json";
+        _secrets.Write((Original, isBrokenAtStart ? "{" : Current), ("a.json", Stale));
         await using var node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:SecretsPath"] = _secrets.Path });
         await node.WaitUntilReadyAsync();
         using var old = As(node, "old");
         using var current = As(node, "current");
         using var marker = As(node, "b");
 
-        _secrets.Write((original, "{"), ("b.json", """{"Dynamo":{"Clients":{"b":{"Tokens":["b"],"Read":["*"]}}}}"""));
+        _secrets.Write((Original, "{"), ("b.json", """{"Dynamo":{"Clients":{"b":{"Tokens":["b"],"Read":["*"]}}}}"""));
         await Poll.ForValueAsync(() => marker.CallAsync("GET /v1/key"), reply => reply.Status == 404, "The files are not reloaded.");
 
         Assert.Equal((401, currentStatus), ((await old.CallAsync("GET /v1/key")).Status, (await current.CallAsync("GET /v1/key")).Status));

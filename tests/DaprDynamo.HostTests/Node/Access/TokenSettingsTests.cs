@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HostTests.Node.Contract;
 using DaprDynamo.Node;
@@ -138,7 +139,7 @@ public sealed class TokenSettingsTests
     }
 
     [Fact]
-    public async Task Skipped_file_revives_nothing_that_it_had_replaced_and_a_copy_disables_nobody()
+    public async Task Skipped_file_or_copy_revives_nothing_and_disables_no_other_client()
     {
         using var secrets = new SecretsFolder(
             ("Dynamo__Clients__a.json", ""),
@@ -159,7 +160,7 @@ public sealed class TokenSettingsTests
         var replies = await Task.WhenAll(
             tokens.Select(token => node.Http.CallAsync("GET /v1/b/1", null, $"Authorization: Bearer {token}")));
 
-        Assert.Equal([401, 401, 401, 401, 404, 403], replies.Select(reply => reply.Status));
+        Assert.Equal([401, 401, 401, 401, 401, 403], replies.Select(reply => reply.Status));
     }
 
     [Theory]
@@ -169,18 +170,19 @@ public sealed class TokenSettingsTests
     public async Task Neither_a_shared_file_nor_a_clients_own_wins_a_conflict_at_startup(string shared, string own)
     {
         using var secrets = new SecretsFolder(
-            (shared, """{"Dynamo":{"Clients":{"a":{"Tokens":["shared"],"Read":["*"]},"b":{"Tokens":["retired"],"Read":["*"]}}}}"""),
+            (shared, """{"Dynamo":{"Clients":{"a":{"Tokens":["shared"],"Read":["*"]},"b":{"Tokens":["other"],"Read":["*"]}}}}"""),
             (own, """{"Dynamo":{"Clients":{"a":{"Tokens":["own"],"Read":["*"]}}}}"""),
-            ("c.json", """{"Dynamo":{"Clients":{"c":{"Tokens":["untouched"],"Read":["*"]}}}}"""));
+            ("c.json", """{"Dynamo":{"Clients":{"c":{"Tokens":["untouched"],"Read":["*"]}}}}"""),
+            ("Dynamo__ClusterToken", "admin"));
         await using var node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:SecretsPath"] = secrets.Path });
-        var errors = (await node.Http.CallAsync("GET /admin/tokens")).Json["errors"]!.AsArray();
+        var errors = await ListErrorsAsync(node);
         await node.WaitUntilReadyAsync();
 
-        string[] tokens = ["shared", "own", "retired", "untouched"];
+        string[] tokens = ["shared", "own", "other", "untouched"];
         var replies = await Task.WhenAll(
             tokens.Select(token => node.Http.CallAsync("GET /v1/key", null, $"Authorization: Bearer {token}")));
 
-        Assert.Equal([401, 401, 401, 404], replies.Select(reply => reply.Status));
+        Assert.Equal([401, 401, 404, 404], replies.Select(reply => reply.Status));
         Assert.Equal(2, errors.Count);
         Assert.All([shared, own], name => Assert.Contains(name, (string)errors[0]!, StringComparison.Ordinal));
     }
@@ -207,15 +209,15 @@ public sealed class TokenSettingsTests
     {
         Needs.Unix("The file is a symbolic link to nothing");
         using var secrets = new SecretsFolder(
-            ("Dynamo__Clients__b.json", """{"Dynamo":{"Clients":{"b":{"Tokens":["b"],"Read":["*"]}}}}"""));
+            ("Dynamo__Clients__b.json", """{"Dynamo":{"Clients":{"b":{"Tokens":["b"],"Read":["*"]}}}}"""),
+            ("Dynamo__ClusterToken", "admin"));
         File.CreateSymbolicLink(Path.Combine(secrets.Path, "Dynamo__Clients__a.json"), "missing");
         await using var node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:SecretsPath"] = secrets.Path });
         await node.WaitUntilReadyAsync();
 
         Assert.Equal(401, (await node.Http.CallAsync("GET /v1/key")).Status);
         Assert.Equal(404, (await node.Http.CallAsync("GET /v1/key", body: null, "Authorization: Bearer b")).Status);
-        await Poll.ForValueAsync(
-            () => node.Http.CallAsync("GET /admin/tokens"), reply => reply.Json["errors"]!.AsArray().Count == 1, "No error is listed.");
+        Assert.Single(await ListErrorsAsync(node));
     }
 
     [Fact]
@@ -230,4 +232,7 @@ public sealed class TokenSettingsTests
         Assert.Equal(404, (await node.Http.CallAsync("GET /v1/in/a", body: null, $"Authorization: Bearer {Secret}")).Status);
         Assert.Contains(ClusterProblemKinds.AdminApiOpen, (await node.Http.CallAsync("GET /admin/stats")).Text, StringComparison.Ordinal);
     }
+
+    private static async Task<JsonArray> ListErrorsAsync(TestNode node) =>
+        (await node.Http.CallAsync("GET /admin/tokens", body: null, "Authorization: Bearer admin")).Json["errors"]!.AsArray();
 }
