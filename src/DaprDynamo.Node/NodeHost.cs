@@ -71,9 +71,9 @@ public static class NodeHost
         }
 
         builder.Configuration.AddSecretFiles<NodeOptions>(NodeOptions.Section);
-        builder.Configuration.AddSecretStore(NodeOptions.Section);
+        var storedSecrets = builder.Configuration.AddSecretStore(NodeOptions.Section);
         DaprIdentity.ApplySidecarEnvironment(builder.Configuration);
-        builder.AddReloadingCredentials<NodeOptions, NodeTokens>(NodeOptions.Section);
+        builder.AddReloadingCredentials<NodeOptions, NodeTokens>(NodeOptions.Section, storedSecrets);
         builder.Services.AddSingleton(PeerEndpoint.AddTo(builder));
         builder.AddServiceDefaults(IdentityOf(builder.Configuration.GetSection(NodeOptions.Section)), configureDefaults);
         // Run socket continuations inline, which saves a thread switch. This is safe because a node's code never blocks.
@@ -138,7 +138,7 @@ public static class NodeHost
     public static string ClusterTokenOf(WebApplication host)
     {
         ArgumentNullException.ThrowIfNull(host);
-        return host.Services.GetRequiredService<NodeTokens>().Links?.Own ?? "";
+        return host.Services.GetRequiredService<NodeTokens>().Cluster.All is [var own, ..] ? own.Secret : "";
     }
 
     // The configuration binder creates and fills these by reflection.

@@ -294,7 +294,7 @@ public sealed record NodeOptions : IValidatableObject
 
     /// <summary>
     /// Whether the node may listen on a non-loopback address without <c>ClusterToken</c> or <c>ApiToken</c>. The routes that the missing
-    /// token would protect are then open to anyone.
+    /// token would protect are then open to anyone, even while the secrets have a fault.
     /// </summary>
     public bool AllowAnonymous { get; init; }
 
