@@ -13,7 +13,7 @@ internal static class KeyListers
     /// <summary>Creates a lister of a store that belongs to no node.</summary>
     internal static async Task<KeyLister> CreateAsync(IRecordStore store, PartitionSpace space, TimeProvider time, CapacityLimits limits)
     {
-        var records = new LocalRecords(store, space, time, new ClusterTime(time), new(), () => true);
+        var records = new LocalRecords(store, space, time, new ClusterTime(time), new());
         var retention = new ReceiptRetention(store.Receipts, new(), time, NullLogger.Instance);
         var registers = await RegisterStore.OpenAsync(store, records, retention, CancellationToken.None);
         var ledger = await RecoveryLedger.OpenAsync(store, savedView: null, "node-1", CancellationToken.None);

@@ -16,7 +16,7 @@ public sealed class LocalRecordsTests : IAsyncDisposable
     private readonly LocalRecords _records;
 
     public LocalRecordsTests() =>
-        _records = new(_store, OnePartition, TimeProvider.System, new ClusterTime(TimeProvider.System), new(), () => true);
+        _records = new(_store, OnePartition, TimeProvider.System, new ClusterTime(TimeProvider.System), new());
 
     public ValueTask DisposeAsync() => _store.DisposeAsync();
 
