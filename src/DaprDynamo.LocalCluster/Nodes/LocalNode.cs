@@ -1,5 +1,4 @@
 using DaprDynamo.Client;
-using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.LocalCluster.Configuration;
 using DaprDynamo.Node;
@@ -149,7 +148,7 @@ internal sealed class LocalNode : IAsyncDisposable
         }
 
         settings[$"{NodeOptions.Section}:{nameof(NodeOptions.CreateCluster)}"] =
-            (seeds.Any(seed => seed != entry) ? ClusterCreation.WithSeedMajority : ClusterCreation.IfNoneFound).ToString();
+            (seeds.Any(seed => seed != entry) ? CreationKind.WithSeedMajority : CreationKind.IfNoneFound).ToString();
         foreach (var (index, seed) in seeds.Index())
         {
             settings[$"{NodeOptions.Section}:{nameof(NodeOptions.Seeds)}:{index}"] = $"{seed.Id}={options.AddressOf(seed.Number)}";

@@ -1,6 +1,5 @@
 using System.ComponentModel.DataAnnotations;
 using DaprDynamo.Cluster.Configuration;
-using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.ServiceDefaults.Credentials;
@@ -52,7 +51,7 @@ public sealed record NodeOptions : IValidatableObject
     public IReadOnlyList<string> Seeds { get; init; } = [];
 
     /// <summary>When a node with an empty data directory may create a cluster.</summary>
-    public ClusterCreation CreateCluster { get; init; } = ClusterCreation.IfNoneFound;
+    public CreationKind CreateCluster { get; init; } = CreationKind.IfNoneFound;
 
     /// <summary>
     /// Address of the Consul agent, as <c>http://host:port</c>. If empty, the node uses <c>CONSUL_HTTP_ADDR</c>, or else the agent on this

@@ -1,7 +1,6 @@
 using System.ComponentModel.DataAnnotations;
 using System.Globalization;
 using System.Numerics;
-using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.ServiceDefaults.Credentials;
@@ -77,7 +76,7 @@ internal static class NodeOptionsRules
             yield return CreateValidationError(nameof(options.Seeds), "remove the seeds, because they are not used with Consul discovery");
         }
 
-        if (options is { Discovery: DiscoveryKind.Consul, CreateCluster: ClusterCreation.WithSeedMajority })
+        if (options is { Discovery: DiscoveryKind.Consul, CreateCluster: CreationKind.WithSeedMajority })
         {
             yield return CreateValidationError(nameof(options.CreateCluster),
                 "remove this setting, because Consul discovery has no seeds: Consul itself lets only one node create the cluster");

@@ -105,7 +105,7 @@ internal static class PeerTransport
                     // time discovery runs.
                     () => provider.GetRequiredService<RunningNode>().StorageGeneration)
                 : CreateSeedDiscovery(options, address, provider.GetRequiredService<HostResolver>()),
-            Creation = options.CreateCluster,
+            Creation = Enum.Parse<ClusterCreation>(options.CreateCluster.ToString()),
             ReplacedNodeId = options.Replaces.Length > 0 ? options.Replaces : null,
             HoldsUpgrade = options.HoldUpgrade,
         };

@@ -137,7 +137,7 @@ public class SecondClusterTests
     }
 
     [Fact]
-    public void Node_that_has_joined_the_second_cluster_stops_too_and_both_resume_once_the_older_one_is_gone()
+    public void Joiner_stops_too_and_both_resume_once_the_older_cluster_is_gone()
     {
         using var scenario = Create(3, ClusterCreation.IfNoneFound);
         var (wiped, members) = CreateSecondCluster(scenario);
