@@ -1,5 +1,5 @@
 using DaprDynamo.Cluster.Records;
-using DaprDynamo.Storage.Disk;
+using DaprDynamo.Disk;
 
 namespace DaprDynamo.Storage;
 
@@ -27,41 +27,20 @@ internal sealed class FolderLock : IDisposable
 
     /// <summary>Creates the directory if necessary, and locks it.</summary>
     /// <exception cref="StoreLockedException">Another process has it locked.</exception>
-    /// <exception cref="StoreCorruptException">The directory cannot be created or written to.</exception>
+    /// <exception cref="IOException">The disk is full, read-only or failed.</exception>
+    /// <exception cref="UnauthorizedAccessException">The directory or the lock file is not writable.</exception>
     public static FolderLock Acquire(string folder)
     {
+        PrivateFiles.CreateDirectory(folder);
+        var path = Path.Combine(folder, FileName);
         try
         {
-            CreateDirectoryDurably(folder);
-            var path = Path.Combine(folder, FileName);
-            return new(new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, bufferSize: 1));
+            return new(HeldFiles.Retry(() => PrivateFiles.Open(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None)));
         }
-        catch (Exception error) when (error is UnauthorizedAccessException or DirectoryNotFoundException or PathTooLongException)
-        {
-            throw new StoreCorruptException(
-                $"Cannot use the data directory '{folder}': {error.Message} Check that the account that runs the node owns the directory.",
-                error);
-        }
-        catch (IOException error) when (File.Exists(Path.Combine(folder, FileName)))
+        catch (IOException error) when (DiskErrors.IsHeld(error))
         {
             throw new StoreLockedException(
                 $"The data directory '{folder}' is in use by another process. Stop that process, or use a different directory.", error);
-        }
-        catch (IOException error)
-        {
-            throw new StoreCorruptException($"Cannot use the data directory '{folder}': {error.Message}", error);
-        }
-    }
-
-    // Creates the directory and any missing parents. It syncs the parent of each new directory, because a directory entry is durable only
-    // after its parent is synced.
-    private static void CreateDirectoryDurably(string folder)
-    {
-        if (!Directory.Exists(folder) && Path.GetDirectoryName(folder) is { } parent)
-        {
-            CreateDirectoryDurably(parent);
-            Directory.CreateDirectory(folder);
-            DiskSync.FlushDirectory(parent);
         }
     }
 
@@ -69,6 +48,7 @@ internal sealed class FolderLock : IDisposable
     /// Writes text and padding to the lock file. The text marks the directory as holding a database. The padding reserves disk space, which
     /// a later startup can free if the disk is full.
     /// </summary>
+    /// <exception cref="IOException">The disk failed. A full disk is no error.</exception>
     public void WriteMarkerAndReserveSpace()
     {
         if (_file.Length >= MarkerText.Length + ReservedDiskSpaceBytes)
@@ -83,12 +63,11 @@ internal sealed class FolderLock : IDisposable
             _file.Position = 0;
             _file.Write(MarkerText);
             _file.Write(reserve);
-            _file.Flush(flushToDisk: true);
+            DiskSync.Flush(_file.SafeFileHandle);
         }
-        catch (IOException)
+        catch (IOException error) when (DiskErrors.IsDiskFull(error))
         {
-            // Ignore the failure, which is probably a full disk. The lock file's marker text and reserved space are only safeguards, and
-            // the next start writes them again.
+            // The marker text and the reserved space are only safeguards, and the next start writes them again.
         }
     }
 

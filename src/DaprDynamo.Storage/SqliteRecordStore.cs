@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Disk;
 using DaprDynamo.Storage.Configuration;
 using DaprDynamo.Storage.Database;
 using DaprDynamo.Storage.Listing;
@@ -81,11 +82,11 @@ public sealed class SqliteRecordStore : IRecordStore
     /// <param name="logger">Receives the store's log messages.</param>
     /// <param name="cancellationToken">Cancels the opening before it begins.</param>
     /// <exception cref="ArgumentException">A setting is out of its range.</exception>
-    /// <exception cref="StoreLockedException">Another process has the folder open.</exception>
+    /// <exception cref="StoreLockedException">Another process has the folder or one of its files open.</exception>
     /// <exception cref="StoreMismatchException">
     /// The database has a different number of partitions or an unsupported version, or belongs to another program.
     /// </exception>
-    /// <exception cref="StoreCorruptException">The data is corrupt, or the directory is not writable.</exception>
+    /// <exception cref="StoreCorruptException">The data is corrupt, the directory is not writable, or the disk failed.</exception>
     /// <exception cref="StoreFullException">The disk is too full to create a store.</exception>
     public static Task<SqliteRecordStore> OpenAsync(
         SqliteStoreOptions options, PartitionSpace space, TimeProvider time, ILogger logger, CancellationToken cancellationToken)
@@ -103,7 +104,8 @@ public sealed class SqliteRecordStore : IRecordStore
     /// <param name="options">The store's location.</param>
     /// <param name="name">The metadata's name.</param>
     /// <param name="cancellationToken">Cancels the read before it begins.</param>
-    /// <returns>Null if there is no such value, or the database is unreadable. <see cref="OpenAsync"/> then reports the cause.</returns>
+    /// <returns>Null if there is no such value, or <see cref="OpenAsync"/> must first repair or reject the database.</returns>
+    /// <exception cref="StoreException">The files cannot be accessed.</exception>
     public static Task<byte[]?> PeekMetadataAsync(SqliteStoreOptions options, string name, CancellationToken cancellationToken) =>
         Task.Run(() => SqliteStoreFactory.PeekMetadata(options, name), cancellationToken);
 
@@ -323,7 +325,17 @@ public sealed class SqliteRecordStore : IRecordStore
         await _components.DatabaseWriter.DisposeAsync().ConfigureAwait(false);
         // Enlarge the lock file again, as a reserve of disk space that lets the node start next time even if the disk is full. Do it now,
         // before another process uses the space that closing SQLite has freed.
-        _components.FolderLock.WriteMarkerAndReserveSpace();
-        _components.FolderLock.Dispose();
+        try
+        {
+            _components.FolderLock.WriteMarkerAndReserveSpace();
+        }
+        catch (Exception error) when (DiskErrors.IsFileError(error))
+        {
+            // No data depends on the reserve, and the next start reports a disk that still fails.
+        }
+        finally
+        {
+            _components.FolderLock.Dispose();
+        }
     }
 }

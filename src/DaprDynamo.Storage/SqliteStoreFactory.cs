@@ -1,9 +1,9 @@
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Disk;
 using DaprDynamo.Storage.Commits;
 using DaprDynamo.Storage.Configuration;
 using DaprDynamo.Storage.Database;
-using DaprDynamo.Storage.Disk;
 using DaprDynamo.Storage.Log;
 using DaprDynamo.Storage.Maintenance;
 using Microsoft.Data.Sqlite;
@@ -33,9 +33,13 @@ internal static class SqliteStoreFactory
                 throw file.ExceptionFactory.Corrupt("the database file is missing");
             }
 
-            SyncPreviousWrites(folder, file);
+            file.CreateOrSync();
             var connection = TrackForDisposal(opened, OpenWriter(file, folderLock));
             CreateOrValidateDatabase(connection, options, space, file, folderLock, logger);
+
+            // SQLite ignores a failure to flush the directory. The marker comes second, because it claims that the database exists.
+            DiskSync.FlushDirectory(folder);
+            folderLock.WriteMarkerAndReserveSpace();
             var generation = SqliteSchema.ReadGeneration(connection, file.ExceptionFactory);
             var inDatabase = SqliteSchema.ReadRecordCounts(connection, file.ExceptionFactory);
             var hints = SqliteSchema.ReadHintCounts(connection, file.ExceptionFactory);
@@ -98,6 +102,10 @@ internal static class SqliteStoreFactory
         {
             throw file.ExceptionFactory.FromSqlite(error);
         }
+        catch (Exception error) when (DiskErrors.IsFileError(error))
+        {
+            throw file.ExceptionFactory.FromFileError(error);
+        }
         finally
         {
             foreach (var part in opened)
@@ -110,42 +118,32 @@ internal static class SqliteStoreFactory
     public static byte[]? PeekMetadata(SqliteStoreOptions options, string name)
     {
         var file = new SqliteFile(options);
-        if (!file.Exists)
+        try
         {
-            return null;
+            return file.Exists ? ReadMetadata(file, name) : null;
         }
+        catch (Exception error) when (DiskErrors.IsFileError(error))
+        {
+            throw file.ExceptionFactory.FromFileError(error);
+        }
+    }
 
+    private static byte[]? ReadMetadata(SqliteFile file, string name)
+    {
         try
         {
             using var connection = file.OpenReader();
             using var metadata = new MetadataTable(connection, file.ExceptionFactory);
             return metadata.Find(name);
         }
+        catch (SqliteException error) when (file.ExceptionFactory.IsAccessFailure(error))
+        {
+            // The failure may pass before the store opens, and the caller would then have skipped its check.
+            throw file.ExceptionFactory.FromSqlite(error);
+        }
         catch (Exception unreadable) when (unreadable is SqliteException or StoreException)
         {
             return null;
-        }
-    }
-
-    /// <summary>
-    /// Syncs the database files and their directory before anything is read, because a killed process may have left writes in the page
-    /// cache only. The write-ahead log files are synced separately, during recovery.
-    /// </summary>
-    private static void SyncPreviousWrites(string folder, SqliteFile file)
-    {
-        try
-        {
-            file.Sync();
-            DiskSync.FlushDirectory(folder);
-        }
-        catch (IOException error)
-        {
-            throw file.ExceptionFactory.StartupSyncFailed(error);
-        }
-        catch (UnauthorizedAccessException)
-        {
-            // Ignore the permission error here. Opening the database fails next for the same reason, with a message that tells the operator
-            // what to do.
         }
     }
 
@@ -201,8 +199,6 @@ internal static class SqliteStoreFactory
 
             EnableIncrementalVacuum(connection, file, logger);
         }
-
-        folderLock.WriteMarkerAndReserveSpace();
     }
 
     private static void EnableIncrementalVacuum(SqliteConnection connection, SqliteFile file, ILogger logger)

@@ -1,5 +1,4 @@
-using System.Runtime.InteropServices;
-using Microsoft.Win32.SafeHandles;
+using DaprDynamo.Disk;
 
 namespace DaprDynamo.Backup.Files;
 
@@ -8,12 +7,10 @@ namespace DaprDynamo.Backup.Files;
 /// never leaves an incomplete file under that name, and never destroys the previous one. The temporary name is fixed, so that a repeated
 /// command reuses what a killed one left behind. Only the owner may read the file, because it contains the store's data.
 /// </summary>
-public sealed partial class ReplacementFile : IPendingFile
+public sealed class ReplacementFile : IPendingFile
 {
     /// <summary>The suffix that the file's name has while it is being written.</summary>
     public const string PartialSuffix = ".partial";
-
-    private const int OpenReadOnlyFlag = 0;
 
     private readonly FileStream _stream;
 
@@ -43,36 +40,42 @@ public sealed partial class ReplacementFile : IPendingFile
             throw new IOException("The path is a folder. Add a file name.");
         }
 
-        var file = FollowLinks(path);
-        if (OpenIfDeviceOrPipe(file) is { } device)
+        var target = TargetOf(path);
+        if (OpenIfDeviceOrPipe(target) is { } device)
         {
             return new ReplacementFile(device, path: null);
         }
 
-        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, Share = FileShare.None, BufferSize = 0 };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
-        return new ReplacementFile(new FileStream(file.FullName + PartialSuffix, options), file.FullName);
+        var partial = PrivateFiles.Open(target + PartialSuffix, FileMode.Create, FileAccess.Write, FileShare.None, FileAudience.Owner);
+        return new ReplacementFile(partial, target);
     }
 
     /// <summary>Returns the full path of the file that would be replaced, which differs from the path for a symbolic link.</summary>
-    public static string TargetOf(string path) => FollowLinks(path).FullName;
+    public static string TargetOf(string path) =>
+        FileProbe.Find(path) is { } named && named.Attributes.HasFlag(FileAttributes.ReparsePoint) && !IsDevice(named)
+            ? (named.ResolveLinkTarget(returnFinalTarget: true) ?? named).FullName
+            : Path.GetFullPath(path);
 
     /// <summary>Returns whether a path names an ordinary file that is not empty, so that replacing it would destroy something.</summary>
-    public static bool HasContent(string path) => HasContent(FollowLinks(path));
+    public static bool HasContent(string path) => HasContent(FileProbe.Find(TargetOf(path)));
+
+    /// <summary>Returns whether a stream is the <see cref="Stream"/> of a file that is committed to disk, unlike a pipe.</summary>
+    public static bool IsOrdinaryFile(Stream stream) =>
+        stream is FileStream { CanSeek: true } file && file.Name.EndsWith(PartialSuffix, StringComparison.Ordinal);
 
     /// <summary>Forces the content to disk, replaces the previous file atomically, and forces the new name to disk.</summary>
-    /// <exception cref="IOException">The disk is full or failing.</exception>
+    /// <exception cref="IOException">The disk is full or failing. The previous file is then unchanged.</exception>
     public async Task CommitAsync()
     {
-        _stream.Flush(flushToDisk: _path is not null);
+        if (_path is not null)
+        {
+            DiskSync.FlushIfSupported(_stream.SafeFileHandle);
+        }
+
         await _stream.DisposeAsync();
         if (_path is not null)
         {
-            Rename(_path);
+            AtomicFile.Commit(_path + PartialSuffix, _path, KeptPath);
         }
 
         _isCommitted = true;
@@ -84,56 +87,20 @@ public sealed partial class ReplacementFile : IPendingFile
         await _stream.DisposeAsync();
         if (_path is not null && !_isCommitted)
         {
-            File.Delete(_path + PartialSuffix);
+            AtomicFile.DeleteLeftover(_path + PartialSuffix);
         }
     }
-
-    private void Rename(string path)
-    {
-        if (KeptPath is null)
-        {
-            File.Move(path + PartialSuffix, path, overwrite: true);
-        }
-        else
-        {
-            File.Replace(path + PartialSuffix, path, KeptPath);
-        }
-
-        FlushFolder(Path.GetDirectoryName(path)!);
-    }
-
-    /// <summary>Makes a rename durable. Until then, a power failure can bring back the previous file, or leave none.</summary>
-    private static void FlushFolder(string folder)
-    {
-        // Skip Windows, which cannot flush a folder, and a folder that this process may write to but not read.
-        var descriptor = OperatingSystem.IsWindows() ? -1 : Open(folder, OpenReadOnlyFlag);
-        if (descriptor >= 0)
-        {
-            using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
-            RandomAccess.FlushToDisk(handle);
-        }
-    }
-
-    // .NET's own methods refuse to open a folder.
-    [LibraryImport("libc", EntryPoint = "open", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Open(string path, int flags);
 
     private static bool IsDevice(FileInfo file) => file.DirectoryName is "/dev" or "/dev/fd" or "/proc/self/fd";
 
     // .NET does not report the type of a file, but a named pipe has the length 0.
-    private static bool HasContent(FileInfo file) => file is { Exists: true, Length: > 0 } && !IsDevice(file);
-
-    private static FileInfo FollowLinks(string path)
-    {
-        var named = new FileInfo(path);
-        return named.LinkTarget is null || IsDevice(named) ? named : (FileInfo)named.ResolveLinkTarget(returnFinalTarget: true)!;
-    }
+    private static bool HasContent(FileInfo? file) => file is { Exists: true, Length: > 0 } && !IsDevice(file);
 
     /// <summary>Opens a destination that a rename must not replace, such as <c>/dev/null</c> or a named pipe.</summary>
     /// <returns>Null if the path is an ordinary file, or does not exist.</returns>
-    private static FileStream? OpenIfDeviceOrPipe(FileInfo file)
+    private static FileStream? OpenIfDeviceOrPipe(string path)
     {
-        if (!file.Exists || HasContent(file))
+        if (FileProbe.Find(path) is not { Exists: true } file || HasContent(file))
         {
             return null;
         }

@@ -1,4 +1,5 @@
 using DaprDynamo.Backup.Files;
+using DaprDynamo.Disk;
 
 namespace DaprDynamo.LocalCluster.Backups;
 
@@ -48,8 +49,8 @@ internal sealed class FolderStore(string folder) : IBackupStore
     /// <returns>Null if a concurrent job has just deleted the file, or it is a link to nothing.</returns>
     private static StoredFile? Describe(FileInfo file)
     {
-        var content = file.LinkTarget is null ? file : new FileInfo(ReplacementFile.TargetOf(file.FullName));
-        return content.Exists ? new(file.Name, content.Length) : null;
+        var content = file.LinkTarget is null ? FileProbe.Find(file.FullName) : new FileInfo(ReplacementFile.TargetOf(file.FullName));
+        return content is { Exists: true } ? new(file.Name, content.Length) : null;
     }
 
     private static UnfinishedFile DescribePartial(FileInfo file) =>

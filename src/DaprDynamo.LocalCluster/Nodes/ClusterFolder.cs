@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using DaprDynamo.Disk;
 using DaprDynamo.LocalCluster.Configuration;
 using DaprDynamo.ServiceDefaults.Startup;
 
@@ -41,8 +42,8 @@ internal sealed class ClusterFolder
         var file = Path.Combine(folder, FileName);
         try
         {
-            Directory.CreateDirectory(folder);
-            if (!File.Exists(file))
+            PrivateFiles.CreateDirectory(folder);
+            if (!FileProbe.Exists(file))
             {
                 var made = new ClusterFolder(file, requested, isNew: true);
                 made.Write(requested);
@@ -73,11 +74,8 @@ internal sealed class ClusterFolder
     {
         if (_file is not null)
         {
-            // Write a temporary file and rename it, because a partly written list would lose nodes.
-            var next = _file + ".next";
             var entries = nodes.Select(node => new { node.Number, node.Zone });
-            File.WriteAllText(next, JsonSerializer.Serialize(entries, JsonSerializerOptions.Web));
-            File.Move(next, _file, overwrite: true);
+            AtomicFile.Write(_file, _file + ".next", JsonSerializer.SerializeToUtf8Bytes(entries, JsonSerializerOptions.Web));
         }
 
         Nodes = nodes;

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using DaprDynamo.Disk;
 using DaprDynamo.LocalCluster.Output;
 
 namespace DaprDynamo.LocalCluster.Settings;
@@ -10,9 +11,6 @@ internal sealed class SettingsFile(string path)
 {
     /// <summary>The environment variable that overrides the file's path.</summary>
     internal const string PathVariable = "DAPRDYNAMO_CONFIG";
-
-    private const UnixFileMode OwnerOnlyFileMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-    private const UnixFileMode OwnerOnlyFolderMode = OwnerOnlyFileMode | UnixFileMode.UserExecute;
 
     private static readonly JsonSerializerOptions JsonOptions = new(JsonSerializerDefaults.Web)
     {
@@ -62,29 +60,8 @@ internal sealed class SettingsFile(string path)
         var next = $"{path}.{Environment.ProcessId}.next";
         try
         {
-            var folder = System.IO.Path.GetDirectoryName(path)!;
-            if (OperatingSystem.IsWindows())
-            {
-                // Set no permissions on Windows, where the application data folder is already private to its user.
-                Directory.CreateDirectory(folder);
-            }
-            else
-            {
-                Directory.CreateDirectory(folder, OwnerOnlyFolderMode);
-            }
-
-            var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-            if (!OperatingSystem.IsWindows())
-            {
-                options.UnixCreateMode = OwnerOnlyFileMode;
-            }
-
-            using (var file = new FileStream(next, options))
-            {
-                JsonSerializer.Serialize(file, settings, JsonOptions);
-            }
-
-            File.Move(next, path, overwrite: true);
+            PrivateFiles.CreateDirectory(System.IO.Path.GetDirectoryName(path)!, FileAudience.Owner);
+            AtomicFile.Write(path, next, JsonSerializer.SerializeToUtf8Bytes(settings, JsonOptions), FileAudience.Owner);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

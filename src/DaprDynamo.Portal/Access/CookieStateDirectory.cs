@@ -1,3 +1,4 @@
+using DaprDynamo.Disk;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Live;
 
@@ -5,7 +6,7 @@ namespace DaprDynamo.Portal.Access;
 
 /// <summary>
 /// The directory that keeps cookies valid across restarts: it holds the data protection keys and the active sign-ins. Read access is enough
-/// to forge a cookie, so the directory is restricted to its owner, even if it already existed.
+/// to forge a cookie, so a new directory is restricted to its owner, even if the data directory is shared with a group.
 /// </summary>
 internal sealed class CookieStateDirectory
 {
@@ -47,28 +48,9 @@ internal sealed class CookieStateDirectory
 
     private static string CreateAndProbe(string path)
     {
-        Create(path);
+        PrivateFiles.CreateDirectory(System.IO.Path.GetDirectoryName(path)!);
+        PrivateFiles.CreateDirectory(path, FileAudience.Owner);
         File.Create(System.IO.Path.Combine(path, System.IO.Path.GetRandomFileName()), 1, FileOptions.DeleteOnClose).Dispose();
         return path;
-    }
-
-    private static void Create(string path)
-    {
-        if (OperatingSystem.IsWindows())
-        {
-            Directory.CreateDirectory(path);
-            return;
-        }
-
-        const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
-        var folder = Directory.CreateDirectory(path, OwnerOnly);
-        try
-        {
-            folder.UnixFileMode = OwnerOnly;
-        }
-        catch (UnauthorizedAccessException)
-        {
-            // Another user owns the directory and has provided it for the portal. Leave its permissions to that user.
-        }
     }
 }

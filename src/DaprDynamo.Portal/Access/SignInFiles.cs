@@ -1,3 +1,4 @@
+using DaprDynamo.Disk;
 using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Access;
@@ -77,12 +78,14 @@ internal sealed class SignInFiles(string? folder, TimeProvider time, ILogger log
         {
             if (change.Expiry is { } expiry)
             {
-                File.Create(change.FilePath).Dispose();
+                PrivateFiles.Open(change.FilePath, FileMode.Create, FileAccess.Write, FileShare.None, FileAudience.Owner).Dispose();
                 File.SetLastWriteTimeUtc(change.FilePath, expiry.UtcDateTime);
             }
             else
             {
+                // A sign-out must survive a power failure, or its cookie would become valid again.
                 File.Delete(change.FilePath);
+                DiskSync.FlushDirectory(folder!);
             }
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)

@@ -1,6 +1,7 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using DaprDynamo.Disk;
 
 namespace DaprDynamo.Portal.Audit;
 
@@ -24,13 +25,14 @@ internal sealed class AuditFile(string folder, string name, long maxSizeBytes = 
     /// <exception cref="UnauthorizedAccessException">The directory or file is not writable.</exception>
     internal void Append(AuditEntry entry)
     {
-        Directory.CreateDirectory(folder);
+        PrivateFiles.CreateDirectory(folder);
         if (new FileInfo(_currentPath) is { Exists: true } file && file.Length > maxSizeBytes)
         {
             File.Move(_currentPath, _rotatedPath, overwrite: true);
         }
 
-        File.AppendAllText(_currentPath, JsonSerializer.Serialize(entry, JsonOptions) + "\n");
+        using var log = PrivateFiles.Open(_currentPath, FileMode.Append, FileAccess.Write, FileShare.Read);
+        log.Write([.. JsonSerializer.SerializeToUtf8Bytes(entry, JsonOptions), (byte)'\n']);
     }
 
     /// <summary>

@@ -48,6 +48,9 @@ internal sealed class EntryTable : IDisposable
     /// <summary>The size of the database, including unused pages.</summary>
     internal long SizeBytes => (long)Prepare("SELECT page_count * page_size FROM pragma_page_count, pragma_page_size").ExecuteScalar()!;
 
+    /// <inheritdoc cref="HistoryFile.HasDiskFailed"/>
+    internal bool HasDiskFailed() => HistoryFile.HasDiskFailed(_connection);
+
     public void Dispose()
     {
         foreach (var command in _commands.Values)

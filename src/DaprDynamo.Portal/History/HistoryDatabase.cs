@@ -187,7 +187,7 @@ internal sealed class HistoryDatabase : IDisposable
     private void HandleFailure(SqliteException failure)
     {
         _lastFailureTimestamp = _time.GetTimestamp();
-        if (IsCorruption(failure) && _file is not null)
+        if (IsCorruption(failure) && _file is not null && !_table.HasDiskFailed())
         {
             var clusterId = _table.ClusterId;
             _table.Dispose();

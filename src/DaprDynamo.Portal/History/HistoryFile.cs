@@ -1,3 +1,4 @@
+using DaprDynamo.Disk;
 using Microsoft.Data.Sqlite;
 using static System.FormattableString;
 
@@ -21,9 +22,9 @@ internal sealed class HistoryFile : IDisposable
     /// <exception cref="UnauthorizedAccessException">The portal's account may not write to the directory.</exception>
     internal HistoryFile(string directory)
     {
-        Directory.CreateDirectory(directory);
+        PrivateFiles.CreateDirectory(directory);
         _path = Path.GetFullPath(Path.Combine(directory, FileName));
-        _lockFile = OpenForOwnerOnly(Path.Combine(directory, "history.lock"), FileMode.OpenOrCreate);
+        _lockFile = PrivateFiles.Open(Path.Combine(directory, "history.lock"), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
     }
 
     public void Dispose() => _lockFile.Dispose();
@@ -31,17 +32,20 @@ internal sealed class HistoryFile : IDisposable
     /// <summary>Opens a new, empty database in memory.</summary>
     internal static EntryTable OpenInMemory() => Open(":memory:", isOnDisk: false)!;
 
+    /// <summary>Returns whether the disk has failed a connection. SQLite's report of corruption is then no proof.</summary>
+    internal static bool HasDiskFailed(SqliteConnection connection) =>
+        connection.Handle is { IsInvalid: false } handle && SqliteFileErrors.OfFiles(handle) != 0;
+
     /// <summary>Opens the database, and creates it if it does not exist.</summary>
     /// <returns>Null if a later release wrote the file. It is then left unchanged.</returns>
     /// <exception cref="SqliteException">The file is corrupt, or the disk is full or failing.</exception>
+    /// <exception cref="IOException">The disk failed.</exception>
     internal EntryTable? Open()
     {
-        if (!File.Exists(_path))
+        if (!FileProbe.Exists(_path))
         {
-            // Create the file here, because it will hold keys and callers, and SQLite would make it readable by every user. SQLite gives
-            // the write-ahead log the same permissions.
             Delete();
-            OpenForOwnerOnly(_path, FileMode.CreateNew).Dispose();
+            PrivateFiles.CreateIfMissing(_path);
         }
 
         return Open(_path, isOnDisk: true);
@@ -98,6 +102,11 @@ internal sealed class HistoryFile : IDisposable
 
             return new EntryTable(connection);
         }
+        catch (SqliteException failure) when (HasDiskFailed(connection))
+        {
+            connection.Dispose();
+            throw new IOException($"The disk failed to read or write '{dataSource}'.", failure);
+        }
         catch
         {
             connection.Dispose();
@@ -118,16 +127,5 @@ internal sealed class HistoryFile : IDisposable
         }
 
         return value;
-    }
-
-    private static FileStream OpenForOwnerOnly(string path, FileMode mode)
-    {
-        var options = new FileStreamOptions { Mode = mode, Access = FileAccess.ReadWrite, Share = FileShare.None, BufferSize = 0 };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
-        return new FileStream(path, options);
     }
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using DaprDynamo.Client;
+using DaprDynamo.Disk;
 using DaprDynamo.Portal.Configuration;
 
 namespace DaprDynamo.Portal.Live;
@@ -47,13 +48,10 @@ internal sealed class KnownNodesFile(PortalOptions options, TimeProvider time, I
     {
         try
         {
-            Directory.CreateDirectory(options.EffectiveDataDirectory);
-            // Write a temporary file and rename it, so that a crash cannot leave a partial file.
-            var temporaryPath = _file + ".new";
+            PrivateFiles.CreateDirectory(options.EffectiveDataDirectory);
             var entries = next.ToDictionary(node => node.Name, string? (node) => node.Uri.OriginalString);
             entries[ClusterIdPropertyName] = next.FirstOrDefault()?.ClusterId;
-            File.WriteAllText(temporaryPath, JsonSerializer.Serialize(entries));
-            File.Move(temporaryPath, _file, overwrite: true);
+            AtomicFile.Write(_file, _file + ".new", JsonSerializer.SerializeToUtf8Bytes(entries));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

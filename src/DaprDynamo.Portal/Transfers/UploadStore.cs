@@ -1,5 +1,6 @@
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Backup.Formats;
+using DaprDynamo.Disk;
 using DaprDynamo.Portal.Configuration;
 
 namespace DaprDynamo.Portal.Transfers;
@@ -49,7 +50,7 @@ internal sealed class UploadStore(PortalOptions options)
             throw new IOException($"The file is larger than {MaxFileSizeMiB} MiB. Use 'daprdynamo import' or 'daprdynamo restore'.");
         }
 
-        System.IO.Directory.CreateDirectory(Directory);
+        PrivateFiles.CreateDirectory(Directory);
         var file = new UploadedFile(name, TemporaryFile.Create(Directory), false, () => Interlocked.Add(ref _totalSizeBytes, -sizeBytes));
         var totalSizeBytes = Interlocked.Add(ref _totalSizeBytes, sizeBytes);
         try

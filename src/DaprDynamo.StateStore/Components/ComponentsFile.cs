@@ -1,6 +1,7 @@
 using System.Runtime.Versioning;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using DaprDynamo.Disk;
 using DaprDynamo.StateStore.Sockets;
 
 namespace DaprDynamo.StateStore.Components;
@@ -12,8 +13,7 @@ namespace DaprDynamo.StateStore.Components;
 [UnsupportedOSPlatform("windows")]
 internal sealed partial class ComponentsFile(string socketsFolder)
 {
-    private const UnixFileMode OwnerAccess = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-    private const UnixFileMode FolderMode = OwnerAccess | UnixFileMode.UserExecute;
+    private const UnixFileMode FolderMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
     /// <summary>The file's path. It is in a subfolder, because sidecars warn about every file that is not a socket.</summary>
     internal string FullPath { get; } = Path.Combine(socketsFolder, ".daprdynamo", "components.json");
@@ -24,7 +24,9 @@ internal sealed partial class ComponentsFile(string socketsFolder)
     internal IReadOnlyList<SavedComponent> Read()
     {
         CreatePrivateFolder();
-        var components = File.Exists(FullPath) ? JsonSerializer.Deserialize(File.ReadAllBytes(FullPath), Json.Default.Components) : [];
+        var components = FileProbe.Exists(FullPath)
+            ? JsonSerializer.Deserialize(File.ReadAllBytes(FullPath), Json.Default.Components)
+            : [];
         return components is not null && Array.TrueForAll(components, IsComplete)
             ? components
             : throw new JsonException("The file is not a list of components.");
@@ -48,16 +50,8 @@ internal sealed partial class ComponentsFile(string socketsFolder)
             return;
         }
 
-        var temporary = FullPath + ".new";
-        File.Delete(temporary);
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = OwnerAccess };
-        using (var stream = new FileStream(temporary, options))
-        {
-            JsonSerializer.Serialize(stream, saved, Json.Default.Components);
-            stream.Flush(flushToDisk: true);
-        }
-
-        File.Move(temporary, FullPath, overwrite: true);
+        var content = JsonSerializer.SerializeToUtf8Bytes(saved, Json.Default.Components);
+        AtomicFile.Write(FullPath, FullPath + ".new", content, FileAudience.Owner);
     }
 
     /// <summary>Creates the file's folder, and rejects one of another user, who could have put any settings there.</summary>

@@ -10,7 +10,7 @@ internal static class IntegrityCheck
     public const string AbandonedTablePrefix = "abandoned_keys_";
 
     /// <summary>Checks the whole file. A corrupt key index is reported to <see cref="SqliteFile.KeyIndexHealth"/>.</summary>
-    /// <exception cref="Cluster.Records.StoreCorruptException">Another part of the file is corrupt.</exception>
+    /// <exception cref="Cluster.Records.StoreCorruptException">Another part of the file is corrupt or unreadable.</exception>
     public static void CheckFile(SqliteConnection connection, SqliteFile file)
     {
         if (RunQuickCheck(connection, "1") is not { } fault)
@@ -22,7 +22,9 @@ internal static class IntegrityCheck
         var isLimitedToKeyIndexes = corruptTables.Count > 0 && corruptTables.TrueForAll(IsKeyIndex);
         if (!isLimitedToKeyIndexes)
         {
-            throw file.ExceptionFactory.Corrupt($"SQLite reports '{fault}'");
+            throw SqliteErrors.FindFailedRead(connection) is { } failedRead
+                ? file.ExceptionFactory.FromSqlite(failedRead)
+                : file.ExceptionFactory.Corrupt($"SQLite reports '{fault}'");
         }
 
         if (corruptTables.Exists(SqliteSchema.IndexTables.Contains))

@@ -1,9 +1,8 @@
 using System.Globalization;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Disk;
 using DaprDynamo.Storage.Configuration;
-using DaprDynamo.Storage.Disk;
 using Microsoft.Data.Sqlite;
-using SQLitePCL;
 
 namespace DaprDynamo.Storage.Database;
 
@@ -41,7 +40,8 @@ internal sealed class SqliteFile
     /// <summary>The state of the database's key index, which all connections share.</summary>
     public KeyIndexHealth KeyIndexHealth { get; } = new();
 
-    public bool Exists => File.Exists(_path);
+    /// <exception cref="IOException">The disk failed, so it is unknown whether the file exists.</exception>
+    public bool Exists => FileProbe.Exists(_path);
 
     public long DatabaseSizeBytes => SizeBytesOf(_path);
 
@@ -72,11 +72,22 @@ internal sealed class SqliteFile
     public (long FreeBytes, long TotalBytes)? ReadVolumeSpace() => _readVolumeSpace(_folder);
 
     /// <summary>
-    /// Flushes the database files to disk. A killed process may have left writes in the page cache only. SQLite would serve them, and a
-    /// power failure could then lose data that clients have already read.
+    /// Creates an empty database file, or flushes the existing files to disk. A killed process may have left writes in the page cache only.
+    /// SQLite would serve them, and a power failure could then lose data that clients have already read.
     /// </summary>
-    /// <exception cref="IOException">The disk is full or failed.</exception>
-    public void Sync() => DiskSync.Flush([_path, _path + "-journal", _walPath]);
+    /// <exception cref="IOException">The disk is full, read-only or failed, or another program holds a file.</exception>
+    /// <exception cref="UnauthorizedAccessException">A file is not writable.</exception>
+    public void CreateOrSync()
+    {
+        foreach (var path in new[] { _path, _path + "-journal", _walPath }.Where(FileProbe.Exists))
+        {
+            using var file = HeldFiles.Retry(
+                () => File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete));
+            DiskSync.Flush(file);
+        }
+
+        PrivateFiles.CreateIfMissing(_path);
+    }
 
     /// <summary>Opens the single write connection. Its commits are durable when they return.</summary>
     /// <exception cref="SqliteException">SQLite cannot open the file.</exception>
@@ -147,9 +158,9 @@ internal sealed class SqliteFile
         {
             return execute(command);
         }
-        catch (SqliteException error) when (SqliteErrors.IsDiskFull(error.SqliteErrorCode, connection))
+        catch (SqliteException error)
         {
-            throw new SqliteException(error.Message, raw.SQLITE_FULL, raw.SQLITE_FULL);
+            throw SqliteErrors.AddSystemError(error, connection);
         }
     }
 

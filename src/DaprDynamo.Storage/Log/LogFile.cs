@@ -1,4 +1,4 @@
-using DaprDynamo.Storage.Disk;
+using DaprDynamo.Disk;
 using Microsoft.Win32.SafeHandles;
 
 namespace DaprDynamo.Storage.Log;
@@ -10,12 +10,14 @@ internal sealed class LogFile : ILogFile
 {
     private const int GrowthStepSizeBytes = 1024 * 1024;
 
+    private readonly FileStream _file;
     private readonly SafeFileHandle _handle;
 
-    private LogFile(SafeFileHandle handle)
+    private LogFile(FileStream file)
     {
-        _handle = handle;
-        SizeBytes = RandomAccess.GetLength(handle);
+        _file = file;
+        _handle = file.SafeFileHandle;
+        SizeBytes = file.Length;
     }
 
     /// <inheritdoc/>
@@ -23,7 +25,19 @@ internal sealed class LogFile : ILogFile
 
     /// <summary>Opens or creates the file.</summary>
     /// <exception cref="IOException">The disk is full, or failed.</exception>
-    public static LogFile Open(string path) => new(File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite));
+    public static LogFile Open(string path)
+    {
+        var file = PrivateFiles.Open(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.Read);
+        try
+        {
+            return new(file);
+        }
+        catch
+        {
+            file.Dispose();
+            throw;
+        }
+    }
 
     /// <inheritdoc/>
     public byte[] Read()
@@ -59,5 +73,5 @@ internal sealed class LogFile : ILogFile
     /// <inheritdoc/>
     public void Sync() => DiskSync.Flush(_handle);
 
-    public void Dispose() => _handle.Dispose();
+    public void Dispose() => _file.Dispose();
 }

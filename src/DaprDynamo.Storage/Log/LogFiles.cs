@@ -2,8 +2,8 @@ using System.Buffers.Binary;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Disk;
 using DaprDynamo.Storage.Database;
-using DaprDynamo.Storage.Disk;
 
 namespace DaprDynamo.Storage.Log;
 
@@ -103,7 +103,7 @@ internal sealed class LogFiles(
         {
             file.Write(batch, _appendOffset);
         }
-        catch (IOException)
+        catch (Exception error) when (DiskErrors.IsFileError(error))
         {
             return false;
         }
@@ -137,10 +137,11 @@ internal sealed class LogFiles(
     /// </summary>
     /// <param name="oldestUnflushedLogNumber">The number of the oldest log that is not flushed to the database.</param>
     /// <exception cref="StoreCorruptException">A batch that was durable is missing or corrupt.</exception>
+    /// <exception cref="IOException">The disk is full or failed, or another program holds a file.</exception>
     public List<LogBatch> Recover(ulong oldestUnflushedLogNumber)
     {
         var batches = new List<LogBatch>();
-        if (_paths.FirstOrDefault(path => !File.Exists(path)) is { } missing)
+        if (_paths.FirstOrDefault(path => !FileProbe.Exists(path)) is { } missing)
         {
             throw exceptions.Corrupt($"the write-ahead log '{missing}' is missing");
         }
@@ -148,7 +149,7 @@ internal sealed class LogFiles(
         bool isFirstEmpty;
         try
         {
-            Open();
+            HeldFiles.Retry(Open);
             // Sync the log files before reading them. A killed process may have left batches in the page cache only, and a power failure
             // could otherwise lose those batches after clients have read their data.
             Array.ForEach(_files, file => file!.Sync());
@@ -156,11 +157,7 @@ internal sealed class LogFiles(
             isFirstEmpty = batches.Count == 0;
             ReadBatches(oldestUnflushedLogNumber + 1, batches);
         }
-        catch (IOException error) when (DiskErrors.IsDiskFull(error))
-        {
-            throw exceptions.StartupSyncFailed(error);
-        }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException or InvalidDataException)
+        catch (InvalidDataException error)
         {
             throw exceptions.Corrupt($"its write-ahead logs cannot be read ({error.Message})", error);
         }

@@ -180,7 +180,7 @@ internal sealed class LayoutMigration(
         {
             _loggedIndexFault = fault;
             logger.LogWarning(
-                "The key index in {File} is corrupt, and is being rebuilt. No data is lost, but check the disk. {Reason}",
+                "The key index in {File} is corrupt or unreadable, and is being rebuilt. No data is lost, but check the disk. {Reason}",
                 file.ExceptionFactory.DatabasePath, await fault.ConfigureAwait(false));
         }
     }

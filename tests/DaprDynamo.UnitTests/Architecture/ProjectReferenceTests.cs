@@ -9,14 +9,15 @@ public class ProjectReferenceTests
     {
         ["DaprDynamo.Contracts"] = [],
         ["DaprDynamo.Core"] = [],
+        ["DaprDynamo.Disk"] = [],
         ["DaprDynamo.ServiceDefaults"] = ["DaprDynamo.Contracts"],
         ["DaprDynamo.HttpApi"] = ["DaprDynamo.Contracts", "DaprDynamo.Core", "DaprDynamo.ServiceDefaults"],
         ["DaprDynamo.Client"] = ["DaprDynamo.Contracts"],
-        ["DaprDynamo.Backup"] = ["DaprDynamo.Contracts", "DaprDynamo.Client"],
+        ["DaprDynamo.Backup"] = ["DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.Disk"],
         ["DaprDynamo.DaprState"] = ["DaprDynamo.Contracts", "DaprDynamo.Client"],
         ["DaprDynamo.Dapr"] = ["DaprDynamo.Contracts"],
         ["DaprDynamo.Cluster"] = ["DaprDynamo.Core"],
-        ["DaprDynamo.Storage"] = ["DaprDynamo.Core", "DaprDynamo.Cluster"],
+        ["DaprDynamo.Storage"] = ["DaprDynamo.Core", "DaprDynamo.Cluster", "DaprDynamo.Disk"],
         ["DaprDynamo.Transport"] = ["DaprDynamo.Core", "DaprDynamo.Cluster", "DaprDynamo.Dapr"],
         ["DaprDynamo.Node"] =
         [
@@ -26,16 +27,17 @@ public class ProjectReferenceTests
         ["DaprDynamo.Portal"] =
         [
             "DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.Backup", "DaprDynamo.ServiceDefaults", "DaprDynamo.Dapr",
-            "DaprDynamo.HttpApi", "DaprDynamo.DaprState",
+            "DaprDynamo.HttpApi", "DaprDynamo.DaprState", "DaprDynamo.Disk",
             // The portal needs Core to locate keys on the ring and to parse the node addresses in its settings.
             "DaprDynamo.Core",
         ],
-        ["DaprDynamo.StateStore"] = ["DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.ServiceDefaults", "DaprDynamo.DaprState"],
+        ["DaprDynamo.StateStore"] =
+            ["DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.ServiceDefaults", "DaprDynamo.DaprState", "DaprDynamo.Disk"],
         ["DaprDynamo.LocalCluster"] =
         [
             // The tool hosts nodes and the portal, but talks to them through their public APIs, never to the engine directly.
             "DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.ServiceDefaults", "DaprDynamo.Node", "DaprDynamo.Portal",
-            "DaprDynamo.Backup", "DaprDynamo.StateStore", "DaprDynamo.HttpApi", "DaprDynamo.DaprState",
+            "DaprDynamo.Backup", "DaprDynamo.StateStore", "DaprDynamo.HttpApi", "DaprDynamo.DaprState", "DaprDynamo.Disk",
         ],
     };
 

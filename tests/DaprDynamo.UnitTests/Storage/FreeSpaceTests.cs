@@ -1,7 +1,7 @@
+using DaprDynamo.Disk;
 using DaprDynamo.Storage;
 using DaprDynamo.Storage.Configuration;
 using DaprDynamo.Storage.Database;
-using DaprDynamo.Storage.Disk;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 

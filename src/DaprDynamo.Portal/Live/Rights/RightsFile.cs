@@ -1,4 +1,5 @@
 using System.Text.Json;
+using DaprDynamo.Disk;
 using DaprDynamo.Portal.Configuration;
 
 namespace DaprDynamo.Portal.Live.Rights;
@@ -44,8 +45,8 @@ internal sealed class RightsFile(PortalOptions options, TimeProvider time, ILogg
         _saved = rights;
         try
         {
-            Directory.CreateDirectory(options.EffectiveDataDirectory);
-            File.WriteAllText(_file, JsonSerializer.Serialize(rights));
+            PrivateFiles.CreateDirectory(options.EffectiveDataDirectory);
+            AtomicFile.Write(_file, _file + ".new", JsonSerializer.SerializeToUtf8Bytes(rights));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -107,7 +107,8 @@ public sealed class LogFaultTests : IDisposable
 
         var error = Assert.Throws<StoreCorruptException>(() => Open(killed));
 
-        Assert.Contains("its write-ahead logs cannot be read (Input/output error)", error.Message, StringComparison.Ordinal);
+        Assert.Contains("Input/output error", error.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("delete", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,9 +1,9 @@
 using System.Runtime.InteropServices;
 
-namespace DaprDynamo.Storage.Disk;
+namespace DaprDynamo.Disk;
 
 /// <summary>The free space on the volume that holds a folder.</summary>
-internal static partial class DiskSpace
+public static partial class DiskSpace
 {
     /// <summary>Returns the number of bytes available to this process's user.</summary>
     /// <param name="folder">An existing folder, absolute or relative.</param>

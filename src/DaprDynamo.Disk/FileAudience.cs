@@ -1,0 +1,14 @@
+namespace DaprDynamo.Disk;
+
+/// <summary>Who may use a new file or directory on Unix. On Windows, it inherits the permissions of its directory.</summary>
+public enum FileAudience
+{
+    /// <summary>Only the owner. This is for credentials and backups.</summary>
+    Owner,
+
+    /// <summary>
+    /// The owner, and the group of a parent directory that has the setgid bit, with the rights that it has there. Kubernetes's fsGroup sets
+    /// up a volume that way, so that a later pod can use it under another user ID.
+    /// </summary>
+    OwnerAndGrantedGroup,
+}
