@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using System.Text;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Counts;
@@ -222,12 +223,11 @@ internal static class SqliteSchema
     public static HintCounts ReadHintCounts(SqliteConnection connection, StoreExceptionFactory exceptions)
     {
         var hints = ImmutableDictionary.CreateBuilder<string, long>(StringComparer.Ordinal);
-        using var command = connection.CreateCommand();
-        command.CommandText = "SELECT owner, hints FROM hint_owners";
-        using var row = command.ExecuteReader();
+        using var select = new SqliteStatement(connection, "SELECT owner, hints FROM hint_owners");
+        using var row = select.Read();
         while (row.Read())
         {
-            hints[row.GetString(0)] = row.GetInt64(1);
+            hints[Encoding.UTF8.GetString(row.BorrowBytes(0))] = row.Integer(1);
         }
 
         return new HintCounts(ReadNamedNumber(connection, LastHintSequenceRowName, exceptions), hints.ToImmutable());
