@@ -37,14 +37,16 @@ internal sealed class BackupSteps(Invocation run, TransferArguments transfer, Cl
     /// <summary>Writes a file or a pipe.</summary>
     internal async Task<BackupOutcome> WriteToPathAsync(string path)
     {
+        var isOrdinaryFile = false;
         var outcome = await DataFiles.WriteOutputAsync(run.Terminal, path, async output =>
         {
+            isOrdinaryFile = ReplacementFile.IsOrdinaryFile(output);
             var backup = await WriteAsync(_ => Task.FromResult(output));
             return new BackupOutcome(path, backup) { Kept = await PreviousBackup.DecideAsync(path, backup, run.Stopping) };
         }, static written => written.Kept?.Path, run.Stopping);
 
         // The tool cannot know whether the reader of a pipe or a device has stored the backup.
-        if (path != DataFiles.StandardStream && ReplacementFile.HasContent(path))
+        if (isOrdinaryFile)
         {
             await ReportIfCompleteAsync(outcome.Backup);
         }
