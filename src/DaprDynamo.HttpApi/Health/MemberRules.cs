@@ -57,7 +57,8 @@ internal static class MemberRules
         Title = "Disk stalled or failing",
         Detail = member.IsSelf ? facts.DiskFault : null,
         Impact = FewerCopies,
-        Remedy = "Read the machine's kernel log. If the disk does not recover, stop the node, and start it with an empty volume.",
+        Remedy = "Remove the cause that the node's log or the machine's kernel log names, and restart the node. "
+            + "If the disk is broken, move the node to a new volume, and keep the old one until the node is ready.",
     };
 
     private static ClusterProblem DescribeFullDisk(ClusterFacts facts, MemberResponse member) => new()
