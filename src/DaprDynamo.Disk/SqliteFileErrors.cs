@@ -19,10 +19,7 @@ public static unsafe partial class SqliteFileErrors
     [LibraryImport("e_sqlite3", EntryPoint = "sqlite3_system_errno")]
     public static partial int OfLastCall(SafeHandle connection);
 
-    /// <summary>
-    /// Returns the last error with which the database file or its write-ahead log has failed on this connection; 0 for none. A full disk
-    /// does not count, because it fails no read.
-    /// </summary>
+    /// <summary>Returns the last error of the database file or its write-ahead log on this connection; 0 for none.</summary>
     public static int OfFiles(SafeHandle connection)
     {
         var error = OfFile(connection, FilePointerControl);
@@ -41,7 +38,7 @@ public static unsafe partial class SqliteFileErrors
 
         var error = 0;
         _ = ((delegate* unmanaged[Cdecl]<void*, int, void*, int>)(*file)[FileControlIndex])(file, LastErrnoControl, &error);
-        return DiskErrors.IsDiskFull(error) ? 0 : error;
+        return error;
     }
 
     [LibraryImport("e_sqlite3", EntryPoint = "sqlite3_file_control", StringMarshalling = StringMarshalling.Utf8)]

@@ -18,6 +18,12 @@ internal sealed class FaultInjector(string folder, int number, int error, bool i
 
     public bool IsLasting => isLasting;
 
+    /// <summary>
+    /// Whether the product works around the error by design: a node starts on a full disk, and a backup needs no right to read its folder
+    /// or to link a file.
+    /// </summary>
+    public bool IsExpectedError => error is FileFaultTests.NoSpace or FileFaultTests.AccessDenied;
+
     /// <summary>The failed operation, such as <c>flush ./store.db by SQLite</c>; empty if the task had fewer.</summary>
     public string FailedOperation { get; private set; } = "";
 

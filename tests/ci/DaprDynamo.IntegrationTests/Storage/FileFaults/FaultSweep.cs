@@ -102,7 +102,7 @@ internal static partial class FaultSweep
         }
 
         var isDispensable = Regex.IsMatch(faults.FailedOperation, scenario.DispensableOperations, RegexOptions.None, TestTimeout.Max);
-        Assert.True(!outcome.IsSuccess || isDispensable, $"Reports success: {outcome.Messages}");
+        Assert.True(!outcome.IsSuccess || isDispensable || faults.IsExpectedError, $"Reports success: {outcome.Messages}");
     }
 
     // The tool's advice for a file that really is no backup is not about a fault.

@@ -6,10 +6,10 @@ namespace DaprDynamo.IntegrationTests.Storage.FileFaults;
 /// <summary>Runs each <see cref="FaultScenario"/> once for each of its file operations, with that operation failing.</summary>
 public sealed class FileFaultTests
 {
+    internal const int AccessDenied = 13;
+    internal const int NoSpace = 28;
     private const int IOError = 5;
-    private const int AccessDenied = 13;
     private const int TooManyOpenFiles = 24;
-    private const int NoSpace = 28;
     private const int ReadOnlyFileSystem = 30;
 
     // A node's start has hundreds of operations, and the one after a crash has the most kinds.
