@@ -1,4 +1,5 @@
 using DaprDynamo.Node.Configuration;
+using DaprDynamo.ServiceDefaults.Startup;
 
 namespace DaprDynamo.Node.Hosting;
 
@@ -13,9 +14,22 @@ internal sealed class RestoreMarker(RunningNode running, TimeProvider time, ILog
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Returns the markers' paths. Case and extension are ignored, because Windows hides the <c>.txt</c> that it adds.</summary>
-    internal static IReadOnlyList<string> FindAll(NodeOptions options) => options.Storage == StorageKind.Memory
-        ? []
-        : [.. Directory.EnumerateFiles(options.EffectiveDataDirectory).Where(IsMarker)];
+    /// <exception cref="StartupFailureException">The data directory cannot be listed.</exception>
+    internal static IReadOnlyList<string> FindAll(NodeOptions options)
+    {
+        try
+        {
+            return options.Storage == StorageKind.Memory
+                ? []
+                : [.. Directory.EnumerateFiles(options.EffectiveDataDirectory).Where(IsMarker)];
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new StartupFailureException(
+                $"Cannot list the data directory '{Path.GetFullPath(options.EffectiveDataDirectory)}'. {failure.Message}",
+                StartupFailure.ExitCodeFailed, failure);
+        }
+    }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
