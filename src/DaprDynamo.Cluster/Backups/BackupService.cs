@@ -4,7 +4,6 @@ using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Cluster.Watches;
-using DaprDynamo.Core.Membership;
 
 namespace DaprDynamo.Cluster.Backups;
 

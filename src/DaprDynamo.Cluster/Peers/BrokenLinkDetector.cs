@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
-using DaprDynamo.Core.Membership;
 
 namespace DaprDynamo.Cluster.Peers;
 

@@ -3,7 +3,6 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
-using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 using Microsoft.Extensions.Logging;
 

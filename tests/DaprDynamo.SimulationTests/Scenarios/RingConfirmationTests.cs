@@ -4,7 +4,6 @@ using DaprDynamo.Cluster.Rebalancing;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
-using DaprDynamo.SimulationTests.Cluster;
 using Xunit;
 
 namespace DaprDynamo.SimulationTests.Scenarios;
