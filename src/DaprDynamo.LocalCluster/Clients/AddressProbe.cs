@@ -6,6 +6,7 @@ using DaprDynamo.Client.Admin;
 using DaprDynamo.Client.Http;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.ServiceDefaults.Health;
 
 namespace DaprDynamo.LocalCluster.Clients;
 
@@ -14,6 +15,7 @@ namespace DaprDynamo.LocalCluster.Clients;
 internal sealed class AddressProbe(HttpClient http, ClusterApi api, string? token)
 {
     private const string MembersPath = "/admin/members";
+    private const string ReadyPath = $"{HealthExtensions.ReadyPath}?{HealthExtensions.Majority}=true";
 
     // The portal does not serve /nodes, and states the cluster ID only in such a listing.
     private const string ListingPath = $"{KeyApi.Path}?{KeyApi.LimitParameter}=1&{KeyApi.AllReplicasParameter}=true";
@@ -28,8 +30,12 @@ internal sealed class AddressProbe(HttpClient http, ClusterApi api, string? toke
             var path = api == ClusterApi.Admin ? MembersPath : KeyApi.NodesPath;
             using var response = await GetAsync(address, path, clusterId: null, deadline);
             result = await InterpretAsync(address, response, deadline);
-            var isPortal = api == ClusterApi.Keys && response.StatusCode == HttpStatusCode.NotFound;
-            return isPortal ? await ProbePortalAsync(address, deadline) : result;
+            return (api, response.StatusCode) switch
+            {
+                (ClusterApi.Keys, HttpStatusCode.NotFound) => await ProbePortalAsync(address, deadline),
+                (ClusterApi.Keys, HttpStatusCode.OK) => await CheckReadinessAsync(result, deadline),
+                _ => result,
+            };
         }
         catch (OperationCanceledException)
         {
@@ -71,10 +77,11 @@ internal sealed class AddressProbe(HttpClient http, ClusterApi api, string? toke
     {
         var error = ErrorBody.Parse(await response.Content.ReadAsByteArrayAsync(deadline));
         var isFromProxy = response.StatusCode >= HttpStatusCode.InternalServerError && error?.ProblemType is null;
-        return Without(
+        var result = Without(
             address,
             isFromProxy ? AddressState.Unresponsive : AddressState.Unidentified,
             $"responded with {(int)response.StatusCode}. {error?.Summary.Detail}".TrimEnd());
+        return result with { IsOutOfService = error?.ProblemType == ProblemTypes.NotServing };
     }
 
     private async Task<ProbedAddress> InterpretAsync(Uri address, HttpResponseMessage response, CancellationToken deadline)
@@ -92,7 +99,20 @@ internal sealed class AddressProbe(HttpClient http, ClusterApi api, string? toke
 
         var members = await response.Content.ReadFromJsonAsync<MembersResponse>(AdminJson.Options, deadline);
         var node = Identify(address, members?.Formation, members?.Trouble is null ? AddressState.Serving : AddressState.InCluster);
-        return node with { NodeId = members?.Members.FirstOrDefault(static member => member.IsSelf)?.NodeId };
+        return node with
+        {
+            NodeId = members?.Members.FirstOrDefault(static member => member.IsSelf)?.NodeId,
+            IsOutOfService = members?.Trouble is not null,
+            Obstacle = members?.Trouble is { } trouble ? $"{AddressList.Format(address)} is not serving. {trouble}" : node.Obstacle,
+        };
+    }
+
+    private async Task<ProbedAddress> CheckReadinessAsync(ProbedAddress node, CancellationToken deadline)
+    {
+        using var response = await GetAsync(node.Uri, ReadyPath, clusterId: null, deadline);
+        return node.State == AddressState.Serving && response.StatusCode == HttpStatusCode.ServiceUnavailable
+            ? Without(node.Uri, AddressState.NotReady, "is not ready, or reaches no majority.") with { ClusterId = node.ClusterId }
+            : node;
     }
 
     private async Task<ProbedAddress> ProbePortalAsync(Uri address, CancellationToken deadline)

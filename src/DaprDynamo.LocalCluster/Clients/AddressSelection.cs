@@ -16,6 +16,9 @@ internal sealed record AddressSelection(IReadOnlyList<ProbedAddress> Used, IRead
     // How long a frozen node delays a command once another has responded. Without that wait, a second cluster would go unnoticed.
     private static readonly TimeSpan StragglerTimeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>Whether a member was left out although it responds, so that the client must not discover it again.</summary>
+    internal bool AvoidsMembers { get; private init; }
+
     /// <summary>Selects an only address, which needs no probe.</summary>
     internal static AddressSelection Of(Uri address) => new([new(address, AddressState.Unidentified)], []);
 
@@ -38,8 +41,12 @@ internal sealed record AddressSelection(IReadOnlyList<ProbedAddress> Used, IRead
             return Keep([best], results);
         }
 
-        await RequireOneClusterAsync(best, results, probe, cancellationToken);
-        return Keep([.. results.Where(static result => result.ClusterId is not null).OrderBy(static result => result.State)], results);
+        // A node that serves no client is no rival to one that does. It may be in a second cluster, which 'status' must be able to report.
+        var rivals = Array.FindAll(results, result => best.IsOutOfService || !result.IsOutOfService);
+        await RequireOneClusterAsync(best, rivals, probe, cancellationToken);
+        var members = results.Where(result => result.ClusterId == best.ClusterId).OrderBy(static result => result.State).ToList();
+        var used = members.FindAll(result => result.State != AddressState.NotReady || best.State == AddressState.NotReady);
+        return Keep(used, results) with { AvoidsMembers = used.Count < members.Count };
     }
 
     private static AddressSelection Keep(IReadOnlyList<ProbedAddress> used, IEnumerable<ProbedAddress> all) =>

@@ -30,7 +30,7 @@ internal sealed class ClusterClients : IDisposable
         {
             Nodes = [.. Nodes.Select(static node => node.Uri.ToString())],
             BearerToken = settings.ApiToken,
-            ConfiguredNodesOnly = settings.IsApiTokenSaved,
+            ConfiguredNodesOnly = settings.IsApiTokenSaved || selection.AvoidsMembers,
         };
         Keys = new DaprDynamoClient(_http, options);
         Backups = new BackupReporter(_http, Node.Uri, settings.ApiToken);

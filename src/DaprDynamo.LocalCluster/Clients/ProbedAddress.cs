@@ -11,6 +11,9 @@ internal enum AddressState
     /// <summary>A portal, or a node that knows its cluster but does not serve clients.</summary>
     InCluster,
 
+    /// <summary>A node that serves, but is cut off from the majority or lacks data, so that its reads can miss writes.</summary>
+    NotReady,
+
     /// <summary>A server that responds without a cluster ID, for example because it has no cluster yet or rejects the token.</summary>
     Unidentified,
 
@@ -21,13 +24,16 @@ internal enum AddressState
 /// <summary>What an <see cref="AddressProbe"/> found at an address.</summary>
 internal sealed record ProbedAddress(Uri Uri, AddressState State)
 {
-    /// <summary>Null unless the state is <see cref="AddressState.Serving"/> or <see cref="AddressState.InCluster"/>.</summary>
+    /// <summary>Null if the server has not responded, or has not named its cluster.</summary>
     internal string? ClusterId { get; init; }
+
+    /// <summary>Whether the server says that it serves no client, as a node of a second cluster does.</summary>
+    internal bool IsOutOfService { get; init; }
 
     /// <summary>The member that responded; null unless the admin API was probed.</summary>
     internal string? NodeId { get; init; }
 
-    /// <summary>Why there is no cluster ID, as a sentence that names the address.</summary>
+    /// <summary>Why the address may be of no use, as a sentence that names the address.</summary>
     internal string? Obstacle { get; init; }
 
     internal NodeAddress Node => new(Uri.GetLeftPart(UriPartial.Authority), Uri);

@@ -22,7 +22,7 @@ internal sealed record Failure(string? Message, int ExitCode)
             new(unknown.Message, ExitCodes.OutcomeUnknown),
         DaprDynamoUnauthorizedException => new(
             "The token is missing or wrong. Pass --api-token to read or write keys, or --cluster-token to manage nodes. "
-            + "A token saved with 'config set' is used only if every address is a saved one.",
+            + $"A token saved with 'config set' is used only if every address is a saved one. The server says: {exception.Message}",
             ExitCodes.Unauthorized),
         DaprDynamoException { ProblemType: ProblemTypes.MissingRight } denied => new(denied.Message, ExitCodes.Unauthorized),
         DaprDynamoUnavailableException

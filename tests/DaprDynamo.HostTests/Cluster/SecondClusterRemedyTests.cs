@@ -20,7 +20,7 @@ public sealed class SecondClusterRemedyTests
         var seeds = cluster.Nodes.Values.Index()
             .ToDictionary(static node => $"Dynamo:Seeds:{node.Index}", static string? (node) => node.Item.Address.ToString());
         var noSeeds = seeds.Keys.ToDictionary(static name => name, static string? (_) => null);
-        using var tool = new ToolRun((ClusterConnectionSettings.AddressVariable, cluster[2].Address.ToString()));
+        using var tool = new ToolRun((ClusterConnectionSettings.AddressVariable, string.Join(',', seeds.Values)));
         var backup = Path.Combine(tool.Folder, "second.backup");
         (await api.PostAsync("old", "1")).ShouldBe(201);
 
@@ -33,6 +33,7 @@ public sealed class SecondClusterRemedyTests
         var problem = await tool.WaitForProblemAsync(ClusterProblemKinds.SecondCluster);
         Assert.Equal("node-1", problem.GetProperty("nodeIds")[0].GetString());
         (await api.GetAsync("old")).ShouldBe(503);
+        (await tool.RunAsync("get", "old")).ShouldSucceed();
 
         await RestartAsync(withEmptyDisk: false, noSeeds);
         await cluster[1].WaitUntilReadyAsync();

@@ -57,6 +57,25 @@ public sealed class SeveralAddressesTests : IDisposable
     }
 
     [Fact]
+    public async Task Backup_does_not_read_through_a_node_that_is_cut_off_from_the_majority()
+    {
+        await using var node = await TestNode.StartAsync();
+        await node.WaitUntilReadyAsync();
+        var nodes = await node.Http.GetStringAsync("/nodes");
+        var paths = new ConcurrentQueue<string>();
+        await using var cutOff = await AdvertisedAddressTests.ServeAsync(request =>
+        {
+            paths.Enqueue(request.Path.Value!);
+            return Task.FromResult(request.Path == "/nodes" ? Results.Text(nodes, "application/json") : Results.StatusCode(503));
+        });
+        await SaveAsync($"{cutOff.Urls.Single()},{node.Address}");
+
+        (await _tool.RunAsync("backup", _tool.Folder)).ShouldSucceed();
+
+        Assert.Equal(["/nodes", "/healthz/ready"], paths);
+    }
+
+    [Fact]
     public async Task Node_outside_any_cluster_is_passed_over_and_alone_gives_no_verdict()
     {
         await using var member = await TestNode.StartAsync();
