@@ -19,7 +19,7 @@ internal sealed record SecretFaults(IReadOnlyList<string> Messages, bool HasSkip
     private static bool GuardsRoutes(string key) => key.ToUpperInvariant().Split(ConfigurationPath.KeyDelimiter) switch
     {
         [_, var name] => name.EndsWith("TOKEN", StringComparison.Ordinal),
-        [_, "OIDC", "AUTHORITY"] => true,
+        [_, "OIDC", "AUTHORITY"] or [_, "CLIENTS", _, "TOKENS", _] => true,
         _ => false,
     };
 }

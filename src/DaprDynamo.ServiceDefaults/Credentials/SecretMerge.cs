@@ -20,14 +20,28 @@ internal sealed record SecretMerge(Dictionary<string, string?> Settings, IReadOn
             .ToDictionary(static entry => entry.Key, static entry => entry.Setting.Value, KeyComparer);
         var entriesByKey = entries.ToLookup(static entry => entry.Key, KeyComparer);
         List<string> conflicts = [];
-        foreach (var list in entries.Where(static entry => entry.List is not null).GroupBy(static entry => entry.List!, KeyComparer))
+        foreach (var client in entries.Where(static entry => entry.List is not null).GroupBy(static entry => entry.Client, KeyComparer))
         {
             // A client without settings has no values in any list.
-            List<Entry> setters = [.. list, .. entriesByKey[list.Key[..list.Key.LastIndexOf(':')]]];
-            if (AreInConflict(list.Key, setters))
+            var lists = client.GroupBy(static entry => entry.List!, KeyComparer)
+                .Select(list => (list.Key, Setters: (List<Entry>)[.. list, .. entriesByKey[client.Key]])).ToList();
+            var contested = lists.FindAll(static list => AreInConflict(list.Key, list.Setters));
+            conflicts.AddRange(
+                contested.Select(static list => $"{Describe(list.Key, list.Setters)}, so only the values in all of them count"));
+
+            // JSON files that conflict in one list are versions of the whole client, so a list that one of them omits is empty there.
+            var copies = contested.SelectMany(static list => list.Setters).Select(static entry => entry.File)
+                .Where(static file => file.IsJson).Distinct().ToList();
+            foreach (var (key, setters) in lists)
             {
-                Intersect(list.Key, setters, settings);
-                conflicts.Add($"{Describe(list.Key, setters)}, so only the values in all of them count");
+                var omitting = copies.FindAll(file => !setters.Exists(entry => entry.File == file));
+                List<Entry> versions = omitting.Count < copies.Count
+                    ? [.. setters, .. omitting.Select(file => new Entry(file, new(key, "")))]
+                    : setters;
+                if (AreInConflict(key, versions))
+                {
+                    Intersect(key, versions, settings);
+                }
             }
         }
 
@@ -70,6 +84,8 @@ internal sealed record SecretMerge(Dictionary<string, string?> Settings, IReadOn
         /// <summary>The key of the client's list that the setting belongs to; null for any other setting.</summary>
         internal string? List { get; } =
             Setting.Key.Split(':') is { Length: > 3 } parts && !SecretFile.IsHostSetting(Setting.Key) ? string.Join(':', parts[..4]) : null;
+
+        internal string Client => List![..List!.LastIndexOf(':')];
 
         internal bool IsItemOf(string list) => Key.Length > list.Length;
     }

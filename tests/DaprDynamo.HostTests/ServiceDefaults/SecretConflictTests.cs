@@ -67,6 +67,28 @@ public sealed class SecretConflictTests : IDisposable
         Assert.Equal("", ListTokens(configuration));
     }
 
+    [Theory]
+    [InlineData("""{ "Write": ["a/"] }""", "", "a/")]
+    [InlineData("""{ "Tokens": ["old"], "Read": ["a/"] }""", "old", null)]
+    public void List_that_the_original_omits_is_not_revived_by_its_stale_copy(string original, string tokens, string? writable)
+    {
+        _secrets.Write(("a.json", Client(original)), ("copy.json", Client("""{ "Tokens": ["old"], "Write": ["a/"] }""")));
+
+        using var configuration = Start();
+
+        Assert.Equal((tokens, writable), (ListTokens(configuration), configuration["Dynamo:Clients:a:Write:0"]));
+    }
+
+    [Fact]
+    public void Files_with_different_lists_of_a_client_do_not_conflict()
+    {
+        _secrets.Write(("rights.json", Client("""{ "Write": ["a/"] }""")), ("tokens.json", Tokens("""["x"]""")));
+
+        using var configuration = Start();
+
+        Assert.Equal(("x", "a/"), (ListTokens(configuration), configuration["Dynamo:Clients:a:Write:0"]));
+    }
+
     [Fact]
     public void Conflict_in_a_setting_of_the_host_fails_the_start_and_a_reload()
     {
@@ -135,7 +157,9 @@ public sealed class SecretConflictTests : IDisposable
         ? [[]]
         : edits.SelectMany(first => Permute([.. edits.Except([first])]).Select(rest => (Edit[])[first, .. rest]));
 
-    private static string Tokens(string list) => $$"""{ "Dynamo": { "Clients": { "a": { "Tokens": {{list}} } } } }""";
+    private static string Tokens(string list) => Client($$"""{ "Tokens": {{list}} }""");
+
+    private static string Client(string settings) => $$"""{ "Dynamo": { "Clients": { "a": {{settings}} } } }""";
 
     private static string ListTokens(IConfiguration configuration) =>
         string.Join(',', configuration.GetSection("Dynamo:Clients:a:Tokens").GetChildren().Select(token => token.Value));

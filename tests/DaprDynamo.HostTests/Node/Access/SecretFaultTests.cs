@@ -26,6 +26,7 @@ public sealed class SecretFaultTests : IDisposable
     [InlineData("secrets.json", """{"Dynamo":{"ApiToken":null}}""", "'Dynamo:ApiToken'")]
     [InlineData("Dynamo__Clients.json", "{", "Dynamo__Clients.json")]
     [InlineData("notes", "Rotate in May.", "notes")]
+    [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Tokens":[""],"Read":["*"]}}}}""", "'Dynamo:Clients:a:Tokens:0'")]
     [InlineData("a.json", """{"Dynamo":{"Clients":{"a":{"Read":[""]}}}}""", "'Dynamo:Clients:a:Read'")]
     public async Task Node_that_starts_with_a_fault_is_closed_and_logs_the_cause(string name, string content, string cause)
     {
