@@ -30,7 +30,9 @@ public static class PrivateFiles
 
         var granted = FindGrantedMode(parent, audience) & GroupDirectoryMode;
         Directory.CreateDirectory(folder, OwnerDirectoryMode | granted);
-        if (granted != UnixFileMode.None)
+
+        // A change of the mode clears the inherited setgid bit, unless the user is in the group.
+        if (granted != UnixFileMode.None && !File.GetUnixFileMode(folder).HasFlag(granted))
         {
             OverrideUmask(folder, OwnerDirectoryMode | granted);
         }
