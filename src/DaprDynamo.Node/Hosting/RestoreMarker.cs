@@ -9,11 +9,25 @@ namespace DaprDynamo.Node.Hosting;
 /// </summary>
 internal sealed class RestoreMarker(RunningNode running, TimeProvider time, ILogger<RestoreMarker> logger) : BackgroundService
 {
-    internal const string FileName = "restored";
+    // Windows hides the extension that it adds to a new text file.
+    private static readonly string[] FileNames = ["restored", "restored.txt"];
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Returns the markers' paths. Case and extension are ignored, because Windows hides the <c>.txt</c> that it adds.</summary>
+    /// <summary>Call it if the data directory has no member's data. The node could otherwise create an empty cluster.</summary>
+    /// <exception cref="StartupFailureException">The directory has a marker, so the copy has failed or is in another place.</exception>
+    internal static void RequireAbsent(NodeOptions options)
+    {
+        var folder = Path.GetFullPath(options.EffectiveDataDirectory);
+        if (options.Storage != StorageKind.Memory && FileNames.Select(name => Path.Combine(folder, name)).Any(File.Exists))
+        {
+            throw new StartupFailureException(
+                $"'{folder}' is marked as restored, but has no data of a cluster member. Check the copy, or delete the file 'restored'.",
+                StartupFailure.ExitCodeFailed);
+        }
+    }
+
+    /// <summary>Returns the markers' paths.</summary>
     /// <exception cref="StartupFailureException">The data directory cannot be listed.</exception>
     internal static IReadOnlyList<string> FindAll(NodeOptions options)
     {
@@ -43,6 +57,7 @@ internal sealed class RestoreMarker(RunningNode running, TimeProvider time, ILog
             try
             {
                 File.Delete(path);
+                logger.LogInformation("The restore is complete, so {Path} was deleted", path);
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
             {
@@ -51,6 +66,5 @@ internal sealed class RestoreMarker(RunningNode running, TimeProvider time, ILog
         }
     }
 
-    private static bool IsMarker(string path) =>
-        Path.GetFileNameWithoutExtension(path).Equals(FileName, StringComparison.OrdinalIgnoreCase);
+    private static bool IsMarker(string path) => FileNames.Contains(Path.GetFileName(path), StringComparer.OrdinalIgnoreCase);
 }

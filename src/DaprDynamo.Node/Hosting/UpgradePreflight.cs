@@ -12,12 +12,13 @@ internal sealed class UpgradePreflight(
     NodeOptions options, MembershipOptions membership, RecordStoreFactory stores, IReplicaTransport peers, TimeProvider time,
     IServiceProvider services)
 {
-    /// <exception cref="StartupFailureException">The cluster is running, and has members of a release that is too old.</exception>
+    /// <exception cref="StartupFailureException">A running member's release is too old, or a restore has left no data.</exception>
     internal async Task RunAsync(CancellationToken cancellationToken)
     {
         var metadata = await stores.PeekMetadataAsync(ReleaseCheck.MetadataName, cancellationToken);
         if (metadata is null)
         {
+            RestoreMarker.RequireAbsent(options);
             return;
         }
 

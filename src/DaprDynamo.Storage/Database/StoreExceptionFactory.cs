@@ -24,7 +24,7 @@ internal sealed class StoreExceptionFactory(string folder, string file)
     private const string CorruptionRecoveryAdvice =
         "If other nodes have replicas of the data, delete this node's data directory. "
         + "When you start the node again, it copies its data from those replicas. "
-        + "Otherwise, restore the directory from a backup, then start the node once with Dynamo:RenewGeneration=true.";
+        + "Otherwise, restore the directory from a backup, and create an empty file named 'restored' in it.";
 
     /// <summary>The path of the database file.</summary>
     public string DatabasePath => file;

@@ -1,6 +1,8 @@
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
+using DaprDynamo.ServiceDefaults.Startup;
 using DaprDynamo.TestKit.InProcess;
+using DaprDynamo.TestKit.Processes;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
@@ -19,7 +21,9 @@ public sealed class RestoreMarkerTests
         var original = Generation();
         await cluster.StopAsync("node-1");
         await cluster.StopAsync("node-2");
+        var archive = Path.ChangeExtension(marker, "tar");
         await File.WriteAllTextAsync(marker, "");
+        await File.WriteAllTextAsync(archive, "");
 
         await cluster.RestartAsync("node-1");
         Assert.NotEqual(original, Generation());
@@ -34,7 +38,21 @@ public sealed class RestoreMarkerTests
         await cluster.RestartAsync("node-1");
 
         Assert.Equal(renewed, Generation());
+        Assert.True(File.Exists(archive));
 
         ulong Generation() => cluster[1].Host.Services.GetRequiredService<RunningNode>().Store.StorageGeneration;
+    }
+
+    [Fact]
+    public async Task Marker_without_data_stops_the_start_and_creates_nothing()
+    {
+        using var folder = new TempFolder();
+        var marker = Path.Combine(folder.Path, "restored");
+        await File.WriteAllTextAsync(marker, "");
+
+        await Assert.ThrowsAsync<StartupFailureException>(() =>
+            TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite", ["Dynamo:DataDirectory"] = folder.Path }));
+
+        Assert.Equal([marker], Directory.GetFiles(folder.Path));
     }
 }

@@ -289,7 +289,7 @@ public sealed class SqliteFaultTests : IDisposable
     private void AssertNamesRemedy(StoreCorruptException error)
     {
         Assert.Contains(_folder.DatabasePath, error.Message, StringComparison.Ordinal);
-        Assert.Contains("Dynamo:RenewGeneration=true", error.Message, StringComparison.Ordinal);
+        Assert.Contains("'restored'", error.Message, StringComparison.Ordinal);
         Assert.Contains("copies its data from those replicas", error.Message, StringComparison.Ordinal);
     }
 
