@@ -128,9 +128,13 @@ spec:
             {{- $_ := set $settings (printf "Seeds:%d" $seed) (printf "%s-%d" $name $seed) }}
             {{- end }}
             {{- else }}
-            {{- /* Only the first node may create the cluster. Any other node with an empty volume waits for its peers. */}}
-            {{- $_ := set $settings "Seeds:0" (printf "%s-0=http://%s-0.%s-nodes.%s.svc:5081" $name $name $name $.Release.Namespace) }}
-            {{- $_ := set $settings "Seeds:1" (printf "http://%s-nodes.%s.svc:5081" $name $.Release.Namespace) }}
+            {{- /* Name the first pods, because the service lists only those that exist, which may all have empty volumes. */}}
+            {{- $named := min 3 $.Values.nodes.count | int }}
+            {{- range $seed := until $named }}
+            {{- $pod := printf "%s-%d" $name $seed }}
+            {{- $_ := set $settings (printf "Seeds:%d" $seed) (printf "%s=http://%s.%s-nodes.%s.svc:5081" $pod $pod $name $.Release.Namespace) }}
+            {{- end }}
+            {{- $_ := set $settings (printf "Seeds:%d" $named) (printf "http://%s-nodes.%s.svc:5081" $name $.Release.Namespace) }}
             {{- end }}
             {{- include "daprdynamo.settings" (dict "section" "Dynamo" "users" $.Values.nodes.settings "charts" $settings) | trim | nindent 12 }}
             {{- with $.Values.nodes.env }}

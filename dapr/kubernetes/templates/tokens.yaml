@@ -11,15 +11,12 @@ Charts before 0.6.0 had the secret in the manifest. Helm deletes what leaves the
 {{- $labels := include "daprdynamo.labels" (dict "root" . "component" "tokens") | fromYaml }}
 {{- $annotations := dict "helm.sh/resource-policy" "keep" }}
 {{- $data := $existing.data | default dict }}
-{{- $keys := list "cluster-token" "api-token" "portal-token" }}
-{{- /* A new secret always gets the metrics token, so that enabling it later replaces nothing. */}}
-{{- if or .Values.tokens.metrics (not $existing) }}
-{{- $keys = append $keys "metrics-token" }}
-{{- end }}
 {{- $tokens := dict }}
 {{- $isComplete := true }}
-{{- range $key := $keys }}
-{{- $isComplete = and $isComplete (not (empty (get $data $key))) }}
+{{- /* The metrics token is added whenever the secret is rendered, so that enabling it later does not replace the secret. */}}
+{{- range $key := list "cluster-token" "api-token" "portal-token" "metrics-token" }}
+{{- $isNeeded := or (ne $key "metrics-token") $.Values.tokens.metrics }}
+{{- $isComplete = and $isComplete (not (and $isNeeded (empty (get $data $key)))) }}
 {{- $_ := set $tokens $key (get $data $key | default (randAlphaNum 40 | b64enc)) }}
 {{- end }}
 {{- $isInManifest := include "daprdynamo.tokensAreInManifest" . }}

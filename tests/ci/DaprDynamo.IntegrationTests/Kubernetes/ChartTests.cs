@@ -56,6 +56,21 @@ public sealed class ChartTests
             workloads.Select(AppIdOf).Concat(chart.All("HTTPEndpoint").Select(endpoint => (string?)endpoint["metadata"]!["name"])), Name);
     }
 
+    [Theory]
+    [InlineData("nodes.count=5", "WithSeedMajority", 3)]
+    [InlineData("nodes.count=1", null, 1)]
+    [InlineData("image.tag=0.5.0", null, 3)]
+    public async Task Empty_pods_need_a_majority_of_named_seeds_to_create_a_cluster(string value, string? creation, int namedCount)
+    {
+        var chart = await RenderedChart.RenderAsync(value);
+
+        var variables = new Pod(chart, chart.One("StatefulSet", Name), $"{Name}-0").Environment;
+
+        var seeds = variables.Where(variable => variable.Key.StartsWith("Dynamo__Seeds__", StringComparison.Ordinal));
+        Assert.Equal(creation, variables.GetValueOrDefault("Dynamo__CreateCluster"));
+        Assert.Equal(namedCount, seeds.Count(seed => seed.Value.Contains('=', StringComparison.Ordinal)));
+    }
+
     [Fact]
     public async Task Backup_job_runs_a_valid_command_and_may_reach_the_nodes()
     {

@@ -27,14 +27,17 @@ public sealed class ChartTokenTests
 
     /// <summary>Helm deletes a resource that leaves the manifest, unless the resource in the cluster is marked.</summary>
     [Fact]
-    public async Task First_upgrade_from_a_manifest_with_the_secret_only_marks_it_as_kept()
+    public async Task First_upgrade_from_a_manifest_with_the_secret_marks_and_completes_it()
     {
         var existing = Existing(isKept: false);
 
         var secret = Assert.Single(await UpgradeAsync(existing));
 
         Assert.Equal((null, "keep"), (AnnotationOf(secret, Hook), AnnotationOf(secret, Policy)));
-        Assert.Equal(DataOf(existing).Where(entry => entry.Key != "clients.json").ToDictionary(), DataOf(secret));
+        Assert.NotEmpty(DataOf(secret)["metrics-token"]);
+        Assert.Equal(
+            DataOf(existing).Where(entry => entry.Key != "clients.json").ToDictionary(),
+            DataOf(secret).Where(entry => entry.Key != "metrics-token").ToDictionary());
     }
 
     [Fact]
