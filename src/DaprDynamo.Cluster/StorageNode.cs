@@ -268,7 +268,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         if (setting is not null && membership.Discovery.IsStandalone)
         {
             throw new MembershipOptionsException(
-                $"{setting}, but the node has no way to find the cluster. List other nodes in 'Dynamo:Seeds', or use Consul discovery.");
+                $"{setting}, but the node has no way to find the cluster. Set 'Dynamo:Seeds', or use Consul discovery.");
         }
     }
 }

@@ -120,7 +120,7 @@ internal sealed class ClusterBootstrapper(
     private Approval CheckCreationSetting(DiscoveryResult discovered, List<(Seed Seed, PeerResponse Response)> seeds)
     {
         var emptyCount = seeds.Select(static pair => pair.Response).OfType<ClusterNotFound>().Select(static empty => empty.Self.NodeId)
-            .Concat(discovered.IsSelfFirstSeed ? [node.SelfId] : []).Distinct(StringComparer.Ordinal).Count();
+            .Append(node.SelfId).Distinct(StringComparer.Ordinal).Count();
         var needed = Math.Max(2, (discovered.ListedSeedCount / 2) + 1);
         return node.Members.Options.Creation switch
         {

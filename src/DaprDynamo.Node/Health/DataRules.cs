@@ -49,9 +49,10 @@ internal static class DataRules
         Title = "In a second cluster",
         Detail = $"{facts.NodeId} started empty while its seed {seed} was down, and that seed belongs to an older cluster.",
         Impact = "The node has stopped serving. The writes that it has accepted are intact, but the older cluster lacks them.",
-        Remedy = "Keep clients away from the node, restart it without Dynamo:Seeds or Consul, and run 'daprdynamo backup FILE' with only "
-            + "its --address. Then start it with its usual settings and an empty data directory, and run 'daprdynamo restore FILE'. "
-            + "If the older cluster is the obsolete one, remove its nodes from the seeds instead.",
+        Remedy = "First find out which cluster has your data. If the older one is obsolete, remove its nodes from the seeds. Otherwise "
+            + "keep clients away, restart all nodes of this cluster without Dynamo:Seeds or Consul, and run 'daprdynamo backup FILE' with "
+            + "only their --address. Then start them all with their usual settings and empty data directories, and run "
+            + "'daprdynamo restore FILE'.",
     };
 
     private static ClusterProblem? FindNearlyFullDisk(NodeFacts facts)

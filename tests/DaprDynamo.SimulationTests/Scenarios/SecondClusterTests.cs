@@ -62,6 +62,17 @@ public class SecondClusterTests
         Assert.Equal(isCreated, scenario.Cluster.Nodes[0].Engine!.ClusterId is not null);
     }
 
+    [Fact]
+    public void Two_nodes_that_list_only_each_other_are_a_majority()
+    {
+        using var scenario = Scenario.CreateWithoutBootstrap(new(), SeedsOf("node-1", [2]), SeedsOf("node-2", [1]));
+        scenario.Cluster.Nodes.ToList().ForEach(static node => node.Creation = ClusterCreation.WithSeedMajority);
+
+        StartAndWait(scenario, scenario.Cluster.Nodes);
+
+        RunUntilOneCluster(scenario);
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(-400)]
