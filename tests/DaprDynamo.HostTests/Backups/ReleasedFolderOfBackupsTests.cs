@@ -53,7 +53,10 @@ public sealed class ReleasedFolderOfBackupsTests
         var added = BackupSummary.Of(old.Name with { StartedAt = backup.StartedAt.UtcDateTime }, backup, old.SizeBytes);
         var pruner = new BackupPruner(store, _ => Task.CompletedTask);
 
-        Assert.Empty(await pruner.PruneAsync(added with { SizeBytes = old.SizeBytes / 3 }, keep: 1, CancellationToken.None));
+        // A backup of 0.4.0 has no summary, so its size stands in for its number of keys.
+        var shrunken = added with { SizeBytes = old.SizeBytes / 3, KeyCount = added.KeyCount / 3 };
+
+        Assert.Empty(await pruner.PruneAsync(shrunken, keep: 1, CancellationToken.None));
         Assert.Equal([store.LocationOf(old.Name.ToString())], await pruner.PruneAsync(added, keep: 1, CancellationToken.None));
     }
 }

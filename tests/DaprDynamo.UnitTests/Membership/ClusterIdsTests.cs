@@ -32,5 +32,6 @@ public class ClusterIdsTests
     }
 
     [Fact]
-    public void Two_clusters_of_earlier_releases_have_no_order() => Assert.False(ClusterIds.IsOlder("a-00000000000000ff", OfEarlierRelease));
+    public void Two_clusters_of_earlier_releases_have_no_order() =>
+        Assert.False(ClusterIds.IsOlder("a-00000000000000ff", OfEarlierRelease));
 }
