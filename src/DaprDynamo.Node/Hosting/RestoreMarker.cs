@@ -18,8 +18,13 @@ internal sealed class RestoreMarker(RunningNode running, TimeProvider time, ILog
     /// <exception cref="StartupFailureException">The directory has a marker, so the copy has failed or is in another place.</exception>
     internal static void RequireAbsent(NodeOptions options)
     {
+        if (options.Storage == StorageKind.Memory)
+        {
+            return;
+        }
+
         var folder = Path.GetFullPath(options.EffectiveDataDirectory);
-        if (options.Storage != StorageKind.Memory && FileNames.Select(name => Path.Combine(folder, name)).Any(File.Exists))
+        if (FileNames.Select(name => Path.Combine(folder, name)).Any(File.Exists))
         {
             throw new StartupFailureException(
                 $"'{folder}' is marked as restored, but has no data of a cluster member. Check the copy, or delete the file 'restored'.",
