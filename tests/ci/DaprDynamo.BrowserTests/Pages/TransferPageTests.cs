@@ -19,7 +19,7 @@ public sealed class TransferPageTests(PortalFixture portal)
         var content = Encoding.Latin1.GetBytes("Customers\r\nid;name\r\n007;Zoë\r\n8;=1+1\r\n8;Bob\r\n");
         var file = new FilePayload { Name = "people.csv", MimeType = "text/csv", Buffer = content };
 
-        await tab.Field("File to import").SetInputFilesAsync(file);
+        await ChooseAsync(tab, file);
         await tab.Button("id").ClickAsync();
         await Expect(tab.Field("Key field")).ToHaveValueAsync("id");
         await tab.Field("Prefix to add").FillAsync(prefix);
@@ -75,6 +75,13 @@ public sealed class TransferPageTests(PortalFixture portal)
         await Expect(prediction).ToBeHiddenAsync();
     }
 
-    private static Task ChooseCsvAsync(Tab tab, string text) => tab.Field("File to import")
-        .SetInputFilesAsync(new FilePayload { Name = "table.csv", MimeType = "text/csv", Buffer = Encoding.UTF8.GetBytes(text) });
+    private static Task ChooseCsvAsync(Tab tab, string text) =>
+        ChooseAsync(tab, new FilePayload { Name = "table.csv", MimeType = "text/csv", Buffer = Encoding.UTF8.GetBytes(text) });
+
+    /// <summary>Blazor attaches its listener one round trip after it has rendered the input, and misses a file chosen earlier.</summary>
+    private static async Task ChooseAsync(Tab tab, FilePayload file)
+    {
+        await tab.Page.WaitForFunctionAsync("() => document.querySelector('input[type=file]')?._blazorInputFileNextFileId >= 0");
+        await tab.Field("File to import").SetInputFilesAsync(file);
+    }
 }
