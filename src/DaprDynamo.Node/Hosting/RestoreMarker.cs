@@ -1,3 +1,4 @@
+using DaprDynamo.Cluster.Records;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.ServiceDefaults.Startup;
 
@@ -33,7 +34,7 @@ internal sealed class RestoreMarker(RunningNode running, TimeProvider time, ILog
     }
 
     /// <summary>Returns the markers' paths.</summary>
-    /// <exception cref="StartupFailureException">The data directory cannot be listed.</exception>
+    /// <exception cref="StoreCorruptException">The data directory cannot be listed.</exception>
     internal static IReadOnlyList<string> FindAll(NodeOptions options)
     {
         try
@@ -44,9 +45,8 @@ internal sealed class RestoreMarker(RunningNode running, TimeProvider time, ILog
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw new StartupFailureException(
-                $"Cannot list the data directory '{Path.GetFullPath(options.EffectiveDataDirectory)}'. {failure.Message}",
-                StartupFailure.ExitCodeFailed, failure);
+            throw new StoreCorruptException(
+                $"Cannot list the data directory '{Path.GetFullPath(options.EffectiveDataDirectory)}'. {failure.Message}", failure);
         }
     }
 
