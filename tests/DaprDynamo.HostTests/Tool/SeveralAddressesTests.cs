@@ -29,6 +29,9 @@ public sealed class SeveralAddressesTests : IDisposable
         (await _tool.RunAsync("put", "cart", "7")).ShouldSucceed();
         var dead = cluster[1].Address.Authority;
 
+        // Until heartbeats have told every node that the others are ready, one stopped node looks like the loss of two copies.
+        await _tool.WaitUntilHealthyAsync();
+
         await cluster.StopAsync("node-1");
 
         var backup = (await _tool.RunAsync("backup", _tool.Folder, "--keep", "14", "--allow-degraded", "--json")).ShouldSucceed();

@@ -82,13 +82,14 @@ public sealed class ChartTests
         var container = pod["spec"]!["containers"]![0]!;
         string[] arguments = [.. container["args"]!.AsArray().Select(argument => (string)argument!)];
         var variables = container["env"]!.AsArray().ToDictionary(variable => (string)variable!["name"]!);
+        var addresses = ((string)variables[ClusterConnectionSettings.AddressVariable]!["value"]!).Split(',');
         var clients = chart.One("NetworkPolicy", Name)["spec"]!["ingress"]![1]!["from"]!.AsArray();
 
         Assert.Equal(["backup", "/backups/$(JOB_NAME).backup", "--consistent", "--rate=2000", "--allow-degraded"], arguments);
         Assert.Empty(ToolRun.CreateCommandTree().Parse(arguments).Errors);
         Assert.Equal($"daprdynamo-tool:{NodeHost.Version}", (string?)container["image"]);
         Assert.Equal(["JOB_NAME", ClusterConnectionSettings.AddressVariable, ClusterConnectionSettings.ApiTokenVariable], variables.Keys);
-        Assert.Equal($"http://{Name}.shop.svc:5081", (string?)variables[ClusterConnectionSettings.AddressVariable]!["value"]);
+        Assert.Equal($"http://{Name}.shop.svc:5081", addresses[0]);
         Assert.Equal("backups", (string?)pod["spec"]!["volumes"]![0]!["persistentVolumeClaim"]!["claimName"]);
         Assert.Contains(clients, client => JsonNode.DeepEquals(client!["podSelector"]!["matchLabels"], pod["metadata"]!["labels"]));
         Assert.Empty((await RenderedChart.RenderAsync()).All("CronJob"));
