@@ -61,7 +61,7 @@ public sealed class BatchOperation<T> : BatchOperation
         catch (JsonException unreadable)
         {
             // Fail only this operation, so that one value that cannot be deserialized does not affect the rest of the batch.
-            Fail(new DaprDynamoException($"The stored value cannot be deserialized: {unreadable.Message}", response.Status, unreadable));
+            Fail(new DaprDynamoException(unreadable.Message, response.Status, unreadable));
         }
     }
 

@@ -23,6 +23,9 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
 
     internal HttpStatusCode Status => response.StatusCode;
 
+    /// <summary>The key of the request, for error messages.</summary>
+    internal string Key { get; set; } = "";
+
     /// <summary>The key's values, vector clock and expiry, as far as the body contains them; null if the body cannot be parsed.</summary>
     internal KeyStateResponse? State => _state ??= ResponseJson.ReadOrNull(body, ApiJson.Context.KeyStateResponse);
 
@@ -109,11 +112,12 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
     /// <summary>
     /// Deserializes the key's values and version from the response to a read, or to a conditional write whose condition failed.
     /// </summary>
-    internal Versioned<T> Read<T>(JsonSerializerOptions json) => ToVersioned(Deserialize<T>(ReadRawValues(), json), State, Tag?.ToString());
+    internal Versioned<T> Read<T>(JsonSerializerOptions json) =>
+        ToVersioned(Deserialize<T>(Key, ReadRawValues(), json), State, Tag?.ToString());
 
     /// <summary>Deserializes the values and version of one entry in this response, which is a page of a key listing.</summary>
     internal Versioned<T> ReadEntry<T>(KeyEntryResponse entry, JsonSerializerOptions json) =>
-        ToVersioned(Deserialize<T>(entry.Value ?? throw ToException(), json), entry, entry.ETag);
+        ToVersioned(Deserialize<T>(entry.Key, entry.Value ?? throw ToException(), json), entry, entry.ETag);
 
     /// <summary>Returns the value that a successful write stored, with the version from this response.</summary>
     internal Versioned<T> ToWriteResult<T>(T value) => ToVersioned([value], State, Tag?.ToString());
@@ -188,14 +192,16 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
     /// <inheritdoc/>
     public void Dispose() => response.Dispose();
 
-    private static IReadOnlyList<T> Deserialize<T>(IReadOnlyList<RawJson> values, JsonSerializerOptions json) => values is [var only]
-        ? [ValueJson.Deserialize<T>(only, json)]
-        : [.. values.Select(value => ValueJson.Deserialize<T>(value, json))];
+    private static IReadOnlyList<T> Deserialize<T>(string key, IReadOnlyList<RawJson> values, JsonSerializerOptions json) =>
+        values is [var only]
+            ? [ValueJson.Deserialize<T>(key, only, json)]
+            : [.. values.Select(value => ValueJson.Deserialize<T>(key, value, json))];
 
     private KeyResponse ToBatchOperationResult(BatchOperationResponse result, KeyRequest operation) =>
         new(new((HttpStatusCode)result.Status), body: [], ErrorBody.Of(result), operation.IsReadOnly, followsUnknownAttempt)
         {
             _state = result,
+            Key = operation.Key,
             Coordinator = Coordinator,
         };
 

@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using DaprDynamo.Contracts.PublicApi;
@@ -6,31 +8,71 @@ using DaprDynamo.Contracts.PublicApi;
 namespace DaprDynamo.Client.Keys;
 
 /// <summary>
-/// Serializes and deserializes stored values with the application's serializer options. Those options apply only to the value, never to the
-/// request that contains it. Works in trimmed and native AOT applications.
+/// Serializes and deserializes stored values with the application's serializer options, amended by <see cref="EmptyContracts"/> and
+/// <see cref="CaseInsensitiveContract"/> so that no value is lost silently. The options apply only to the value, never to the request that
+/// contains it. Works in trimmed and native AOT applications.
 /// </summary>
-internal static class ValueJson
+internal sealed class ValueJson
 {
-    internal static RawJson Serialize<T>(T value, JsonSerializerOptions json) =>
-        new(JsonSerializer.SerializeToUtf8Bytes(value, GetJsonTypeInfo<T>(json)));
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, ValueJson> ByApplicationOptions = [];
 
-    internal static T Deserialize<T>(RawJson value, JsonSerializerOptions json) =>
-        JsonSerializer.Deserialize(value.Utf8.Span, GetJsonTypeInfo<T>(json))!;
+    private readonly JsonSerializerOptions _options;
+    private readonly ConcurrentDictionary<Type, CaseInsensitiveContract> _caseInsensitiveContracts = [];
 
-    /// <summary>Returns the serialization metadata for <typeparamref name="T"/> from the application's serializer options.</summary>
-    /// <exception cref="NotSupportedException">The options have no metadata for the type, and reflection is disabled.</exception>
-    private static JsonTypeInfo<T> GetJsonTypeInfo<T>(JsonSerializerOptions json)
+    private ValueJson(JsonSerializerOptions json)
     {
         if (json.TypeInfoResolver is null && JsonSerializer.IsReflectionEnabledByDefault)
         {
             AddReflectionResolver(json);
         }
 
-        return (JsonTypeInfo<T>)json.GetTypeInfo(typeof(T));
+        // Freeze the application's options, as the serializer does, because the copy would silently miss a later change.
+        json.TypeInfoResolver ??= JsonTypeInfoResolver.Combine();
+        json.MakeReadOnly();
+        _options = new(json) { TypeInfoResolver = json.TypeInfoResolver.WithAddedModifier(EmptyContracts.Amend) };
+        _options.MakeReadOnly();
     }
+
+    /// <exception cref="NotSupportedException">The options have no metadata for the type, or the value would lose its data.</exception>
+    internal static RawJson Serialize<T>(T value, JsonSerializerOptions json) =>
+        new(JsonSerializer.SerializeToUtf8Bytes(value, (JsonTypeInfo<T>)For(json)._options.GetTypeInfo(typeof(T))));
+
+    /// <exception cref="JsonException">The value is not a <typeparamref name="T"/>.</exception>
+    /// <exception cref="NotSupportedException">The options cannot create a <typeparamref name="T"/>.</exception>
+    internal static T Deserialize<T>(string key, RawJson value, JsonSerializerOptions json)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(value.Utf8.Span, (JsonTypeInfo<T>)For(json).ContractToRead(typeof(T), value))!;
+        }
+        catch (JsonException failure)
+        {
+            throw new JsonException(Describe(failure), failure.Path, failure.LineNumber, failure.BytePositionInLine, failure);
+        }
+        catch (NotSupportedException failure)
+        {
+            throw new NotSupportedException(Describe(failure), failure);
+        }
+
+        string Describe(Exception failure) => $"The value of the key '{key}' cannot be read as {typeof(T)}. {failure.Message}";
+    }
+
+    private static ValueJson For(JsonSerializerOptions json) => ByApplicationOptions.GetValue(json, static options => new(options));
 
     /// <summary>Adds the reflection-based resolver, as the serializer does when it first uses options that have none.</summary>
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Called only where reflection is enabled.")]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Called only where reflection is enabled.")]
     private static void AddReflectionResolver(JsonSerializerOptions json) => json.MakeReadOnly(populateMissingResolver: true);
+
+    private JsonTypeInfo ContractToRead(Type type, RawJson value)
+    {
+        var exact = _options.GetTypeInfo(type);
+        if (_options.PropertyNameCaseInsensitive)
+        {
+            return exact;
+        }
+
+        var contract = _caseInsensitiveContracts.GetOrAdd(type, static (root, options) => new(root, options), _options);
+        return contract.IfUnambiguousFor(value.Utf8.Span) ?? exact;
+    }
 }

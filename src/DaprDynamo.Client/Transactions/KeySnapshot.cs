@@ -27,7 +27,7 @@ public sealed class KeySnapshot
             throw new ArgumentException($"The key '{key}' was not read. Add it to the keys that you pass to TransactAsync.", nameof(key));
         }
 
-        return new([.. read.Siblings.Select(value => ValueJson.Deserialize<T>(value, _json))], read.Clock, read.Coordinator)
+        return new([.. read.Siblings.Select(value => ValueJson.Deserialize<T>(key, value, _json))], read.Clock, read.Coordinator)
         {
             ETag = read.ETag,
             ExpiresAt = read.ExpiresAt,

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using Xunit;
 
@@ -28,6 +29,29 @@ public sealed class ValueTextTests(RunningStore store) : IClassFixture<RunningSt
         await store.Client().CreateAsync("as written", JsonElement.Parse($" {Json} "));
 
         Assert.Equal(Json, (await store.Client().GetAsync<JsonElement>("as written")).Value.GetRawText());
+    }
+
+    [Fact]
+    public async Task Every_way_to_read_a_value_of_another_type_names_its_key()
+    {
+        const string Key = "people/17";
+        var client = store.Client();
+        var batch = new KeyBatch();
+        var inBatch = batch.Get<int>(Key);
+        await client.OverwriteAsync(Key, "text");
+
+        await client.BatchAsync(batch);
+        Exception[] failures =
+        [
+            inBatch.Failure!,
+            await Assert.ThrowsAsync<JsonException>(() => client.GetAsync<int>(Key)),
+            await Assert.ThrowsAsync<JsonException>(() => client.TryCreateAsync(Key, 1)),
+            await Assert.ThrowsAsync<JsonException>(() => client.UpdateAsync<int>(Key, _ => 1)),
+            await Assert.ThrowsAsync<JsonException>(() => client.ListPageAsync<int>("people/")),
+            await Assert.ThrowsAsync<JsonException>(() => client.TransactAsync([Key], (read, _) => read.Get<int>(Key))),
+        ];
+
+        Assert.All(failures, failure => Assert.Matches($"{Key}.*Int32", failure.Message));
     }
 
     [Fact]

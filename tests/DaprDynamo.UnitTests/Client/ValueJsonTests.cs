@@ -1,0 +1,142 @@
+using System.Numerics;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
+using DaprDynamo.Client;
+using DaprDynamo.Client.Keys;
+using DaprDynamo.Contracts.PublicApi;
+using Xunit;
+
+namespace DaprDynamo.UnitTests.Client;
+
+/// <summary>No combination of a type and serializer options loses a value silently.</summary>
+public sealed partial class ValueJsonTests
+{
+    private static readonly JsonSerializerOptions Defaults = ApiJson.Options;
+    private static readonly JsonSerializerOptions CaseSensitive = new();
+
+    private interface IEvent;
+
+    [Fact]
+    public void Options_of_a_context_read_what_the_defaults_wrote_and_keep_their_own_names()
+    {
+        var read = Read<Order>(Write(new Order("Ann", 17), Defaults), Generated.Default.Options);
+
+        Assert.Equal(new Order("Ann", 17), read);
+        Assert.Equal("""{"Customer":"Ann","Total":17}""", Write(read, Generated.Default.Options));
+    }
+
+    [Fact]
+    public void Added_contexts_keep_the_defaults_and_each_other()
+    {
+        var options = new DaprDynamoClientOptions { Json = new(Defaults) { TypeInfoResolver = SerializingOnly.Default } };
+        var added = new DaprDynamoClientOptions();
+
+        options.AddJsonContext(Generated.Default);
+        added.AddJsonContext(Generated.Default);
+
+        Assert.Equal([Generated.Default, SerializingOnly.Default], options.Json!.TypeInfoResolverChain);
+        Assert.Same(Generated.Default, added.Json!.GetTypeInfo(typeof(Order)).OriginatingResolver);
+        Assert.Equal("""{"customer":"Анна","total":17}""", Write(new Order("Анна", 17), added.Json));
+        Assert.Equal(17, Read<Order>("""{"total":"17"}""", added.Json).Total);
+    }
+
+    [Fact]
+    public void Names_are_matched_at_any_depth_although_dictionary_keys_differ_only_in_case()
+    {
+        var read = Read<Box<Dictionary<string, Order>>>("""{"content":{"a":{"total":1},"A":{"total":2}}}""", CaseSensitive);
+
+        Assert.Equal([("a", 1), ("A", 2)], read.Content.Select(pair => (pair.Key, pair.Value.Total)));
+    }
+
+    [Fact]
+    public void Two_spellings_of_a_name_are_matched_exactly()
+    {
+        Assert.Equal(new Twins(1, 2), Read<Twins>("""{"Id":1,"ID":2}""", CaseSensitive));
+        Assert.Equal(1, Read<Order>("""{"Total":1,"total":2}""", CaseSensitive).Total);
+        Assert.Equal(2, Read<Box<JsonObject>>("""{"Content":{"a":1,"A":2}}""", CaseSensitive).Content.Count);
+        Assert.Null(Read<JsonObject>("""{"a":1}""", CaseSensitive)["A"]);
+    }
+
+    [Fact]
+    public void Tuples_are_stored_whole_at_any_depth()
+    {
+        var value = new Box<List<(string, (int, int, int, int, int, int, int, int))>>([("Ann", (1, 2, 3, 4, 5, 6, 7, 8))]);
+
+        Assert.Equal("""{"item1":"Ann","item2":17}""", Write((Name: "Ann", Total: 17), Defaults));
+        Assert.Equal(value.Content, RoundTrip(value, Defaults).Content);
+        Assert.Equal(value.Content, RoundTrip(value, CaseSensitive).Content);
+        Assert.Equal((1, 2), RoundTrip<(int, int)?>((1, 2), Defaults));
+    }
+
+    [Fact]
+    public void Value_that_would_lose_its_data_is_rejected_with_its_type()
+    {
+        AssertRejected(Vector2.One, typeof(Vector2), Defaults);
+        AssertRejected(new Box<Vector2[]>([Vector2.One]), typeof(Vector2), Defaults);
+        AssertRejected(new Box<object>(Vector2.One), typeof(Vector2), Defaults);
+        AssertRejected(new Box<Vector2>(Vector2.One), typeof(Vector2), Generated.Default.Options);
+        AssertRejected(new Box<BigInteger>(17), typeof(BigInteger), Defaults);
+        AssertRejected<List<IEvent>>([new Order("Ann", 17)], typeof(Order), Defaults);
+
+        static void AssertRejected<T>(T value, Type culprit, JsonSerializerOptions json) =>
+            Assert.Contains(culprit.Name, Assert.Throws<NotSupportedException>(() => Write(value, json)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Value_without_data_to_lose_is_stored_as_before()
+    {
+        Assert.Equal("{}", Write(new Marker(), Defaults));
+        Assert.Equal("{}", Write(new { }, Defaults));
+        Assert.Equal("{}", Write(new Ignored(1), Defaults));
+        Assert.Equal("[{}]", Write<List<IEvent>>([new Marker()], Defaults));
+        Assert.Equal("""{"content":null}""", Write(new Box<Vector2?>(null), Defaults));
+        Assert.Equal("""{"Customer":"Ann","Total":17}""", Write(new Order("Ann", 17), SerializingOnly.Default.Options));
+        Assert.Equal(new Marker(), Read<Marker>("""{"any":1}""", Defaults));
+    }
+
+    [Fact]
+    public void Fields_that_other_options_have_stored_are_not_read_as_empty()
+    {
+        var stored = Write(Vector2.One, new(Defaults) { IncludeFields = true });
+
+        Assert.Throws<JsonException>(() => Read<Vector2>(stored, Defaults));
+    }
+
+    [Fact]
+    public void Error_in_reading_keeps_its_type_and_names_the_key_and_the_type()
+    {
+        var mismatch = Assert.Throws<JsonException>(() => Read<Order>("""{"total":[]}""", Defaults));
+        var unsupported = Assert.Throws<NotSupportedException>(() => Read<IEvent>("{}", Defaults));
+
+        Assert.Equal("$.total", mismatch.Path);
+        Assert.Matches("orders/17.*Order", mismatch.Message);
+        Assert.Matches("orders/17.*IEvent", unsupported.Message);
+    }
+
+    private static string Write<T>(T value, JsonSerializerOptions json) => ValueJson.Serialize(value, json).ToString();
+
+    private static T Read<T>(string stored, JsonSerializerOptions json) =>
+        ValueJson.Deserialize<T>("orders/17", new(Encoding.UTF8.GetBytes(stored)), json);
+
+    private static T RoundTrip<T>(T value, JsonSerializerOptions json) => Read<T>(Write(value, json), json);
+
+    private sealed record Order(string Customer, int Total) : IEvent;
+
+    private sealed record Marker : IEvent;
+
+    private sealed record Box<T>(T Content);
+
+    private sealed record Ignored([property: JsonIgnore] int Transient);
+
+    private readonly record struct Twins(int Id, [property: JsonPropertyName("ID")] int Other);
+
+    [JsonSerializable(typeof(Order))]
+    [JsonSerializable(typeof(Box<Vector2>))]
+    private sealed partial class Generated : JsonSerializerContext;
+
+    [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Serialization)]
+    [JsonSerializable(typeof(Order))]
+    private sealed partial class SerializingOnly : JsonSerializerContext;
+}
