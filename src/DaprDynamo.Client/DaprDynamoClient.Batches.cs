@@ -29,7 +29,8 @@ public sealed partial class DaprDynamoClient
     public Task BatchAsync(KeyBatch batch, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(batch);
-        return CreateSender(batch).SendAsync(batch.Operations, cancellationToken);
+        return Telemetry.ObserveAsync(
+            "Batch", key: null, () => CreateSender(batch).SendAsync(batch.Operations, cancellationToken), batch.Operations.Count);
     }
 
     /// <summary>Sends each read or linearizable write of a batch as a single request. Each operation then holds its result.</summary>

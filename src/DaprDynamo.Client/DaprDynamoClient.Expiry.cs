@@ -22,8 +22,7 @@ public sealed partial class DaprDynamoClient
         string key, T value, ValueExpiry expiry, int? quorum = null, CancellationToken cancellationToken = default)
     {
         var write = KeyRequest.Create(key, ValueJson.Serialize(value, Json), quorum, expiry);
-        using var response = await _keyConnection.SendAtMostOnceAsync(write, cancellationToken).ConfigureAwait(false);
-        return response.ToCreateResult(value, Json);
+        return await CallAsync("Create", write, response => response.ToCreateResult(value, Json), cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -44,8 +43,7 @@ public sealed partial class DaprDynamoClient
     {
         ArgumentNullException.ThrowIfNull(clock);
         var write = KeyRequest.Put(key, ValueJson.Serialize(value, Json), clock, quorum, expiry);
-        using var response = await _keyConnection.SendAtMostOnceAsync(write, cancellationToken).ConfigureAwait(false);
-        return response.ToPutResult(value);
+        return await CallAsync("Put", write, response => response.ToPutResult(value), cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -64,8 +62,8 @@ public sealed partial class DaprDynamoClient
         string key, T value, ValueExpiry expiry, int? quorum = null, CancellationToken cancellationToken = default)
     {
         var write = KeyRequest.CreateIfAbsent(key, ValueJson.Serialize(value, Json), quorum, expiry);
-        using var response = await _keyConnection.SendIdempotentAsync(write, cancellationToken).ConfigureAwait(false);
-        return response.ToCreateResult(value, Json);
+        return await CallAsync("TryCreate", write, response => response.ToCreateResult(value, Json), cancellationToken)
+            .ConfigureAwait(false);
     }
 
     /// <summary>
@@ -85,8 +83,8 @@ public sealed partial class DaprDynamoClient
         string key, T value, string etag, ValueExpiry expiry, int? quorum = null, CancellationToken cancellationToken = default)
     {
         var write = KeyRequest.ReplaceIfMatch(key, ValueJson.Serialize(value, Json), EntityTags.Parse(etag), quorum, expiry);
-        using var response = await _keyConnection.SendIdempotentAsync(write, cancellationToken).ConfigureAwait(false);
-        return response.ToReplaceResult(value, Json);
+        return await CallAsync("TryReplace", write, response => response.ToReplaceResult(value, Json), cancellationToken)
+            .ConfigureAwait(false);
     }
 
     /// <summary>
@@ -105,7 +103,6 @@ public sealed partial class DaprDynamoClient
         string key, T value, ValueExpiry expiry, int? quorum = null, CancellationToken cancellationToken = default)
     {
         var write = KeyRequest.Overwrite(key, ValueJson.Serialize(value, Json), quorum, expiry);
-        using var response = await _keyConnection.SendIdempotentAsync(write, cancellationToken).ConfigureAwait(false);
-        return response.ToOverwriteResult(value);
+        return await CallAsync("Overwrite", write, response => response.ToOverwriteResult(value), cancellationToken).ConfigureAwait(false);
     }
 }

@@ -67,8 +67,7 @@ public sealed partial class DaprDynamoClient
     public async Task<bool> TryDeleteAsync(string key, string etag, int? quorum = null, CancellationToken cancellationToken = default)
     {
         var delete = KeyRequest.DeleteIfMatch(key, EntityTags.Parse(etag), quorum);
-        using var response = await _keyConnection.SendIdempotentAsync(delete, cancellationToken).ConfigureAwait(false);
-        return response.ToConditionalDeleteResult();
+        return await CallAsync("TryDelete", delete, KeyResults.ToConditionalDeleteResult, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>

@@ -105,7 +105,9 @@ public sealed partial class DaprDynamoClient
         KeyAddress.ValidateAndCountUtf8Bytes(after);
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, KeyApi.MaxPageLimit);
-        return new PrefixOperations(_keyConnection).ReadEntryPageAsync<T>(prefix, after, limit, readsAllReplicas, Json, cancellationToken);
+        var listing = new PrefixOperations(_keyConnection);
+        return Telemetry.ObserveAsync(
+            "List", prefix, () => listing.ReadEntryPageAsync<T>(prefix, after, limit, readsAllReplicas, Json, cancellationToken));
     }
 
     /// <summary>
@@ -127,7 +129,8 @@ public sealed partial class DaprDynamoClient
     {
         ArgumentException.ThrowIfNullOrEmpty(prefix);
         KeyAddress.ValidateAndCountUtf8Bytes(prefix);
-        return new PrefixOperations(_keyConnection).DeleteAsync(prefix, quorum: null, isDryRun, cancellationToken);
+        return Telemetry.ObserveAsync(
+            "DeleteAll", prefix, () => new PrefixOperations(_keyConnection).DeleteAsync(prefix, quorum: null, isDryRun, cancellationToken));
     }
 
     /// <inheritdoc cref="PrefixOperations.ReadBackupChangesAsync"/>

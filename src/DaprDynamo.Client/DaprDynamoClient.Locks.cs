@@ -36,8 +36,11 @@ public sealed partial class DaprDynamoClient
     /// The key holds a value that is not a lock, a node runs a release before 0.2.0, or the store rejects the request, for example because
     /// of a wrong token. An outage causes no exception: the client logs it and retries.
     /// </exception>
-    public Task<LockLease> AcquireLockAsync(string name, TimeSpan ttl, CancellationToken cancellationToken = default) =>
-        CreateLockAcquisition(name, ttl).AcquireAsync(cancellationToken);
+    public Task<LockLease> AcquireLockAsync(string name, TimeSpan ttl, CancellationToken cancellationToken = default)
+    {
+        var acquisition = CreateLockAcquisition(name, ttl);
+        return Telemetry.ObserveAsync("AcquireLock", name, () => acquisition.AcquireAsync(cancellationToken));
+    }
 
     /// <summary>Acquires a distributed lock if it is free, without waiting. See <see cref="AcquireLockAsync"/>.</summary>
     /// <param name="name">The lock's key, 1 to 1,024 bytes of UTF-8. Use this key only for the lock.</param>
@@ -56,8 +59,11 @@ public sealed partial class DaprDynamoClient
     /// The store is unavailable or rejects the request, the key holds a value that is not a lock, or a node runs a release before 0.2.0.
     /// After this exception, the caller does not hold the lock, and can safely try again.
     /// </exception>
-    public Task<LockLease?> TryAcquireLockAsync(string name, TimeSpan ttl, CancellationToken cancellationToken = default) =>
-        CreateLockAcquisition(name, ttl).TryAcquireAsync(cancellationToken);
+    public Task<LockLease?> TryAcquireLockAsync(string name, TimeSpan ttl, CancellationToken cancellationToken = default)
+    {
+        var acquisition = CreateLockAcquisition(name, ttl);
+        return Telemetry.ObserveAsync("TryAcquireLock", name, () => acquisition.TryAcquireAsync(cancellationToken));
+    }
 
     private LockAcquisition CreateLockAcquisition(string name, TimeSpan ttl)
     {

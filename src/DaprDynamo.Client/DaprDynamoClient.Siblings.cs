@@ -22,8 +22,9 @@ public sealed partial class DaprDynamoClient
         string key, IReadOnlyList<SiblingValue<T>> siblings, CancellationToken cancellationToken = default)
     {
         var request = CreateSiblingsRequest(key, siblings) with { IfNoneMatch = EntityTagHeaderValue.Any };
-        using var response = await _keyConnection.SendIdempotentAsync(request, cancellationToken).ConfigureAwait(false);
-        return response.Status == HttpStatusCode.PreconditionFailed
+        return await CallAsync("TryCreateSiblings", request, ToResult, cancellationToken).ConfigureAwait(false);
+
+        CreateResult<T> ToResult(KeyResponse response) => response.Status == HttpStatusCode.PreconditionFailed
             ? new(false, response.Read<T>(Json))
             : new(true, response.ToSiblingsWriteResult(siblings));
     }
@@ -42,8 +43,8 @@ public sealed partial class DaprDynamoClient
         string key, IReadOnlyList<SiblingValue<T>> siblings, CancellationToken cancellationToken = default)
     {
         var request = CreateSiblingsRequest(key, siblings) with { IsOverwrite = true };
-        using var response = await _keyConnection.SendIdempotentAsync(request, cancellationToken).ConfigureAwait(false);
-        return response.ToSiblingsWriteResult(siblings);
+        return await CallAsync("OverwriteSiblings", request, response => response.ToSiblingsWriteResult(siblings), cancellationToken)
+            .ConfigureAwait(false);
     }
 
     private KeyRequest CreateSiblingsRequest<T>(string key, IReadOnlyList<SiblingValue<T>> siblings)

@@ -30,7 +30,9 @@ public sealed partial class DaprDynamoClient
     {
         ArgumentNullException.ThrowIfNull(transaction);
         var sender = new TransactionSender(_keyConnection, Json, _time) { Limit = transaction.Limit };
-        return sender.SendAsync([.. transaction.Operations], transaction.Quorum, cancellationToken);
+        BatchOperation[] operations = [.. transaction.Operations];
+        return Telemetry.ObserveAsync(
+            "Transact", key: null, () => sender.SendAsync(operations, transaction.Quorum, cancellationToken), operations.Length);
     }
 
     /// <summary>
@@ -85,6 +87,7 @@ public sealed partial class DaprDynamoClient
         ArgumentNullException.ThrowIfNull(update);
         ArgumentOutOfRangeException.ThrowIfLessThan(maxTries, 1);
         var sender = new TransactionSender(_keyConnection, Json, _time);
-        return sender.UpdateAsync([.. keys.Distinct(StringComparer.Ordinal)], update, maxTries, cancellationToken);
+        string[] distinctKeys = [.. keys.Distinct(StringComparer.Ordinal)];
+        return Telemetry.ObserveAsync("Transact", key: null, () => sender.UpdateAsync(distinctKeys, update, maxTries, cancellationToken));
     }
 }

@@ -10,10 +10,11 @@ public sealed partial class DaprDynamoClient
     /// wrote the key in between, the update starts again. The new value keeps the key's expiry time.
     /// </summary>
     /// <remarks>
+    /// Concurrent updates of one key through this client, or through the clients of one registration, take turns instead of conflicting.
     /// If a response is lost, the client retries the write with the same idempotency key. The cluster deduplicates retries within its
     /// idempotency window (ten minutes by default), so the update is not applied twice. Calling this method again starts a new update.
-    /// Unlike <see cref="MergeAsync"/>, this method needs a majority of the key's replicas. Release 0.1.0 has no compare-and-swap. While
-    /// any node runs that release, this method falls back to <see cref="MergeAsync"/> and logs a warning. A merge is not deduplicated. To
+    /// Unlike <c>MergeAsync</c>, this method needs a majority of the key's replicas. Release 0.1.0 has no compare-and-swap. While
+    /// any node runs that release, this method falls back to <c>MergeAsync</c> and logs a warning. A merge is not deduplicated. To
     /// turn off the fallback, set <see cref="DaprDynamoClientOptions.UpdateMode"/>.
     /// </remarks>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
@@ -37,7 +38,51 @@ public sealed partial class DaprDynamoClient
         int maxTries = KeyUpdate.DefaultMaxTries,
         int? quorum = null,
         CancellationToken cancellationToken = default) =>
-        UpdateWithModeAsync(_updateMode, key, resolve, maxTries, quorum, cancellationToken);
+        UpdateAsync(key, resolve, ValueExpiry.Keep, maxTries, quorum, cancellationToken);
+
+    /// <summary>
+    /// Updates a key atomically, and sets its time to live. See
+    /// <see cref="UpdateAsync{T}(string, Func{IReadOnlyList{T}, T}, int, int?, CancellationToken)"/>.
+    /// </summary>
+    /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
+    /// <param name="resolve">Computes the new value from the key's current values. The function may be called several times.</param>
+    /// <param name="ttl">The time to live, from one second to ten years, rounded up to whole seconds. Each call restarts it.</param>
+    /// <param name="maxTries">The maximum number of write attempts, 1 or more.</param>
+    /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
+    /// <param name="cancellationToken">Cancels the update. A write may still take effect.</param>
+    /// <returns>The key's new value.</returns>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is not positive, or exceeds ten years.</exception>
+    /// <exception cref="DaprDynamoException">The update failed. See <see cref="DaprDynamoException.Outcome"/>.</exception>
+    public Task<Versioned<T>> UpdateAsync<T>(
+        string key,
+        Func<IReadOnlyList<T>, T> resolve,
+        TimeSpan ttl,
+        int maxTries = KeyUpdate.DefaultMaxTries,
+        int? quorum = null,
+        CancellationToken cancellationToken = default) =>
+        UpdateAsync(key, resolve, ValueExpiry.After(ttl), maxTries, quorum, cancellationToken);
+
+    /// <summary>
+    /// Updates a key atomically, and sets its expiry. See
+    /// <see cref="UpdateAsync{T}(string, Func{IReadOnlyList{T}, T}, int, int?, CancellationToken)"/>.
+    /// </summary>
+    /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
+    /// <param name="resolve">Computes the new value from the key's current values. The function may be called several times.</param>
+    /// <param name="expiry">When the value expires. With <see cref="ValueExpiry.Keep"/>, a new key never expires.</param>
+    /// <param name="maxTries">The maximum number of write attempts, 1 or more.</param>
+    /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
+    /// <param name="cancellationToken">Cancels the update. A write may still take effect.</param>
+    /// <returns>The key's new value.</returns>
+    /// <exception cref="DaprDynamoException">The update failed. See <see cref="DaprDynamoException.Outcome"/>.</exception>
+    public Task<Versioned<T>> UpdateAsync<T>(
+        string key,
+        Func<IReadOnlyList<T>, T> resolve,
+        ValueExpiry expiry,
+        int maxTries = KeyUpdate.DefaultMaxTries,
+        int? quorum = null,
+        CancellationToken cancellationToken = default) =>
+        Telemetry.ObserveAsync(
+            "Update", key, () => RunUpdateAsync<T>(_updateMode, new(key, resolve, expiry, maxTries, quorum, Json), cancellationToken));
 
     /// <summary>
     /// Updates a key without needing a majority of its replicas. This method reads the key, calls <paramref name="merge"/>, and writes the
@@ -72,22 +117,59 @@ public sealed partial class DaprDynamoClient
         Func<IReadOnlyList<T>, T> merge,
         int maxTries = KeyUpdate.DefaultMaxTries,
         int? quorum = null,
+        CancellationToken cancellationToken = default) =>
+        MergeAsync(key, merge, ValueExpiry.Keep, maxTries, quorum, cancellationToken);
+
+    /// <summary>
+    /// Updates a key without needing a majority of its replicas, and sets its time to live. See
+    /// <see cref="MergeAsync{T}(string, Func{IReadOnlyList{T}, T}, int, int?, CancellationToken)"/>.
+    /// </summary>
+    /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
+    /// <param name="merge">Computes the new value from the key's current values. The function may be called several times.</param>
+    /// <param name="ttl">The time to live, from one second to ten years, rounded up to whole seconds. Each call restarts it.</param>
+    /// <param name="maxTries">The maximum number of write attempts, 1 or more.</param>
+    /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
+    /// <param name="cancellationToken">Cancels the update. A write may still take effect.</param>
+    /// <returns>The key's new value.</returns>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is not positive, or exceeds ten years.</exception>
+    /// <exception cref="DaprDynamoException">The update failed. See <see cref="DaprDynamoException.Outcome"/>.</exception>
+    public Task<Versioned<T>> MergeAsync<T>(
+        string key,
+        Func<IReadOnlyList<T>, T> merge,
+        TimeSpan ttl,
+        int maxTries = KeyUpdate.DefaultMaxTries,
+        int? quorum = null,
+        CancellationToken cancellationToken = default) =>
+        MergeAsync(key, merge, ValueExpiry.After(ttl), maxTries, quorum, cancellationToken);
+
+    /// <summary>
+    /// Updates a key without needing a majority of its replicas, and sets its expiry. See
+    /// <see cref="MergeAsync{T}(string, Func{IReadOnlyList{T}, T}, int, int?, CancellationToken)"/>.
+    /// </summary>
+    /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
+    /// <param name="merge">Computes the new value from the key's current values. The function may be called several times.</param>
+    /// <param name="expiry">When the value expires. With <see cref="ValueExpiry.Keep"/>, a new key never expires.</param>
+    /// <param name="maxTries">The maximum number of write attempts, 1 or more.</param>
+    /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
+    /// <param name="cancellationToken">Cancels the update. A write may still take effect.</param>
+    /// <returns>The key's new value.</returns>
+    /// <exception cref="DaprDynamoException">The update failed. See <see cref="DaprDynamoException.Outcome"/>.</exception>
+    public Task<Versioned<T>> MergeAsync<T>(
+        string key,
+        Func<IReadOnlyList<T>, T> merge,
+        ValueExpiry expiry,
+        int maxTries = KeyUpdate.DefaultMaxTries,
+        int? quorum = null,
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(merge);
-        return UpdateWithModeAsync(UpdateMode.Merge, key, merge, maxTries, quorum, cancellationToken);
+        return Telemetry.ObserveAsync(
+            "Merge", key, () => RunUpdateAsync<T>(UpdateMode.Merge, new(key, merge, expiry, maxTries, quorum, Json), cancellationToken));
     }
 
-    /// <summary>
-    /// Runs a read-modify-write of a key in the given mode, ignoring <see cref="DaprDynamoClientOptions.UpdateMode"/>. Callers that depend
-    /// on atomicity pass <see cref="UpdateMode.Atomic"/>.
-    /// </summary>
-    internal async Task<Versioned<T>> UpdateWithModeAsync<T>(
-        UpdateMode mode, string key, Func<IReadOnlyList<T>, T> resolve, int maxTries, int? quorum, CancellationToken cancellationToken)
+    private async Task<Versioned<T>> RunUpdateAsync<T>(UpdateMode mode, KeyUpdate<T> update, CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(resolve);
-        ArgumentOutOfRangeException.ThrowIfLessThan(maxTries, 1);
-        var update = new KeyUpdate<T>(key, resolve, maxTries, quorum, Json);
+        update.ThrowIfInvalid();
         if (mode != UpdateMode.Merge)
         {
             var atomic = new AtomicUpdate<T>(_keyConnection, update, _time, mayFallBack: mode == UpdateMode.PreferAtomic);

@@ -100,13 +100,19 @@ public sealed partial class DaprDynamoClient
             IfNoneMatch = etag is null ? null : EntityTags.Parse(etag),
             WaitSeconds = LongPollWaitSeconds,
         };
+        return await Telemetry.ObserveAsync("WaitForChange", key, () => PollUntilChangedAsync<T>(wait, cancellationToken))
+            .ConfigureAwait(false);
+    }
+
+    private async Task<Versioned<T>> PollUntilChangedAsync<T>(KeyRequest wait, CancellationToken cancellationToken)
+    {
         for (var tries = 0; ;)
         {
             var sentAt = _time.GetTimestamp();
             try
             {
                 using var response = await _keyConnection.SendAtMostOnceAsync(wait, cancellationToken).ConfigureAwait(false);
-                if (response.Status != HttpStatusCode.NotModified && (etag is not null || !response.IsNotFound))
+                if (response.Status != HttpStatusCode.NotModified && (wait.IfNoneMatch is not null || !response.IsNotFound))
                 {
                     return response.ToGetResult<T>(Json);
                 }

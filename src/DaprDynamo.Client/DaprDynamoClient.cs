@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using DaprDynamo.Client.Diagnostics;
 using DaprDynamo.Client.Http;
 using DaprDynamo.Client.Keys;
 using DaprDynamo.Client.Routing;
@@ -13,7 +14,7 @@ namespace DaprDynamo.Client;
 /// <remarks>
 /// <para>
 /// <c>TryCreateAsync</c>, <c>TryReplaceAsync</c>, <see cref="TryDeleteAsync"/>, <c>OverwriteAsync</c> and
-/// <see cref="UpdateAsync"/> are linearizable, provided that all writers of the key use only these methods. They need a majority of the
+/// <c>UpdateAsync</c> are linearizable, provided that all writers of the key use only these methods. They need a majority of the
 /// key's replicas. Use them for counters and unique names. For locks, use <c>AcquireLockAsync</c>.
 /// </para>
 /// <para>
@@ -31,11 +32,15 @@ namespace DaprDynamo.Client;
 /// <para>
 /// Any request can throw a <see cref="DaprDynamoException"/>, most often <see cref="QuorumNotReachedException"/>,
 /// <see cref="DaprDynamoOverloadedException"/> or <see cref="DaprDynamoUnavailableException"/>. Check
-/// <see cref="DaprDynamoException.Outcome"/> before you retry. An invalid key causes an <see cref="ArgumentException"/>.
+/// <see cref="DaprDynamoException.Outcome"/> before you retry. An invalid key causes an <see cref="ArgumentException"/>, a value that
+/// cannot be stored a <see cref="NotSupportedException"/>, and a stored value of another type a <see cref="JsonException"/>.
 /// </para>
 /// </remarks>
 public sealed partial class DaprDynamoClient : IDaprDynamoClient
 {
+    /// <summary>The name of the client's activity source and meter, for OpenTelemetry's <c>AddSource</c> and <c>AddMeter</c>.</summary>
+    public const string TelemetryName = ClientTelemetry.Name;
+
     private readonly KeyConnection _keyConnection;
     private readonly WatchReader _watchReader;
     private readonly TimeProvider _time;
@@ -99,6 +104,8 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
     /// </summary>
     internal KeyConnection KeyConnection => _keyConnection;
 
+    private ClientTelemetry Telemetry => _keyConnection.Telemetry;
+
     /// <summary>Reads a key with eventual consistency.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
@@ -117,9 +124,8 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
     public async Task<Versioned<T>> GetAsync<T>(
         string key, ReadConsistency consistency, int? quorum = null, CancellationToken cancellationToken = default)
     {
-        using var response =
-            await _keyConnection.SendAtMostOnceAsync(KeyRequest.Read(key, consistency, quorum), cancellationToken).ConfigureAwait(false);
-        return response.ToGetResult<T>(Json);
+        var read = KeyRequest.Read(key, consistency, quorum);
+        return await CallAsync("Get", read, response => response.ToGetResult<T>(Json), cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -137,9 +143,13 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
         string key, TimeSpan ttl, int? quorum = null, CancellationToken cancellationToken = default)
     {
         var renew = new KeyRequest(HttpMethod.Get, key, quorum) { TimeToLive = TimeToLive.Of(ttl) };
-        using var response = await _keyConnection.SendAtMostOnceAsync(renew, cancellationToken).ConfigureAwait(false);
-        response.ThrowIfTtlRenewalSkipped();
-        return response.ToGetResult<T>(Json);
+        return await CallAsync("Renew", renew, ToResult, cancellationToken).ConfigureAwait(false);
+
+        Versioned<T> ToResult(KeyResponse response)
+        {
+            response.ThrowIfTtlRenewalSkipped();
+            return response.ToGetResult<T>(Json);
+        }
     }
 
     /// <summary>
@@ -204,8 +214,17 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
     /// <returns>False if the key had no value.</returns>
     public async Task<bool> DeleteAsync(string key, string? clock = null, int? quorum = null, CancellationToken cancellationToken = default)
     {
-        using var response =
-            await _keyConnection.SendAtMostOnceAsync(KeyRequest.Delete(key, clock, quorum), cancellationToken).ConfigureAwait(false);
-        return response.ToDeleteResult();
+        var delete = KeyRequest.Delete(key, clock, quorum);
+        return await CallAsync("Delete", delete, KeyResults.ToDeleteResult, cancellationToken).ConfigureAwait(false);
     }
+
+    /// <summary>Executes a call that consists of one request for one key.</summary>
+    private Task<T> CallAsync<T>(string operation, KeyRequest request, Func<KeyResponse, T> toResult, CancellationToken cancellationToken) =>
+        Telemetry.ObserveAsync(operation, request.Key, async () =>
+        {
+            using var response = request.IsLinearizableWrite
+                ? await _keyConnection.SendIdempotentAsync(request, cancellationToken).ConfigureAwait(false)
+                : await _keyConnection.SendAtMostOnceAsync(request, cancellationToken).ConfigureAwait(false);
+            return toResult(response);
+        });
 }

@@ -113,7 +113,7 @@ public interface IDaprDynamoClient
         string key, IReadOnlyList<SiblingValue<T>> siblings, CancellationToken cancellationToken = default) =>
         throw NotImplemented();
 
-    /// <inheritdoc cref="DaprDynamoClient.UpdateAsync"/>
+    /// <inheritdoc cref="DaprDynamoClient.UpdateAsync{T}(string, Func{IReadOnlyList{T}, T}, int, int?, CancellationToken)"/>
     Task<Versioned<T>> UpdateAsync<T>(
         string key,
         Func<IReadOnlyList<T>, T> resolve,
@@ -122,10 +122,50 @@ public interface IDaprDynamoClient
         CancellationToken cancellationToken = default) =>
         throw NotImplemented();
 
-    /// <inheritdoc cref="DaprDynamoClient.MergeAsync"/>
+    /// <inheritdoc cref="DaprDynamoClient.UpdateAsync{T}(string, Func{IReadOnlyList{T}, T}, TimeSpan, int, int?, CancellationToken)"/>
+    Task<Versioned<T>> UpdateAsync<T>(
+        string key,
+        Func<IReadOnlyList<T>, T> resolve,
+        TimeSpan ttl,
+        int maxTries = KeyUpdate.DefaultMaxTries,
+        int? quorum = null,
+        CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
+    /// <inheritdoc cref="DaprDynamoClient.UpdateAsync{T}(string, Func{IReadOnlyList{T}, T}, ValueExpiry, int, int?, CancellationToken)"/>
+    Task<Versioned<T>> UpdateAsync<T>(
+        string key,
+        Func<IReadOnlyList<T>, T> resolve,
+        ValueExpiry expiry,
+        int maxTries = KeyUpdate.DefaultMaxTries,
+        int? quorum = null,
+        CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
+    /// <inheritdoc cref="DaprDynamoClient.MergeAsync{T}(string, Func{IReadOnlyList{T}, T}, int, int?, CancellationToken)"/>
     Task<Versioned<T>> MergeAsync<T>(
         string key,
         Func<IReadOnlyList<T>, T> merge,
+        int maxTries = KeyUpdate.DefaultMaxTries,
+        int? quorum = null,
+        CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
+    /// <inheritdoc cref="DaprDynamoClient.MergeAsync{T}(string, Func{IReadOnlyList{T}, T}, TimeSpan, int, int?, CancellationToken)"/>
+    Task<Versioned<T>> MergeAsync<T>(
+        string key,
+        Func<IReadOnlyList<T>, T> merge,
+        TimeSpan ttl,
+        int maxTries = KeyUpdate.DefaultMaxTries,
+        int? quorum = null,
+        CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
+    /// <inheritdoc cref="DaprDynamoClient.MergeAsync{T}(string, Func{IReadOnlyList{T}, T}, ValueExpiry, int, int?, CancellationToken)"/>
+    Task<Versioned<T>> MergeAsync<T>(
+        string key,
+        Func<IReadOnlyList<T>, T> merge,
+        ValueExpiry expiry,
         int maxTries = KeyUpdate.DefaultMaxTries,
         int? quorum = null,
         CancellationToken cancellationToken = default) =>

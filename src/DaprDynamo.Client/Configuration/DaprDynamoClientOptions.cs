@@ -1,7 +1,10 @@
 using System.Collections.Immutable;
 using System.ComponentModel.DataAnnotations;
 using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using DaprDynamo.Client.Configuration;
+using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client;
 
@@ -49,12 +52,22 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
 
     /// <summary>
     /// The serializer options for values; null for the web defaults (camel case, and numbers can be read from strings). Trimmed and native
-    /// AOT applications must supply the options of a source-generated context.
+    /// AOT applications call <see cref="AddJsonContext"/>.
     /// </summary>
+    /// <remarks>
+    /// Whatever the options say, property names are read without regard to case, unless the type or the value has two spellings of a name.
+    /// Writing a value that would be stored without its data, such as a class with only fields, throws <see cref="NotSupportedException"/>.
+    /// </remarks>
     public JsonSerializerOptions? Json { get; set; }
 
     /// <summary>
-    /// Selects whether <see cref="DaprDynamoClient.UpdateAsync"/> uses compare-and-swap or merges siblings. The default is
+    /// Whether the client's spans contain keys, and the error messages that can quote them. The default is false, because keys often
+    /// identify people or sessions.
+    /// </summary>
+    public bool RecordKeys { get; set; }
+
+    /// <summary>
+    /// Selects whether <c>UpdateAsync</c> uses compare-and-swap or merges siblings. The default is
     /// <see cref="UpdateMode.PreferAtomic"/>.
     /// </summary>
     public UpdateMode UpdateMode { get; set; }
@@ -84,6 +97,23 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
         ArgumentException.ThrowIfNullOrWhiteSpace(appId);
         DaprAppId = appId;
         BaseAddress = NodeNames.AddressOfApp(appId);
+    }
+
+    /// <summary>
+    /// Adds source-generated metadata to <see cref="Json"/>, and keeps its settings. Values therefore have the same names as they had with
+    /// reflection.
+    /// </summary>
+    /// <param name="context">
+    /// The context, such as <c>MyContext.Default</c>. Only its types are used. To use the settings of its
+    /// <see cref="JsonSourceGenerationOptionsAttribute"/> too, assign its <see cref="JsonSerializerContext.Options"/> to <see cref="Json"/>.
+    /// </param>
+    /// <exception cref="ArgumentNullException"><paramref name="context"/> is null.</exception>
+    public void AddJsonContext(JsonSerializerContext context)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        var current = Json ?? ApiJson.Options;
+        var others = current.TypeInfoResolver ?? ApiJson.Options.TypeInfoResolver;
+        Json = new(current) { TypeInfoResolver = JsonTypeInfoResolver.Combine(context, others) };
     }
 
     /// <inheritdoc/>

@@ -1,6 +1,6 @@
 namespace DaprDynamo.Client;
 
-/// <summary>How <see cref="DaprDynamoClient.UpdateAsync"/> writes. See <see cref="DaprDynamoClientOptions.UpdateMode"/>.</summary>
+/// <summary>How <c>UpdateAsync</c> writes. See <see cref="DaprDynamoClientOptions.UpdateMode"/>.</summary>
 public enum UpdateMode
 {
     /// <summary>
@@ -17,7 +17,7 @@ public enum UpdateMode
     Atomic,
 
     /// <summary>
-    /// Like <see cref="DaprDynamoClient.MergeAsync"/>: can use fallbacks, and is not atomic. Release 0.1.0 of the client worked this way.
+    /// Like <c>MergeAsync</c>: can use fallbacks, and is not atomic. Release 0.1.0 of the client worked this way.
     /// </summary>
     Merge,
 }

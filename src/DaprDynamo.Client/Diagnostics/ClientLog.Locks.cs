@@ -17,6 +17,8 @@ internal sealed partial class ClientLog
     internal void WarnLockReleaseFailed(string name, Exception failure) =>
         LogReleaseFailed(logger, name, failure is OperationCanceledException ? "The cluster did not respond in time." : failure.Message);
 
+    internal void WarnLeaseUnreferenced(string name) => LogLeaseUnreferenced(logger, name);
+
     internal void WarnLeaseCallbackFailed(string name, Exception failure) => LogLeaseCallbackFailed(logger, name, failure);
 
     [LoggerMessage(20, LogLevel.Warning, "Acquiring the lock '{Name}' failed and is being retried: {Reason}")]
@@ -33,4 +35,9 @@ internal sealed partial class ClientLog
 
     [LoggerMessage(24, LogLevel.Warning, "A cancellation callback for the lock '{Name}' threw an exception.")]
     private static partial void LogLeaseCallbackFailed(ILogger logger, string name, Exception exception);
+
+    [LoggerMessage(25, LogLevel.Warning,
+        "The lease of the lock '{Name}' is no longer referenced, but was not disposed, so the lock is renewed until the process exits. "
+        + "Keep the lease in an 'await using' variable or in a field.")]
+    private static partial void LogLeaseUnreferenced(ILogger logger, string name);
 }

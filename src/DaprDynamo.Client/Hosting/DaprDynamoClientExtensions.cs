@@ -1,5 +1,6 @@
 using Dapr.Client;
 using DaprDynamo.Client.Configuration;
+using DaprDynamo.Client.Diagnostics;
 using DaprDynamo.Client.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -108,6 +109,8 @@ public static class DaprDynamoClientExtensions
                 {
                     sockets.ConnectTimeout = ConnectTimeout;
                 }
+
+                CallPropagator.Install(handler);
             })
             .ConfigureAdditionalHttpMessageHandlers((handlers, provider) =>
             {

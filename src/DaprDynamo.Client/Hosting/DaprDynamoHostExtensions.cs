@@ -6,6 +6,8 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
+using OpenTelemetry.Metrics;
+using OpenTelemetry.Trace;
 
 namespace DaprDynamo.Client;
 
@@ -18,17 +20,21 @@ public static class DaprDynamoHostExtensions
 {
     private const string Section = "Aspire:DaprDynamo:Client";
     private const string DisableHealthChecks = nameof(DisableHealthChecks);
+    private const string DisableMetrics = nameof(DisableMetrics);
+    private const string DisableTracing = nameof(DisableTracing);
     private const string HealthCheckName = "DaprDynamo.Client";
 
     /// <summary>
     /// Registers <see cref="DaprDynamoClient"/> and a health check. Both find the cluster through the connection string in
-    /// <c>ConnectionStrings:{connectionName}</c>. The application fails to start if no address is configured.
+    /// <c>ConnectionStrings:{connectionName}</c>. The application fails to start if no address is configured. If it uses OpenTelemetry,
+    /// the client's traces and metrics are turned on.
     /// </summary>
     /// <remarks>
     /// <para>
-    /// The settings <c>TimeoutMs</c>, <c>UpdateMode</c>, <c>BearerToken</c>, <c>ConfiguredNodesOnly</c> and <c>DisableHealthChecks</c>
-    /// are read from the configuration section <c>Aspire:DaprDynamo:Client:{connectionName}</c>. A setting that is missing there is read
-    /// from <c>Aspire:DaprDynamo:Client</c>.
+    /// The settings <c>TimeoutMs</c>, <c>UpdateMode</c>, <c>BearerToken</c>, <c>ConfiguredNodesOnly</c>, <c>RecordKeys</c>,
+    /// <c>DisableHealthChecks</c>, <c>DisableTracing</c> and <c>DisableMetrics</c> are read from the configuration section
+    /// <c>Aspire:DaprDynamo:Client:{connectionName}</c>. A setting that is missing there is read from <c>Aspire:DaprDynamo:Client</c>.
+    /// Traces and metrics cover all of the application's clients, unless they are disabled for each.
     /// </para>
     /// <para>
     /// A second call reconfigures the client, which then uses the address and the token from the second call's connection string.
@@ -62,6 +68,13 @@ public static class DaprDynamoHostExtensions
         ArgumentException.ThrowIfNullOrWhiteSpace(connectionName);
         var configuration = builder.Configuration;
         string? Setting(string name) => configuration[$"{Section}:{connectionName}:{name}"] ?? configuration[$"{Section}:{name}"];
+        bool? Flag(string name) => Setting(name) switch
+        {
+            null => null,
+            var text when bool.TryParse(text, out var isSet) => isSet,
+            var text => throw new InvalidOperationException($"'{Section}:{name}' is '{text}', not true or false."),
+        };
+
         var key = isKeyed ? connectionName : null;
         var isRepeated = builder.Services.HasClient(key);
         void Configure(DaprDynamoClientOptions options)
@@ -91,14 +104,8 @@ public static class DaprDynamoHostExtensions
                         $"'{Section}:{nameof(UpdateMode)}' is '{text}', not one of {string.Join(", ", Enum.GetNames<UpdateMode>())}.");
             }
 
-            if (Setting(nameof(options.ConfiguredNodesOnly)) is { } flag)
-            {
-                options.ConfiguredNodesOnly = bool.TryParse(flag, out var isRestricted)
-                    ? isRestricted
-                    : throw new InvalidOperationException(
-                        $"'{Section}:{nameof(options.ConfiguredNodesOnly)}' is '{flag}', not true or false.");
-            }
-
+            options.ConfiguredNodesOnly = Flag(nameof(options.ConfiguredNodesOnly)) ?? options.ConfiguredNodesOnly;
+            options.RecordKeys = Flag(nameof(options.RecordKeys)) ?? options.RecordKeys;
             ApplyConnectionString(options, connectionName, configuration.GetConnectionString(connectionName));
             configure?.Invoke(options);
         }
@@ -119,6 +126,16 @@ public static class DaprDynamoHostExtensions
         });
         var isDisabled = string.Equals(Setting(DisableHealthChecks), bool.TrueString, StringComparison.OrdinalIgnoreCase);
         SetHealthCheck(builder.Services, key, isEnabled: !isDisabled);
+        if (Flag(DisableTracing) != true)
+        {
+            builder.Services.ConfigureOpenTelemetryTracerProvider(static traces => traces.AddSource(DaprDynamoClient.TelemetryName));
+        }
+
+        if (Flag(DisableMetrics) != true)
+        {
+            builder.Services.ConfigureOpenTelemetryMeterProvider(static metrics => metrics.AddMeter(DaprDynamoClient.TelemetryName));
+        }
+
         return client;
     }
 

@@ -26,6 +26,10 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
 
     internal ClientLog Log => cluster.Log;
 
+    internal ClientTelemetry Telemetry => cluster.Telemetry;
+
+    internal UpdateQueue UpdateQueue => cluster.UpdateQueue;
+
     internal StreamRouting StreamRouting => cluster.StreamRouting;
 
     /// <summary>Adds headers to the message of each attempt, after requests have been coalesced; null to add none.</summary>
@@ -265,6 +269,7 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
 
         var answer = await KeyResponse.ReadAsync(response, request.IsReadOnly, result.OtherAttemptMayHaveApplied, cancellationToken)
             .ConfigureAwait(false);
+        answer.Key = request.Key;
         return new Round(answer.Verdict, answer, Failure: null, isAnyUnknown);
     }
 

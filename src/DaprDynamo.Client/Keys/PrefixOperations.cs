@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using DaprDynamo.Contracts.PublicApi;
@@ -208,6 +209,7 @@ internal sealed class PrefixOperations(KeyConnection store)
         return new KeyRequest(method, "", Quorum: null) { MultiKeyPathAndQuery = $"{path}?{string.Join('&', query)}" };
     }
 
+    /// <summary>Reads one page as a call of its own, because a span of the whole enumeration would include the caller's work.</summary>
     private Task<KeyResponse> ReadPageAsync(
         string prefix, string after, string delimiter, bool withValues, CancellationToken cancellationToken)
     {
@@ -218,6 +220,18 @@ internal sealed class PrefixOperations(KeyConnection store)
             (KeyApi.LimitParameter, (withValues ? ValuesPerPage : KeysPerPage).ToString(CultureInfo.InvariantCulture)),
             (KeyApi.ValuesParameter, withValues ? "true" : ""),
             (KeyApi.DelimiterParameter, delimiter));
-        return store.SendIdempotentAsync(request, cancellationToken);
+        return store.Telemetry.ObserveAsync("List", prefix, async () =>
+        {
+            var response = await store.SendIdempotentAsync(request, cancellationToken).ConfigureAwait(false);
+            if (response.Status == HttpStatusCode.OK)
+            {
+                return response;
+            }
+
+            using (response)
+            {
+                throw response.ToException();
+            }
+        });
     }
 }

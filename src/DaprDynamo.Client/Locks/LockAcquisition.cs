@@ -125,8 +125,7 @@ internal sealed class LockAcquisition(LockKey key, TimeProvider time)
                 $"The lock '{key.Name}' was not acquired, because the cluster responded so slowly that the lock had already expired.");
         }
 
-        var lease = new LockLease(new RenewingLease(key, value.Tag, term.Value, time));
-        return new AttemptResult(lease, CurrentHolder: null);
+        return new AttemptResult(RenewingLease.Start(key, value.Tag, term.Value, time), CurrentHolder: null);
     }
 
     private async Task<(bool IsCreated, LockValue? Value)> CreateAsync(CancellationToken cancellationToken)

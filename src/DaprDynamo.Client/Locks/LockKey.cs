@@ -31,6 +31,8 @@ internal sealed class LockKey(KeyConnection store, string name, TimeSpan ttl, Ti
 
     internal ClientLog Log => store.Log;
 
+    internal ClientTelemetry Telemetry => store.Telemetry;
+
     /// <summary>The current time on the monotonic clock that measures how long a lease is valid.</summary>
     internal TimeSpan Now => time.GetElapsedTime(_createdAtTimestamp);
 

@@ -4,7 +4,7 @@ namespace DaprDynamo.Client;
 
 /// <summary>
 /// A distributed lock that this process has acquired. The lease renews itself in the background until it is disposed or lost, so always
-/// dispose it. This class is thread-safe.
+/// dispose it. The client logs a warning if the lease is garbage collected before that. This class is thread-safe.
 /// </summary>
 /// <remarks>
 /// The lock is exclusive under three conditions: the holder is not paused, the holder stops its work when <see cref="CancellationToken"/>

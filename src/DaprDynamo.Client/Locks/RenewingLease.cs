@@ -28,7 +28,10 @@ internal sealed class RenewingLease : ILease
     private LeaseTerm _term;
     private Task _cancellationCallbacks = Task.CompletedTask;
 
-    internal RenewingLease(LockKey key, EntityTagHeaderValue tag, LeaseTerm term, TimeProvider time)
+    // The object that the application got; null once the warning about it has been logged. Only the renewal loop uses it.
+    private WeakReference<LockLease>? _handle;
+
+    private RenewingLease(LockKey key, EntityTagHeaderValue tag, LeaseTerm term, TimeProvider time)
     {
         _key = key;
         _lockETag = tag;
@@ -36,8 +39,6 @@ internal sealed class RenewingLease : ILease
         _time = time;
         _releaseTask = new(ReleaseAsync);
         _deadlineTimer = time.CreateTimer(_ => OnDeadlineTimer(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        OnDeadlineTimer();
-        _ = RenewUntilCancelledAsync(term);
     }
 
     public string Name => _key.Name;
@@ -57,6 +58,17 @@ internal sealed class RenewingLease : ILease
         }
     }
 
+    /// <summary>Starts to renew a lock that has just been acquired.</summary>
+    internal static LockLease Start(LockKey key, EntityTagHeaderValue tag, LeaseTerm term, TimeProvider time)
+    {
+        var lease = new RenewingLease(key, tag, term, time);
+        var handle = new LockLease(lease);
+        lease._handle = new(handle);
+        lease.OnDeadlineTimer();
+        _ = lease.RenewUntilCancelledAsync(term);
+        return handle;
+    }
+
     public ValueTask DisposeAsync() => new(_releaseTask.Value);
 
     private async Task ReleaseAsync()
@@ -69,7 +81,7 @@ internal sealed class RenewingLease : ILease
         using var timeout = new CancellationTokenSource(ReleaseTimeout, _time);
         try
         {
-            await _key.ReleaseAsync(_lockETag, timeout.Token).ConfigureAwait(false);
+            await _key.Telemetry.ObserveAsync("ReleaseLock", Name, () => _key.ReleaseAsync(_lockETag, timeout.Token)).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
@@ -92,9 +104,11 @@ internal sealed class RenewingLease : ILease
                 return;
             }
 
+            WarnOnceIfUnreferenced();
             try
             {
-                var renewed = await _key.RenewAsync(_lockETag, _renewalCancellation.Token).ConfigureAwait(false);
+                var renewed = await _key.Telemetry
+                    .ObserveAsync("RenewLock", Name, () => _key.RenewAsync(_lockETag, _renewalCancellation.Token)).ConfigureAwait(false);
                 if (renewed is not { } term)
                 {
                     Cancel("the key that stores the lock has expired, or was deleted or replaced");
@@ -119,6 +133,18 @@ internal sealed class RenewingLease : ILease
                 delay = Backoff.DelayAfterAttempts(failures);
             }
         }
+    }
+
+    /// <summary>Reports a lease that can no longer be disposed. It stays valid, because its holder may still be working.</summary>
+    private void WarnOnceIfUnreferenced()
+    {
+        if (_handle is null || _handle.TryGetTarget(out _))
+        {
+            return;
+        }
+
+        _handle = null;
+        _key.Log.WarnLeaseUnreferenced(Name);
     }
 
     private void ExtendLeaseIfStillHeld(LeaseTerm renewed)

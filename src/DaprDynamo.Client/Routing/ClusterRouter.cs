@@ -35,7 +35,10 @@ internal sealed class ClusterRouter : INodeObserver
 
         _options = options;
         Log = new ClientLog(logger ?? NullLogger.Instance, time);
-        Failover = new Failover(TimeSpan.FromMilliseconds(options.TimeoutMs * PerNodeTimeoutFraction), time, this);
+        Telemetry = new ClientTelemetry(options.RecordKeys);
+        var perNodeTimeout = TimeSpan.FromMilliseconds(options.TimeoutMs * PerNodeTimeoutFraction);
+        Failover = new Failover(perNodeTimeout, time, this);
+        UpdateQueue = new UpdateQueue(perNodeTimeout, time);
         StreamRouting = new StreamRouting(time);
         _nodeHealth = new NodeHealthTracker(options.ConfiguredNodes, time);
         _guard = new ClusterGuard(KeyApi.NodesPath, time) { OnOtherCluster = ExcludeNodeOfOtherCluster };
@@ -50,7 +53,11 @@ internal sealed class ClusterRouter : INodeObserver
 
     internal ClientLog Log { get; }
 
+    internal ClientTelemetry Telemetry { get; }
+
     internal Failover Failover { get; }
+
+    internal UpdateQueue UpdateQueue { get; }
 
     internal StreamRouting StreamRouting { get; }
 
@@ -97,8 +104,11 @@ internal sealed class ClusterRouter : INodeObserver
     /// <summary>Sends a request to one node, and stops routing to that node if it belongs to another cluster.</summary>
     /// <exception cref="WrongClusterException">The node belongs to another cluster.</exception>
     internal Task<HttpResponseMessage> SendAsync(
-        NodeAddress node, HttpRequestMessage request, ClusterGuard.Sender send, CancellationToken cancellationToken) =>
-        _guard.SendAsync(node, request, send, cancellationToken);
+        NodeAddress node, HttpRequestMessage request, ClusterGuard.Sender send, CancellationToken cancellationToken)
+    {
+        ClientTelemetry.RecordRequest(node);
+        return _guard.SendAsync(node, request, send, cancellationToken);
+    }
 
     private void ExcludeNodeOfOtherCluster(NodeAddress node)
     {

@@ -28,27 +28,15 @@ internal sealed class AtomicUpdate<T>(KeyConnection store, KeyUpdate<T> update, 
             // winning write. If the update must be atomic, the first read is strong too. Release 0.1.0 has no compare-and-swap, and a
             // strong read fails while any node runs that release, so a successful one proves that all nodes support compare-and-swap.
             var consistency = tries == 1 && mayFallBack ? ReadConsistency.Eventual : ReadConsistency.Strong;
-            var request = KeyRequest.Read(update.Key, consistency, update.Quorum).WithHeaderRejectedByOldNodes();
-            using var read = await SendAsync(request, cancellationToken).ConfigureAwait(false);
-            var current = read?.ToGetResult<T>(update.Json);
-            if (current is null or { Exists: true, ETag: null })
+
+            // Queue each attempt, and not the whole update, so that the delay after a conflict with another process holds up no caller.
+            var (isConflict, written) = await store.UpdateQueue
+                .RunAsync(update.Key, () => AttemptAsync(consistency, cancellationToken), cancellationToken).ConfigureAwait(false);
+            if (!isConflict)
             {
-                return mayFallBack ? null : throw CreateNotSupportedException(cause: null);
+                return written;
             }
 
-            var value = update.Resolve(current.Siblings);
-            using var write = await SendAsync(CreateConditionalWrite(current, value), cancellationToken).ConfigureAwait(false);
-            if (write is null)
-            {
-                return null;
-            }
-
-            if (write.Status is HttpStatusCode.OK or HttpStatusCode.Created)
-            {
-                return write.ToWriteResult(value);
-            }
-
-            ThrowUnlessWriteConflict(write);
             if (tries == update.MaxTries)
             {
                 throw KeyUpdate.CreateConflictException(tries);
@@ -67,12 +55,34 @@ internal sealed class AtomicUpdate<T>(KeyConnection store, KeyUpdate<T> update, 
             Outcome = OperationOutcome.NotApplied,
         };
 
+    private async Task<(bool IsConflict, Versioned<T>? Written)> AttemptAsync(
+        ReadConsistency consistency, CancellationToken cancellationToken)
+    {
+        var request = KeyRequest.Read(update.Key, consistency, update.Quorum).WithHeaderRejectedByOldNodes();
+        using var read = await SendAsync(request, cancellationToken).ConfigureAwait(false);
+        var current = read?.ToGetResult<T>(update.Json);
+        if (current is null or { Exists: true, ETag: null })
+        {
+            return mayFallBack ? (IsConflict: false, Written: null) : throw CreateNotSupportedException(cause: null);
+        }
+
+        var value = update.Resolve(current.Siblings);
+        using var write = await SendAsync(CreateConditionalWrite(current, value), cancellationToken).ConfigureAwait(false);
+        if (write is null or { Status: HttpStatusCode.OK or HttpStatusCode.Created })
+        {
+            return (IsConflict: false, write?.ToWriteResult(value));
+        }
+
+        ThrowUnlessWriteConflict(write);
+        return (IsConflict: true, Written: null);
+    }
+
     private KeyRequest CreateConditionalWrite(Versioned<T> current, T value)
     {
         var json = ValueJson.Serialize(value, update.Json);
         return current.ETag is { } etag
-            ? KeyRequest.ReplaceIfMatch(update.Key, json, EntityTags.Parse(etag), update.Quorum, ValueExpiry.Keep)
-            : KeyRequest.CreateIfAbsent(update.Key, json, update.Quorum, ValueExpiry.Never);
+            ? KeyRequest.ReplaceIfMatch(update.Key, json, EntityTags.Parse(etag), update.Quorum, update.Expiry)
+            : KeyRequest.CreateIfAbsent(update.Key, json, update.Quorum, update.FirstExpiry);
     }
 
     /// <summary>Throws unless the response proves that another client wrote first.</summary>

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using DaprDynamo.Client.Keys;
 
 namespace DaprDynamo.Client.Updates;
 
@@ -17,7 +18,21 @@ internal static class KeyUpdate
 /// <summary>The arguments of a read-modify-write operation.</summary>
 /// <param name="Key">The key.</param>
 /// <param name="Resolve">Computes the new value from the siblings.</param>
+/// <param name="Expiry">When the new value expires.</param>
 /// <param name="MaxTries">The maximum number of writes.</param>
 /// <param name="Quorum">How many replicas must respond; null for the cluster's default.</param>
 /// <param name="Json">Serializes the values.</param>
-internal sealed record KeyUpdate<T>(string Key, Func<IReadOnlyList<T>, T> Resolve, int MaxTries, int? Quorum, JsonSerializerOptions Json);
+internal sealed record KeyUpdate<T>(
+    string Key, Func<IReadOnlyList<T>, T> Resolve, ValueExpiry Expiry, int MaxTries, int? Quorum, JsonSerializerOptions Json)
+{
+    /// <summary>The expiry to write if the key has none that could be kept.</summary>
+    internal ValueExpiry FirstExpiry => Expiry == ValueExpiry.Keep ? ValueExpiry.Never : Expiry;
+
+    /// <summary>Checks the arguments, under the names that they have in the client's methods.</summary>
+    internal void ThrowIfInvalid()
+    {
+        ArgumentNullException.ThrowIfNull(Resolve, "resolve");
+        ArgumentOutOfRangeException.ThrowIfLessThan(MaxTries, 1, "maxTries");
+        KeyAddress.ThrowIfInvalidKey(Key, parameterName: "key");
+    }
+}

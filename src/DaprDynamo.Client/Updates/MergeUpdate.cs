@@ -16,7 +16,10 @@ internal sealed class MergeUpdate<T>(KeyConnection store, KeyUpdate<T> update, T
     /// <summary>
     /// Reads the key, writes the merged value, and repeats both steps while concurrent writes leave the key with several values.
     /// </summary>
-    internal async Task<Versioned<T>> RunAsync(CancellationToken cancellationToken)
+    internal Task<Versioned<T>> RunAsync(CancellationToken cancellationToken) =>
+        store.UpdateQueue.RunAsync(update.Key, () => MergeAsync(cancellationToken), cancellationToken);
+
+    private async Task<Versioned<T>> MergeAsync(CancellationToken cancellationToken)
     {
         var current = await ReadAsync(cancellationToken).ConfigureAwait(false);
         Versioned<T>? written = null;
@@ -69,7 +72,7 @@ internal sealed class MergeUpdate<T>(KeyConnection store, KeyUpdate<T> update, T
         {
             Value = ValueJson.Serialize(value, update.Json),
             Clock = current.Clock,
-            TimeToLive = current.ExpiresAt is null ? null : KeyApi.KeepEnd,
+            TimeToLive = (current.ExpiresAt is null ? update.FirstExpiry : update.Expiry).TtlParameter,
         };
         using var response = await store.SendAtMostOnceAsync(write, cancellationToken).ConfigureAwait(false);
         return response.Status switch

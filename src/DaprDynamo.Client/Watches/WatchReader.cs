@@ -136,7 +136,8 @@ internal sealed class WatchReader(KeyConnection store, DaprDynamoClientOptions o
         NodeAddress node;
         try
         {
-            (response, node) = await store.OpenStreamAsync(address => CreateWatchRequest(address, prefix, from), cancellationToken)
+            (response, node) = await store.Telemetry.ObserveAsync(
+                "Watch", prefix, () => store.OpenStreamAsync(address => CreateWatchRequest(address, prefix, from), cancellationToken))
                 .ConfigureAwait(false);
         }
         catch (DaprDynamoException failure) when (failure.IsTransient)

@@ -15,6 +15,9 @@ internal static class TelemetryExtensions
 {
     private const string ProductSourcePattern = "DaprDynamo*";
 
+    // The client's metrics are for applications. The hosts that use the client measure their calls themselves.
+    private const string ClientMeter = "DaprDynamo.Client";
+
     // The cardinality limit per metric. The SDK preallocates all series, and the default limit would waste about 10 MiB.
     private const int MaxSeriesPerMetric = 500;
 
@@ -34,7 +37,9 @@ internal static class TelemetryExtensions
                 .AddHttpClientInstrumentation()
                 .AddRuntimeInstrumentation()
                 .AddMeter(ProductSourcePattern)
-                .AddView(static _ => new MetricStreamConfiguration { CardinalityLimit = MaxSeriesPerMetric }));
+                .AddView(static instrument => instrument.Meter.Name == ClientMeter
+                    ? MetricStreamConfiguration.Drop
+                    : new MetricStreamConfiguration { CardinalityLimit = MaxSeriesPerMetric }));
         }
 
         if (options.ServesMetrics)

@@ -33,7 +33,7 @@ public sealed class OptionTests(RunningStore store) : IClassFixture<RunningStore
         var client = store.Client(new InterceptingHandler(async (request, forward) =>
         {
             var body = request.Content is null ? "" : await request.Content.ReadAsStringAsync();
-            sent.Add($"{Uri.UnescapeDataString(request.RequestUri!.PathAndQuery)} {request.Headers} {body}");
+            sent.Add($"{request.Method} {Uri.UnescapeDataString(request.RequestUri!.PathAndQuery)} {request.Headers} {body}");
             return await forward();
         }));
 
@@ -59,7 +59,11 @@ public sealed class OptionTests(RunningStore store) : IClassFixture<RunningStore
 
         await ClientCalls.InvokeAsync(client, method, [.. used.Select(option => option.Argument)]);
 
-        Assert.NotEmpty(sent);
-        Assert.All(sent, request => Assert.All(used, option => Assert.Matches(option.Pattern, request)));
+        // An update's expiry belongs to its write. On its reads, it would renew the old value even if the update fails.
+        var isUpdate = method.GetParameters().Any(parameter => parameter.Name == "maxTries");
+        var isReadOfUpdate = sent.ToLookup(request => isUpdate && request.StartsWith("GET ", StringComparison.Ordinal));
+        Assert.NotEmpty(isReadOfUpdate[false]);
+        Assert.All(isReadOfUpdate[false], request => Assert.All(used, option => Assert.Matches(option.Pattern, request)));
+        Assert.All(isReadOfUpdate[true], read => Assert.Contains($"/{key}?quorum=7 ", read, StringComparison.Ordinal));
     }
 }

@@ -34,20 +34,11 @@ public sealed class UpdateModeTests(RunningStore store) : IClassFixture<RunningS
     [InlineData(nameof(MixedCluster))]
     public async Task Update_in_atomic_mode_throws_instead_of_falling_back_to_merging(string cluster)
     {
-        var handler = cluster == nameof(OldNode) ? OldNode() : MixedCluster();
-        Func<Task>[] updates =
-        [
-            () => Client(handler, UpdateMode.Atomic).UpdateAsync<int>(_key, _ => 1),
-            () => Client(handler, UpdateMode.Merge)
-                .UpdateWithModeAsync<int>(UpdateMode.Atomic, _key, _ => 1, 1, null, CancellationToken.None),
-        ];
+        var client = Client(cluster == nameof(OldNode) ? OldNode() : MixedCluster(), UpdateMode.Atomic);
 
-        foreach (var update in updates)
-        {
-            var failure = await Assert.ThrowsAnyAsync<DaprDynamoException>(update);
-            Assert.Equal((ProblemTypes.NotSupportedYet, OperationOutcome.NotApplied), (failure.ProblemType, failure.Outcome));
-        }
+        var failure = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => client.UpdateAsync<int>(_key, _ => 1));
 
+        Assert.Equal((ProblemTypes.NotSupportedYet, OperationOutcome.NotApplied), (failure.ProblemType, failure.Outcome));
         Assert.False((await store.Client().GetAsync<int>(_key)).Exists);
     }
 

@@ -1,4 +1,5 @@
 using DaprDynamo.Client;
+using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Client;
@@ -22,6 +23,52 @@ public sealed class UpdateTests(RunningStore store) : IClassFixture<RunningStore
         }));
 
         Assert.Equal(Clients * Updates, (await store.Client().GetAsync<int>("counter")).Value);
+    }
+
+    [Theory]
+    [InlineData(UpdateMode.PreferAtomic)]
+    [InlineData(UpdateMode.Merge)]
+    public async Task Concurrent_updates_through_one_registration_need_one_attempt_each(UpdateMode mode)
+    {
+        const int Callers = 64;
+        var services = new ServiceCollection().AddLongConnectTimeout();
+        services.AddDaprDynamoClient(options =>
+            (options.BaseAddress, options.TimeoutMs, options.UpdateMode) = (store.Address, LongTimeouts.ClientTimeoutMs, mode));
+        await using var provider = services.BuildServiceProvider();
+        var attempts = 0;
+
+        var results = await Task.WhenAll(Enumerable.Range(0, Callers).Select(_ =>
+            provider.GetRequiredService<IDaprDynamoClient>().UpdateAsync<int>($"queued {mode}", values =>
+            {
+                Interlocked.Increment(ref attempts);
+                return values.SingleOrDefault() + 1;
+            })));
+
+        Assert.Equal((Callers, Callers), (attempts, results.Max(result => result.Value)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Update_sets_keeps_and_removes_an_expiry(bool merges)
+    {
+        IDaprDynamoClient client = store.Client();
+        var key = $"expiring {merges}";
+        var hour = TimeSpan.FromHours(1);
+        var later = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.AddDays(1).ToUnixTimeSeconds());
+        async Task<DateTimeOffset?> WriteAsync(ValueExpiry expiry)
+        {
+            await (merges ? client.MergeAsync<int>(key, _ => 1, expiry) : client.UpdateAsync<int>(key, _ => 1, expiry));
+            return (await client.GetAsync<int>(key)).ExpiresAt;
+        }
+
+        var created = await (merges ? client.MergeAsync<int>(key, _ => 1, hour) : client.UpdateAsync<int>(key, _ => 1, hour));
+
+        Assert.NotNull(created.ExpiresAt);
+        Assert.Equal(created.ExpiresAt, await WriteAsync(ValueExpiry.Keep));
+        Assert.Null(await WriteAsync(ValueExpiry.Never));
+        Assert.Null(await WriteAsync(ValueExpiry.Keep));
+        Assert.Equal(later, await WriteAsync(ValueExpiry.At(later)));
     }
 
     [Fact]

@@ -26,6 +26,26 @@ public sealed class LockLeaseTests : LockTest
         Assert.Empty(Logger.Warnings());
     }
 
+    [Fact]
+    public async Task Unreferenced_lease_is_reported_once_and_stays_held()
+    {
+        var lost = await Task.Run(async () => (await AcquireAsync()).CancellationToken);
+
+        await Poll.UntilAsync(
+            async () =>
+            {
+                GC.Collect();
+                await AdvanceAsync(10);
+                return Logger.Warnings().Any();
+            },
+            () => "No warning was logged.");
+        await AdvanceAsync(100);
+
+        Assert.Contains($"'{Name}'", Assert.Single(Logger.Warnings()), StringComparison.Ordinal);
+        Assert.False(lost.IsCancellationRequested);
+        Assert.NotNull(Store.Value);
+    }
+
     [Theory]
     [InlineData("frozen node")]
     [InlineData("no majority")]

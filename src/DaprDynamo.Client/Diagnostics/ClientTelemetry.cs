@@ -1,0 +1,104 @@
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using System.Globalization;
+using DaprDynamo.Contracts.PublicApi;
+
+namespace DaprDynamo.Client.Diagnostics;
+
+/// <summary>
+/// Records a span and a duration for each call, by OpenTelemetry's conventions for database clients. A call fails only if it throws, so a
+/// miss or an unmet condition is no error. Thread-safe.
+/// </summary>
+/// <param name="recordsKeys">Whether spans contain keys, and the error messages that can quote them.</param>
+internal sealed class ClientTelemetry(bool recordsKeys)
+{
+    /// <summary>The name of the activity source and of the meter.</summary>
+    internal const string Name = "DaprDynamo.Client";
+
+    private const string SystemName = "daprdynamo";
+
+    private static readonly ActivitySource Source = new(Name, ClientVersion.Current);
+
+    private static readonly Histogram<double> Duration = new Meter(Name, ClientVersion.Current).CreateHistogram(
+        "db.client.operation.duration",
+        unit: "s",
+        "Duration of database client operations.",
+        tags: null,
+        new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1, 5, 10] });
+
+    /// <summary>Whether a span is that of a call of the client.</summary>
+    internal static bool IsCall(Activity? span) => span?.Source == Source;
+
+    /// <summary>Names the node that the current call has tried last, and counts the call's requests.</summary>
+    internal static void RecordRequest(NodeAddress node)
+    {
+        const string RequestsTag = "dynamo.requests";
+        if (Activity.Current is not { IsAllDataRequested: true } span || !IsCall(span))
+        {
+            return;
+        }
+
+        span.SetTag("server.address", node.Uri.IdnHost);
+        span.SetTag("server.port", node.Uri.Port);
+        span.SetTag(RequestsTag, (span.GetTagItem(RequestsTag) as int? ?? 0) + 1);
+    }
+
+    /// <summary>Runs one call of the application, with all its requests.</summary>
+    /// <param name="operation">The method's name, without "Async".</param>
+    /// <param name="key">The key or prefix; null if the call has none, or several.</param>
+    /// <param name="call">Executes the call.</param>
+    /// <param name="batchSize">The number of operations in a batch or transaction; null for any other call.</param>
+    internal Task<T> ObserveAsync<T>(string operation, string? key, Func<Task<T>> call, int? batchSize = null) =>
+        Source.HasListeners() || Duration.Enabled ? RecordAsync(operation, key, call, batchSize) : call();
+
+    /// <inheritdoc cref="ObserveAsync{T}"/>
+    internal Task ObserveAsync(string operation, string? key, Func<Task> call, int? batchSize = null)
+    {
+        return ObserveAsync(operation, key, CallAsync, batchSize);
+
+        async Task<bool> CallAsync()
+        {
+            await call().ConfigureAwait(false);
+            return true;
+        }
+    }
+
+    private static TagList TagsOf(Exception failure)
+    {
+        var tags = new TagList { { "error.type", (failure as DaprDynamoException)?.ProblemType ?? failure.GetType().FullName } };
+        if (failure is DaprDynamoException { Status: { } status })
+        {
+            tags.Add("db.response.status_code", ((int)status).ToString(CultureInfo.InvariantCulture));
+        }
+
+        return tags;
+    }
+
+    private async Task<T> RecordAsync<T>(string operation, string? key, Func<Task<T>> call, int? batchSize)
+    {
+        var startedAt = Stopwatch.GetTimestamp();
+        var tags = new TagList { { "db.system.name", SystemName }, { "db.operation.name", operation } };
+        using var span = Source.StartActivity(operation, ActivityKind.Client, parentContext: default, tags);
+        span?.SetTag("db.operation.batch.size", batchSize);
+        span?.SetTag("dynamo.key", recordsKeys ? key : null);
+        try
+        {
+            return await call().ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is not OperationCanceledException)
+        {
+            span?.SetStatus(ActivityStatusCode.Error, recordsKeys ? failure.Message : null);
+            foreach (var tag in TagsOf(failure))
+            {
+                tags.Add(tag);
+                span?.SetTag(tag.Key, tag.Value);
+            }
+
+            throw;
+        }
+        finally
+        {
+            Duration.Record(Stopwatch.GetElapsedTime(startedAt).TotalSeconds, tags);
+        }
+    }
+}
