@@ -1,8 +1,9 @@
-using Dapr.Client;
 using DaprDynamo.Client.Configuration;
+using DaprDynamo.Client.Hosting;
 using DaprDynamo.Client.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -30,6 +31,9 @@ public static class DaprDynamoClientExtensions
     /// <para>
     /// Do not add a retry handler: the client retries the requests that are safe to retry. For the same reason, the client ignores
     /// resilience and Polly handlers that the application has configured for all HTTP clients.
+    /// </para>
+    /// <para>
+    /// The HTTP client's default logs are off, because URLs contain keys. To turn them on, call <c>AddDefaultLogger</c> on the result.
     /// </para>
     /// <para>
     /// A second call reconfigures the client, for example in a test host. The client keeps its HTTP handlers and any options that the
@@ -100,6 +104,7 @@ public static class DaprDynamoClientExtensions
             provider.GetRequiredService<TimeProvider>(),
             provider.GetRequiredService<ILogger<DaprDynamoClient>>()));
         services.Add(client);
+        PrependHttpDefaults(services, httpName);
         return services.AddHttpClient(httpName)
             .ConfigureHttpClient(static http => http.Timeout = Timeout.InfiniteTimeSpan)
             .ConfigurePrimaryHttpMessageHandler(static (handler, _) =>
@@ -119,9 +124,32 @@ public static class DaprDynamoClientExtensions
                 var options = OptionsOf(provider, optionsName);
                 if (options.UsesDapr)
                 {
-                    handlers.Add(new InvocationHandler { DefaultAppId = options.DaprAppId });
+                    handlers.Add(new SidecarHandler(options.DaprAppId, Environment.GetEnvironmentVariable));
                 }
             });
+    }
+
+    /// <summary>
+    /// Registers the settings that the application can override. They precede even those of <c>ConfigureHttpClientDefaults</c>, whose
+    /// loggers and primary handler they would otherwise discard.
+    /// </summary>
+    private static void PrependHttpDefaults(IServiceCollection services, string httpName)
+    {
+        var defaults = new ServiceCollection();
+        var http = defaults.AddHttpClient(httpName).RemoveAllLoggers();
+
+        // The default handler of Microsoft.Extensions.Http 8 has no connect timeout, and never resolves a host name again while it is busy.
+        if (SocketsHttpHandler.IsSupported)
+        {
+            http.UseSocketsHttpHandler((sockets, provider) => sockets.PooledConnectionLifetime =
+                provider.GetRequiredService<IOptionsMonitor<HttpClientFactoryOptions>>().Get(httpName).HandlerLifetime);
+        }
+
+        var settings = defaults.Where(static service => service.ServiceType == typeof(IConfigureOptions<HttpClientFactoryOptions>));
+        foreach (var setting in settings)
+        {
+            services.Insert(0, setting);
+        }
     }
 
     private static HttpClient CreateHttpClient(IServiceProvider provider, string name) =>

@@ -6,42 +6,92 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Packages;
 
 /// <summary>
-/// Packs the client, then builds and runs a program outside the repository that references the package, on .NET 8 and 10.
+/// Packs the client, then builds and runs a program outside the repository that references the package and an old version of
+/// Microsoft.Extensions.Http. All other dependencies have their lowest versions, which no other test runs.
 /// </summary>
 [Trait("Check", "Release")]
 public sealed class ClientPackageTests : IDisposable
 {
-    private const string Framework = "net10.0";
-
     private const string Program = """
+        using System.Reflection;
+        using Dapr.Client;
         using DaprDynamo.Client;
+        using Microsoft.AspNetCore.DataProtection;
+        using Microsoft.Extensions.Caching.Distributed;
+        using Microsoft.Extensions.DependencyInjection;
+        using Microsoft.Extensions.Logging;
 
-        using var http = new HttpClient();
-        var store = new DaprDynamoClient(http, new DaprDynamoClientOptions { Nodes = [args[0]] });
-        var key = $"read by {Environment.Version.Major}";
-        await store.CreateAsync(key, new[] { "tea" });
-        Console.WriteLine($"{key}: {(await store.GetAsync<string[]>(key)).Value[0]}");
+        var log = new HttpLoggerCounter();
+        HttpMessageHandler? primary = null;
+        var services = new ServiceCollection().AddLogging(logging => logging.AddProvider(log));
+        services.AddDaprDynamoClient(options => (options.Nodes, options.TimeoutMs) = ([args[0]], 60_000))
+            .ConfigurePrimaryHttpMessageHandler((handler, _) => primary = handler);
+        services.AddDaprDynamoCache().AddDataProtection().PersistKeysToDaprDynamo();
+        await using var provider = services.BuildServiceProvider();
+
+        var store = provider.GetRequiredService<DaprDynamoClient>();
+        var position = await store.GetWatchPositionAsync();
+        await store.CreateAsync("carts/ann", new[] { "tea" });
+        Console.WriteLine($"value {(await store.GetAsync<string[]>("carts/ann")).Value[0]}");
+        await foreach (var change in store.WatchAsync("carts/", position))
+        {
+            Console.WriteLine($"change {change.Key}");
+            break;
+        }
+
+        var cache = provider.GetRequiredService<IDistributedCache>();
+        var protector = provider.GetDataProtector("sessions");
+        await cache.SetStringAsync("ann", protector.Protect("signed in"));
+        Console.WriteLine($"session {protector.Unprotect(cache.GetString("ann")!)}");
+
+        // The client's documentation names this method, so programs call it without a reference of their own.
+        using var sidecar = DaprClient.CreateInvokeHttpClient("portal");
+        Console.WriteLine($"sidecar {sidecar.BaseAddress}");
+
+        var sockets = (SocketsHttpHandler)primary!;
+        var version = typeof(IHttpClientFactory).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion;
+        Console.WriteLine($"connections {sockets.ConnectTimeout} {sockets.PooledConnectionLifetime}");
+        Console.WriteLine($"loggers {log.Count}");
+        Console.WriteLine($"versions {Environment.Version.Major} {version.Split('+')[0]}");
+
+        sealed class HttpLoggerCounter : ILoggerProvider
+        {
+            public int Count { get; private set; }
+
+            public ILogger CreateLogger(string category)
+            {
+                Count += category.StartsWith("System.Net.Http.HttpClient") ? 1 : 0;
+                return Microsoft.Extensions.Logging.Abstractions.NullLogger.Instance;
+            }
+
+            public void Dispose()
+            {
+            }
+        }
         """;
 
     private readonly TempFolder _folder = new();
 
-    [Fact]
-    public async Task Client_package_reads_and_writes_on_dotnet_8_and_10()
+    [Theory]
+    [InlineData(8, "8.0.0")]
+    [InlineData(8, "8.0.1")]
+    [InlineData(10, "10.0.0")]
+    public async Task Client_package_works_beside_older_packages(int dotnet, string httpVersion)
     {
         var packages = await PackAsync();
-        var runtime = RuntimeInformation.RuntimeIdentifier;
         File.WriteAllText(Path.Combine(_folder.Path, "Program.cs"), Program);
         File.WriteAllText(Path.Combine(_folder.Path, "shop.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFrameworks>net8.0;{Framework}</TargetFrameworks>
+                <TargetFramework>net{dotnet}.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <Nullable>enable</Nullable>
-                <LangVersion>latest</LangVersion>
                 <TreatWarningsAsErrors>true</TreatWarningsAsErrors>
                 <InvariantGlobalization>true</InvariantGlobalization>
-                <NuGetAudit>false</NuGetAudit>
+                <!-- A known vulnerability in any dependency fails the test, but an unreachable advisory feed does not. -->
+                <NuGetAuditMode>all</NuGetAuditMode>
+                <WarningsNotAsErrors>NU1900</WarningsNotAsErrors>
                 <RestoreAdditionalProjectSources>{packages}</RestoreAdditionalProjectSources>
                 <!-- The package changes without a new version, so keep it out of the machine's package cache, which is only read. -->
                 <RestorePackagesPath>{Path.Combine(_folder.Path, "restored")}</RestorePackagesPath>
@@ -49,21 +99,26 @@ public sealed class ClientPackageTests : IDisposable
               </PropertyGroup>
               <!-- Self-contained, because the machine may not have the .NET 8 runtime. -->
               <PropertyGroup Condition="'$(TargetFramework)' == 'net8.0'">
-                <RuntimeIdentifier>{runtime}</RuntimeIdentifier>
+                <RuntimeIdentifier>{RuntimeInformation.RuntimeIdentifier}</RuntimeIdentifier>
                 <SelfContained>true</SelfContained>
               </PropertyGroup>
               <ItemGroup>
                 <PackageReference Include="DaprDynamo.Client" Version="*-*" />
+                <PackageReference Include="Microsoft.Extensions.Http" Version="{httpVersion}" />
               </ItemGroup>
             </Project>
             """);
-        await RunAsync("dotnet", "build", "-nodeReuse:false");
+        await RunAsync("dotnet", "build", "--output", "out", "-nodeReuse:false");
         await using var node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:ApiToken"] = "" });
-        var address = node.Address.GetLeftPart(UriPartial.Authority);
 
-        var output = Path.Combine(_folder.Path, "bin", "Debug");
-        Assert.Equal("read by 8: tea", await RunAsync(Path.Combine(output, "net8.0", runtime, "shop"), address));
-        Assert.Equal("read by 10: tea", await RunAsync(Path.Combine(output, Framework, "shop"), address));
+        var output = await RunAsync(Path.Combine(_folder.Path, "out", "shop"), node.Address.GetLeftPart(UriPartial.Authority));
+
+        string[] expected =
+        [
+            "value tea", "change carts/ann", "session signed in", "sidecar http://portal/", "connections 00:00:02 00:02:00", "loggers 0",
+            $"versions {dotnet} {httpVersion}",
+        ];
+        Assert.Equal(expected, output.ReplaceLineEndings("\n").Split('\n'));
     }
 
     /// <inheritdoc/>
