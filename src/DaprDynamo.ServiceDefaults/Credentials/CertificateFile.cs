@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using DaprDynamo.Disk;
 using Microsoft.Extensions.Configuration;
 
 namespace DaprDynamo.ServiceDefaults.Credentials;
@@ -30,7 +31,7 @@ internal sealed class CertificateFile(IConfigurationSection settings, string con
                 : (null, $"'{_path}' has no private key");
         }
         catch (Exception failure)
-            when (failure is CryptographicException or ArgumentException or IOException or UnauthorizedAccessException)
+            when (failure is CryptographicException or ArgumentException || DiskErrors.IsFileError(failure))
         {
             return (null, $"'{_path}' cannot be used: {failure.Message}");
         }

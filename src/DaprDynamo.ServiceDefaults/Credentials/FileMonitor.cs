@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using DaprDynamo.Disk;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -51,7 +52,7 @@ internal sealed class FileMonitor(IEnumerable<IReloadable> credentials, TimeProv
 
             return Convert.ToHexString(hash.GetCurrentHash());
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception failure) when (DiskErrors.IsFileError(failure))
         {
             return failure.Message;
         }
@@ -64,7 +65,7 @@ internal sealed class FileMonitor(IEnumerable<IReloadable> credentials, TimeProv
             using var content = File.OpenRead(file);
             return SHA256.HashData(content);
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception failure) when (DiskErrors.IsFileError(failure))
         {
             // An unreadable file is a change too, but must not hide the changes of other files. The reload reports the cause.
             return Encoding.UTF8.GetBytes(failure.Message);

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Configuration;
 
 namespace DaprDynamo.ServiceDefaults.Credentials;
 
-/// <summary>What went wrong in one load of a host's secrets. No message quotes a secret.</summary>
+/// <summary>The faults found in one load of a host's secrets. No message quotes a secret.</summary>
 /// <param name="Messages">One message for each skipped file, conflict or blank token.</param>
 /// <param name="HasSkippedClients">Whether a skipped file may hold named clients.</param>
 /// <param name="EmptyFolder">The secrets folder if it has no secret file; otherwise null.</param>

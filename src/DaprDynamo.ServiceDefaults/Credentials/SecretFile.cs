@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using DaprDynamo.Disk;
 using Microsoft.Extensions.Configuration;
 
 namespace DaprDynamo.ServiceDefaults.Credentials;
@@ -58,7 +59,7 @@ internal sealed partial record SecretFile(string Path)
             var text = reader.ReadToEnd();
             return isJson ? file.ParseJson(text) : file.ParseValue(text);
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception failure) when (DiskErrors.IsFileError(failure))
         {
             return file.Reject($"cannot be read: {failure.Message.TrimEnd('.')}");
         }

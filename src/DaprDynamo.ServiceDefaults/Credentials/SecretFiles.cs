@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using DaprDynamo.Disk;
 using DaprDynamo.ServiceDefaults.Options;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Options;
@@ -91,7 +92,7 @@ internal sealed partial class SecretFiles(string section, string path, IReadOnly
         {
             return [.. List().Select(file => SecretFile.Read(file, isJson: file == path || HasJsonExtension(file))).Select(CheckKeys)];
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception failure) when (DiskErrors.IsFileError(failure))
         {
             throw Invalid($"'{path}' cannot be read: {failure.Message.TrimEnd('.')}");
         }

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using DaprDynamo.Disk;
 using DaprDynamo.ServiceDefaults.Options;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;
@@ -86,7 +87,7 @@ internal sealed class TokenLoader<[DynamicallyAccessedMembers(DynamicallyAccesse
         {
             return invalid.Message;
         }
-        catch (Exception unreadable) when (unreadable is InvalidDataException or IOException or UnauthorizedAccessException)
+        catch (Exception unreadable) when (unreadable is InvalidDataException || DiskErrors.IsFileError(unreadable))
         {
             // The message names the file. The inner exceptions can quote its content.
             return unreadable.Message;

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Runtime.InteropServices;
+using DaprDynamo.Disk;
 
 namespace DaprDynamo.ServiceDefaults.Startup;
 
@@ -32,7 +33,7 @@ public static partial class ProcessImage
                 File.Delete(socket);
             }
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (Exception failure) when (DiskErrors.IsFileError(failure))
         {
             // The program also works without that socket.
         }

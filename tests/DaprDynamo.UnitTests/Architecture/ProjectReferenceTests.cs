@@ -10,7 +10,7 @@ public class ProjectReferenceTests
         ["DaprDynamo.Contracts"] = [],
         ["DaprDynamo.Core"] = [],
         ["DaprDynamo.Disk"] = [],
-        ["DaprDynamo.ServiceDefaults"] = ["DaprDynamo.Contracts"],
+        ["DaprDynamo.ServiceDefaults"] = ["DaprDynamo.Contracts", "DaprDynamo.Disk"],
         ["DaprDynamo.HttpApi"] = ["DaprDynamo.Contracts", "DaprDynamo.Core", "DaprDynamo.ServiceDefaults"],
         ["DaprDynamo.Client"] = ["DaprDynamo.Contracts"],
         ["DaprDynamo.Backup"] = ["DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.Disk"],
@@ -22,7 +22,7 @@ public class ProjectReferenceTests
         ["DaprDynamo.Node"] =
         [
             "DaprDynamo.Contracts", "DaprDynamo.ServiceDefaults", "DaprDynamo.HttpApi", "DaprDynamo.Dapr",
-            "DaprDynamo.Core", "DaprDynamo.Cluster", "DaprDynamo.Storage", "DaprDynamo.Transport",
+            "DaprDynamo.Core", "DaprDynamo.Cluster", "DaprDynamo.Storage", "DaprDynamo.Transport", "DaprDynamo.Disk",
         ],
         ["DaprDynamo.Portal"] =
         [
