@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Disk;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.ServiceDefaults.Startup;
 
@@ -17,23 +18,19 @@ internal sealed class RestoreMarker(RunningNode running, TimeProvider time, ILog
 
     /// <summary>Call it if the data directory has no member's data. The node could otherwise create an empty cluster.</summary>
     /// <exception cref="StartupFailureException">The directory has a marker, so the copy has failed or is in another place.</exception>
+    /// <exception cref="StoreCorruptException">The data directory cannot be listed.</exception>
     internal static void RequireAbsent(NodeOptions options)
     {
-        if (options.Storage == StorageKind.Memory)
-        {
-            return;
-        }
-
-        var folder = Path.GetFullPath(options.EffectiveDataDirectory);
-        if (FileNames.Select(name => Path.Combine(folder, name)).Any(File.Exists))
+        if (FindAll(options) is [var marker, ..])
         {
             throw new StartupFailureException(
-                $"'{folder}' is marked as restored, but has no data of a cluster member. Check the copy, or delete the file 'restored'.",
+                $"'{Path.GetFullPath(options.EffectiveDataDirectory)}' is marked as restored, but has no data of a cluster member. "
+                + $"Check the copy, or delete the file '{Path.GetFileName(marker)}'.",
                 StartupFailure.ExitCodeFailed);
         }
     }
 
-    /// <summary>Returns the markers' paths.</summary>
+    /// <summary>Returns the markers' paths; none if the data directory does not exist.</summary>
     /// <exception cref="StoreCorruptException">The data directory cannot be listed.</exception>
     internal static IReadOnlyList<string> FindAll(NodeOptions options)
     {
@@ -43,7 +40,11 @@ internal sealed class RestoreMarker(RunningNode running, TimeProvider time, ILog
                 ? []
                 : [.. Directory.EnumerateFiles(options.EffectiveDataDirectory).Where(IsMarker)];
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (DirectoryNotFoundException)
+        {
+            return [];
+        }
+        catch (Exception failure) when (DiskErrors.IsFileError(failure))
         {
             throw new StoreCorruptException(
                 $"Cannot list the data directory '{Path.GetFullPath(options.EffectiveDataDirectory)}'. {failure.Message}", failure);
@@ -64,7 +65,7 @@ internal sealed class RestoreMarker(RunningNode running, TimeProvider time, ILog
                 File.Delete(path);
                 logger.LogInformation("The restore is complete, so {Path} was deleted", path);
             }
-            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+            catch (Exception failure) when (DiskErrors.IsFileError(failure))
             {
                 logger.LogWarning("Delete {Path}, or the next start counts as a restore too. {Reason}", path, failure.Message);
             }

@@ -43,11 +43,14 @@ public sealed class RestoreMarkerTests
         ulong Generation() => cluster[1].Host.Services.GetRequiredService<RunningNode>().Store.StorageGeneration;
     }
 
-    [Fact]
-    public async Task Marker_without_data_stops_the_start_and_creates_nothing()
+    [Theory]
+    [InlineData("restored")]
+    [InlineData("Restored")]
+    [InlineData("RESTORED.TXT")]
+    public async Task Marker_without_data_stops_the_start_and_creates_nothing(string fileName)
     {
         using var folder = new TempFolder();
-        var marker = Path.Combine(folder.Path, "restored");
+        var marker = Path.Combine(folder.Path, fileName);
         await File.WriteAllTextAsync(marker, "");
 
         await Assert.ThrowsAsync<StartupFailureException>(() =>
