@@ -1,6 +1,6 @@
 namespace DaprDynamo.Disk;
 
-/// <summary>Who may use a new file or directory on Unix. On Windows, it inherits the permissions of its directory.</summary>
+/// <summary>The accounts that may use a new file or directory on Unix. On Windows, the parent directory's permissions apply.</summary>
 public enum FileAudience
 {
     /// <summary>Only the owner. This is for credentials and backups.</summary>

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 
 namespace DaprDynamo.Disk;
@@ -16,15 +17,21 @@ public static unsafe partial class SqliteFileErrors
     private const int FileControlIndex = 10;
 
     /// <summary>Returns the error behind the connection's last SQLITE_IOERR or SQLITE_CANTOPEN; 0 for none.</summary>
-    [LibraryImport("e_sqlite3", EntryPoint = "sqlite3_system_errno")]
-    public static partial int OfLastCall(SafeHandle connection);
+    public static int OfLastCall(SafeHandle? connection) => IsOpen(connection) ? ReadSystemError(connection) : 0;
 
     /// <summary>Returns the last error of the database file or its write-ahead log on this connection; 0 for none.</summary>
-    public static int OfFiles(SafeHandle connection)
+    public static int OfFiles(SafeHandle? connection)
     {
+        if (!IsOpen(connection))
+        {
+            return 0;
+        }
+
         var error = OfFile(connection, FilePointerControl);
         return error != 0 ? error : OfFile(connection, JournalPointerControl);
     }
+
+    private static bool IsOpen([NotNullWhen(true)] SafeHandle? connection) => connection is { IsInvalid: false };
 
     private static int OfFile(SafeHandle connection, int pointerControl)
     {
@@ -40,6 +47,9 @@ public static unsafe partial class SqliteFileErrors
         _ = ((delegate* unmanaged[Cdecl]<void*, int, void*, int>)(*file)[FileControlIndex])(file, LastErrnoControl, &error);
         return error;
     }
+
+    [LibraryImport("e_sqlite3", EntryPoint = "sqlite3_system_errno")]
+    private static partial int ReadSystemError(SafeHandle connection);
 
     [LibraryImport("e_sqlite3", EntryPoint = "sqlite3_file_control", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int ControlFile(SafeHandle connection, string database, int control, void* argument);

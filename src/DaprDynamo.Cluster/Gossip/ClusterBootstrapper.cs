@@ -143,10 +143,27 @@ internal sealed class ClusterBootstrapper(
         return !mayFindMoreNodes || node.Time.GetElapsedTime(_searchingSince!.Value) >= BootstrapElection.UnresponsiveTimeout;
     }
 
-    /// <summary>Asks seeds concurrently which cluster they belong to.</summary>
-    internal Task<(Seed Seed, PeerResponse Response)[]> AskForClusterAsync(IEnumerable<Seed> seeds, CancellationToken stopping) =>
-        Task.WhenAll(seeds.Select(async seed =>
-            (seed, await QueryAsync(seed, _election.FindClusterRequest, Deadline.After(RequestTimeout, node.Time), stopping))));
+    /// <summary>Asks seeds which cluster they belong to, a few seeds at a time.</summary>
+    /// <param name="onBatch">Receives each batch's responses and the timestamp of its requests. Returns false to ask no more seeds.</param>
+    internal async Task<List<(Seed Seed, PeerResponse Response)>> AskForClusterAsync(
+        IEnumerable<Seed> seeds, Func<PeerResponse[], long, bool> onBatch, CancellationToken stopping)
+    {
+        var responses = new List<(Seed Seed, PeerResponse Response)>();
+        foreach (var batch in seeds.Chunk(node.Options.Capacity.MaxConcurrentSeedRequests))
+        {
+            var sentAt = node.Time.GetTimestamp();
+            var batchResponses = await Task.WhenAll(batch.Select(async seed =>
+                await QueryAsync(seed, _election.FindClusterRequest, Deadline.After(RequestTimeout, node.Time), stopping)));
+            responses.AddRange(batch.Zip(batchResponses));
+            var continues = onBatch(batchResponses, sentAt);
+            if (!continues)
+            {
+                break;
+            }
+        }
+
+        return responses;
+    }
 
     /// <summary>Sends a request to a seed, which need not be a member.</summary>
     internal Task<PeerResponse> QueryAsync(Seed seed, PeerRequest request, Deadline deadline, CancellationToken stopping)
@@ -159,31 +176,20 @@ internal sealed class ClusterBootstrapper(
     /// <summary>Responds to another node's request to find a cluster, while this node has no cluster either.</summary>
     internal PeerResponse Respond(FindCluster request) => _election.Respond(request);
 
-    /// <summary>
-    /// Asks the seeds which cluster they belong to, a few seeds at a time. Stops after the first group in which a seed reports a cluster.
-    /// </summary>
-    private async Task<List<(Seed Seed, PeerResponse Response)>> QueryAsync(IReadOnlyList<Seed> seeds, CancellationToken stopping)
-    {
-        var responses = new List<(Seed Seed, PeerResponse Response)>();
-        foreach (var batch in seeds.Chunk(node.Options.Capacity.MaxConcurrentSeedRequests))
-        {
-            var sentAt = node.Time.GetTimestamp();
-            var batchResponses = await AskForClusterAsync(batch, stopping);
-            responses.AddRange(batchResponses);
-            var withoutCluster = batchResponses.Select(pair => pair.Response).OfType<ClusterNotFound>();
-            foreach (var notFound in withoutCluster.Where(notFound => !_election.IsSelf(notFound.Self)))
+    /// <summary>Asks the seeds until one reports a cluster, and tells the election of those that have none.</summary>
+    private Task<List<(Seed Seed, PeerResponse Response)>> QueryAsync(IReadOnlyList<Seed> seeds, CancellationToken stopping) =>
+        AskForClusterAsync(
+            seeds,
+            (responses, sentAt) =>
             {
-                _election.RecordResponse(notFound, sentAt);
-            }
+                foreach (var notFound in responses.OfType<ClusterNotFound>().Where(notFound => !_election.IsSelf(notFound.Self)))
+                {
+                    _election.RecordResponse(notFound, sentAt);
+                }
 
-            if (responses.Exists(pair => pair.Response is MembersSynced))
-            {
-                break;
-            }
-        }
-
-        return responses;
-    }
+                return !responses.OfType<MembersSynced>().Any();
+            },
+            stopping);
 
     /// <summary>Tries to become the bootstrap node: through the registry if there is one, otherwise by election.</summary>
     private async Task<Approval> ElectSelfAsync(bool hasUnresponsiveSeeds, CancellationToken stopping)

@@ -50,12 +50,7 @@ internal sealed class SeedMonitor(NodeContext node, ClusterBootstrapper bootstra
         var discovered = await node.Members.Options.Discovery.DiscoverAsync(stopping);
         var unconfirmed = discovered.Seeds.Union(bootstrapper.NodesMetWithoutCluster)
             .Where(seed => !check.ConfirmedNames.Contains(seed.Name));
-        var responses = new List<(Seed Seed, PeerResponse Response)>();
-        foreach (var batch in unconfirmed.Chunk(node.Options.Capacity.MaxConcurrentSeedRequests))
-        {
-            responses.AddRange(await bootstrapper.AskForClusterAsync(batch, stopping));
-        }
-
+        var responses = await bootstrapper.AskForClusterAsync(unconfirmed, static (_, _) => true, stopping);
         await node.Members.SetSeedCheckAsync(Advance(check, discovered, responses));
         _awaitsFirstPass = false;
         if (NotServingReason is { } reason)

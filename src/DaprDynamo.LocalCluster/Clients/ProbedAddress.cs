@@ -21,7 +21,7 @@ internal enum AddressState
     Unresponsive,
 }
 
-/// <summary>What an <see cref="AddressProbe"/> found at an address.</summary>
+/// <summary>The result of an <see cref="AddressProbe"/> for one address.</summary>
 internal sealed record ProbedAddress(Uri Uri, AddressState State)
 {
     /// <summary>Null if the server has not responded, or has not named its cluster.</summary>

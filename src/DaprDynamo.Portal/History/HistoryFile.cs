@@ -33,8 +33,7 @@ internal sealed class HistoryFile : IDisposable
     internal static EntryTable OpenInMemory() => Open(":memory:", isOnDisk: false)!;
 
     /// <summary>Returns whether the disk has failed a connection. SQLite's report of corruption is then no proof.</summary>
-    internal static bool HasDiskFailed(SqliteConnection connection) =>
-        connection.Handle is { IsInvalid: false } handle && SqliteFileErrors.OfFiles(handle) != 0;
+    internal static bool HasDiskFailed(SqliteConnection connection) => SqliteFileErrors.OfFiles(connection.Handle) != 0;
 
     /// <summary>Opens the database, and creates it if it does not exist.</summary>
     /// <returns>Null if a later release wrote the file. It is then left unchanged.</returns>

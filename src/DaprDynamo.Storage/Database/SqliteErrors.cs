@@ -42,7 +42,7 @@ internal static class SqliteErrors
         }
 
         var isFileError = (error.SqliteErrorCode & 0xFF) is raw.SQLITE_IOERR or raw.SQLITE_CANTOPEN;
-        var cause = isFileError && connection.Handle is { IsInvalid: false } handle ? SqliteFileErrors.OfLastCall(handle) : 0;
+        var cause = isFileError ? SqliteFileErrors.OfLastCall(connection.Handle) : 0;
         return cause switch
         {
             0 => error,
@@ -57,7 +57,7 @@ internal static class SqliteErrors
     /// </summary>
     /// <returns>Null if all reads have succeeded, so that the corruption is proven.</returns>
     public static SqliteException? FindFailedRead(SqliteConnection connection) =>
-        connection.Handle is { IsInvalid: false } handle && SqliteFileErrors.OfFiles(handle) is not 0 and var cause
+        SqliteFileErrors.OfFiles(connection.Handle) is not 0 and var cause
             ? new(Marshal.GetPInvokeErrorMessage(cause), raw.SQLITE_CORRUPT, UnreadablePageCode)
             : null;
 }
