@@ -13,7 +13,7 @@ public static class AtomicFile
         File.Delete(temporaryPath);
         try
         {
-            using (var file = PrivateFiles.Open(temporaryPath, FileMode.CreateNew, FileAccess.Write, FileShare.None, audience))
+            using (var file = PrivateFiles.Open(temporaryPath, FileMode.CreateNew, FileAccess.Write, FileShare.None, audience, path))
             {
                 file.Write(content);
                 DiskSync.FlushIfSupported(file.SafeFileHandle);

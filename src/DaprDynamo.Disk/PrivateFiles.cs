@@ -9,6 +9,7 @@ public static class PrivateFiles
     private const UnixFileMode OwnerDirectoryMode = OwnerFileMode | UnixFileMode.UserExecute;
     private const UnixFileMode GroupFileMode = UnixFileMode.GroupRead | UnixFileMode.GroupWrite;
     private const UnixFileMode GroupDirectoryMode = GroupFileMode | UnixFileMode.GroupExecute | UnixFileMode.SetGroup;
+    private const UnixFileMode InheritableFileMode = GroupFileMode | UnixFileMode.OtherRead;
 
     /// <summary>Creates a directory and its missing parents, and makes their names durable.</summary>
     /// <exception cref="IOException">The disk is full, read-only or failed, or the path contains a file.</exception>
@@ -42,10 +43,15 @@ public static class PrivateFiles
 
     /// <summary>Opens a file without a buffer.</summary>
     /// <param name="mode">A mode that may create the file.</param>
+    /// <param name="modelPath">
+    /// The file that a new one replaces or supplements. If it exists, the accounts that can read it can also read the new file, so that
+    /// their copies stay complete. <see cref="FileAudience.Owner"/> overrides that.
+    /// </param>
     /// <exception cref="IOException">The disk is full, read-only or failed, or another program holds the file.</exception>
     /// <exception cref="UnauthorizedAccessException">The file or its directory is not writable.</exception>
     public static FileStream Open(
-        string path, FileMode mode, FileAccess access, FileShare share, FileAudience audience = FileAudience.OwnerAndGrantedGroup)
+        string path, FileMode mode, FileAccess access, FileShare share, FileAudience audience = FileAudience.OwnerAndGrantedGroup,
+        string? modelPath = null)
     {
         var options = new FileStreamOptions { Mode = mode, Access = access, Share = share, BufferSize = 0 };
         if (OperatingSystem.IsWindows())
@@ -54,12 +60,17 @@ public static class PrivateFiles
         }
 
         var granted = FindGrantedMode(Path.GetDirectoryName(Path.GetFullPath(path))!, audience) & GroupFileMode;
-        var needsGroupMode = granted != UnixFileMode.None && !FileProbe.Exists(path);
+        if (audience != FileAudience.Owner && modelPath is not null && FileProbe.Find(modelPath) is { } model)
+        {
+            granted |= model.UnixFileMode & InheritableFileMode;
+        }
+
+        var needsGrantedMode = granted != UnixFileMode.None && !FileProbe.Exists(path);
         options.UnixCreateMode = OwnerFileMode | granted;
         var file = new FileStream(path, options);
         try
         {
-            if (needsGroupMode)
+            if (needsGrantedMode)
             {
                 OverrideUmask(path, OwnerFileMode | granted);
             }

@@ -31,7 +31,7 @@ internal sealed class AuditFile(string folder, string name, long maxSizeBytes = 
             File.Move(_currentPath, _rotatedPath, overwrite: true);
         }
 
-        using var log = PrivateFiles.Open(_currentPath, FileMode.Append, FileAccess.Write, FileShare.Read);
+        using var log = PrivateFiles.Open(_currentPath, FileMode.Append, FileAccess.Write, FileShare.Read, modelPath: _rotatedPath);
         log.Write([.. JsonSerializer.SerializeToUtf8Bytes(entry, JsonOptions), (byte)'\n']);
     }
 

@@ -9,6 +9,8 @@ namespace DaprDynamo.Storage.Database;
 /// <summary>The database file of a data directory. Reports its size and opens connections to it.</summary>
 internal sealed class SqliteFile
 {
+    public const string FileName = "store.db";
+
     private const int BusyTimeoutSeconds = 5;
     private const int WriterCacheKiB = 4 * 1024;
     private const int AutoCheckpointPageCount = 1000;
@@ -26,7 +28,7 @@ internal sealed class SqliteFile
         _readVolumeSpace = readVolumeSpace ?? DiskSpace.Read;
         _options = options;
         _folder = Path.GetFullPath(options.Folder);
-        _path = Path.Combine(_folder, "store.db");
+        _path = Path.Combine(_folder, FileName);
         _walPath = _path + "-wal";
         ExceptionFactory = new StoreExceptionFactory(_folder, _path);
         Filters = new RowFilters(options.MaxFiltersSizeBytes);

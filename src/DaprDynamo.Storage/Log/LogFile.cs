@@ -1,4 +1,5 @@
 using DaprDynamo.Disk;
+using DaprDynamo.Storage.Database;
 using Microsoft.Win32.SafeHandles;
 
 namespace DaprDynamo.Storage.Log;
@@ -23,11 +24,12 @@ internal sealed class LogFile : ILogFile
     /// <inheritdoc/>
     public long SizeBytes { get; private set; }
 
-    /// <summary>Opens or creates the file.</summary>
+    /// <summary>Opens the file, or creates it with the permissions of the database beside it.</summary>
     /// <exception cref="IOException">The disk is full, or failed.</exception>
     public static LogFile Open(string path)
     {
-        var file = PrivateFiles.Open(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.Read);
+        var databasePath = Path.Combine(Path.GetDirectoryName(path)!, SqliteFile.FileName);
+        var file = PrivateFiles.Open(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.Read, modelPath: databasePath);
         try
         {
             return new(file);

@@ -1,8 +1,10 @@
 using System.Runtime.Versioning;
+using DaprDynamo.Disk;
 using DaprDynamo.HostTests.Portal.Access;
 using DaprDynamo.HostTests.PublicApi;
 using DaprDynamo.LocalCluster.Configuration;
 using DaprDynamo.LocalCluster.Nodes;
+using DaprDynamo.Portal.Audit;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
@@ -48,6 +50,49 @@ public sealed class DataPermissionTests : IDisposable
 
         Assert.Equal("2775", ModeOf(Data));
         Assert.Equal(["store.db 644", "store.lock 644"], ListFiles());
+    }
+
+    /// <summary>Another account may copy a data directory of 0.5.0 or earlier, and its copy needs the logs too.</summary>
+    [Theory]
+    [InlineData("644")]
+    [InlineData("640")]
+    public async Task New_logs_have_the_permissions_of_the_existing_database(string mode)
+    {
+        await (await StartAndWriteAsync()).DisposeAsync();
+        SetMode(Data, "755");
+        Array.ForEach(Directory.GetFiles(Data), path => SetMode(path, mode));
+
+        await using var node = await StartAndWriteAsync();
+
+        string[] names = ["records-0.log", "records-1.log", "store.db", "store.db-shm", "store.db-wal", "store.lock"];
+        Assert.Equal(names.Select(name => $"{name} {mode}"), ListFiles());
+    }
+
+    [Fact]
+    public void Rotated_audit_log_keeps_its_permissions()
+    {
+        var file = new AuditFile(Data, "audit", maxSizeBytes: 1);
+        var entry = new AuditEntry(DateTimeOffset.UnixEpoch, "ann", "sign in", "done");
+        file.Append(entry);
+        SetMode(Path.Combine(Data, "audit.jsonl"), "644");
+
+        file.Append(entry);
+
+        Assert.Equal(["audit.1.jsonl 644", "audit.jsonl 644"], ListFiles());
+    }
+
+    [Theory]
+    [InlineData(FileAudience.OwnerAndGrantedGroup, "644")]
+    [InlineData(FileAudience.Owner, "600")]
+    public void Replaced_file_keeps_its_permissions_unless_it_holds_credentials(FileAudience audience, string mode)
+    {
+        var path = Path.Combine(_volume.Path, "nodes.json");
+        File.WriteAllText(path, "[]");
+        SetMode(path, "644");
+
+        AtomicFile.Write(path, path + ".new", "[1]"u8, audience);
+
+        Assert.Equal(mode, ModeOf(path));
     }
 
     [Theory]
