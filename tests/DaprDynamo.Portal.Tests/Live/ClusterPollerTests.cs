@@ -19,7 +19,7 @@ namespace DaprDynamo.Portal.Tests.Live;
 public sealed class ClusterPollerTests : IDisposable
 {
     private readonly TempFolder _folder = new();
-    private readonly RightsReader _rights = new(new StubHandler(), new PortalOptions());
+    private readonly RightsReader _rights = new(new StubHandler(), new PortalOptions(), TimeProvider.System);
 
     public void Dispose()
     {

@@ -16,7 +16,8 @@ internal static class RightsSetup
             TimeSpan.FromMilliseconds(provider.GetRequiredService<PortalOptions>().NodeTimeoutMs)));
         services.AddSingleton(provider => new RightsReader(
             Create(provider, NodeHttp.CreateKeyHandler),
-            provider.GetRequiredService<PortalOptions>()));
+            provider.GetRequiredService<PortalOptions>(),
+            provider.GetRequiredService<TimeProvider>()));
         services.AddSingleton<RightsFile>();
         services.AddSingleton<ScopeTracker>();
         services.AddHostedService(provider => provider.GetRequiredService<ScopeTracker>());

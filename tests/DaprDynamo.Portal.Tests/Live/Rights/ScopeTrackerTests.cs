@@ -25,7 +25,7 @@ public sealed class ScopeTrackerTests : IDisposable
     public ScopeTrackerTests()
     {
         _node = new(request => _respond(request.RequestUri!.AbsolutePath));
-        _reader = new(_node, new PortalOptions());
+        _reader = new(_node, new PortalOptions(), _time);
     }
 
     public void Dispose()
@@ -84,6 +84,27 @@ public sealed class ScopeTrackerTests : IDisposable
     }
 
     [Theory]
+    [InlineData(HttpStatusCode.Forbidden, KeyApi.ApiTokenClient, HttpStatusCode.OK, true, 0)]
+    [InlineData(HttpStatusCode.NotFound, "backup", HttpStatusCode.OK, true, 1)]
+    [InlineData(HttpStatusCode.Forbidden, "cart", HttpStatusCode.Forbidden, false, 1)]
+    public async Task Blocked_rights_route_shows_keys_only_to_a_token_with_all_rights(
+        HttpStatusCode rights, string client, HttpStatusCode list, bool showsAll, int lists)
+    {
+        await StartAsync("token");
+        _respond = path => path switch
+        {
+            KeyApi.NodesPath => new() { Headers = { { KeyApi.ClientHeader, client } } },
+            KeyApi.Path => new(list),
+            _ => new(rights),
+        };
+
+        await RefreshAsync();
+
+        Assert.Equal(showsAll ? KeyScope.All : KeyScope.Unknown, await RefreshAsync());
+        Assert.Equal(lists, _node.Sent.Count(sent => sent.Contains(KeyApi.Path, StringComparison.Ordinal)));
+    }
+
+    [Theory]
     [InlineData(HttpStatusCode.NotFound)]
     [InlineData(HttpStatusCode.Forbidden)]
     public async Task Node_that_cannot_state_the_rights_hides_all_keys_even_after_a_restart(HttpStatusCode status)
@@ -92,7 +113,7 @@ public sealed class ScopeTrackerTests : IDisposable
         Grant("");
         Assert.Equal(KeyScope.All, await RefreshAsync());
 
-        _respond = path => new(path == KeyApi.RightsPath ? status : HttpStatusCode.OK);
+        _respond = _ => new(status);
 
         Assert.Equal(KeyScope.Unknown, await RefreshAsync());
         Assert.Equal(KeyScope.Unknown, await StartAsync("token"));
