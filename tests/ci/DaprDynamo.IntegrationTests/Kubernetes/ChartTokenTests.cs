@@ -41,6 +41,16 @@ public sealed class ChartTokenTests
     }
 
     [Fact]
+    public async Task First_upgrade_without_hooks_keeps_the_secret()
+    {
+        var existing = Existing(isKept: false);
+
+        var secret = Assert.Single(await UpgradeAsync(existing, "--no-hooks"));
+
+        Assert.Equal(("keep", DataOf(existing)["api-token"]), (AnnotationOf(secret, Policy), DataOf(secret)["api-token"]));
+    }
+
+    [Fact]
     public async Task Upgrade_adds_a_missing_token_and_preserves_everything_else()
     {
         var existing = Existing(isKept: true);
