@@ -19,7 +19,7 @@ public sealed class PackageFloorTests
     [InlineData(
         "Client", "net8.0", "Dapr.Client 1.12.0", "Google.Protobuf 3.15.1", "Microsoft.AspNetCore.DataProtection 8.0.31",
         "Microsoft.Extensions.Caching.Abstractions 9.0.0", "Microsoft.Extensions.Diagnostics.HealthChecks 8.0.0",
-        "Microsoft.Extensions.Hosting.Abstractions 8.0.1", "Microsoft.Extensions.Http 8.0.0", "System.Net.ServerSentEvents 9.0.0")]
+        "Microsoft.Extensions.Hosting.Abstractions 8.0.1", "Microsoft.Extensions.Http 8.0.0", "System.Net.ServerSentEvents 10.0.0")]
     public void Package_requires_only_the_lowest_versions(string package, string framework, params string[] expected)
     {
         // Packing takes the dependencies from this file: the project's public references, and the central versions that pin others.

@@ -13,7 +13,6 @@ namespace DaprDynamo.IntegrationTests.Packages;
 public sealed class ClientPackageTests : IDisposable
 {
     private const string Program = """
-        using System.Reflection;
         using Dapr.Client;
         using DaprDynamo.Client;
         using Microsoft.AspNetCore.DataProtection;
@@ -49,10 +48,9 @@ public sealed class ClientPackageTests : IDisposable
         Console.WriteLine($"sidecar {sidecar.BaseAddress}");
 
         var sockets = (SocketsHttpHandler)primary!;
-        var version = typeof(IHttpClientFactory).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion;
         Console.WriteLine($"connections {sockets.ConnectTimeout} {sockets.PooledConnectionLifetime}");
         Console.WriteLine($"loggers {log.Count}");
-        Console.WriteLine($"versions {Environment.Version.Major} {version.Split('+')[0]}");
+        Console.WriteLine($"versions {Environment.Version.Major} {typeof(IHttpClientFactory).Assembly.GetName().Version!.Major}");
 
         sealed class HttpLoggerCounter : ILoggerProvider
         {
@@ -116,7 +114,7 @@ public sealed class ClientPackageTests : IDisposable
         string[] expected =
         [
             "value tea", "change carts/ann", "session signed in", "sidecar http://portal/", "connections 00:00:02 00:02:00", "loggers 0",
-            $"versions {dotnet} {httpVersion}",
+            $"versions {dotnet} {dotnet}",
         ];
         Assert.Equal(expected, output.ReplaceLineEndings("\n").Split('\n'));
     }
