@@ -7,8 +7,19 @@ namespace DaprDynamo.Client;
 /// <summary>The values of several keys as of one moment.</summary>
 public sealed class KeySnapshot
 {
+    private const string PlaceholderETag = "\"mock\"";
+
     private readonly IReadOnlyDictionary<string, Versioned<RawJson>> _reads;
     private readonly JsonSerializerOptions _json;
+
+    /// <summary>
+    /// Creates a snapshot without keys, for a mock of <see cref="IDaprDynamoClient"/>. Add keys with <see cref="With{T}(string, T)"/>.
+    /// </summary>
+    /// <param name="json">The serializer options through which the values pass, as stored ones do; null for the client's default.</param>
+    public KeySnapshot(JsonSerializerOptions? json = null)
+        : this(new Dictionary<string, Versioned<RawJson>>(), json ?? ApiJson.Options)
+    {
+    }
 
     internal KeySnapshot(IReadOnlyDictionary<string, Versioned<RawJson>> reads, JsonSerializerOptions json)
     {
@@ -22,15 +33,41 @@ public sealed class KeySnapshot
     /// <exception cref="JsonException">A value is not a <typeparamref name="T"/>.</exception>
     public Versioned<T> Get<T>(string key)
     {
-        if (!_reads.TryGetValue(key, out var read))
-        {
-            throw new ArgumentException($"The key '{key}' was not read. Add it to the keys that you pass to TransactAsync.", nameof(key));
-        }
-
+        var read = GetRaw(key);
         return new([.. read.Siblings.Select(value => ValueJson.Deserialize<T>(value, _json))], read.Clock, read.Coordinator)
         {
             ETag = read.ETag,
             ExpiresAt = read.ExpiresAt,
         };
     }
+
+    /// <summary>Returns a copy of this snapshot in which a key has one value, and a placeholder ETag.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value.</param>
+    public KeySnapshot With<T>(string key, T value) =>
+        With(key, new Versioned<T>([value], Clock: null, Coordinator: null) { ETag = PlaceholderETag });
+
+    /// <summary>Returns a copy of this snapshot in which a key has the given values, ETag and expiry.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="read">What <see cref="Get{T}"/> returns for the key.</param>
+    public KeySnapshot With<T>(string key, Versioned<T> read)
+    {
+        KeyAddress.ThrowIfInvalidKey(key);
+        ArgumentNullException.ThrowIfNull(read);
+        var reads = _reads.ToDictionary(StringComparer.Ordinal);
+        reads[key] = new([.. read.Siblings.Select(value => ValueJson.Serialize(value, _json))], read.Clock, read.Coordinator)
+        {
+            ETag = read.ETag,
+            ExpiresAt = read.ExpiresAt,
+        };
+        return new(reads, _json);
+    }
+
+    /// <summary>Returns a copy of this snapshot in which a key was read, but has no value.</summary>
+    /// <param name="key">The key.</param>
+    public KeySnapshot WithMissing(string key) => With(key, new Versioned<RawJson>([], Clock: null, Coordinator: null));
+
+    internal Versioned<RawJson> GetRaw(string key) => _reads.TryGetValue(key, out var read)
+        ? read
+        : throw new ArgumentException($"The key '{key}' was not read. Add it to the keys that you pass to TransactAsync.", nameof(key));
 }

@@ -17,23 +17,29 @@ namespace DaprDynamo.Client;
 /// </remarks>
 public sealed class KeyTransaction
 {
-    private readonly List<BatchOperation> _operations = [];
+    private readonly List<Entry> _entries = [];
 
     /// <summary>The number of operations.</summary>
-    public int Count => _operations.Count;
+    public int Count => _entries.Count;
 
     /// <summary>The number of replicas that must store each write; null for the cluster's default. A majority always does.</summary>
     public int? Quorum { get; set; }
 
-    internal IReadOnlyList<BatchOperation> Operations => _operations;
+    /// <summary>A copy of the operations, in the order in which they were added.</summary>
+    public IReadOnlyList<TransactionOperation> Operations => _entries.ConvertAll(static entry => entry.Description);
+
+    internal IReadOnlyList<BatchOperation> BatchOperations => _entries.ConvertAll(static entry => entry.Operation);
 
     /// <inheritdoc cref="KeyRequest.Limit"/>
     internal WriteLimit? Limit { get; init; }
 
     /// <summary>Adds a read. All reads of a transaction see the keys as of one moment.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
-    public BatchOperation<Versioned<T>> Get<T>(string key) =>
-        Add(key, _ => KeyRequest.Read(key, ReadConsistency.Eventual, quorum: null), static (read, json) => read.ToGetResult<T>(json));
+    public BatchOperation<Versioned<T>> Get<T>(string key) => Add(
+        new(TransactionOperationKind.Get, key),
+        _ => KeyRequest.Read(key, ReadConsistency.Eventual, quorum: null),
+        static (read, json) => read.ToGetResult<T>(json),
+        static (get, snapshot) => snapshot.Get<T>(get.Key));
 
     /// <summary>Adds a condition on a key, without changing the key.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
@@ -44,6 +50,7 @@ public sealed class KeyTransaction
     {
         var check = new KeyRequest(HttpMethod.Get, key, Quorum: null) { IsCheck = true };
         AddWithoutResult(
+            new(TransactionOperationKind.Check, key) { ETag = etag },
             etag is null ? check with { IfNoneMatch = EntityTagHeaderValue.Any } : check with { IfMatch = EntityTags.Parse(etag) });
     }
 
@@ -51,8 +58,10 @@ public sealed class KeyTransaction
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
     /// <param name="expiry">When the value expires; by default, never.</param>
-    public BatchOperation<Versioned<T>> Create<T>(string key, T value, ValueExpiry expiry = default) =>
-        AddWrite(key, value, json => KeyRequest.CreateIfAbsent(key, json, quorum: null, expiry));
+    public BatchOperation<Versioned<T>> Create<T>(string key, T value, ValueExpiry expiry = default) => AddWrite(
+        new(TransactionOperationKind.Create, key) { Value = value, Expiry = expiry },
+        value,
+        json => KeyRequest.CreateIfAbsent(key, json, quorum: null, expiry));
 
     /// <summary>Adds a compare-and-swap.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
@@ -62,38 +71,71 @@ public sealed class KeyTransaction
     public BatchOperation<Versioned<T>> Replace<T>(string key, T value, string etag, ValueExpiry? expiry = null)
     {
         var tag = EntityTags.Parse(etag);
-        return AddWrite(key, value, json => KeyRequest.ReplaceIfMatch(key, json, tag, quorum: null, expiry ?? ValueExpiry.Keep));
+        return AddWrite(
+            new(TransactionOperationKind.Replace, key) { Value = value, ETag = etag, Expiry = expiry ?? ValueExpiry.Keep },
+            value,
+            json => KeyRequest.ReplaceIfMatch(key, json, tag, quorum: null, expiry ?? ValueExpiry.Keep));
     }
 
     /// <summary>Adds a write that replaces all of a key's values, or creates the key.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="value">The value.</param>
     /// <param name="expiry">When the value expires; by default, never. <see cref="ValueExpiry.Keep"/> requires an existing value.</param>
-    public BatchOperation<Versioned<T>> Overwrite<T>(string key, T value, ValueExpiry expiry = default) =>
-        AddWrite(key, value, json => KeyRequest.Overwrite(key, json, quorum: null, expiry));
+    public BatchOperation<Versioned<T>> Overwrite<T>(string key, T value, ValueExpiry expiry = default) => AddWrite(
+        new(TransactionOperationKind.Overwrite, key) { Value = value, Expiry = expiry },
+        value,
+        json => KeyRequest.Overwrite(key, json, quorum: null, expiry));
 
     /// <summary>Adds a delete of all of a key's values.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="etag">
     /// The <see cref="Versioned{T}.ETag"/> that the key must still have, or <c>*</c> for any value. With null, the key may also be missing.
     /// </param>
-    public void Delete(string key, string? etag = null) =>
-        AddWithoutResult(new(HttpMethod.Delete, key, Quorum: null) { IfMatch = etag is null ? null : EntityTags.Parse(etag) });
+    public void Delete(string key, string? etag = null) => AddWithoutResult(
+        new(TransactionOperationKind.Delete, key) { ETag = etag },
+        new(HttpMethod.Delete, key, Quorum: null) { IfMatch = etag is null ? null : EntityTags.Parse(etag) });
 
-    internal BatchOperation<Versioned<RawJson>> GetRaw(string key) =>
-        Add(key, _ => KeyRequest.Read(key, ReadConsistency.Eventual, quorum: null), static (read, _) => read.ToRawGetResult());
+    /// <summary>
+    /// Gives the operations their results as if the transaction had committed, for a mock of <see cref="IDaprDynamoClient"/>. It checks no
+    /// condition. The result of a write is its value, without a clock or an ETag.
+    /// </summary>
+    /// <param name="read">The values that the gets return; null if the transaction has none.</param>
+    /// <exception cref="ArgumentException"><paramref name="read"/> lacks the key of a get.</exception>
+    public void SetResults(KeySnapshot? read = null)
+    {
+        foreach (var entry in _entries)
+        {
+            entry.SetResult(read ?? new KeySnapshot());
+        }
+    }
 
-    private void AddWithoutResult(KeyRequest request) => Add(request.Key, _ => request, static (_, _) => true);
+    internal BatchOperation<Versioned<RawJson>> GetRaw(string key) => Add(
+        new(TransactionOperationKind.Get, key),
+        _ => KeyRequest.Read(key, ReadConsistency.Eventual, quorum: null),
+        static (read, _) => read.ToRawGetResult(),
+        static (get, snapshot) => snapshot.GetRaw(get.Key));
 
-    private BatchOperation<Versioned<T>> AddWrite<T>(string key, T value, Func<RawJson, KeyRequest> request) =>
-        Add(key, json => request(ValueJson.Serialize(value, json)), (written, _) => written.ToTransactionWriteResult(value));
+    private void AddWithoutResult(TransactionOperation description, KeyRequest request) =>
+        Add(description, _ => request, static (_, _) => true, static (_, _) => true);
+
+    private BatchOperation<Versioned<T>> AddWrite<T>(TransactionOperation description, T value, Func<RawJson, KeyRequest> request) => Add(
+        description,
+        json => request(ValueJson.Serialize(value, json)),
+        (written, _) => written.ToTransactionWriteResult(value),
+        static (write, _) => new Versioned<T>([(T)write.Value!], Clock: null, Coordinator: null));
 
     private BatchOperation<T> Add<T>(
-        string key, Func<JsonSerializerOptions, KeyRequest> request, Func<KeyResponse, JsonSerializerOptions, T> read)
+        TransactionOperation description,
+        Func<JsonSerializerOptions, KeyRequest> request,
+        Func<KeyResponse, JsonSerializerOptions, T> read,
+        Func<TransactionOperation, KeySnapshot, T> simulate)
     {
+        var key = description.Key;
         KeyAddress.ThrowIfInvalidKey(key);
         var operation = new BatchOperation<T>(request, read);
-        _operations.Add(operation);
+        _entries.Add(new(description, operation, snapshot => operation.Succeed(simulate(description, snapshot))));
         return operation;
     }
+
+    private readonly record struct Entry(TransactionOperation Description, BatchOperation Operation, Action<KeySnapshot> SetResult);
 }

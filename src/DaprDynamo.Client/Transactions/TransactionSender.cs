@@ -69,7 +69,7 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
                 checks.Check(key, reads[key].ETag);
             }
 
-            var result = await SendAsync([.. checks.Operations, .. writes.Operations], writes.Quorum, cancellationToken)
+            var result = await SendAsync([.. checks.BatchOperations, .. writes.BatchOperations], writes.Quorum, cancellationToken)
                 .ConfigureAwait(false);
             var isConflict = await IsConflictAsync(result, checks, cancellationToken).ConfigureAwait(false);
             if (!isConflict)
@@ -94,7 +94,7 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
         }
 
         // The store names only one unmet condition. The caller's may have failed because it was computed from outdated values.
-        var checksAlone = await SendAsync(checks.Operations, quorum: null, cancellationToken).ConfigureAwait(false);
+        var checksAlone = await SendAsync(checks.BatchOperations, quorum: null, cancellationToken).ConfigureAwait(false);
         return !checksAlone.Committed;
     }
 
@@ -102,7 +102,7 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
     {
         var transaction = new KeyTransaction();
         var reads = keys.ToDictionary(static key => key, transaction.GetRaw, StringComparer.Ordinal);
-        await SendAsync(transaction.Operations, quorum: null, cancellationToken).ConfigureAwait(false);
+        await SendAsync(transaction.BatchOperations, quorum: null, cancellationToken).ConfigureAwait(false);
         return reads.ToDictionary(static read => read.Key, static read => read.Value.Result, StringComparer.Ordinal);
     }
 
