@@ -30,7 +30,7 @@ public sealed partial class DaprDynamoClient
     {
         ArgumentNullException.ThrowIfNull(transaction);
         var sender = new TransactionSender(_keyConnection, Json, _time) { Limit = transaction.Limit };
-        return sender.SendAsync([.. transaction.Operations], transaction.Quorum, cancellationToken);
+        return sender.SendAsync(transaction.BatchOperations, transaction.Quorum, cancellationToken);
     }
 
     /// <summary>

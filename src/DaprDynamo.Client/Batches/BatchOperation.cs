@@ -85,7 +85,7 @@ public sealed class BatchOperation<T> : BatchOperation
         Failure = failure;
     }
 
-    private void Succeed(T result)
+    internal void Succeed(T result)
     {
         _result = result;
         Succeeded = true;
