@@ -8,7 +8,7 @@ namespace DaprDynamo.Core.Ring;
 /// this spacing each token makes its owner a replica of exactly N partitions. Balancing the tokens then also balances the replicas, and a
 /// join moves only the new member's share.
 /// </summary>
-internal static class TokenClaim
+public static class TokenClaim
 {
     /// <summary>Returns the tokens for a joining member. The first member gets the whole ring.</summary>
     /// <param name="replicas">The replication factor, N.</param>

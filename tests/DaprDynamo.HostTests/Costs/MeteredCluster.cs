@@ -7,7 +7,6 @@ using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
-using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Storage;
 using DaprDynamo.TestKit.InProcess;
 using Microsoft.Extensions.DependencyInjection;

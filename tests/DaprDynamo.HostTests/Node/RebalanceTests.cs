@@ -5,7 +5,6 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Ring;
-using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.TestKit.InProcess;
 using Xunit;
 

@@ -4,7 +4,6 @@ using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Ring;
-using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Storage;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -10,7 +10,6 @@ using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
-using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Storage;
 using Microsoft.Extensions.Logging.Abstractions;
 

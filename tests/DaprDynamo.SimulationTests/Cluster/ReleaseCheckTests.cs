@@ -7,7 +7,6 @@ using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Ring;
-using DaprDynamo.Simulation.Nodes;
 using Xunit;
 
 namespace DaprDynamo.SimulationTests.Cluster;

@@ -1,18 +1,17 @@
-using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 
-namespace DaprDynamo.Simulation.Nodes;
+namespace DaprDynamo.Cluster.Membership;
 
 /// <summary>
-/// Builds the member records of a cluster that already exists when the simulation starts, as if its members had joined one by one.
+/// Builds <see cref="MembershipOptions.InitialMembers"/>: the records that the members would have if they had joined one by one.
 /// </summary>
-internal static class InitialRing
+public static class InitialRing
 {
     /// <summary>Assigns tokens to each member, and returns the records.</summary>
     /// <param name="settings">The cluster-wide settings.</param>
     /// <param name="members">The members' unique IDs, addresses and zones.</param>
-    internal static IReadOnlyList<MemberRecord> Of(ClusterSettings settings, IEnumerable<(string NodeId, Uri Address, string Zone)> members)
+    public static IReadOnlyList<MemberRecord> Of(ClusterSettings settings, IEnumerable<(string NodeId, Uri Address, string Zone)> members)
     {
         var ring = new List<RingMember>();
         var records = new List<MemberRecord>();
