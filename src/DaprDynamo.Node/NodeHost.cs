@@ -65,6 +65,24 @@ public static class NodeHost
             Args = [.. args, HostCommand.DisableConfigReloadArgument],
             ContentRootPath = AppContext.BaseDirectory,
         });
+        var app = BuildFrom(builder, settings, configureDefaults, configureServices);
+        app.MapApiDocs();
+        return app;
+    }
+
+    /// <summary>Builds the host of a node that is <see cref="InProcessNodeOptions.IsIsolated"/>.</summary>
+    internal static WebApplication BuildIsolated(
+        IReadOnlyDictionary<string, string?> settings,
+        Action<ServiceDefaultsOptions>? configureDefaults,
+        Action<IServiceCollection>? configureServices) =>
+        BuildFrom(IsolatedHost.CreateBuilder(), settings, configureDefaults, configureServices);
+
+    private static WebApplication BuildFrom(
+        WebApplicationBuilder builder,
+        IReadOnlyDictionary<string, string?>? settings,
+        Action<ServiceDefaultsOptions>? configureDefaults,
+        Action<IServiceCollection>? configureServices)
+    {
         if (settings is not null)
         {
             builder.Configuration.AddInMemoryCollection(settings);
@@ -106,7 +124,6 @@ public static class NodeHost
         var clusterToken = new ClusterTokenFilter(tokens);
         app.MapServiceDefaults(context => Task.FromResult(clusterToken.Authenticate(context)))
             ?.AddEndpointFilter(new ClusterTokenFilter(tokens, alsoAccepted: tokens.Metrics));
-        app.MapApiDocs();
         // No service depends on ReplicationMetrics, so resolve it here to register its instruments.
         app.Services.GetRequiredService<ReplicationMetrics>();
         ReadinessMetric.Register(app.Services);

@@ -6,10 +6,7 @@ using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.ServiceDefaults.Credentials;
 using DaprDynamo.ServiceDefaults.Startup;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Serilog.Events;
 
 namespace DaprDynamo.LocalCluster.Nodes;
@@ -17,19 +14,19 @@ namespace DaprDynamo.LocalCluster.Nodes;
 /// <summary>A storage node that is hosted in this process. The tool controls it through its admin API, as it would a remote node.</summary>
 internal sealed class LocalNode : IAsyncDisposable
 {
-    private readonly WebApplication _host;
+    private readonly InProcessNode _node;
     private readonly DaprDynamoAdminClient _admin;
     private readonly NodeAddress _nodeAddress;
 
-    private LocalNode(NodeEntry entry, string address, string? folder, WebApplication host)
+    private LocalNode(NodeEntry entry, string address, string? folder, InProcessNode node)
     {
         Entry = entry;
         Address = address;
         Folder = folder;
-        _host = host;
+        _node = node;
         _nodeAddress = new NodeAddress(Id, new Uri(address));
         _admin = new DaprDynamoAdminClient(
-            new CurrentTokenHandler(new SocketsHttpHandler { UseProxy = false }, () => NodeHost.ClusterTokenOf(host)));
+            new CurrentTokenHandler(new SocketsHttpHandler { UseProxy = false }, () => NodeHost.ClusterTokenOf(node.Host)));
     }
 
     internal NodeEntry Entry { get; }
@@ -59,31 +56,13 @@ internal sealed class LocalNode : IAsyncDisposable
         LocalClusterOptions options, NodeEntry entry, IEnumerable<NodeEntry> seeds, CancellationToken cancellationToken)
     {
         var address = options.AddressOf(entry.Number);
-        LocalNode? node = null;
         try
         {
-            // Build the node's host, which validates its settings. Port and file errors surface later, when the host is started.
-            node = new LocalNode(entry, address, options.FolderOf(entry.Number), NodeHost.Build(
-                [],
-                SettingsOf(options, entry, seeds),
-                defaults =>
-                {
-                    defaults.MinimumLogLevel = LogEventLevel.Warning;
-
-                    // Turn off this node's telemetry collection, because the portal's host already collects it for the whole process.
-                    defaults.CollectsTelemetry = false;
-                },
-                services => services.AddSingleton<IHostLifetime, PassiveHostLifetime>().AddSingleton<SimulatedZones>()));
-            await node._host.StartAsync(cancellationToken);
-            return node;
+            var node = await InProcessNode.StartAsync(Describe(options, entry, seeds), cancellationToken);
+            return new LocalNode(entry, address, options.FolderOf(entry.Number), node);
         }
         catch (Exception failure)
         {
-            if (node is not null)
-            {
-                await node.DisposeAsync();
-            }
-
             if ((NodeStartupFailure.Recognize(failure) ?? StartupFailure.From(failure, [address])) is { } described)
             {
                 throw new StartupFailureException(described.Message, described.ExitCode, failure);
@@ -125,35 +104,29 @@ internal sealed class LocalNode : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _admin.Dispose();
-        await _host.StopAsync(CancellationToken.None);
-        await _host.DisposeAsync();
+        await _node.DisposeAsync();
     }
 
-    private static Dictionary<string, string?> SettingsOf(LocalClusterOptions options, NodeEntry entry, IEnumerable<NodeEntry> seeds)
+    private static InProcessNodeOptions Describe(LocalClusterOptions options, NodeEntry entry, IEnumerable<NodeEntry> seeds) => new()
     {
-        var settings = new Dictionary<string, string?>
+        NodeId = entry.Id,
+        Address = options.AddressOf(entry.Number),
+        Storage = options.DataDirectory is null ? StorageKind.Memory : StorageKind.Sqlite,
+        DataDirectory = options.FolderOf(entry.Number),
+        Seeds = [.. seeds.Select(seed => $"{seed.Id}={options.AddressOf(seed.Number)}")],
+        Settings = new Dictionary<string, string?>
         {
-            [WebHostDefaults.ServerUrlsKey] = options.AddressOf(entry.Number),
-            [$"{NodeOptions.Section}:{nameof(NodeOptions.NodeId)}"] = entry.Id,
-            [$"{NodeOptions.Section}:{nameof(NodeOptions.Storage)}"] =
-                options.DataDirectory is null ? nameof(StorageKind.Memory) : nameof(StorageKind.Sqlite),
-            [$"{NodeOptions.Section}:{nameof(NodeOptions.DataDirectory)}"] = options.FolderOf(entry.Number),
-            // Let the operating system pick the port for node-to-node traffic, so that it cannot be in use already. Nodes discover these
-            // ports automatically.
-            [$"{NodeOptions.Section}:{nameof(NodeOptions.PeerPort)}"] = "0",
-        };
-        if (entry.Zone is not null)
+            [InProcessNodeOptions.KeyOf(nameof(NodeOptions.Zone))] = entry.Zone,
+            [InProcessNodeOptions.KeyOf(nameof(NodeOptions.CreateCluster))] =
+                (seeds.Any(seed => seed != entry) ? CreationKind.WithSeedMajority : CreationKind.IfNoneFound).ToString(),
+        },
+        ConfigureDefaults = static defaults =>
         {
-            settings[$"{NodeOptions.Section}:{nameof(NodeOptions.Zone)}"] = entry.Zone;
-        }
+            defaults.MinimumLogLevel = LogEventLevel.Warning;
 
-        settings[$"{NodeOptions.Section}:{nameof(NodeOptions.CreateCluster)}"] =
-            (seeds.Any(seed => seed != entry) ? CreationKind.WithSeedMajority : CreationKind.IfNoneFound).ToString();
-        foreach (var (index, seed) in seeds.Index())
-        {
-            settings[$"{NodeOptions.Section}:{nameof(NodeOptions.Seeds)}:{index}"] = $"{seed.Id}={options.AddressOf(seed.Number)}";
-        }
-
-        return settings;
-    }
+            // Turn off this node's telemetry collection, because the portal's host already collects it for the whole process.
+            defaults.CollectsTelemetry = false;
+        },
+        ConfigureServices = static services => services.AddSingleton<SimulatedZones>(),
+    };
 }

@@ -6,18 +6,22 @@ using DaprDynamo.Storage.Configuration;
 
 namespace DaprDynamo.Node.Hosting;
 
-/// <summary>Opens the configured record store: SQLite or in-memory. Tests override it to measure disk access.</summary>
+/// <summary>Opens the configured record store: SQLite or in-memory. Tests override it to measure or keep the store.</summary>
 internal class RecordStoreFactory(
     NodeOptions options, ClusterSettings settings, TimeProvider time, ILogger<SqliteRecordStore> logger)
 {
     internal virtual async Task<IRecordStore> OpenAsync(CancellationToken cancellationToken) =>
         options.Storage == StorageKind.Memory
-            ? new MemoryRecordStore(settings.Space, maxSizeBytes: MemoryPlan.OfProcess[MemoryUse.InMemoryStore])
+            ? CreateMemoryStore()
             : await SqliteRecordStore.OpenAsync(CreateSqliteOptions(), settings.Space, time, logger, cancellationToken);
+
+    internal virtual ValueTask CloseAsync(IRecordStore store) => store.DisposeAsync();
 
     internal Task<byte[]?> PeekMetadataAsync(string name, CancellationToken cancellationToken) => options.Storage == StorageKind.Memory
         ? Task.FromResult<byte[]?>(null)
         : SqliteRecordStore.PeekMetadataAsync(CreateSqliteOptions(), name, cancellationToken);
+
+    protected MemoryRecordStore CreateMemoryStore() => new(settings.Space, maxSizeBytes: MemoryPlan.OfProcess[MemoryUse.InMemoryStore]);
 
     protected SqliteStoreOptions CreateSqliteOptions() => new()
     {

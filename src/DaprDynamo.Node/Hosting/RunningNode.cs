@@ -182,7 +182,7 @@ internal sealed class RunningNode(
             }
         }
 
-        await store.DisposeAsync();
+        await stores.CloseAsync(store);
         _logger.LogInformation(
             "{NodeId} has stopped{Where}",
             options.NodeId,

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using DaprDynamo.ServiceDefaults.Health;
 using DaprDynamo.ServiceDefaults.Options;
 using Microsoft.AspNetCore.Builder;
@@ -70,5 +71,10 @@ internal static class TelemetryExtensions
 
     /// <summary>Maps <c>/metrics</c> in Prometheus text format. Returns null, and maps nothing, if the host collects no metrics.</summary>
     internal static IEndpointConventionBuilder? MapMetrics(this WebApplication app) =>
-        app.Services.GetService<MeterProvider>() is null ? null : app.MapPrometheusScrapingEndpoint().ExcludeFromDescription();
+        app.Services.GetService<MeterProvider>() is null ? null : MapPrometheus(app);
+
+    // Compiling a method loads the assemblies that it calls, and the testing package runs nodes without this prerelease dependency.
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static IEndpointConventionBuilder MapPrometheus(WebApplication app) =>
+        app.MapPrometheusScrapingEndpoint().ExcludeFromDescription();
 }

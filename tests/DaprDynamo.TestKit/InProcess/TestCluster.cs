@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net.Http.Json;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Node;
 using DaprDynamo.TestKit.Processes;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -9,17 +10,12 @@ namespace DaprDynamo.TestKit.InProcess;
 /// <summary>A cluster of in-process storage nodes on loopback ports. Disposing of it stops the nodes and deletes their data.</summary>
 public sealed class TestCluster : IAsyncDisposable
 {
-    private readonly IReadOnlyDictionary<string, string?> _settings;
-    private readonly Action<IServiceCollection>? _configure;
+    private readonly InProcessNodeOptions _shared;
     private readonly SortedDictionary<string, TestNode> _nodes = new(StringComparer.Ordinal);
-    private readonly SortedDictionary<string, IReadOnlyDictionary<string, string?>> _settingsOfNodes = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, InProcessNodeOptions> _optionsOfNodes = new(StringComparer.Ordinal);
     private readonly TempFolder _folder = new();
 
-    private TestCluster(IReadOnlyDictionary<string, string?> settings, Action<IServiceCollection>? configure)
-    {
-        _settings = settings;
-        _configure = configure;
-    }
+    private TestCluster(InProcessNodeOptions shared) => _shared = shared;
 
     /// <summary>The running nodes by ID.</summary>
     public IReadOnlyDictionary<string, TestNode> Nodes => _nodes;
@@ -57,7 +53,7 @@ public sealed class TestCluster : IAsyncDisposable
     public static async Task<TestCluster> FormRingAsync(
         int nodes, IReadOnlyDictionary<string, string?>? settings, Action<IServiceCollection>? configure)
     {
-        var cluster = new TestCluster(settings ?? new Dictionary<string, string?>(), configure);
+        var cluster = new TestCluster(TestNode.Describe(settings, configure));
         try
         {
             await cluster.StartTogetherAsync(nodes);
@@ -88,8 +84,8 @@ public sealed class TestCluster : IAsyncDisposable
     {
         // Port 0 would not work, because the node advertises the address in its settings to its peers.
         var address = AddressAt(LoopbackPorts.FindFreeRange(1));
-        var seed = _settingsOfNodes.Values.First()["urls"];
-        return StartAsync(IdOf(number), Override(SettingsOf(number, address, [(0, seed)]), settings));
+        var seed = _optionsOfNodes.Values.First().Address;
+        return StartAsync(IdOf(number), TestNode.Override(Describe(number, address, [seed]), settings));
     }
 
     /// <summary>Restarts a stopped node at its old address, and returns when it listens. In-memory data does not survive.</summary>
@@ -97,13 +93,13 @@ public sealed class TestCluster : IAsyncDisposable
     /// <param name="settings">Settings that override its previous ones.</param>
     public Task<TestNode> RestartAsync(string nodeId, bool withEmptyDisk = false, IReadOnlyDictionary<string, string?>? settings = null)
     {
-        var before = _settingsOfNodes[nodeId];
-        if (withEmptyDisk && Directory.Exists(before["Dynamo:DataDirectory"]))
+        var before = _optionsOfNodes[nodeId];
+        if (withEmptyDisk && Directory.Exists(before.DataDirectory))
         {
-            Directory.Delete(before["Dynamo:DataDirectory"]!, recursive: true);
+            Directory.Delete(before.DataDirectory, recursive: true);
         }
 
-        return StartAsync(nodeId, Override(before, settings));
+        return StartAsync(nodeId, TestNode.Override(before, settings));
     }
 
     /// <summary>Stops one node, and leaves the others running.</summary>
@@ -161,43 +157,31 @@ public sealed class TestCluster : IAsyncDisposable
         var firstPort = LoopbackPorts.FindFreeRange(nodes);
         var numbers = Enumerable.Range(1, nodes).ToList();
         string AddressOf(int number) => AddressAt(firstPort + number - 1);
-        var seeds = numbers.Select(number => (number - 1, (string?)$"{IdOf(number)}={AddressOf(number)}")).ToList();
+        var seeds = numbers.Select(number => $"{IdOf(number)}={AddressOf(number)}").ToList();
         foreach (var number in numbers)
         {
-            var settings = SettingsOf(number, AddressOf(number), seeds);
-            _settingsOfNodes[IdOf(number)] = settings;
-            _nodes[IdOf(number)] = TestNode.Build(settings, _configure);
+            var options = Describe(number, AddressOf(number), seeds);
+            _optionsOfNodes[IdOf(number)] = options;
+            _nodes[IdOf(number)] = TestNode.Build(options);
         }
 
         await Task.WhenAll(_nodes.Values.Select(node => node.StartAsync()));
         await WaitForStableRingAsync();
     }
 
-    private async Task<TestNode> StartAsync(string nodeId, IReadOnlyDictionary<string, string?> settings)
+    private async Task<TestNode> StartAsync(string nodeId, InProcessNodeOptions options)
     {
-        var node = await TestNode.StartAsync(settings, _configure);
+        var node = await TestNode.StartAsync(options);
         _nodes[nodeId] = node;
-        _settingsOfNodes[nodeId] = settings;
+        _optionsOfNodes[nodeId] = options;
         return node;
     }
 
-    private static IReadOnlyDictionary<string, string?> Override(
-        IReadOnlyDictionary<string, string?> settings, IReadOnlyDictionary<string, string?>? others) =>
-        others is null ? settings : settings.Where(setting => !others.ContainsKey(setting.Key)).Concat(others).ToDictionary();
-
-    private Dictionary<string, string?> SettingsOf(int number, string url, IEnumerable<(int Index, string? Seed)> seeds)
+    private InProcessNodeOptions Describe(int number, string address, IReadOnlyList<string> seeds) => _shared with
     {
-        var settings = new Dictionary<string, string?>(_settings)
-        {
-            ["urls"] = url,
-            ["Dynamo:NodeId"] = IdOf(number),
-            ["Dynamo:DataDirectory"] = Path.Combine(_folder.Path, IdOf(number)),
-        };
-        foreach (var (index, seed) in seeds)
-        {
-            settings[string.Create(CultureInfo.InvariantCulture, $"Dynamo:Seeds:{index}")] = seed;
-        }
-
-        return settings;
-    }
+        NodeId = IdOf(number),
+        Address = address,
+        DataDirectory = Path.Combine(_folder.Path, IdOf(number)),
+        Seeds = seeds,
+    };
 }

@@ -9,23 +9,24 @@ namespace DaprDynamo.TestKit.InProcess;
 /// <summary>An in-process node on a loopback port. By default it stores data in memory, and has <see cref="LongTimeouts"/>.</summary>
 public sealed class TestNode : IAsyncDisposable
 {
+    private readonly InProcessNode _node;
     private readonly CapturedOutput _output;
 
-    private TestNode(WebApplication host, CapturedOutput output)
+    private TestNode(InProcessNode node, CapturedOutput output)
     {
-        Host = host;
+        _node = node;
         _output = output;
         Http = new HttpClient { Timeout = TestTimeout.Max };
     }
 
     /// <summary>The node's host, which may not have been started yet.</summary>
-    public WebApplication Host { get; }
+    public WebApplication Host => _node.Host;
 
     /// <summary>An HTTP client for the node. Its base address is set when the node starts.</summary>
     public HttpClient Http { get; }
 
     /// <summary>The base address of the node's HTTP API.</summary>
-    public Uri Address => new(Host.Urls.First());
+    public Uri Address => _node.Address;
 
     /// <summary>Returns the node's last log lines.</summary>
     public string Output(int lines) => $"--- {Address}\n{_output.Tail(lines)}";
@@ -33,49 +34,43 @@ public sealed class TestNode : IAsyncDisposable
     /// <summary>Builds a node without starting it.</summary>
     /// <param name="settings">Settings that override the test defaults. A null value removes a default.</param>
     /// <param name="configure">Adds or replaces services.</param>
-    public static TestNode Build(IReadOnlyDictionary<string, string?>? settings = null, Action<IServiceCollection>? configure = null)
-    {
-        var all = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase)
-        {
-            ["urls"] = "http://127.0.0.1:0",
-            // Use any free port, which may differ after a restart.
-            ["Dynamo:PeerPort"] = "0",
-            ["Dynamo:Storage"] = "Memory",
-        };
-        foreach (var (name, value) in LongTimeouts.NodeSettings)
-        {
-            all[name] = value;
-        }
+    public static TestNode Build(IReadOnlyDictionary<string, string?>? settings = null, Action<IServiceCollection>? configure = null) =>
+        Build(Describe(settings, configure));
 
+    /// <summary>Builds a node and starts it.</summary>
+    public static Task<TestNode> StartAsync(
+        IReadOnlyDictionary<string, string?>? settings = null, Action<IServiceCollection>? configure = null) =>
+        StartAsync(Describe(settings, configure));
+
+    /// <summary>Returns the options of a node with the test defaults.</summary>
+    internal static InProcessNodeOptions Describe(IReadOnlyDictionary<string, string?>? settings, Action<IServiceCollection>? configure)
+    {
+        var timeouts = LongTimeouts.NodeSettings.ToDictionary(setting => setting.Key, string? (setting) => setting.Value);
+        return Override(new InProcessNodeOptions { Settings = timeouts, ConfigureServices = configure }, settings);
+    }
+
+    internal static InProcessNodeOptions Override(InProcessNodeOptions options, IReadOnlyDictionary<string, string?>? settings)
+    {
+        var all = new Dictionary<string, string?>(options.Settings, StringComparer.OrdinalIgnoreCase);
         foreach (var (name, value) in settings ?? new Dictionary<string, string?>())
         {
             all[name] = value;
         }
 
-        var log = new CapturedLog();
-        var host = NodeHost.Build(
-            [],
-            all.Where(setting => setting.Value is not null).ToDictionary(),
-            defaults => defaults.LogSink = log,
-            configure);
-        return new TestNode(host, log.Output);
+        return options with { Settings = all };
     }
 
-    /// <summary>Builds a node and starts it.</summary>
-    public static async Task<TestNode> StartAsync(
-        IReadOnlyDictionary<string, string?>? settings = null, Action<IServiceCollection>? configure = null)
+    internal static TestNode Build(InProcessNodeOptions options)
     {
-        var node = Build(settings, configure);
-        try
-        {
-            await node.StartAsync();
-            return node;
-        }
-        catch
-        {
-            await node.DisposeAsync();
-            throw;
-        }
+        var log = new CapturedLog();
+        return new TestNode(new InProcessNode(options with { ConfigureDefaults = defaults => defaults.LogSink = log }), log.Output);
+    }
+
+    internal static async Task<TestNode> StartAsync(InProcessNodeOptions options)
+    {
+        var log = new CapturedLog();
+        var node = await InProcessNode.StartAsync(options with { ConfigureDefaults = defaults => defaults.LogSink = log });
+        return new TestNode(node, log.Output) { Http = { BaseAddress = node.Address } };
     }
 
     /// <summary>Starts the node.</summary>
@@ -104,7 +99,6 @@ public sealed class TestNode : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         Http.Dispose();
-        await Host.StopAsync();
-        await Host.DisposeAsync();
+        await _node.DisposeAsync();
     }
 }

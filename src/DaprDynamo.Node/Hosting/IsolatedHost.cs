@@ -1,0 +1,53 @@
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+
+namespace DaprDynamo.Node.Hosting;
+
+/// <summary>Creates a web host that neither reads the configuration of the process that it runs in, nor shows in its telemetry.</summary>
+internal static class IsolatedHost
+{
+    // Listeners are process-wide and select their sources by name, so the application's would record the node's requests as its own.
+    private const string Name = "IsolatedNode";
+
+    internal static WebApplicationBuilder CreateBuilder()
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions
+        {
+            ApplicationName = typeof(IsolatedHost).Assembly.GetName().Name,
+            ContentRootPath = AppContext.BaseDirectory,
+            EnvironmentName = Environments.Production,
+        });
+        builder.WebHost.UseKestrelCore()
+            .ConfigureKestrel(static (host, kestrel) => kestrel.Configure(host.Configuration.GetSection("Kestrel")));
+        builder.Services.AddRoutingCore();
+        builder.Services.AddSingleton(static _ => new ActivitySource(Name));
+        builder.Services.AddSingleton(static _ => new DiagnosticListener(Name));
+        builder.Services.AddSingleton<IMeterFactory, RenamingMeterFactory>();
+        return builder;
+    }
+
+    private sealed class RenamingMeterFactory : IMeterFactory
+    {
+        private readonly Lock _lock = new();
+        private readonly List<Meter> _meters = [];
+
+        public Meter Create(MeterOptions options)
+        {
+            var meter = new Meter($"{Name}.{options.Name}", options.Version, options.Tags, scope: this);
+            lock (_lock)
+            {
+                _meters.Add(meter);
+            }
+
+            return meter;
+        }
+
+        public void Dispose()
+        {
+            lock (_lock)
+            {
+                _meters.ForEach(static meter => meter.Dispose());
+            }
+        }
+    }
+}
