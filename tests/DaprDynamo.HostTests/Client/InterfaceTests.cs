@@ -1,7 +1,6 @@
 using System.Reflection;
 using DaprDynamo.Client;
 using DaprDynamo.HostTests.Documentation;
-using DaprDynamo.TestKit.Documentation;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Xunit;
@@ -65,9 +64,9 @@ public sealed class InterfaceTests
     }
 
     [Fact]
-    public async Task Documented_fake_serves_reads_writes_batches_and_locks()
+    public async Task Fake_with_few_methods_serves_reads_writes_batches_and_locks()
     {
-        const string caller = """
+        const string program = """
             IDaprDynamoClient store = new FakeStore();
             await using var lease = await store.AcquireLockAsync("lock", TimeSpan.FromSeconds(30));
             await store.OverwriteAsync("a", 1);
@@ -76,10 +75,25 @@ public sealed class InterfaceTests
             await store.BatchAsync(batch);
             testResult = (read.Result.Value, (await store.GetAsync<int>("b")).Exists, lease.IsHeld);
 
-            """;
-        var fake = Assert.Single(MarkdownPage.At("src/docs/dotnet.md").Blocks, block => block.Code.Contains("class FakeStore"));
+            public sealed class FakeStore : IDaprDynamoClient
+            {
+                private readonly Dictionary<string, object?> _values = [];
 
-        Assert.Equal((1, false, true), await new CSharpExample(caller + fake.Code).RunAsync());
+                public Task<Versioned<T>> GetAsync<T>(string key, ReadConsistency consistency, int? quorum, CancellationToken token) =>
+                    Task.FromResult(new Versioned<T>(_values.TryGetValue(key, out var value) ? [(T)value!] : [], "clock", null));
+
+                public Task<Versioned<T>> OverwriteAsync<T>(string key, T value, int? quorum, TimeSpan? ttl, CancellationToken token)
+                {
+                    _values[key] = value;
+                    return GetAsync<T>(key, ReadConsistency.Strong, quorum, token);
+                }
+
+                public Task<LockLease> AcquireLockAsync(string name, TimeSpan ttl, CancellationToken token) =>
+                    Task.FromResult(new LockLease(name));
+            }
+            """;
+
+        Assert.Equal((1, false, true), await new CSharpExample(program).RunAsync());
     }
 
     [Fact]
@@ -95,6 +109,8 @@ public sealed class InterfaceTests
                 new ReplaceResult<int>(false, value),
                 new ChangedKey("a", KeyChangeKind.Created, null) { Position = "p" },
                 new LockLease("lock"),
+                new KeySnapshot().With("a", 1),
+                new KeyTransaction().Operations,
                 new DaprDynamoException("m") { Outcome = OperationOutcome.Applied, ProblemType = "t", TraceId = "id" },
                 new DaprDynamoRequestException("m", HttpStatusCode.BadRequest),
                 new DaprDynamoUnauthorizedException("m"),

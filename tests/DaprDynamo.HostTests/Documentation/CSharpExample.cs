@@ -3,6 +3,8 @@ using DaprDynamo.Client;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Documentation;
@@ -33,6 +35,7 @@ internal sealed class CSharpExample
         global using Microsoft.Extensions.Logging;
         global using DaprDynamo.Client;
         global using static Variables;
+        using Metadata = System.Text.Json.Serialization.Metadata;
 
         #nullable disable
         public static class Variables
@@ -47,23 +50,31 @@ internal sealed class CSharpExample
 
             // Code that a test appends to an example returns a value through this field. The examples themselves do not use it.
             public static object testResult;
+            public static Action<object> testOutput;
         }
 
         // Stands in for the source-generated JSON serializer context that an application would declare.
-        public abstract class AppJson() : System.Text.Json.Serialization.JsonSerializerContext(null)
+        public sealed class AppJson() : System.Text.Json.Serialization.JsonSerializerContext(null), Metadata.IJsonTypeInfoResolver
         {
-            public static AppJson Default { get; }
+            public static AppJson Default { get; } = new();
+
+            protected override System.Text.Json.JsonSerializerOptions GeneratedSerializerOptions => null;
+
+            public override Metadata.JsonTypeInfo GetTypeInfo(Type type) => Options.GetTypeInfo(type);
+
+            Metadata.JsonTypeInfo Metadata.IJsonTypeInfoResolver.GetTypeInfo(Type type, System.Text.Json.JsonSerializerOptions options) =>
+                new Metadata.DefaultJsonTypeInfoResolver().GetTypeInfo(type, options);
         }
         """;
 
     private static readonly SyntaxTree PreambleTree = CSharpSyntaxTree.ParseText(Preamble);
 
     // The assemblies against which examples are compiled. As in a real application, the only DaprDynamo assemblies among them are the
-    // client and the contracts.
+    // client, the contracts and the testing package.
     internal static readonly MetadataReference[] References =
     [
         .. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-            .Where(file => Path.GetFileName(file) is "DaprDynamo.Client.dll" or "DaprDynamo.Contracts.dll"
+            .Where(file => Path.GetFileName(file) is "DaprDynamo.Client.dll" or "DaprDynamo.Contracts.dll" or "DaprDynamo.Testing.dll"
                 || !Path.GetFileName(file).StartsWith("DaprDynamo.", StringComparison.Ordinal))
             .Select(file => MetadataReference.CreateFromFile(file)),
     ];
@@ -73,14 +84,24 @@ internal sealed class CSharpExample
     internal CSharpExample(string code)
     {
         var tree = CSharpSyntaxTree.ParseText(code);
-        var hasStatements = tree.GetCompilationUnitRoot().Members.Any(SyntaxKind.GlobalStatement);
-        var options = new CSharpCompilationOptions(hasStatements ? OutputKind.ConsoleApplication : OutputKind.DynamicallyLinkedLibrary)
+        HasStatements = tree.GetCompilationUnitRoot().Members.Any(SyntaxKind.GlobalStatement);
+        var options = new CSharpCompilationOptions(HasStatements ? OutputKind.ConsoleApplication : OutputKind.DynamicallyLinkedLibrary)
             .WithNullableContextOptions(NullableContextOptions.Enable)
             // Suppress the assembly version warnings, as the .NET SDK does, because a package may have been built against an older
             // framework version.
             .WithSpecificDiagnosticOptions([new("CS1701", ReportDiagnostic.Suppress), new("CS1702", ReportDiagnostic.Suppress)]);
         _compilation = CSharpCompilation.Create($"Example{Guid.NewGuid():N}", [PreambleTree, tree], References, options);
     }
+
+    /// <summary>Whether the example can run, as opposed to only declaring types.</summary>
+    internal bool HasStatements { get; }
+
+    internal ILogger Logger { get; init; } = NullLogger.Instance;
+
+    /// <summary>Receives what the code passes to <c>testOutput</c>.</summary>
+    internal Action<object>? Output { get; init; }
+
+    internal CancellationToken Stopping { get; init; }
 
     /// <summary>Returns the compiler's errors and warnings.</summary>
     internal List<string> GetProblems() =>
@@ -98,6 +119,10 @@ internal sealed class CSharpExample
         variables.GetField("client")!.SetValue(null, client);
         variables.GetField("builder")!.SetValue(null, builder);
         variables.GetField("services")!.SetValue(null, builder?.Services);
+        variables.GetField("configuration")!.SetValue(null, builder?.Configuration);
+        variables.GetField("logger")!.SetValue(null, Logger);
+        variables.GetField("stopping")!.SetValue(null, Stopping);
+        variables.GetField("testOutput")!.SetValue(null, Output);
 
         // The entry point blocks until the example's awaits have completed, so it gets a thread of its own.
         var running = Task.Factory.StartNew(

@@ -11,24 +11,12 @@ public sealed class ExampleServers : IAsyncLifetime
 {
     internal const string ApiToken = "the-api-token-of-the-examples";
     internal const string ClusterToken = "the-cluster-token-of-the-examples";
-    internal const string ShopToken = "the-token-of-the-named-client";
-
-    private static readonly string[] ShopPrefixes =
-    [
-        "carts/", "visits", "likes", "shop/", "cache/", "data-protection-keys", "orders/", "accounts/", "users/", "emails/", "locks/",
-        "reports/",
-    ];
 
     private readonly Stack<IAsyncDisposable> _started = new();
 
     internal TestCluster Cluster { get; private set; } = null!;
 
     internal DaprDynamoClient Client { get; private set; } = null!;
-
-    /// <summary>A named client of the node with tokens. It may use only the keys of the .NET recipes.</summary>
-    internal DaprDynamoClient Shop { get; private set; } = null!;
-
-    internal Uri SecuredAddress { get; private set; } = null!;
 
     /// <summary>
     /// Maps each port in the documentation to the port of a test server, for documentation pages whose examples send no token.
@@ -49,15 +37,11 @@ public sealed class ExampleServers : IAsyncLifetime
             Ports[5080 + number] = Cluster[number].Address.Port;
         }
 
-        var shopRights = ShopPrefixes.Select((prefix, i) => new KeyValuePair<string, string?>($"Dynamo:Clients:shop:Write:{i}", prefix));
-        var secured = Own(await TestNode.StartAsync(new Dictionary<string, string?>(shopRights)
+        var secured = Own(await TestNode.StartAsync(new Dictionary<string, string?>
         {
             ["Dynamo:ApiToken"] = ApiToken,
             ["Dynamo:ClusterToken"] = ClusterToken,
-            ["Dynamo:Clients:shop:Tokens:0"] = ShopToken,
         }));
-        SecuredAddress = secured.Address;
-        Shop = new DaprDynamoClient(Cluster.Http, LongTimeouts.Client with { BaseAddress = secured.Address, BearerToken = ShopToken });
         secured.Http.DefaultRequestHeaders.Authorization = new("Bearer", ApiToken);
         PortsWithTokens[5081] = secured.Address.Port;
 
@@ -74,8 +58,6 @@ public sealed class ExampleServers : IAsyncLifetime
             await Client.DeleteAsync(key);
         }
     }
-
-    internal Task ClearShopAsync() => Task.WhenAll(ShopPrefixes.Select(prefix => Shop.DeleteAllAsync(prefix)));
 
     public async Task DisposeAsync()
     {

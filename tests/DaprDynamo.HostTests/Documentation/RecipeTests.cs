@@ -1,34 +1,110 @@
+using System.Collections.Concurrent;
+using System.Text.RegularExpressions;
 using DaprDynamo.Client;
+using DaprDynamo.HostTests.Testing;
+using DaprDynamo.Testing;
 using DaprDynamo.TestKit.Documentation;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Caching.Hybrid;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging.Testing;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Documentation;
 
-/// <summary>Runs the recipes of <c>dotnet.md</c>, as they are printed, with the token of a named client.</summary>
-[Collection(ExampleServersCollection.Name)]
-public sealed class RecipeTests(ExampleServers servers) : IAsyncLifetime
+/// <summary>Runs the recipes of <c>dotnet.md</c>, as they are printed, against the testing package, with a named client's token.</summary>
+public sealed partial class RecipeTests : IAsyncLifetime
 {
-    public Task InitializeAsync() => Task.CompletedTask;
+    private const string ShopToken = "the-token-of-the-named-client";
 
-    public Task DisposeAsync() => servers.ClearShopAsync();
+    // The blocks that cannot run alone, each by a text that only it contains, and the test that runs it or the reason why none does.
+    private static readonly Dictionary<string, string> RunElsewhere = new(StringComparer.Ordinal)
+    {
+        ["class Counters("] = nameof(Retry_safe_counter_counts_a_repeated_id_once),
+        ["GetWatchPositionAsync"] = nameof(Watch_recipe_survives_a_start_during_an_outage),
+        ["WebApplicationFactory<Program>"] = "TestingPackageTests, because the factory needs an application project",
+    };
+
+    private static readonly string[] ShopPrefixes =
+    [
+        "carts/", "visits", "likes", "shop/", "cache/", "data-protection-keys", "orders/", "accounts/", "users/", "emails/", "locks/",
+        "reports/",
+    ];
+
+    private DaprDynamoTestCluster _cluster = null!;
+
+    /// <summary>The first line of each block that runs alone.</summary>
+    public static TheoryData<int> Lines =>
+        [.. RecipeBlocks.Where(block => !RunElsewhere.Keys.Any(text => Contains(block, text))).Select(block => block.Line)];
+
+    private static IEnumerable<CodeBlock> RecipeBlocks =>
+        MarkdownPage.At("src/docs/dotnet.md").Blocks.Where(block => block.Language == "csharp");
+
+    /// <summary>A client that may use only <see cref="ShopPrefixes"/>.</summary>
+    private DaprDynamoClient Shop { get; set; } = null!;
+
+    public async Task InitializeAsync()
+    {
+        var options = PatientCluster.CreateOptions();
+        options.Settings["ApiToken"] = ExampleServers.ApiToken;
+        options.Settings["ClusterToken"] = ExampleServers.ClusterToken;
+        options.Settings["Clients:shop:Tokens:0"] = ShopToken;
+        foreach (var (index, prefix) in ShopPrefixes.Index())
+        {
+            options.Settings[$"Clients:shop:Write:{index}"] = prefix;
+        }
+
+        _cluster = await DaprDynamoTestCluster.StartAsync(options);
+        Shop = CreateClient(ShopToken, LongTimeouts.ClientTimeoutMs);
+    }
+
+    public async Task DisposeAsync() => await _cluster.DisposeAsync();
+
+    /// <summary>Runs a block with all rights. If it registers services, their application must also start and reach the cluster.</summary>
+    [Theory]
+    [MemberData(nameof(Lines))]
+    public async Task Recipe_runs(int line)
+    {
+        var block = RecipeBlocks.Single(each => each.Line == line);
+        var client = CreateClient(ExampleServers.ApiToken, LongTimeouts.ClientTimeoutMs);
+        await client.OverwriteAsync("accounts/ann", 15);
+        await client.OverwriteAsync("accounts/bo", 0);
+        var builder = CreateBuilder(ExampleServers.ApiToken);
+        var registeredCount = builder.Services.Count;
+        var code = LocalNodeAddress().Replace(block.Code, _ => _cluster.Nodes[0].Address.GetLeftPart(UriPartial.Authority))
+            .Replace("builder.Build()", "(WebApplication)(testResult = builder.Build())", StringComparison.Ordinal);
+        var example = new CSharpExample(code);
+        Assert.True(example.HasStatements, $"The block at {block} only declares types. Give it a test, and an entry in RunElsewhere.");
+
+        var built = (WebApplication?)await example.RunAsync(client, builder);
+
+        if (builder.Services.Count > registeredCount)
+        {
+            await using var app = built ?? builder.Build();
+            await app.StartAsync();
+            Assert.Equal(15, (await app.Services.GetRequiredService<IDaprDynamoClient>().GetAsync<int>("accounts/ann")).Value);
+            await app.StopAsync();
+        }
+    }
+
+    [Fact]
+    public void Each_entry_for_a_block_that_runs_elsewhere_matches_one_block() =>
+        Assert.All(RunElsewhere.Keys, text => Assert.Single(RecipeBlocks, block => Contains(block, text)));
 
     [Fact]
     public async Task Cart_example_merges_siblings_and_adds_an_item()
     {
-        await servers.Shop.CreateAsync("carts/ann", Array.Empty<string>());
-        var clock = (await servers.Shop.GetAsync<string[]>("carts/ann")).Clock!;
-        await servers.Shop.PutAsync<string[]>("carts/ann", ["milk"], clock);
-        await servers.Shop.PutAsync<string[]>("carts/ann", ["eggs"], clock);
+        await Shop.CreateAsync("carts/ann", Array.Empty<string>());
+        var clock = (await Shop.GetAsync<string[]>("carts/ann")).Clock!;
+        await Shop.PutAsync<string[]>("carts/ann", ["milk"], clock);
+        await Shop.PutAsync<string[]>("carts/ann", ["eggs"], clock);
 
-        await new CSharpExample(Recipe("Shopping cart")[0]).RunAsync(servers.Shop);
+        await new CSharpExample(Recipe("Shopping cart")[0]).RunAsync(Shop);
 
-        Assert.Equal(["eggs", "milk", "tea"], (await servers.Shop.GetAsync<string[]>("carts/ann")).Value.Order(StringComparer.Ordinal));
+        Assert.Equal(["eggs", "milk", "tea"], (await Shop.GetAsync<string[]>("carts/ann")).Value.Order(StringComparer.Ordinal));
     }
 
     [Fact]
@@ -36,9 +112,9 @@ public sealed class RecipeTests(ExampleServers servers) : IAsyncLifetime
     {
         var increments = Recipe("Counter")[..2];
 
-        await Task.WhenAll(increments.Select(code => new CSharpExample(code).RunAsync(servers.Shop)));
+        await Task.WhenAll(increments.Select(code => new CSharpExample(code).RunAsync(Shop)));
 
-        Assert.Equal(2, (await servers.Shop.GetAsync<long>("visits")).Value);
+        Assert.Equal(2, (await Shop.GetAsync<long>("visits")).Value);
     }
 
     [Fact]
@@ -54,43 +130,69 @@ public sealed class RecipeTests(ExampleServers servers) : IAsyncLifetime
 
             """;
 
-        Assert.Equal(2L, await new CSharpExample(caller + Recipe("Counter")[2]).RunAsync(servers.Shop));
+        Assert.Equal(2L, await new CSharpExample(caller + Recipe("Counter")[2]).RunAsync(Shop));
     }
 
     [Fact]
     public async Task Batch_example_creates_an_order()
     {
-        await new CSharpExample(Recipe("Batches")[0]).RunAsync(servers.Shop);
+        await new CSharpExample(Recipe("Batches")[0]).RunAsync(Shop);
 
-        Assert.Equal("carts/ann", (await servers.Shop.GetAsync<string>("orders/4711")).Value);
+        Assert.Equal("carts/ann", (await Shop.GetAsync<string>("orders/4711")).Value);
     }
 
     [Fact]
     public async Task Transaction_recipes_transfer_index_and_publish()
     {
-        await servers.Shop.OverwriteAsync("accounts/ann", 15);
-        await servers.Shop.OverwriteAsync("accounts/bo", 0);
+        await Shop.OverwriteAsync("accounts/ann", 15);
+        await Shop.OverwriteAsync("accounts/bo", 0);
 
         foreach (var example in Recipe("Transactions").Select(static code => new CSharpExample(code)))
         {
-            await example.RunAsync(servers.Shop);
-            await example.RunAsync(servers.Shop);
+            await example.RunAsync(Shop);
+            await example.RunAsync(Shop);
         }
 
-        Assert.Equal(10, (await servers.Shop.GetAsync<int>("accounts/bo")).Value);
-        Assert.Equal(17, (await servers.Shop.GetAsync<int>("emails/ann@example.com")).Value);
-        Assert.Equal("All is well.", (await servers.Shop.GetAsync<string>("reports/latest")).Value);
+        Assert.Equal(10, (await Shop.GetAsync<int>("accounts/bo")).Value);
+        Assert.Equal(17, (await Shop.GetAsync<int>("emails/ann@example.com")).Value);
+        Assert.Equal("All is well.", (await Shop.GetAsync<string>("reports/latest")).Value);
     }
 
     [Fact]
     public async Task Watch_recipe_reports_a_change_during_the_listing()
     {
-        await servers.Shop.OverwriteAsync("orders/1", "listed");
+        await Shop.OverwriteAsync("orders/1", "listed");
         var code = Recipe("List and watch")[0]
             .Replace("Console.WriteLine(key);", """await client.OverwriteAsync("orders/2", "late");""", StringComparison.Ordinal)
-            .Replace("Console.WriteLine(", """if ((testResult = current.Value) is "late") break; _ = (""", StringComparison.Ordinal);
+            .Replace("Console.WriteLine(", """if ((testResult = current.Value) is "late") return; _ = (""", StringComparison.Ordinal);
 
-        Assert.Equal("late", await new CSharpExample(code).RunAsync(servers.Shop));
+        Assert.Equal("late", await new CSharpExample(code).RunAsync(Shop));
+    }
+
+    [Fact]
+    public async Task Watch_recipe_survives_a_start_during_an_outage()
+    {
+        await Shop.OverwriteAsync("orders/1", "listed");
+        await _cluster.StopAllAsync();
+        var (logger, output) = (new FakeLogger(), new ConcurrentQueue<object>());
+        using var stopping = new CancellationTokenSource();
+        var code = Recipe("List and watch")[0].Replace("Console.WriteLine(", "testOutput(", StringComparison.Ordinal);
+        var example = new CSharpExample(code) { Logger = logger, Output = output.Enqueue, Stopping = stopping.Token };
+
+        var running = example.RunAsync(CreateClient(ShopToken, timeoutMs: 2000));
+        try
+        {
+            await Poll.UntilAsync(() => running.IsCompleted || logger.Collector.Count > 0, () => "The recipe has not noticed the outage.");
+            await _cluster.StartAllAsync();
+            await Poll.UntilAsync(() => running.IsCompleted || output.Contains("orders/1"), () => "The recipe has not listed the order.");
+        }
+        finally
+        {
+            await stopping.CancelAsync();
+        }
+
+        await running.ContinueWith(ended => Assert.Null(ended.Exception), TaskScheduler.Default);
+        Assert.Contains("orders/1", output);
     }
 
     [Fact]
@@ -117,8 +219,13 @@ public sealed class RecipeTests(ExampleServers servers) : IAsyncLifetime
         Assert.Equal(7, await second.Services.GetRequiredService<HybridCache>().GetOrCreateAsync("price", _ => ValueTask.FromResult(0)));
     }
 
+    [GeneratedRegex(@"http://(localhost|127\.0\.0\.1):508\d")]
+    private static partial Regex LocalNodeAddress();
+
+    private static bool Contains(CodeBlock block, string text) => block.Code.Contains(text, StringComparison.Ordinal);
+
     private static string[] Recipe(string heading) =>
-        [.. MarkdownPage.At("src/docs/dotnet.md").Blocks.Where(block => block.Heading == heading).Select(block => block.Code)];
+        [.. RecipeBlocks.Where(block => block.Heading == heading).Select(block => block.Code)];
 
     private async Task<WebApplication> StartCountingAppAsync(string code)
     {
@@ -135,16 +242,22 @@ public sealed class RecipeTests(ExampleServers servers) : IAsyncLifetime
         return app;
     }
 
-    private WebApplicationBuilder CreateBuilder()
+    private DaprDynamoClient CreateClient(string token, int timeoutMs) => _cluster.CreateClient(options =>
     {
-        // Use an empty builder, so that the application ignores the node's and the portal's appsettings.json in the tests' output folder.
+        options.BearerToken = token;
+        options.TimeoutMs = timeoutMs;
+    });
+
+    private WebApplicationBuilder CreateBuilder(string token = ShopToken)
+    {
+        // Use an empty builder, so that the application ignores the settings files in the tests' output folder.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
-        builder.Logging.ClearProviders();
-        builder.Services.AddLongConnectTimeout().AddDaprDynamoClient(options =>
+        builder.Host.UseDefaultServiceProvider(provider => provider.ValidateOnBuild = true);
+        builder.Services.AddRoutingCore().AddLongConnectTimeout().UseDaprDynamo(_cluster).AddDaprDynamoClient(static _ => { });
+        builder.Services.PostConfigureAll<DaprDynamoClientOptions>(options =>
         {
-            options.Nodes = [servers.SecuredAddress.ToString()];
-            options.BearerToken = ExampleServers.ShopToken;
+            options.BearerToken = token;
             options.TimeoutMs = LongTimeouts.ClientTimeoutMs;
         });
         return builder;

@@ -54,6 +54,7 @@ public partial class LayerTests
             "Configuration", "Nodes", "Output", "Control", "Portal", "Settings", "Clients", "Changes", "Keys", "Load", "Transfers",
             "Backups", "Workflows", "Commands",
         ],
+        ["DaprDynamo.Testing"] = ["Hosting"],
     };
 
     public static TheoryData<string> Projects => [.. Layers.Keys];

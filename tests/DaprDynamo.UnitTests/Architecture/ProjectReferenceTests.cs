@@ -39,6 +39,12 @@ public class ProjectReferenceTests
             "DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.ServiceDefaults", "DaprDynamo.Node", "DaprDynamo.Portal",
             "DaprDynamo.Backup", "DaprDynamo.StateStore", "DaprDynamo.HttpApi", "DaprDynamo.DaprState", "DaprDynamo.Disk",
         ],
+        ["DaprDynamo.Testing"] =
+        [
+            "DaprDynamo.Client", "DaprDynamo.Node", "DaprDynamo.ServiceDefaults",
+            // The package gives the nodes their ring and their stores, and reads their readiness.
+            "DaprDynamo.Core", "DaprDynamo.Cluster", "DaprDynamo.Storage",
+        ],
     };
 
     public static TheoryData<string> Projects => [.. TypeDependency.Projects];

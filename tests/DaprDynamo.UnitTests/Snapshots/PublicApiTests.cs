@@ -1,6 +1,7 @@
 using System.Reflection;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Testing;
 using PublicApiGenerator;
 using Xunit;
 
@@ -14,6 +15,9 @@ public class PublicApiTests
 
     [Fact]
     public void Public_API_of_the_contracts_is_unchanged() => AssertUnchanged(typeof(KeyApi).Assembly);
+
+    [Fact]
+    public void Public_API_of_the_testing_package_is_unchanged() => AssertUnchanged(typeof(DaprDynamoTestCluster).Assembly);
 
     private static void AssertUnchanged(Assembly assembly) => Snapshot.AssertUpToDate(
         $"tests/DaprDynamo.UnitTests/Snapshots/{assembly.GetName().Name}.txt",

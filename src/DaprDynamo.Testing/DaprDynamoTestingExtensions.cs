@@ -1,0 +1,60 @@
+using DaprDynamo.Client;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+
+namespace DaprDynamo.Testing;
+
+/// <summary>Extension methods that point an application at a <see cref="DaprDynamoTestCluster"/>.</summary>
+public static class DaprDynamoTestingExtensions
+{
+    /// <summary>
+    /// Points the application's clients at a test cluster, whichever address, connection string or Dapr app ID they have. They keep their
+    /// other options, their token and their HTTP handlers. The application also gets <see cref="DaprDynamoTestCluster.Time"/> as its
+    /// <see cref="TimeProvider"/>, unless it has another one than the system's.
+    /// </summary>
+    /// <param name="services">The application's services. The clients can be registered before or after this call.</param>
+    /// <param name="cluster">The cluster.</param>
+    /// <param name="clientKey">The service key of one keyed client; null for all clients that no other call names.</param>
+    public static IServiceCollection UseDaprDynamo(
+        this IServiceCollection services, DaprDynamoTestCluster cluster, string? clientKey = null)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentNullException.ThrowIfNull(cluster);
+
+        // Redirections run before the application's own steps, one of which rejects a missing address. Those for one key run last.
+        var position = services.Count(service => !service.IsKeyedService
+            && service.ImplementationInstance is Redirection earlier && (clientKey is not null || earlier.Key is null));
+        services.Insert(
+            position, ServiceDescriptor.Singleton<IPostConfigureOptions<DaprDynamoClientOptions>>(new Redirection(cluster, clientKey)));
+
+        var time = services.LastOrDefault(static service => service.ServiceType == typeof(TimeProvider) && !service.IsKeyedService);
+        return time is null || time.ImplementationInstance == TimeProvider.System ? services.AddSingleton(cluster.Time) : services;
+    }
+
+    /// <inheritdoc cref="UseDaprDynamo(IServiceCollection, DaprDynamoTestCluster, string)" path="/summary"/>
+    /// <param name="host">The host of a <c>WebApplicationFactory</c>.</param>
+    /// <param name="cluster">The cluster.</param>
+    /// <param name="clientKey">The service key of one keyed client; null for all clients that no other call names.</param>
+    public static IWebHostBuilder UseDaprDynamo(this IWebHostBuilder host, DaprDynamoTestCluster cluster, string? clientKey = null)
+    {
+        ArgumentNullException.ThrowIfNull(host);
+        ArgumentNullException.ThrowIfNull(cluster);
+        return host.ConfigureServices(services => services.UseDaprDynamo(cluster, clientKey));
+    }
+
+    private sealed class Redirection(DaprDynamoTestCluster cluster, string? key) : IPostConfigureOptions<DaprDynamoClientOptions>
+    {
+        internal string? Key => key;
+
+        public void PostConfigure(string? name, DaprDynamoClientOptions options)
+        {
+            if (key is null || key == name)
+            {
+                options.Nodes = [.. cluster.Addresses];
+                options.BaseAddress = null;
+                options.DaprAppId = null;
+            }
+        }
+    }
+}

@@ -1,0 +1,158 @@
+using System.Diagnostics;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Node;
+using DaprDynamo.Node.Configuration;
+using DaprDynamo.ServiceDefaults.Logging;
+using Microsoft.Extensions.DependencyInjection;
+using Serilog.Events;
+
+namespace DaprDynamo.Testing.Hosting;
+
+/// <summary>
+/// Starts and stops in-memory nodes and moves their clock, one change at a time. A change returns once all running nodes have noticed it,
+/// so that a test's next request does not race with it.
+/// </summary>
+internal sealed class MemoryCluster : IAsyncDisposable
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan SettleTimeout = TimeSpan.FromMinutes(1);
+
+    private readonly SemaphoreSlim _changeLock = new(1, 1);
+    private readonly AdvancingClock _clock = new();
+    private readonly InProcessNodeOptions _shared;
+    private bool _isDisposed;
+
+    /// <param name="nodeCount">The number of nodes.</param>
+    /// <param name="settings">The configuration of every node.</param>
+    /// <param name="log">Receives the nodes' log lines; null to discard them.</param>
+    internal MemoryCluster(int nodeCount, IReadOnlyDictionary<string, string?> settings, Action<string>? log)
+    {
+        Nodes = [.. Enumerable.Range(1, nodeCount).Select(static number => new MemoryNode(FormattableString.Invariant($"node-{number}")))];
+        _shared = new InProcessNodeOptions
+        {
+            IsIsolated = true,
+            Settings = settings,
+            ConfigureDefaults = defaults =>
+            {
+                defaults.CollectsTelemetry = false;
+                defaults.MinimumLogLevel = log is null ? LogEventLevel.Warning : LogEventLevel.Information;
+                defaults.LogSink = new LineSink(log ?? (static _ => { }));
+            },
+            ConfigureServices = services => services.AddSingleton<TimeProvider>(_clock).AddSingleton(DescribeMembership),
+        };
+    }
+
+    internal IReadOnlyList<MemoryNode> Nodes { get; }
+
+    internal TimeProvider Time => _clock;
+
+    /// <summary>Starts the nodes of a new cluster. They have missed no writes, so there is no catching up to wait for.</summary>
+    internal Task CreateAsync(CancellationToken cancellationToken) =>
+        ChangeAsync(() => StartTogetherAsync(Nodes, cancellationToken), awaitsCatchUp: false, cancellationToken);
+
+    internal Task StartAsync(IEnumerable<MemoryNode> nodes, CancellationToken cancellationToken) =>
+        ChangeAsync(() => StartTogetherAsync(nodes, cancellationToken), awaitsCatchUp: true, cancellationToken);
+
+    internal Task StopAsync(IEnumerable<MemoryNode> nodes, CancellationToken cancellationToken) =>
+        ChangeAsync(() => Task.WhenAll(nodes.Select(static node => node.StopAsync())), awaitsCatchUp: false, cancellationToken);
+
+    internal Task AdvanceTimeAsync(TimeSpan duration, CancellationToken cancellationToken)
+    {
+        return ChangeAsync(Advance, awaitsCatchUp: false, cancellationToken);
+
+        Task Advance()
+        {
+            _clock.Advance(duration);
+            return Task.CompletedTask;
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _changeLock.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            _isDisposed = true;
+            await Task.WhenAll(Nodes.Select(static node => node.DisposeAsync().AsTask())).ConfigureAwait(false);
+        }
+        finally
+        {
+            _changeLock.Release();
+        }
+    }
+
+    // The nodes start with a complete ring, because joining one after another would take seconds.
+    private MembershipOptions DescribeMembership(IServiceProvider services)
+    {
+        var options = services.GetRequiredService<NodeOptions>();
+        var settings = services.GetRequiredService<ClusterSettings>();
+        return new MembershipOptions
+        {
+            Settings = settings,
+            NodeId = options.NodeId,
+            Address = Nodes.Single(node => node.Id == options.NodeId).Address,
+            Zone = options.Zone,
+            InitialMembers = InitialRing.Of(settings, Nodes.Select(node => (node.Id, node.Address, options.Zone))),
+        };
+    }
+
+    private Task StartTogetherAsync(IEnumerable<MemoryNode> nodes, CancellationToken cancellationToken) =>
+        Task.WhenAll(nodes.Select(node => node.StartAsync(_shared, cancellationToken)));
+
+    private async Task ChangeAsync(Func<Task> change, bool awaitsCatchUp, CancellationToken cancellationToken)
+    {
+        await _changeLock.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            await change().ConfigureAwait(false);
+            await WaitUntilSettledAsync(awaitsCatchUp, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            _changeLock.Release();
+        }
+    }
+
+    private async Task WaitUntilSettledAsync(bool awaitsCatchUp, CancellationToken cancellationToken)
+    {
+        var changedAtMs = _clock.GetUtcNow().ToUnixTimeMilliseconds();
+        var startedAt = Stopwatch.GetTimestamp();
+        while (Nodes.Where(static node => node.IsRunning).Select(Describe).FirstOrDefault(static text => text is not null) is { } reason)
+        {
+            if (Stopwatch.GetElapsedTime(startedAt) > SettleTimeout)
+            {
+                throw new TimeoutException($"The test cluster has not settled within {SettleTimeout.TotalSeconds} seconds. {reason}");
+            }
+
+            await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
+        }
+
+        string? Describe(MemoryNode node) => FindWaitReason(node, changedAtMs, awaitsCatchUp) is { } text ? $"{node.Id}: {text}" : null;
+    }
+
+    /// <returns>Null if the node has settled.</returns>
+    private string? FindWaitReason(MemoryNode node, long changedAtMs, bool awaitsCatchUp)
+    {
+        var engine = node.Engine;
+        if (Nodes.FirstOrDefault(peer => engine.Admin.IsReachable(peer.Id) != peer.IsRunning) is { } misjudged)
+        {
+            return $"The node has not noticed that {misjudged.Id} has {(misjudged.IsRunning ? "started" : "stopped")}.";
+        }
+
+        // A minority can neither confirm the cluster time nor become ready.
+        var runningCount = Nodes.Count(static peer => peer.IsRunning);
+        if (runningCount * 2 <= Nodes.Count)
+        {
+            return null;
+        }
+
+        if (engine.ExpiredUpToMs is not { } nowMs || nowMs < changedAtMs)
+        {
+            return "The node is waiting for the others to confirm the time.";
+        }
+
+        // A node that catches up waits several seconds for a stopped peer, and serves requests meanwhile.
+        return awaitsCatchUp && runningCount == Nodes.Count ? engine.NotReadyReason : engine.NotServingReason;
+    }
+}

@@ -1,0 +1,49 @@
+using DaprDynamo.Node;
+using DaprDynamo.Node.Configuration;
+
+namespace DaprDynamo.Testing.Hosting;
+
+/// <summary>Combines a test's node settings with the defaults for tests.</summary>
+internal static class NodeSettings
+{
+    private const string OneMinuteMs = "60000";
+
+    // These would replace what the cluster itself provides, or reach outside the process.
+    private static readonly string[] Reserved =
+    [
+        nameof(NodeOptions.NodeId), nameof(NodeOptions.Storage), nameof(NodeOptions.DataDirectory), nameof(NodeOptions.Transport),
+        nameof(NodeOptions.Discovery), nameof(NodeOptions.Seeds), nameof(NodeOptions.CreateCluster), nameof(NodeOptions.Replaces),
+        nameof(NodeOptions.AdvertisedAddress), nameof(NodeOptions.PeerPort), nameof(NodeOptions.LeaveOnShutdown),
+        nameof(NodeOptions.HoldUpgrade), nameof(NodeOptions.SecretStore),
+    ];
+
+    /// <param name="settings">The test's settings, without the section's name.</param>
+    /// <exception cref="ArgumentException">A setting cannot be changed in a test cluster.</exception>
+    internal static Dictionary<string, string?> Combine(IDictionary<string, string?> settings)
+    {
+        var all = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase)
+        {
+            // A node must reject a peer of a parallel test that still knows an earlier owner of its port.
+            [nameof(NodeOptions.ClusterName)] = $"test-{Guid.NewGuid():N}",
+
+            // Heartbeats confirm the time after a jump, and show that a peer has started or stopped.
+            [nameof(NodeOptions.HeartbeatIntervalMs)] = "100",
+
+            // A busy machine or a breakpoint must not look like a failed node. A stopped node is noticed because it rejects connections.
+            [nameof(NodeOptions.HeartbeatTimeoutMs)] = OneMinuteMs,
+            [nameof(NodeOptions.MinHedgeDelayMs)] = OneMinuteMs,
+            [nameof(NodeOptions.MaxHedgeDelayMs)] = OneMinuteMs,
+        };
+        foreach (var (name, value) in settings)
+        {
+            if (Reserved.Contains(name.Split(':')[0], StringComparer.OrdinalIgnoreCase))
+            {
+                throw new ArgumentException($"The setting '{name}' cannot be changed in a test cluster.", nameof(settings));
+            }
+
+            all[name] = value;
+        }
+
+        return all.ToDictionary(static setting => InProcessNodeOptions.KeyOf(setting.Key), static setting => setting.Value);
+    }
+}
