@@ -43,6 +43,9 @@ public static class NodeHost
     /// <summary>The capacity of the telemetry event buffer: several seconds of events at the highest rate.</summary>
     private const int EventBufferCapacity = 4096;
 
+    private const string AdminPath = "/admin";
+    private const string TelemetryPath = "/telemetry";
+
     /// <summary>The product's version.</summary>
     public static string Version { get; } =
         typeof(NodeHost).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0]
@@ -66,16 +69,36 @@ public static class NodeHost
             ContentRootPath = AppContext.BaseDirectory,
         });
         var app = BuildFrom(builder, settings, configureDefaults, configureServices);
+        app.UseRouting();
         app.MapApiDocs();
+        MapClientEndpoints(app);
+        MapOperatorEndpoints(app);
         return app;
+    }
+
+    /// <summary>Returns the current cluster token of a host that <see cref="Build"/> returned; empty if it has none.</summary>
+    public static string ClusterTokenOf(WebApplication host)
+    {
+        ArgumentNullException.ThrowIfNull(host);
+        return host.Services.GetRequiredService<NodeTokens>().Cluster.All is [var own, ..] ? own.Secret : "";
     }
 
     /// <summary>Builds the host of a node that is <see cref="InProcessNodeOptions.IsIsolated"/>.</summary>
     internal static WebApplication BuildIsolated(
         IReadOnlyDictionary<string, string?> settings,
         Action<ServiceDefaultsOptions>? configureDefaults,
-        Action<IServiceCollection>? configureServices) =>
-        BuildFrom(IsolatedHost.CreateBuilder(), settings, configureDefaults, configureServices);
+        Action<IServiceCollection>? configureServices)
+    {
+        var app = BuildFrom(IsolatedHost.CreateBuilder(), settings, configureDefaults, configureServices);
+
+        // A router prepares all its endpoints at its first request. Those for operators are the slowest, and tests seldom call them.
+        app.MapWhen(
+            static context => context.Request.Path.StartsWithSegments(AdminPath) || context.Request.Path.StartsWithSegments(TelemetryPath),
+            static branch => branch.UseRouting().UseEndpoints(MapOperatorEndpoints));
+        app.UseRouting();
+        MapClientEndpoints(app);
+        return app;
+    }
 
     private static WebApplication BuildFrom(
         WebApplicationBuilder builder,
@@ -119,7 +142,11 @@ public static class NodeHost
         app.UseMiddleware<ClusterIdCheck>();
         app.UseMiddleware<CrossOriginGuardMiddleware>();
         app.UseMiddleware<ClusterTimeMiddleware>();
-        app.UseRouting();
+        return app;
+    }
+
+    private static void MapClientEndpoints(WebApplication app)
+    {
         var tokens = app.Services.GetRequiredService<NodeTokens>();
         var clusterToken = new ClusterTokenFilter(tokens);
         app.MapServiceDefaults(context => Task.FromResult(clusterToken.Authenticate(context)))
@@ -137,25 +164,23 @@ public static class NodeHost
         api.AddEndpointFilter(app.Services.GetRequiredService<HttpRequestRecorder>());
         app.Services.GetRequiredService<ListEndpoints>().Map(api);
         app.Services.GetRequiredService<BatchEndpoint>().Map(api);
-        var admin = app.MapGroup("/admin").WithTags("Admin").AddEndpointFilter(clusterToken);
-        admin.AddEndpointFilter(app.Services.GetRequiredService<AdminAuditFilter>()).AddEndpointFilterFactory(EmptyOptionFilter.Create);
-        app.Services.GetRequiredService<AdminEndpoints>().Map(admin);
-        app.Services.GetRequiredService<RingChangeEndpoints>().Map(admin);
-        app.Services.GetRequiredService<LostRecordEndpoints>().Map(admin);
-        var telemetry = app.MapGroup("/telemetry").WithTags("Telemetry").AddEndpointFilter(clusterToken);
-        telemetry.AddEndpointFilterFactory(EmptyOptionFilter.Create);
-        app.Services.GetRequiredService<TelemetryEndpoints>().Map(telemetry);
         // Exclude the peer endpoints from the HTTP metrics. With Dapr, a peer link is one long-lived request, which would distort the
         // durations.
         SuppressRejectionLogMetadata.AddTo(app.MapPeers().DisableHttpMetrics());
-        return app;
     }
 
-    /// <summary>Returns the current cluster token of a host that <see cref="Build"/> returned; empty if it has none.</summary>
-    public static string ClusterTokenOf(WebApplication host)
+    private static void MapOperatorEndpoints(IEndpointRouteBuilder routes)
     {
-        ArgumentNullException.ThrowIfNull(host);
-        return host.Services.GetRequiredService<NodeTokens>().Cluster.All is [var own, ..] ? own.Secret : "";
+        var services = routes.ServiceProvider;
+        var clusterToken = new ClusterTokenFilter(services.GetRequiredService<NodeTokens>());
+        var admin = routes.MapGroup(AdminPath).WithTags("Admin").AddEndpointFilter(clusterToken);
+        admin.AddEndpointFilter(services.GetRequiredService<AdminAuditFilter>()).AddEndpointFilterFactory(EmptyOptionFilter.Create);
+        services.GetRequiredService<AdminEndpoints>().Map(admin);
+        services.GetRequiredService<RingChangeEndpoints>().Map(admin);
+        services.GetRequiredService<LostRecordEndpoints>().Map(admin);
+        var telemetry = routes.MapGroup(TelemetryPath).WithTags("Telemetry").AddEndpointFilter(clusterToken);
+        telemetry.AddEndpointFilterFactory(EmptyOptionFilter.Create);
+        services.GetRequiredService<TelemetryEndpoints>().Map(telemetry);
     }
 
     // The configuration binder creates and fills these by reflection.

@@ -26,6 +26,9 @@ internal static class NodeSettings
             // A node must reject a peer of a parallel test that still knows an earlier owner of its port.
             [nameof(NodeOptions.ClusterName)] = $"test-{Guid.NewGuid():N}",
 
+            // The work of a start grows with the partitions, and a few nodes need only a few.
+            [nameof(NodeOptions.Partitions)] = "32",
+
             // Heartbeats confirm the time after a jump, and show that a peer has started or stopped.
             [nameof(NodeOptions.HeartbeatIntervalMs)] = "100",
 

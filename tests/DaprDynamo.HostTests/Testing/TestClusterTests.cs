@@ -73,7 +73,8 @@ public sealed class TestClusterTests
         Assert.Equal([1, 2, 3], (await client.GetAsync<int>("key")).Siblings.Order());
 
         await cluster.CreateSiblingsAsync("key", [new { Id = 4 }, new { Id = 5 }], JsonSerializerOptions.Default);
-        Assert.Equal([4, 5], (await client.GetAsync<JsonElement>("key")).Siblings.Select(each => each.GetProperty("Id").GetInt32()).Order());
+        var siblings = (await client.GetAsync<JsonElement>("key")).Siblings;
+        Assert.Equal([4, 5], siblings.Select(each => each.GetProperty("Id").GetInt32()).Order());
 
         await client.DeleteAsync("key");
         await cluster.CreateSiblingsAsync("key", [6, 7]);
@@ -135,6 +136,20 @@ public sealed class TestClusterTests
         using var socket = new TcpClient();
 
         await Assert.ThrowsAsync<SocketException>(() => socket.ConnectAsync(IPAddress.Loopback, cluster.Nodes[0].Address.Port));
+    }
+
+    [Fact]
+    public async Task Admin_API_responds_and_requires_the_cluster_token()
+    {
+        const string token = "the-cluster-token-of-the-test";
+        await using var cluster = await DaprDynamoTestCluster.StartAsync(new() { NodeCount = 1, Settings = { ["ClusterToken"] = token } });
+        using var http = new HttpClient { BaseAddress = cluster.Nodes[0].Address, Timeout = TestTimeout.Max };
+
+        using var anonymous = await http.GetAsync("/admin/members");
+        http.DefaultRequestHeaders.Authorization = new("Bearer", token);
+
+        Assert.Equal(HttpStatusCode.Unauthorized, anonymous.StatusCode);
+        Assert.Contains("node-1", await http.GetStringAsync("/admin/members"), StringComparison.Ordinal);
     }
 
     [Fact]
