@@ -20,6 +20,7 @@ public sealed class WatchService
     private readonly NodeContext _node;
     private readonly WatchHub _hub;
     private readonly ChangeLogClient _changeLogClient;
+    private readonly ExpiryNotifier _expiries;
 
     // Watches have their own budget of background tasks, so that a burst of events cannot make writes fail.
     private readonly BackgroundWork _background;
@@ -39,10 +40,10 @@ public sealed class WatchService
         var states = new KeyStateReader(node, epochs, peers.Client, peers.Detector, memory);
         _keyStateReads = new(states.ReadAsync, _background, node.Time, node.Logger);
         _readKeyCoalescer = new(ReadAsync, _background, node.Time, node.Logger);
-        var expiries = new ExpiryNotifier(node, records, savedLog.ExpiriesLoggedUpToMs);
+        _expiries = new ExpiryNotifier(node, records, savedLog.ExpiriesLoggedUpToMs);
         Loops =
-            [new ChangeFeedFollower(node, _changeLogClient, _hub, isServing).RunAsync, expiries.RunLoggingLoopAsync,
-                expiries.RunCountingLoopAsync, savedLog.RunAsync];
+            [new ChangeFeedFollower(node, _changeLogClient, _hub, isServing).RunAsync, _expiries.RunLoggingLoopAsync,
+                _expiries.RunCountingLoopAsync, savedLog.RunAsync];
 
         async Task<OperationResult?> ReadAsync(ReadKey read) =>
             await router.ExecuteAsync(read, Deadline.After(ReadTimeout, node.Time), CancellationToken.None);
@@ -50,6 +51,9 @@ public sealed class WatchService
 
     /// <summary>Serves this node's change log.</summary>
     internal ChangeLogServer ChangeLogServer { get; }
+
+    /// <summary>Whether the node has begun to log expiries. If the time jumps before that, it reports none for the skipped time.</summary>
+    public bool LogsExpiries => _expiries.HasStarted;
 
     /// <summary>The background loops that the node must run for watches.</summary>
     internal IReadOnlyList<Func<CancellationToken, Task>> Loops { get; }

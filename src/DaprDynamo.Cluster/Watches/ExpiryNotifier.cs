@@ -19,7 +19,9 @@ internal sealed class ExpiryNotifier(NodeContext node, LocalRecords records, lon
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
     private readonly ExpiryLogger _logger = records.ChangeLogRecorder.Expiries;
-    private bool _hasStarted;
+    private volatile bool _hasStarted;
+
+    internal bool HasStarted => _hasStarted;
 
     internal Task RunLoggingLoopAsync(CancellationToken stopping) => RepeatAsync(nowMs => LogAsync(nowMs, stopping), stopping);
 

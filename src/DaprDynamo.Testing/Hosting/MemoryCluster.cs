@@ -46,6 +46,9 @@ internal sealed class MemoryCluster : IAsyncDisposable
 
     internal TimeProvider Time => _clock;
 
+    // A minority can neither confirm the cluster time nor become ready.
+    private bool HasMajority => Nodes.Count(static node => node.IsRunning) * 2 > Nodes.Count;
+
     /// <summary>Starts the nodes of a new cluster. They have missed no writes, so there is no catching up to wait for.</summary>
     internal Task CreateAsync(CancellationToken cancellationToken) =>
         ChangeAsync(() => StartTogetherAsync(Nodes, cancellationToken), awaitsCatchUp: false, cancellationToken);
@@ -58,12 +61,12 @@ internal sealed class MemoryCluster : IAsyncDisposable
 
     internal Task AdvanceTimeAsync(TimeSpan duration, CancellationToken cancellationToken)
     {
-        return ChangeAsync(Advance, awaitsCatchUp: false, cancellationToken);
+        return ChangeAsync(AdvanceAsync, awaitsCatchUp: false, cancellationToken);
 
-        Task Advance()
+        async Task AdvanceAsync()
         {
+            await WaitForNodesAsync(FindReasonToKeepTime, cancellationToken).ConfigureAwait(false);
             _clock.Advance(duration);
-            return Task.CompletedTask;
         }
     }
 
@@ -106,7 +109,8 @@ internal sealed class MemoryCluster : IAsyncDisposable
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             await change().ConfigureAwait(false);
-            await WaitUntilSettledAsync(awaitsCatchUp, cancellationToken).ConfigureAwait(false);
+            var changedAtMs = _clock.GetUtcNow().ToUnixTimeMilliseconds();
+            await WaitForNodesAsync(node => FindWaitReason(node, changedAtMs, awaitsCatchUp), cancellationToken).ConfigureAwait(false);
         }
         finally
         {
@@ -114,9 +118,8 @@ internal sealed class MemoryCluster : IAsyncDisposable
         }
     }
 
-    private async Task WaitUntilSettledAsync(bool awaitsCatchUp, CancellationToken cancellationToken)
+    private async Task WaitForNodesAsync(Func<MemoryNode, string?> findWaitReason, CancellationToken cancellationToken)
     {
-        var changedAtMs = _clock.GetUtcNow().ToUnixTimeMilliseconds();
         var startedAt = Stopwatch.GetTimestamp();
         while (Nodes.Where(static node => node.IsRunning).Select(Describe).FirstOrDefault(static text => text is not null) is { } reason)
         {
@@ -128,8 +131,12 @@ internal sealed class MemoryCluster : IAsyncDisposable
             await Task.Delay(PollInterval, cancellationToken).ConfigureAwait(false);
         }
 
-        string? Describe(MemoryNode node) => FindWaitReason(node, changedAtMs, awaitsCatchUp) is { } text ? $"{node.Id}: {text}" : null;
+        string? Describe(MemoryNode node) => findWaitReason(node) is { } text ? $"{node.Id}: {text}" : null;
     }
+
+    /// <returns>Null if watches will get the events of the values that expire in a jump of the time.</returns>
+    private string? FindReasonToKeepTime(MemoryNode node) =>
+        HasMajority && !node.Engine.Watches.LogsExpiries ? "The node has not begun to log expiries." : null;
 
     /// <returns>Null if the node has settled.</returns>
     private string? FindWaitReason(MemoryNode node, long changedAtMs, bool awaitsCatchUp)
@@ -140,9 +147,7 @@ internal sealed class MemoryCluster : IAsyncDisposable
             return $"The node has not noticed that {misjudged.Id} has {(misjudged.IsRunning ? "started" : "stopped")}.";
         }
 
-        // A minority can neither confirm the cluster time nor become ready.
-        var runningCount = Nodes.Count(static peer => peer.IsRunning);
-        if (runningCount * 2 <= Nodes.Count)
+        if (!HasMajority)
         {
             return null;
         }
@@ -153,6 +158,6 @@ internal sealed class MemoryCluster : IAsyncDisposable
         }
 
         // A node that catches up waits several seconds for a stopped peer, and serves requests meanwhile.
-        return awaitsCatchUp && runningCount == Nodes.Count ? engine.NotReadyReason : engine.NotServingReason;
+        return awaitsCatchUp && Nodes.All(static peer => peer.IsRunning) ? engine.NotReadyReason : engine.NotServingReason;
     }
 }
