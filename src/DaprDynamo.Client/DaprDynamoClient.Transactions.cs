@@ -30,9 +30,9 @@ public sealed partial class DaprDynamoClient
     {
         ArgumentNullException.ThrowIfNull(transaction);
         var sender = new TransactionSender(_keyConnection, Json, _time) { Limit = transaction.Limit };
-        BatchOperation[] operations = [.. transaction.Operations];
+        var operations = transaction.BatchOperations;
         return Telemetry.ObserveAsync(
-            "Transact", key: null, () => sender.SendAsync(operations, transaction.Quorum, cancellationToken), operations.Length);
+            "Transact", key: null, () => sender.SendAsync(operations, transaction.Quorum, cancellationToken), transaction.Count);
     }
 
     /// <summary>
