@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Net;
 using System.Net.Http.Headers;
+using DaprDynamo.Client.Http;
 using DaprDynamo.Client.Keys;
 using DaprDynamo.Contracts.PublicApi;
 using Microsoft.Extensions.Caching.Distributed;
@@ -16,13 +17,15 @@ namespace DaprDynamo.Client.Caching;
 /// a preceding read or add a sibling each time. With three replicas, the cache survives the loss of one node. If two are down, entries can
 /// still be read and refreshed, but not written or removed.
 /// </remarks>
-internal sealed class DaprDynamoCache(DaprDynamoClient client, string keyPrefix, TimeProvider time) : IBufferDistributedCache
+internal sealed class DaprDynamoCache(DaprDynamoClient client, string keyPrefix, TimeProvider time) : IBufferDistributedCache, IDisposable
 {
-    public byte[]? Get(string key) => RunSynchronously(() => GetAsync(key));
+    private readonly CacheConnection _connection = new(client.KeyConnection, CacheKeys.StoreKeyOf(keyPrefix, "outage-probe"), time);
+
+    public byte[]? Get(string key) => BlockingCall.Run(() => GetAsync(key));
 
     public async Task<byte[]?> GetAsync(string key, CancellationToken token = default)
     {
-        using var response = await client.KeyConnection.SendIdempotentAsync(CreateSlidingRead(key), token).ConfigureAwait(false);
+        using var response = await _connection.SendAsync(CreateSlidingRead(key), token).ConfigureAwait(false);
         if (response.Status == HttpStatusCode.OK)
         {
             return CacheEntryJson.ReadData(response.ReadRawValues(), time.GetUtcNow());
@@ -31,7 +34,7 @@ internal sealed class DaprDynamoCache(DaprDynamoClient client, string keyPrefix,
         return response.IsNotFound ? null : throw response.ToException();
     }
 
-    public bool TryGet(string key, IBufferWriter<byte> destination) => RunSynchronously(() => TryGetAsync(key, destination).AsTask());
+    public bool TryGet(string key, IBufferWriter<byte> destination) => BlockingCall.Run(() => TryGetAsync(key, destination).AsTask());
 
     public async ValueTask<bool> TryGetAsync(string key, IBufferWriter<byte> destination, CancellationToken token = default)
     {
@@ -42,7 +45,7 @@ internal sealed class DaprDynamoCache(DaprDynamoClient client, string keyPrefix,
     }
 
     public void Set(string key, byte[] value, DistributedCacheEntryOptions options) =>
-        RunSynchronously(() => SetAsync(key, value, options));
+        BlockingCall.Run(() => SetAsync(key, value, options));
 
     public Task SetAsync(string key, byte[] value, DistributedCacheEntryOptions options, CancellationToken token = default)
     {
@@ -51,7 +54,7 @@ internal sealed class DaprDynamoCache(DaprDynamoClient client, string keyPrefix,
     }
 
     public void Set(string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options) =>
-        RunSynchronously(() => SetAsync(key, value, options).AsTask());
+        BlockingCall.Run(() => SetAsync(key, value, options).AsTask());
 
     public async ValueTask SetAsync(
         string key, ReadOnlySequence<byte> value, DistributedCacheEntryOptions options, CancellationToken token = default)
@@ -66,19 +69,19 @@ internal sealed class DaprDynamoCache(DaprDynamoClient client, string keyPrefix,
         var lifetime = EntryLifetime.Of(options, time.GetUtcNow());
         var overwrite = KeyRequest.Overwrite(
             StoreKeyOf(key), CacheEntryJson.Serialize(value, lifetime), quorum: null, ValueExpiry.AfterOrNever(lifetime.TimeToLive));
-        using var response = await client.KeyConnection.SendIdempotentAsync(overwrite, token).ConfigureAwait(false);
+        using var response = await _connection.SendAsync(overwrite, token).ConfigureAwait(false);
         if (response.Status is not (HttpStatusCode.OK or HttpStatusCode.Created))
         {
             throw response.ToException();
         }
     }
 
-    public void Refresh(string key) => RunSynchronously(() => RefreshAsync(key));
+    public void Refresh(string key) => BlockingCall.Run(() => RefreshAsync(key));
 
     public async Task RefreshAsync(string key, CancellationToken token = default)
     {
         // With If-None-Match: *, the node extends the expiry and responds with 304, so the value is not transferred.
-        using var response = await client.KeyConnection.SendIdempotentAsync(
+        using var response = await _connection.SendAsync(
             CreateSlidingRead(key) with { IfNoneMatch = EntityTagHeaderValue.Any }, token)
             .ConfigureAwait(false);
         response.ThrowIfTtlRenewalSkipped();
@@ -88,24 +91,22 @@ internal sealed class DaprDynamoCache(DaprDynamoClient client, string keyPrefix,
         }
     }
 
-    public void Remove(string key) => RunSynchronously(() => RemoveAsync(key));
+    public void Remove(string key) => BlockingCall.Run(() => RemoveAsync(key));
 
     // Remove the entry with a conditional delete. Like the overwrites that set entries, it is linearizable, so it removes every write that
     // completed earlier, whichever nodes handled that write.
-    public Task RemoveAsync(string key, CancellationToken token = default) =>
-        client.TryDeleteAsync(StoreKeyOf(key), EntityTagHeaderValue.Any.Tag, cancellationToken: token);
+    public async Task RemoveAsync(string key, CancellationToken token = default)
+    {
+        var delete = KeyRequest.DeleteIfMatch(StoreKeyOf(key), EntityTagHeaderValue.Any, quorum: null);
+        using var response = await _connection.SendAsync(delete, token).ConfigureAwait(false);
+        _ = response.ToConditionalDeleteResult();
+    }
+
+    public void Dispose() => _connection.Dispose();
 
     /// <summary>Creates a read that also extends the entry's expiry by the sliding expiration that is stored in the entry.</summary>
     private KeyRequest CreateSlidingRead(string key) =>
         new(HttpMethod.Get, StoreKeyOf(key), Quorum: null) { TimeToLive = CacheEntryJson.SlidingSecondsPointer };
 
     private string StoreKeyOf(string key) => CacheKeys.StoreKeyOf(keyPrefix, key);
-
-    /// <summary>
-    /// Blocks until a call completes. The call runs on the thread pool, because it could deadlock on a single-threaded synchronization
-    /// context.
-    /// </summary>
-    private static void RunSynchronously(Func<Task> call) => Task.Run(call).GetAwaiter().GetResult();
-
-    private static T RunSynchronously<T>(Func<Task<T>> call) => Task.Run(call).GetAwaiter().GetResult();
 }

@@ -30,15 +30,12 @@ internal sealed class KeyRingRepository(DaprDynamoClient client, string storeKey
 
     private static readonly JsonWriterOptions WriterOptions = new() { Encoder = ApiJson.Encoder };
 
-    // Block on the asynchronous read, because IXmlRepository is synchronous. Task.Run avoids a deadlock on a single-threaded
-    // synchronization context.
-    public IReadOnlyCollection<XElement> GetAllElements() =>
-        [.. Task.Run(ReadWithFallbackAsync).GetAwaiter().GetResult().Select(XElement.Parse)];
+    public IReadOnlyCollection<XElement> GetAllElements() => [.. BlockingCall.Run(ReadWithFallbackAsync).Select(XElement.Parse)];
 
     public void StoreElement(XElement element, string friendlyName)
     {
         ArgumentNullException.ThrowIfNull(element);
-        Task.Run(() => AppendKeyXmlAsync(element.ToString(SaveOptions.DisableFormatting))).GetAwaiter().GetResult();
+        BlockingCall.Run(() => AppendKeyXmlAsync(element.ToString(SaveOptions.DisableFormatting)));
     }
 
     private async Task AppendKeyXmlAsync(string added)
@@ -63,7 +60,7 @@ internal sealed class KeyRingRepository(DaprDynamoClient client, string storeKey
                 throw response.ToException();
             }
 
-            await Task.Delay(Backoff.DelayAfterAttempts(tries)).ConfigureAwait(false);
+            await Task.Delay(Backoff.DelayAfterAttempts(tries), BlockingCall.TimersOf(TimeProvider.System)).ConfigureAwait(false);
         }
     }
 

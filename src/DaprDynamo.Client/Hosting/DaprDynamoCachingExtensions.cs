@@ -1,4 +1,5 @@
 using DaprDynamo.Client.Caching;
+using DaprDynamo.Client.Hosting;
 using DaprDynamo.Client.Keys;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
@@ -19,12 +20,14 @@ public static class DaprDynamoCachingExtensions
     /// <remarks>
     /// <para>
     /// An entry holds up to 1 MiB. Expirations are rounded up to whole seconds and limited to ten years. Each call sends one request.
-    /// Prefer the asynchronous methods, because the synchronous ones block a thread.
+    /// Prefer the asynchronous methods, because the synchronous ones block a thread. The synchronous ones need no second thread from the
+    /// pool for their response, unless the application replaces the primary HTTP handler with a type of its own, or uses HTTP/2.
     /// </para>
     /// <para>
     /// If the cluster is unavailable, a call throws a <see cref="DaprDynamoException"/> within
     /// <see cref="DaprDynamoClientOptions.TimeoutMs"/>. An outage is never reported as a cache miss. Sessions and <c>HybridCache</c> log
-    /// the exception and continue without the entry.
+    /// the exception and continue without the entry. After at least two calls have failed in this way for two seconds, further calls
+    /// throw immediately, until a read in the background succeeds.
     /// </para>
     /// <para>
     /// Entries expire according to the cluster's clock. However, if an entry has both a sliding and an absolute expiration,
@@ -36,14 +39,36 @@ public static class DaprDynamoCachingExtensions
     public static IServiceCollection AddDaprDynamoCache(this IServiceCollection services, Action<DaprDynamoCacheOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);
-        services.AddOptions<DaprDynamoCacheOptions>().Configure(configure ?? (static _ => { }));
-        services.TryAddSingleton(TimeProvider.System);
-        return services.AddSingleton<IDistributedCache>(static provider =>
+        AddCacheServices(services, Options.DefaultName, configure);
+        return services.AddSingleton<IDistributedCache>(
+            static provider => CreateCache(provider, provider.GetRequiredService<IOptions<DaprDynamoCacheOptions>>().Value));
+    }
+
+    /// <summary>
+    /// Registers an <see cref="IDistributedCache"/> as a keyed service, for applications that need several caches. Inject it with
+    /// <c>[FromKeyedServices(key)]</c>, or name it in <c>HybridCacheOptions.DistributedCacheServiceKey</c>. See also
+    /// <see cref="AddDaprDynamoCache"/>.
+    /// </summary>
+    /// <param name="services">The application's services.</param>
+    /// <param name="key">The service key of the cache. It selects neither the key prefix nor the client.</param>
+    /// <param name="configure">
+    /// An optional callback that sets the key prefix and selects the client. Caches with the same prefix and cluster share their entries.
+    /// </param>
+    /// <exception cref="InvalidOperationException">A cache is already registered under this key.</exception>
+    public static IServiceCollection AddKeyedDaprDynamoCache(
+        this IServiceCollection services, string key, Action<DaprDynamoCacheOptions>? configure = null)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        ArgumentException.ThrowIfNullOrEmpty(key);
+        if (services.Any(service => service.ServiceType == typeof(IDistributedCache) && Equals(service.ServiceKey, key)))
         {
-            var options = provider.GetRequiredService<IOptions<DaprDynamoCacheOptions>>().Value;
-            return new DaprDynamoCache(
-                ResolveClient(provider, options.ClientKey), options.KeyPrefix, provider.GetRequiredService<TimeProvider>());
-        });
+            throw new InvalidOperationException(
+                $"An IDistributedCache is already registered under the key '{key}'. Register each cache under a different key.");
+        }
+
+        AddCacheServices(services, key, configure);
+        return services.AddKeyedSingleton<IDistributedCache>(
+            key, (provider, _) => CreateCache(provider, provider.GetRequiredService<IOptionsMonitor<DaprDynamoCacheOptions>>().Get(key)));
     }
 
     /// <summary>
@@ -67,11 +92,22 @@ public static class DaprDynamoCachingExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         KeyAddress.ThrowIfInvalidKey(storeKey);
+        BlockingCallFilter.AddTo(builder.Services);
         builder.Services.AddSingleton<IConfigureOptions<KeyManagementOptions>>(provider =>
             new ConfigureOptions<KeyManagementOptions>(
                 options => options.XmlRepository = new KeyRingRepository(ResolveClient(provider, clientKey), storeKey)));
         return builder;
     }
+
+    private static void AddCacheServices(IServiceCollection services, string optionsName, Action<DaprDynamoCacheOptions>? configure)
+    {
+        services.AddOptions<DaprDynamoCacheOptions>(optionsName).Configure(configure ?? (static _ => { }));
+        services.TryAddSingleton(TimeProvider.System);
+        BlockingCallFilter.AddTo(services);
+    }
+
+    private static DaprDynamoCache CreateCache(IServiceProvider provider, DaprDynamoCacheOptions options) =>
+        new(ResolveClient(provider, options.ClientKey), options.KeyPrefix, provider.GetRequiredService<TimeProvider>());
 
     private static DaprDynamoClient ResolveClient(IServiceProvider provider, string? key) =>
         key is null ? provider.GetRequiredService<DaprDynamoClient>() : provider.GetRequiredKeyedService<DaprDynamoClient>(key);

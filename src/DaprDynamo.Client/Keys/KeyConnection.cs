@@ -26,6 +26,8 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
 
     internal ClientLog Log => cluster.Log;
 
+    internal NodeHealthTracker NodeHealth => cluster.NodeHealth;
+
     internal StreamRouting StreamRouting => cluster.StreamRouting;
 
     /// <summary>Adds headers to the message of each attempt, after requests have been coalesced; null to add none.</summary>
@@ -33,6 +35,15 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
 
     /// <summary>Whether a request that may exceed the default limits is sent with <see cref="KeyApi.LimitsHeader"/>.</summary>
     internal bool ExtendsLimits { get; set; }
+
+    /// <summary>Has all nodes probed in the background, if the client uses discovery.</summary>
+    internal void SuspectAllNodes()
+    {
+        foreach (var node in cluster.Route(""))
+        {
+            cluster.OnSlow(node);
+        }
+    }
 
     /// <summary>Starts to combine concurrent requests into batches. See <see cref="RequestCoalescer"/>.</summary>
     internal void EnableCoalescing() => _coalescer = new(cluster, new(SendToNodeAsync, time), time);
@@ -130,8 +141,8 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
         }
 
         var timeout = TimeSpan.FromMilliseconds(options.TimeoutMs) + request.ExtraTimeout;
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(timeout);
+        using var deadline = new CancellationTokenSource(timeout, BlockingCall.TimersOf(TimeProvider.System));
+        using var link = cancellationToken.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), deadline);
         var startedAt = time.GetTimestamp();
         request = request.Limit is null ? request : request with { StartedAt = startedAt };
         using var member = _coalescer?.TryJoin(request, cancellationToken);
@@ -180,7 +191,8 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
                     throw unknown ?? failure;
                 }
 
-                await Task.Delay(delay, time, deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(delay, BlockingCall.TimersOf(time), deadline.Token)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 cancellationToken.ThrowIfCancellationRequested();
                 if (deadline.IsCancellationRequested)
                 {
@@ -246,7 +258,8 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
     private async Task<Round> TryEachNodeOnceAsync(
         KeyRequest request, RetrySafety safety, bool mayHaveArrived, CancellationToken deadline, CancellationToken cancellationToken)
     {
-        var order = cluster.Route(request.Key);
+        var route = cluster.Route(request.Key);
+        var order = request.SkipsDownNodes ? NodeHealth.WithoutDownNodes(route) : route;
         var startedAt = time.GetTimestamp();
         var send = new FailoverRequest(
             order, safety, (node, token) => SendToNodeAsync(request.WithRemainingLongPollWait(time.GetElapsedTime(startedAt)), node, token))
@@ -305,6 +318,7 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
     {
         using var message = request.ToHttpRequestMessage(node.Uri, options.BearerToken, ExtendsLimits);
         AddHeaders?.Invoke(message, request);
+        BlockingCall.Attach(message);
         var sentAt = time.GetTimestamp();
         try
         {

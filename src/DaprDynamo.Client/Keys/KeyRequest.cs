@@ -84,6 +84,9 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     /// </summary>
     internal IReadOnlyList<string> ProblemTypesHandledByCaller { get; init; } = [];
 
+    /// <summary>Whether the request fails over only to nodes that are not known to be down, as long as there are any.</summary>
+    internal bool SkipsDownNodes { get; init; }
+
     /// <summary>Whether the request only reads although its method is not GET: a dry run, or a batch of reads.</summary>
     internal bool IsReadOnlyDespiteMethod { get; init; }
 

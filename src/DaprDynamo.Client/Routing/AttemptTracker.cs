@@ -78,7 +78,7 @@ internal sealed class AttemptTracker(FailoverRequest request, int maxAttempts, T
     internal Task WaitForAnyAttemptAsync(TimeSpan timeout)
     {
         Task any = _inFlight is [var only] ? only.Completion : Task.WhenAny(_inFlight.Select(static attempt => attempt.Completion));
-        return any.WaitAsync(timeout, time);
+        return any.WaitAsync(timeout, BlockingCall.TimersOf(time));
     }
 
     /// <returns>The oldest attempt that has completed, but is not recorded yet; null if there is none.</returns>

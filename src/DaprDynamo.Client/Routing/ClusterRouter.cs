@@ -50,6 +50,8 @@ internal sealed class ClusterRouter : INodeObserver
 
     internal ClientLog Log { get; }
 
+    internal NodeHealthTracker NodeHealth => _nodeHealth;
+
     internal Failover Failover { get; }
 
     internal StreamRouting StreamRouting { get; }

@@ -57,6 +57,41 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
         return key.Length == 0 ? table.Nodes : table.NodeOrderForKey(key);
     }
 
+    /// <summary>Counts the usable nodes whose last request or probe got a response, even a rejection.</summary>
+    internal int CountRespondingNodes()
+    {
+        lock (_lock)
+        {
+            return FindUsableNodes().Count(static node => node.Value.ConsecutiveFailures == 0);
+        }
+    }
+
+    /// <summary>Whether so many of a key's replicas are down that the rest is no majority; false if the replicas are unknown.</summary>
+    internal bool IsMajorityDown(string key)
+    {
+        lock (_lock)
+        {
+            if (_map.Replicas.IsEmpty || !_health.Values.Any(static node => node.IsDown))
+            {
+                return false;
+            }
+
+            var replicas = _map.Replicas[_map.PartitionOf(key)];
+            var down = replicas.Count(index => _health[_map.Nodes[index]].IsDown);
+            return down > 0 && down * 2 >= replicas.Length;
+        }
+    }
+
+    /// <summary>Returns the nodes that are not down, in the same order; all of them if all are down.</summary>
+    internal IReadOnlyList<NodeAddress> WithoutDownNodes(IReadOnlyList<NodeAddress> nodes)
+    {
+        lock (_lock)
+        {
+            var remaining = nodes.Where(node => !_health.GetValueOrDefault(node).IsDown).ToList();
+            return remaining.Count > 0 ? remaining : nodes;
+        }
+    }
+
     /// <summary>Records that a node responded. For the duration of its <c>Retry-After</c>, other nodes are preferred.</summary>
     internal void MarkResponsive(NodeAddress node, TimeSpan retryAfter)
     {
@@ -256,6 +291,9 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
 
         /// <summary>Whether the node's address leads to another cluster. This also counts as a failure.</summary>
         internal bool BelongsToOtherCluster { get; init; }
+
+        /// <summary>Whether a probe has confirmed a failure. One failure alone may be a lost connection or an overtaken request.</summary>
+        internal bool IsDown => ConsecutiveFailures > 1;
 
         internal bool NeedsProbe => !IsConfirmedMember || ConsecutiveFailures > 0 || IsSuspect;
 

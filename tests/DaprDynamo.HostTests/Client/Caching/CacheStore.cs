@@ -19,6 +19,8 @@ public sealed class CacheStore : IAsyncLifetime
     /// <summary>The time in the store and in the applications.</summary>
     internal DateTimeOffset Now => _clock.GetUtcNow();
 
+    internal Uri Address => _node!.Address;
+
     /// <summary>Every request that an application has sent, such as <c>GET /v1/a</c>.</summary>
     internal ConcurrentQueue<string> Sent { get; } = new();
 

@@ -1,0 +1,45 @@
+using DaprDynamo.Client.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Http;
+
+namespace DaprDynamo.Client.Hosting;
+
+/// <summary>Prepares the HTTP pipelines of the registered clients for a <see cref="BlockingCall"/>.</summary>
+internal sealed class BlockingCallFilter : IHttpMessageHandlerBuilderFilter
+{
+    /// <summary>Registers the filter once, as the first one. It then finishes last, so that its handler is the innermost.</summary>
+    internal static void AddTo(IServiceCollection services)
+    {
+        if (!services.Any(static service => !service.IsKeyedService && service.ImplementationType == typeof(BlockingCallFilter)))
+        {
+            services.Insert(0, ServiceDescriptor.Singleton<IHttpMessageHandlerBuilderFilter, BlockingCallFilter>());
+        }
+    }
+
+    public Action<HttpMessageHandlerBuilder> Configure(Action<HttpMessageHandlerBuilder> next) => builder =>
+    {
+        next(builder);
+
+        // The HTTP client of a keyed client has the service key after a colon.
+        if (builder.Name?.Split(':')[0] == nameof(DaprDynamoClient))
+        {
+            builder.AdditionalHandlers.Add(new BlockingSendHandler());
+            UseConnectionStreams(builder.PrimaryHandler);
+        }
+    };
+
+    private static void UseConnectionStreams(HttpMessageHandler primary)
+    {
+        try
+        {
+            if (primary is SocketsHttpHandler { ConnectCallback: null } sockets)
+            {
+                sockets.ConnectCallback = ConnectionStream.ConnectAsync;
+            }
+        }
+        catch (InvalidOperationException)
+        {
+            // The application shares a handler that is already in use. It works, but needs the thread pool to connect.
+        }
+    }
+}

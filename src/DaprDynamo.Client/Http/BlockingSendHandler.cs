@@ -1,0 +1,43 @@
+using System.Net;
+
+namespace DaprDynamo.Client.Http;
+
+/// <summary>
+/// The innermost handler, which sends the attempts of a <see cref="BlockingCall"/> synchronously. The handlers before it see an
+/// asynchronous request, because most of them override only <c>SendAsync</c>, and <c>Send</c> would skip them.
+/// </summary>
+internal sealed class BlockingSendHandler : DelegatingHandler
+{
+    protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+        BlockingCall.Of(request) is { } call && SupportsSend(InnerHandler) && SupportsSend(request)
+            ? call.SendAsync(() => SendAndBuffer(request, cancellationToken))
+            : base.SendAsync(request, cancellationToken);
+
+    // A subclass of HttpClientHandler may override only SendAsync, and the mobile platforms' HttpClientHandler has no Send.
+    private static bool SupportsSend(HttpMessageHandler? handler) => handler is SocketsHttpHandler
+        || (handler?.GetType() == typeof(HttpClientHandler)
+            && (OperatingSystem.IsLinux() || OperatingSystem.IsWindows() || OperatingSystem.IsMacOS()));
+
+    // An application's handler may have asked for HTTP/2, or replaced the body with one that can only be written asynchronously.
+    private static bool SupportsSend(HttpRequestMessage request) =>
+        request.Version == HttpVersion.Version11
+        && request.VersionPolicy != HttpVersionPolicy.RequestVersionOrHigher
+        && (request.Content is null || request.Content.GetType() == typeof(ByteArrayContent));
+
+    private HttpResponseMessage SendAndBuffer(HttpRequestMessage request, CancellationToken cancellationToken) =>
+        ConnectionStream.WithoutThreadPool(() =>
+        {
+            var response = Send(request, cancellationToken);
+            try
+            {
+                // The synchronous methods of a response body cannot be cancelled.
+                response.Content.ReadAsByteArrayAsync(cancellationToken).GetAwaiter().GetResult();
+                return response;
+            }
+            catch
+            {
+                response.Dispose();
+                throw;
+            }
+        });
+}
