@@ -17,6 +17,7 @@ using DaprDynamo.Benchmarks.Peers;
 using DaprDynamo.Benchmarks.Replication;
 using DaprDynamo.Benchmarks.Routing;
 using DaprDynamo.Benchmarks.Scale;
+using DaprDynamo.Benchmarks.Sessions;
 using DaprDynamo.Benchmarks.Soak;
 using DaprDynamo.Benchmarks.StateStore;
 using DaprDynamo.Benchmarks.Tail;
@@ -27,6 +28,11 @@ using DaprDynamo.Benchmarks.Watchers;
 if (args is [SingleInvocationNode.Command, .. var settings])
 {
     return await SingleInvocationNode.RunAsync(settings);
+}
+
+if (args is [CacheBurst.Command, var address, var operation, var isCold])
+{
+    return await CacheBurst.RunAsync(address, Enum.Parse<CacheOperation>(operation), bool.Parse(isCold));
 }
 
 Option<int> nodes = new("--nodes") { Description = "How many node processes to start", DefaultValueFactory = _ => 5 };
@@ -337,7 +343,7 @@ RootCommand root = new("Benchmarks and load tests of DaprDynamo, against real no
     load, compare, growth, replication, overload, tail, rates, deletes, expiry, absent, pages, cpuComparison, peers, routing, watchers,
     listing, neighbours, coldStart, backup, consistentBackup, codecs, bare,
     RestoreCpuRun.CreateCommand(valueSize),
-    ActorsRun.CreateCommand(), NamedClientsRun.CreateCommand(), FairnessRun.CreateCommand(),
+    ActorsRun.CreateCommand(), NamedClientsRun.CreateCommand(), FairnessRun.CreateCommand(), BlockingCacheRun.CreateCommand(),
     StateStoreRun.CreateCommand(), ScaleRun.CreateCommand(), FailoverRun.CreateCommand(threeNodes, etcdPrograms),
     TransactionSizesRun.CreateCommand(), TransactionLatencyRun.CreateCommand(etcdPrograms), SoakRun.CreateCommand(),
 };
