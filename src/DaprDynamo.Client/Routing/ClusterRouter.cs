@@ -55,6 +55,8 @@ internal sealed class ClusterRouter : INodeObserver
 
     internal ClientTelemetry Telemetry { get; }
 
+    internal NodeHealthTracker NodeHealth => _nodeHealth;
+
     internal Failover Failover { get; }
 
     internal UpdateQueue UpdateQueue { get; }
