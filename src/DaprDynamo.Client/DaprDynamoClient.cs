@@ -219,7 +219,8 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
     }
 
     /// <summary>Executes a call that consists of one request for one key.</summary>
-    private Task<T> CallAsync<T>(string operation, KeyRequest request, Func<KeyResponse, T> toResult, CancellationToken cancellationToken) =>
+    private Task<T> CallAsync<T>(
+        string operation, KeyRequest request, Func<KeyResponse, T> toResult, CancellationToken cancellationToken) =>
         Telemetry.ObserveAsync(operation, request.Key, async () =>
         {
             using var response = request.IsLinearizableWrite

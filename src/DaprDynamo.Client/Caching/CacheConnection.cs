@@ -152,7 +152,8 @@ internal sealed class CacheConnection(KeyConnection connection, string probeKey,
         var probe = KeyRequest.Read(probeKey, ReadConsistency.Eventual, quorum: null);
         while (!_isDisposed)
         {
-            var read = SendOrThrowIfUnavailableAsync(probe, CancellationToken.None);
+            var read = connection.Telemetry.ObserveAsync(
+                "CacheProbe", probeKey, () => SendOrThrowIfUnavailableAsync(probe, CancellationToken.None));
             await ((Task)read).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (read.IsCompletedSuccessfully)
             {

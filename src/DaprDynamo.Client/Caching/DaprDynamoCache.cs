@@ -23,16 +23,8 @@ internal sealed class DaprDynamoCache(DaprDynamoClient client, string keyPrefix,
 
     public byte[]? Get(string key) => BlockingCall.Run(() => GetAsync(key));
 
-    public async Task<byte[]?> GetAsync(string key, CancellationToken token = default)
-    {
-        using var response = await _connection.SendAsync(CreateSlidingRead(key), token).ConfigureAwait(false);
-        if (response.Status == HttpStatusCode.OK)
-        {
-            return CacheEntryJson.ReadData(response.ReadRawValues(), time.GetUtcNow());
-        }
-
-        return response.IsNotFound ? null : throw response.ToException();
-    }
+    public async Task<byte[]?> GetAsync(string key, CancellationToken token = default) =>
+        await CallAsync("CacheGet", CreateSlidingRead(key), ToData, token).ConfigureAwait(false);
 
     public bool TryGet(string key, IBufferWriter<byte> destination) => BlockingCall.Run(() => TryGetAsync(key, destination).AsTask());
 
@@ -69,11 +61,7 @@ internal sealed class DaprDynamoCache(DaprDynamoClient client, string keyPrefix,
         var lifetime = EntryLifetime.Of(options, time.GetUtcNow());
         var overwrite = KeyRequest.Overwrite(
             StoreKeyOf(key), CacheEntryJson.Serialize(value, lifetime), quorum: null, ValueExpiry.AfterOrNever(lifetime.TimeToLive));
-        using var response = await _connection.SendAsync(overwrite, token).ConfigureAwait(false);
-        if (response.Status is not (HttpStatusCode.OK or HttpStatusCode.Created))
-        {
-            throw response.ToException();
-        }
+        await CallAsync("CacheSet", overwrite, ToWasCreated, token).ConfigureAwait(false);
     }
 
     public void Refresh(string key) => BlockingCall.Run(() => RefreshAsync(key));
@@ -81,14 +69,8 @@ internal sealed class DaprDynamoCache(DaprDynamoClient client, string keyPrefix,
     public async Task RefreshAsync(string key, CancellationToken token = default)
     {
         // With If-None-Match: *, the node extends the expiry and responds with 304, so the value is not transferred.
-        using var response = await _connection.SendAsync(
-            CreateSlidingRead(key) with { IfNoneMatch = EntityTagHeaderValue.Any }, token)
-            .ConfigureAwait(false);
-        response.ThrowIfTtlRenewalSkipped();
-        if (response.Status != HttpStatusCode.NotModified && !response.IsNotFound)
-        {
-            throw response.ToException();
-        }
+        var refresh = CreateSlidingRead(key) with { IfNoneMatch = EntityTagHeaderValue.Any };
+        await CallAsync("CacheRefresh", refresh, ToWasRefreshed, token).ConfigureAwait(false);
     }
 
     public void Remove(string key) => BlockingCall.Run(() => RemoveAsync(key));
@@ -98,11 +80,42 @@ internal sealed class DaprDynamoCache(DaprDynamoClient client, string keyPrefix,
     public async Task RemoveAsync(string key, CancellationToken token = default)
     {
         var delete = KeyRequest.DeleteIfMatch(StoreKeyOf(key), EntityTagHeaderValue.Any, quorum: null);
-        using var response = await _connection.SendAsync(delete, token).ConfigureAwait(false);
-        _ = response.ToConditionalDeleteResult();
+        await CallAsync("CacheRemove", delete, KeyResults.ToConditionalDeleteResult, token).ConfigureAwait(false);
     }
 
     public void Dispose() => _connection.Dispose();
+
+    private static bool ToWasCreated(KeyResponse response) => response.Status switch
+    {
+        HttpStatusCode.Created => true,
+        HttpStatusCode.OK => false,
+        _ => throw response.ToException(),
+    };
+
+    private static bool ToWasRefreshed(KeyResponse response)
+    {
+        response.ThrowIfTtlRenewalSkipped();
+        return response switch
+        {
+            { Status: HttpStatusCode.NotModified } => true,
+            { IsNotFound: true } => false,
+            _ => throw response.ToException(),
+        };
+    }
+
+    private byte[]? ToData(KeyResponse response) => response switch
+    {
+        { Status: HttpStatusCode.OK } => CacheEntryJson.ReadData(response.ReadRawValues(), time.GetUtcNow()),
+        { IsNotFound: true } => null,
+        _ => throw response.ToException(),
+    };
+
+    private Task<T> CallAsync<T>(string operation, KeyRequest request, Func<KeyResponse, T> toResult, CancellationToken token) =>
+        client.KeyConnection.Telemetry.ObserveAsync(operation, request.Key, async () =>
+        {
+            using var response = await _connection.SendAsync(request, token).ConfigureAwait(false);
+            return toResult(response);
+        });
 
     /// <summary>Creates a read that also extends the entry's expiry by the sliding expiration that is stored in the entry.</summary>
     private KeyRequest CreateSlidingRead(string key) =>

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using System.Xml.Linq;
+using DaprDynamo.Client.Diagnostics;
 using DaprDynamo.Client.Http;
 using DaprDynamo.Client.Keys;
 using DaprDynamo.Contracts.PublicApi;
@@ -30,12 +31,16 @@ internal sealed class KeyRingRepository(DaprDynamoClient client, string storeKey
 
     private static readonly JsonWriterOptions WriterOptions = new() { Encoder = ApiJson.Encoder };
 
-    public IReadOnlyCollection<XElement> GetAllElements() => [.. BlockingCall.Run(ReadWithFallbackAsync).Select(XElement.Parse)];
+    private ClientTelemetry Telemetry => client.KeyConnection.Telemetry;
+
+    public IReadOnlyCollection<XElement> GetAllElements() =>
+        [.. BlockingCall.Run(() => Telemetry.ObserveAsync("KeyRingGet", storeKey, ReadWithFallbackAsync)).Select(XElement.Parse)];
 
     public void StoreElement(XElement element, string friendlyName)
     {
         ArgumentNullException.ThrowIfNull(element);
-        BlockingCall.Run(() => AppendKeyXmlAsync(element.ToString(SaveOptions.DisableFormatting)));
+        var xml = element.ToString(SaveOptions.DisableFormatting);
+        BlockingCall.Run(() => Telemetry.ObserveAsync("KeyRingAdd", storeKey, () => AppendKeyXmlAsync(xml)));
     }
 
     private async Task AppendKeyXmlAsync(string added)

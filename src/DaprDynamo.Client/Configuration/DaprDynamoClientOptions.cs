@@ -105,7 +105,7 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
     /// </summary>
     /// <param name="context">
     /// The context, such as <c>MyContext.Default</c>. Only its types are used. To use the settings of its
-    /// <see cref="JsonSourceGenerationOptionsAttribute"/> too, assign its <see cref="JsonSerializerContext.Options"/> to <see cref="Json"/>.
+    /// <see cref="JsonSourceGenerationOptionsAttribute"/> too, assign its options to <see cref="Json"/>.
     /// </param>
     /// <exception cref="ArgumentNullException"><paramref name="context"/> is null.</exception>
     public void AddJsonContext(JsonSerializerContext context)

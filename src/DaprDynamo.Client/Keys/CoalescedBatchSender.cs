@@ -40,7 +40,8 @@ internal sealed class CoalescedBatchSender(
         }
 
         using var response = await KeyResponse
-            .ReadAsync(sent.Response, batch.IsReadOnly, followsUnknownAttempt: false, CancellationToken.None).ConfigureAwait(false);
+            .ReadAsync(sent.Response, batch.Key, batch.IsReadOnly, followsUnknownAttempt: false, CancellationToken.None)
+            .ConfigureAwait(false);
         try
         {
             return [.. requests.Zip(response.ReadBatchResults(requests), OutcomeOf)];

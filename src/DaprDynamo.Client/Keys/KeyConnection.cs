@@ -107,8 +107,8 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
             return (response, result.Node!);
         }
 
-        using var rejection = await KeyResponse.ReadAsync(response, isReadOnly: true, followsUnknownAttempt: false, cancellationToken)
-            .ConfigureAwait(false);
+        using var rejection = await KeyResponse
+            .ReadAsync(response, key: "", isReadOnly: true, followsUnknownAttempt: false, cancellationToken).ConfigureAwait(false);
         throw rejection.ToException();
 
         async Task<HttpResponseMessage> OpenAsync(NodeAddress node, CancellationToken token)
@@ -280,9 +280,9 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
             return new Round(result.Verdict, Response: null, CreateUnavailableException(order, result, request.IsReadOnly), isAnyUnknown);
         }
 
-        var answer = await KeyResponse.ReadAsync(response, request.IsReadOnly, result.OtherAttemptMayHaveApplied, cancellationToken)
+        var answer = await KeyResponse
+            .ReadAsync(response, request.Key, request.IsReadOnly, result.OtherAttemptMayHaveApplied, cancellationToken)
             .ConfigureAwait(false);
-        answer.Key = request.Key;
         return new Round(answer.Verdict, answer, Failure: null, isAnyUnknown);
     }
 

@@ -23,9 +23,6 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
 
     internal HttpStatusCode Status => response.StatusCode;
 
-    /// <summary>The key of the request, for error messages.</summary>
-    internal string Key { get; set; } = "";
-
     /// <summary>The key's values, vector clock and expiry, as far as the body contains them; null if the body cannot be parsed.</summary>
     internal KeyStateResponse? State => _state ??= ResponseJson.ReadOrNull(body, ApiJson.Context.KeyStateResponse);
 
@@ -81,14 +78,16 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
 
     private string? Coordinator { get; init; }
 
-    /// <summary>Parses a response whose body is already buffered.</summary>
+    private string Key { get; init; } = "";
+
+    /// <summary>Parses a response whose body is already buffered. Errors in reading its values name <paramref name="key"/>.</summary>
     internal static async ValueTask<KeyResponse> ReadAsync(
-        HttpResponseMessage response, bool isReadOnly, bool followsUnknownAttempt, CancellationToken cancellationToken)
+        HttpResponseMessage response, string key, bool isReadOnly, bool followsUnknownAttempt, CancellationToken cancellationToken)
     {
         var body = await response.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false);
         var error = response.IsSuccessStatusCode ? null : ErrorBody.Parse(body);
         var coordinator = response.Headers.TryGetValues(KeyApi.CoordinatorHeader, out var values) ? values.FirstOrDefault() : null;
-        return new(response, body, error, isReadOnly, followsUnknownAttempt) { Coordinator = coordinator };
+        return new(response, body, error, isReadOnly, followsUnknownAttempt) { Coordinator = coordinator, Key = key };
     }
 
     /// <summary>Deserializes the body of a response with status 200.</summary>

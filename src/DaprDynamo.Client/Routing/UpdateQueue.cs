@@ -1,7 +1,8 @@
 namespace DaprDynamo.Client.Routing;
 
 /// <summary>
-/// Runs a client's read-modify-write attempts on one key sequentially, because concurrent ones would only make each other fail. Thread-safe.
+/// Runs a client's read-modify-write attempts on one key sequentially, because concurrent ones would only make each other fail.
+/// Thread-safe.
 /// </summary>
 /// <remarks>
 /// The queue is only an optimization: the store decides every conflict. So if an attempt is slow or the store fails it, all attempts that

@@ -49,8 +49,9 @@ public sealed class ClientTelemetryTests(RunningStore store) : IClassFixture<Run
             "Get Update TryCreate Transact List Watch AcquireLock ReleaseLock CacheSet CacheGet CacheRefresh CacheRemove",
             string.Join(' ', spans.Select(span => span.DisplayName)));
         Assert.All(spans, span => Assert.Equal(
-            (ActivityKind.Client, ActivityStatusCode.Unset, "daprdynamo", span.DisplayName, store.Address.Port),
-            (span.Kind, span.Status, span.GetTagItem("db.system.name"), span.GetTagItem("db.operation.name"), span.GetTagItem("server.port"))));
+            (ActivityKind.Client, ActivityStatusCode.Unset, "daprdynamo", span.DisplayName),
+            (span.Kind, span.Status, span.GetTagItem("db.system.name"), span.GetTagItem("db.operation.name"))));
+        Assert.All(spans, span => Assert.Equal(store.Address.Port, span.GetTagItem("server.port")));
         Assert.DoesNotContain(Key, TextOf(spans), StringComparison.Ordinal);
         Assert.Equal(2, spans[1].GetTagItem("dynamo.requests"));
     }
