@@ -134,7 +134,11 @@ internal sealed class BlockingCall
                 static offer => ((Offer)offer!).StartOnOwnThread(), this, MaxWait, Timeout.InfiniteTimeSpan);
         }
 
-        internal void StartOnOwnThread() => Interlocked.Exchange(ref _attempt, null)?.Start(TaskScheduler.Default);
+        internal void StartOnOwnThread()
+        {
+            var attempt = Interlocked.Exchange(ref _attempt, null);
+            attempt?.Start(TaskScheduler.Default);
+        }
 
         /// <returns>False if the attempt has its own thread.</returns>
         internal bool TryRunOnThisThread()
