@@ -1,5 +1,8 @@
 using DaprDynamo.Node.Hosting;
+using DaprDynamo.ServiceDefaults.Logging;
+using DaprDynamo.ServiceDefaults.Options;
 using DaprDynamo.ServiceDefaults.Startup;
+using Serilog.Events;
 
 namespace DaprDynamo.Node;
 
@@ -14,8 +17,15 @@ public sealed class InProcessNode : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(options);
         var settings = options.ToConfiguration();
         Host = options.IsIsolated
-            ? NodeHost.BuildIsolated(settings, options.ConfigureDefaults, ConfigureServices)
+            ? NodeHost.BuildIsolated(settings, Isolate + options.ConfigureDefaults, ConfigureServices)
             : NodeHost.Build([], settings, options.ConfigureDefaults, ConfigureServices);
+
+        void Isolate(ServiceDefaultsOptions defaults)
+        {
+            defaults.CollectsTelemetry = false;
+            defaults.MinimumLogLevel = options.IsolatedLog is null ? LogEventLevel.Warning : LogEventLevel.Information;
+            defaults.LogSink = new LineSink(options.IsolatedLog ?? (static _ => { }));
+        }
 
         void ConfigureServices(IServiceCollection services)
         {

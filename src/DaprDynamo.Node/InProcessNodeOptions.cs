@@ -31,6 +31,9 @@ public sealed record InProcessNodeOptions
     /// </summary>
     public bool IsIsolated { get; init; }
 
+    /// <summary>Receives the log lines of an isolated node; null to discard them.</summary>
+    public Action<string>? IsolatedLog { get; init; }
+
     /// <summary>Configures logging and telemetry.</summary>
     public Action<ServiceDefaultsOptions>? ConfigureDefaults { get; init; }
 

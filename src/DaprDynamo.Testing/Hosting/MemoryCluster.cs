@@ -2,9 +2,7 @@ using System.Diagnostics;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Node;
 using DaprDynamo.Node.Configuration;
-using DaprDynamo.ServiceDefaults.Logging;
 using Microsoft.Extensions.DependencyInjection;
-using Serilog.Events;
 
 namespace DaprDynamo.Testing.Hosting;
 
@@ -32,12 +30,7 @@ internal sealed class MemoryCluster : IAsyncDisposable
         {
             IsIsolated = true,
             Settings = settings,
-            ConfigureDefaults = defaults =>
-            {
-                defaults.CollectsTelemetry = false;
-                defaults.MinimumLogLevel = log is null ? LogEventLevel.Warning : LogEventLevel.Information;
-                defaults.LogSink = new LineSink(log ?? (static _ => { }));
-            },
+            IsolatedLog = log,
             ConfigureServices = services => services.AddSingleton<TimeProvider>(_clock).AddSingleton(DescribeMembership),
         };
     }

@@ -11,6 +11,7 @@ public sealed class PackageFloorTests
 {
     [Theory]
     [InlineData("Contracts", "net10.0")]
+    [InlineData("Testing", "net10.0")]
     [InlineData("Contracts", "net8.0", "Microsoft.Bcl.Memory 9.0.14", "System.Text.Json 9.0.0")]
     [InlineData(
         "Client", "net10.0", "Dapr.Client 1.12.0", "Google.Protobuf 3.15.1", "Microsoft.AspNetCore.DataProtection 8.0.31",

@@ -10,12 +10,16 @@ public sealed class TestingPackageTests : IDisposable
 {
     private const string Shop = """
         using DaprDynamo.Client;
+        using OpenTelemetry.Trace;
+        using Serilog;
 
         var builder = WebApplication.CreateBuilder(args);
+        builder.Services.AddSerilog().AddEndpointsApiExplorer().AddSwaggerGen();
+        builder.Services.AddOpenTelemetry().WithTracing(traces => traces.SetSampler(new AlwaysOnSampler()));
         builder.AddDaprDynamoClient("store");
         builder.Services.AddDaprDynamoCache().AddSession();
         var app = builder.Build();
-        app.UseSession();
+        app.UseSession().UseSwagger();
         app.MapGet("/carts/{name}", async (string name, IDaprDynamoClient store) =>
             (await store.GetAsync<string[]>($"carts/{name}")).Siblings.SelectMany(items => items));
         app.MapGet("/visits", (HttpContext context) =>
@@ -39,10 +43,11 @@ public sealed class TestingPackageTests : IDisposable
 
         await cluster.StartAllAsync();
         await cluster.Client.TransactAsync(["a"], (read, write) => write.Overwrite("a", 1));
-        foreach (var file in Directory.GetFiles(AppContext.BaseDirectory, "DaprDynamo.*.dll"))
-        {
-            Assert.NotEmpty(System.Reflection.Assembly.LoadFrom(file).GetTypes());
-        }
+        Assert.Contains("/visits", await browser.GetStringAsync("/swagger/v1/swagger.json"));
+
+        // Libraries such as AutoMapper list the types of all loaded assemblies.
+        var ours = AppDomain.CurrentDomain.GetAssemblies().Where(assembly => assembly.FullName!.StartsWith("DaprDynamo."));
+        Assert.All(ours, assembly => Assert.NotEmpty(assembly.GetTypes()));
         """;
 
     private readonly TempFolder _folder = new();
@@ -121,6 +126,9 @@ public sealed class TestingPackageTests : IDisposable
             <Project Sdk="Microsoft.NET.Sdk.Web">
               <ItemGroup>
                 <PackageReference Include="DaprDynamo.Client" Version="*-*" />
+                <PackageReference Include="OpenTelemetry.Extensions.Hosting" Version="1.9.0" />
+                <PackageReference Include="Serilog.AspNetCore" Version="8.0.3" />
+                <PackageReference Include="Swashbuckle.AspNetCore" Version="6.9.0" />
               </ItemGroup>
             </Project>
             """);
@@ -130,8 +138,8 @@ public sealed class TestingPackageTests : IDisposable
               <ItemGroup>
                 <ProjectReference Include="../Shop/Shop.csproj" />
                 <PackageReference Include="DaprDynamo.Testing" Version="*-*" />
-                <PackageReference Include="Microsoft.AspNetCore.Mvc.Testing" Version="10.0.12" />
-                <PackageReference Include="Microsoft.Extensions.Http" Version="10.0.12" />
+                <PackageReference Include="Microsoft.AspNetCore.Mvc.Testing" Version="10.0.0" />
+                <PackageReference Include="Microsoft.Extensions.Http" Version="10.0.0" />
                 <PackageReference Include="Microsoft.NET.Test.Sdk" Version="18.11.0" />
                 <PackageReference Include="xunit" Version="2.9.3" />
                 <PackageReference Include="xunit.runner.visualstudio" Version="4.0.1" />
