@@ -73,6 +73,7 @@ public sealed class ClientPackageTests : IDisposable
     [Theory]
     [InlineData(8, "8.0.0")]
     [InlineData(8, "8.0.1")]
+    [InlineData(10, "8.0.1")]
     [InlineData(10, "10.0.0")]
     public async Task Client_package_works_beside_older_packages(int dotnet, string httpVersion)
     {
