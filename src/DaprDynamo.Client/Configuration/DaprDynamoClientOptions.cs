@@ -104,8 +104,8 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
     /// reflection.
     /// </summary>
     /// <param name="context">
-    /// The context, such as <c>MyContext.Default</c>. Only its types are used. To use the settings of its
-    /// <see cref="JsonSourceGenerationOptionsAttribute"/> too, assign its options to <see cref="Json"/>.
+    /// The context, such as <c>MyContext.Default</c>. Only its types and <c>IncludeFields</c> are used. To use all of its
+    /// <see cref="JsonSourceGenerationOptionsAttribute"/>, assign its options to <see cref="Json"/>.
     /// </param>
     /// <exception cref="ArgumentNullException"><paramref name="context"/> is null.</exception>
     public void AddJsonContext(JsonSerializerContext context)
@@ -113,7 +113,11 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
         ArgumentNullException.ThrowIfNull(context);
         var current = Json ?? ApiJson.Options;
         var others = current.TypeInfoResolver ?? ApiJson.Options.TypeInfoResolver;
-        Json = new(current) { TypeInfoResolver = JsonTypeInfoResolver.Combine(context, others) };
+        Json = new(current)
+        {
+            TypeInfoResolver = JsonTypeInfoResolver.Combine(context, others),
+            IncludeFields = current.IncludeFields || context.Options.IncludeFields,
+        };
     }
 
     /// <inheritdoc/>

@@ -1,5 +1,8 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace DaprDynamo.Client.Keys;
@@ -10,11 +13,13 @@ namespace DaprDynamo.Client.Keys;
 /// </summary>
 internal sealed class CaseInsensitiveContract
 {
-    // The serializer resolves the whole graph of types in the constructor, so these fields describe every type that a value can contain.
-    private readonly HashSet<string> _propertyNames = new(StringComparer.OrdinalIgnoreCase);
+    // These three describe the types that a value can contain, which the serializer resolves in the constructor.
+    private readonly ConcurrentDictionary<string, string[]> _spellingsOfProperties = new(StringComparer.OrdinalIgnoreCase);
+    private volatile bool _hasConverterOfApplication;
+    private volatile bool _hasExtensionData;
+
+    // Null if two properties of one type differ only in case.
     private readonly JsonTypeInfo? _contract;
-    private readonly bool _isResolved;
-    private bool _containsJsonNodes;
 
     internal CaseInsensitiveContract(Type type, JsonSerializerOptions exact)
     {
@@ -22,58 +27,77 @@ internal sealed class CaseInsensitiveContract
         {
             PropertyNameCaseInsensitive = true,
             TypeInfoResolver = exact.TypeInfoResolver!.WithAddedModifier(Inspect),
+            Converters =
+            {
+                new ExactNodeConverter<JsonNode?>(JsonMetadataServices.JsonNodeConverter, exact),
+                new ExactNodeConverter<JsonObject?>(JsonMetadataServices.JsonObjectConverter, exact),
+                new ExactNodeConverter<JsonArray?>(JsonMetadataServices.JsonArrayConverter, exact),
+            },
         };
         options.MakeReadOnly();
         try
         {
-            var contract = options.GetTypeInfo(type);
-            _contract = _propertyNames.Count > 0 ? contract : null;
+            _contract = options.GetTypeInfo(type);
         }
         catch (InvalidOperationException)
         {
-            // Two properties of one type differ only in case.
             _contract = null;
         }
-
-        _isResolved = true;
     }
 
-    /// <returns>Null if the names must match exactly, because the type or the value has two spellings of one name.</returns>
-    internal JsonTypeInfo? IfUnambiguousFor(ReadOnlySpan<byte> value) => _contract is null || HasTwoSpellings(value) ? null : _contract;
+    /// <returns>False if the names must be matched exactly, because that loses nothing or because ignoring case is ambiguous.</returns>
+    internal bool TryRead<T>(ReadOnlySpan<byte> json, [MaybeNullWhen(false)] out T value)
+    {
+        value = default;
+        if (_contract is null || !HasNameInOtherCase(json))
+        {
+            return false;
+        }
+
+        try
+        {
+            value = JsonSerializer.Deserialize(json, (JsonTypeInfo<T>)_contract)!;
+            return true;
+        }
+        catch (Exception failure) when (failure is InvalidOperationException || (failure is JsonException && _hasExtensionData))
+        {
+            // A converter has met a type with two spellings of a name, or the name belongs into the extension data, which keeps it.
+            return false;
+        }
+    }
+
+    private static bool IsOfApplication(JsonConverter? converter) => converter?.GetType().Assembly is { } assembly
+        && assembly != typeof(JsonConverter).Assembly && assembly != typeof(CaseInsensitiveContract).Assembly;
 
     private void Inspect(JsonTypeInfo type)
     {
-        if (_isResolved)
+        _hasConverterOfApplication |= IsOfApplication(type.Converter);
+        foreach (var property in type.Properties)
         {
-            return;
+            _hasConverterOfApplication |= IsOfApplication(property.CustomConverter);
+            _hasExtensionData |= property.IsExtensionData;
+            _spellingsOfProperties.AddOrUpdate(property.Name, static name => [name], static (name, others) => [.. others.Union([name])]);
         }
-
-        _containsJsonNodes |= typeof(JsonNode).IsAssignableFrom(type.Type);
-        _propertyNames.UnionWith(type.Properties.Select(static property => property.Name));
     }
 
-    /// <summary>
-    /// Whether one object has two names that would be confused. The keys of a dictionary stay distinct whatever the options say, but those
-    /// of a <see cref="JsonObject"/> do not.
-    /// </summary>
-    private bool HasTwoSpellings(ReadOnlySpan<byte> value)
+    /// <summary>Whether an object has a property's name in another case, and not also in the property's own spelling.</summary>
+    private bool HasNameInOtherCase(ReadOnlySpan<byte> json)
     {
-        var reader = new Utf8JsonReader(value, new JsonReaderOptions { MaxDepth = int.MaxValue });
+        var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = int.MaxValue });
         var openObjects = new Stack<HashSet<string>>();
         while (reader.Read())
         {
             switch (reader.TokenType)
             {
                 case JsonTokenType.StartObject:
-                    openObjects.Push(new(StringComparer.OrdinalIgnoreCase));
-                    break;
-                case JsonTokenType.EndObject:
-                    openObjects.Pop();
+                    openObjects.Push(new(StringComparer.Ordinal));
                     break;
                 case JsonTokenType.PropertyName:
-                    var name = reader.GetString()!;
-                    var isRepeated = !openObjects.Peek().Add(name);
-                    if (isRepeated && (_containsJsonNodes || _propertyNames.Contains(name)))
+                    openObjects.Peek().Add(reader.GetString()!);
+                    break;
+                case JsonTokenType.EndObject:
+                    var names = openObjects.Pop();
+                    if (names.Any(name => IsInOtherCase(name, names)))
                     {
                         return true;
                     }
@@ -83,5 +107,19 @@ internal sealed class CaseInsensitiveContract
         }
 
         return false;
+    }
+
+    // A converter can pass any type to the serializer, so an unknown name may be one of its properties.
+    private bool IsInOtherCase(string name, HashSet<string> namesOfObject) => _spellingsOfProperties.TryGetValue(name, out var spellings)
+        ? !Array.TrueForAll(spellings, namesOfObject.Contains)
+        : _hasConverterOfApplication;
+
+    /// <summary>Keeps the keys of a JSON node case-sensitive, as those of a dictionary are whatever the options say.</summary>
+    private sealed class ExactNodeConverter<T>(JsonConverter<T> standard, JsonSerializerOptions exact) : JsonConverter<T>
+    {
+        public override T? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            standard.Read(ref reader, typeToConvert, exact);
+
+        public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) => standard.Write(writer, value, exact);
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
 using System.Reflection;
@@ -13,13 +14,15 @@ namespace DaprDynamo.Client.Keys;
 /// A tuple is stored with its fields. Any other such value is rejected, unless it has no data to lose.
 /// </summary>
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A member that was trimmed only disables the check.")]
+[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "A member that was trimmed only disables the check.")]
 internal static class EmptyContracts
 {
-    private const BindingFlags InstanceMembers = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+    private const BindingFlags PublicMembers = BindingFlags.Instance | BindingFlags.Public;
+    private const BindingFlags DeclaredMembers = PublicMembers | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
     internal static void Amend(JsonTypeInfo contract)
     {
-        if (contract.Kind != JsonTypeInfoKind.Object || !CarriesNoData(contract))
+        if (contract.Kind != JsonTypeInfoKind.Object || OnlySerializes(contract.OriginatingResolver) || !CarriesNoData(contract))
         {
             return;
         }
@@ -30,53 +33,94 @@ internal static class EmptyContracts
             return;
         }
 
-        var declared = contract.Type;
         var ownCallback = contract.OnSerializing;
+        var reasons = new ConcurrentDictionary<Type, string?>();
         contract.OnSerializing = value =>
         {
-            ThrowIfHasData(value.GetType(), declared);
+            if (reasons.GetOrAdd(value.GetType(), FindReasonToReject, contract) is { } reason)
+            {
+                throw new NotSupportedException(reason);
+            }
+
             ownCallback?.Invoke(value);
         };
-        if (HasData(declared))
+        if (HasPublicField(contract.Type))
         {
-            // Reading would discard what other options have stored.
+            // Reading would discard the fields that other options have stored.
             contract.UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow;
         }
     }
 
-    // A type that has public properties, but none in its contract, is left alone: the application has removed them, or its source-generated
-    // context only serializes. BigInteger has properties, but none with its digits.
-    private static bool CarriesNoData(JsonTypeInfo contract) =>
-        contract.Type == typeof(BigInteger) || (contract.Properties.Count == 0 && !HasPublicProperty(contract.Type));
+    /// <summary>Whether the resolver is a source-generated context whose contracts list no properties, and cannot be amended.</summary>
+    private static bool OnlySerializes(IJsonTypeInfoResolver? resolver) => resolver is JsonSerializerContext
+        && Array.Exists(resolver.GetType().GetCustomAttributes(inherit: false), static attribute => attribute
+            is JsonSourceGenerationOptionsAttribute { GenerationMode: JsonSourceGenerationMode.Serialization }
+            or JsonSerializableAttribute { GenerationMode: JsonSourceGenerationMode.Serialization });
 
-    private static bool HasPublicProperty(Type type) =>
-        Array.Exists(type.GetProperties(BindingFlags.Instance | BindingFlags.Public), static one => one.GetIndexParameters().Length == 0);
-
-    private static bool HasData(Type? type) =>
-        type is not null
-        && (Array.Exists(type.GetFields(InstanceMembers), static field => !field.IsDefined(typeof(JsonIgnoreAttribute)))
-            || HasData(type.BaseType));
-
-    private static void ThrowIfHasData(Type actual, Type declared)
+    private static bool CarriesNoData(JsonTypeInfo contract)
     {
-        if (!HasData(actual))
+        var stored = contract.Properties.Where(static property => property.Get is not null).ToList();
+        if (stored.Count == 0)
         {
-            return;
+            // If the type has a public property, the application's resolver has removed it on purpose.
+            return !contract.Type.GetProperties(PublicMembers).Any(static one => one.GetIndexParameters().Length == 0 && !IsIgnored(one));
         }
 
-        throw new NotSupportedException(actual == declared
-            ? $"A value of type {actual} would be stored without its data, which is in fields or in members that are not public. "
-                + "Use public properties, [JsonInclude], the option IncludeFields, or a converter."
-            : $"A value of type {actual} would be stored without its data, because it is declared as {declared}, which has no properties. "
-                + $"Declare it with its own type, or add [JsonDerivedType] to {declared}.");
+        var hasOnlyComputedProperties = stored.TrueForAll(property => IsComputed(property, contract.Type));
+        return hasOnlyComputedProperties && (HasPublicField(contract.Type) || contract.Type == typeof(BigInteger));
     }
 
+    private static bool IsComputed(JsonPropertyInfo property, Type owner) =>
+        property is { Set: null, AssociatedParameter: null, AttributeProvider: PropertyInfo { CanWrite: false } member }
+        && !DataFieldsOf(owner).Any(field => IsBackingField(field, member));
+
+    /// <returns>Null if a value of this type has no data to lose.</returns>
+    private static string? FindReasonToReject(Type actual, JsonTypeInfo contract)
+    {
+        // The private fields of a type with a discriminator are usually constants that its constructor sets.
+        if (!HasPublicField(actual) && (!DataFieldsOf(actual).Any() || HasDiscriminator(actual, contract.Options)))
+        {
+            return null;
+        }
+
+        return actual == contract.Type
+            ? $"A value of type {actual} would be stored without its data, which is in fields or in members that are not public. "
+                + "Use public properties, [JsonInclude], the option IncludeFields, or a converter."
+            : $"A value of type {actual} would be stored without its data, because it is declared as {contract.Type}, which has no "
+                + $"properties. Declare it with its own type, or add [JsonDerivedType] to {contract.Type}.";
+    }
+
+    private static bool HasDiscriminator(Type type, JsonSerializerOptions options) => TypeAndBasesOf(type).Concat(type.GetInterfaces())
+        .SelectMany(ancestor => options.TypeInfoResolver!.GetTypeInfo(ancestor, options)?.PolymorphismOptions?.DerivedTypes ?? [])
+        .Any(known => known.DerivedType == type && known.TypeDiscriminator is not null);
+
+    private static bool HasPublicField(Type type) => DataFieldsOf(type).Any(static field => field.IsPublic);
+
+    private static IEnumerable<FieldInfo> DataFieldsOf(Type type) =>
+        from owner in TypeAndBasesOf(type)
+        from field in owner.GetFields(DeclaredMembers)
+        where !IsIgnored(field) && !typeof(Delegate).IsAssignableFrom(field.FieldType)
+        where !owner.GetProperties(DeclaredMembers).Any(property => IsIgnored(property) && IsBackingField(field, property))
+        select field;
+
+    private static IEnumerable<Type> TypeAndBasesOf(Type type)
+    {
+        for (var next = type; next is not null; next = next.BaseType)
+        {
+            yield return next;
+        }
+    }
+
+    private static bool IsIgnored(MemberInfo member) =>
+        member.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always };
+
+    private static bool IsBackingField(FieldInfo field, PropertyInfo property) => field.Name == $"<{property.Name}>k__BackingField";
+
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Called only where reflection is enabled.")]
-    [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "Called only where reflection is enabled.")]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Called only where reflection is enabled.")]
     private static void AddPublicFields(JsonTypeInfo contract)
     {
-        foreach (var field in contract.Type.GetFields(BindingFlags.Instance | BindingFlags.Public))
+        foreach (var field in contract.Type.GetFields(PublicMembers))
         {
             var name = contract.Options.PropertyNamingPolicy?.ConvertName(field.Name) ?? field.Name;
             var property = contract.CreateJsonPropertyInfo(field.FieldType, name);

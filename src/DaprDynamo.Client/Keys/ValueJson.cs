@@ -43,7 +43,7 @@ internal sealed class ValueJson
     {
         try
         {
-            return JsonSerializer.Deserialize(value.Utf8.Span, (JsonTypeInfo<T>)For(json).ContractToRead(typeof(T), value))!;
+            return For(json).Read<T>(value.Utf8.Span);
         }
         catch (JsonException failure)
         {
@@ -64,15 +64,12 @@ internal sealed class ValueJson
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Called only where reflection is enabled.")]
     private static void AddReflectionResolver(JsonSerializerOptions json) => json.MakeReadOnly(populateMissingResolver: true);
 
-    private JsonTypeInfo ContractToRead(Type type, RawJson value)
+    private T Read<T>(ReadOnlySpan<byte> json)
     {
-        var exact = _options.GetTypeInfo(type);
-        if (_options.PropertyNameCaseInsensitive)
-        {
-            return exact;
-        }
-
-        var contract = _caseInsensitiveContracts.GetOrAdd(type, static (root, options) => new(root, options), _options);
-        return contract.IfUnambiguousFor(value.Utf8.Span) ?? exact;
+        var exact = (JsonTypeInfo<T>)_options.GetTypeInfo(typeof(T));
+        var lenient = _options.PropertyNameCaseInsensitive
+            ? null
+            : _caseInsensitiveContracts.GetOrAdd(typeof(T), static (type, options) => new(type, options), _options);
+        return lenient is not null && lenient.TryRead<T>(json, out var value) ? value : JsonSerializer.Deserialize(json, exact)!;
     }
 }

@@ -51,6 +51,40 @@ public sealed partial class ValueJsonTests
     }
 
     [Fact]
+    public void Names_are_matched_although_a_dictionary_or_node_has_both_spellings_of_one()
+    {
+        const string Stored = """{"content":{"content":1,"Content":2}}""";
+
+        Assert.Equal(2, Read<Box<Dictionary<string, int>>>(Stored, CaseSensitive).Content.Count);
+        Assert.Equal(2, Read<Box<JsonObject>>(Stored, CaseSensitive).Content.Count);
+        Assert.Null(Read<Box<JsonObject>>("""{"content":{"a":1}}""", CaseSensitive).Content["A"]);
+    }
+
+    [Fact]
+    public void Names_are_matched_in_what_a_converter_passes_to_the_serializer()
+    {
+        Assert.Equal(17, Read<Converted<Order>>("""{"total":17}""", new() { Converters = { new Unwrapping<Order>() } }).Inner.Total);
+        Assert.Equal(2, Read<Converted<Twins>>("""{"ID":2}""", new() { Converters = { new Unwrapping<Twins>() } }).Inner.Other);
+    }
+
+    [Fact]
+    public void Name_that_fits_only_the_extension_data_stays_there()
+    {
+        Assert.Equal(7, Read<Extensible>("""{"id":7}""", CaseSensitive).Id);
+        Assert.Equal(["id"], Read<Extensible>("""{"id":"legacy"}""", CaseSensitive).Rest!.Keys);
+    }
+
+    [Fact]
+    public void Added_context_can_include_fields()
+    {
+        var options = new DaprDynamoClientOptions();
+
+        options.AddJsonContext(WithFields.Default);
+
+        Assert.Equal(Vector2.One, RoundTrip(Vector2.One, options.Json!));
+    }
+
+    [Fact]
     public void Two_spellings_of_a_name_are_matched_exactly()
     {
         Assert.Equal(new Twins(1, 2), Read<Twins>("""{"Id":1,"ID":2}""", CaseSensitive));
@@ -77,6 +111,8 @@ public sealed partial class ValueJsonTests
         AssertRejected(new Box<Vector2[]>([Vector2.One]), typeof(Vector2), Defaults);
         AssertRejected(new Box<object>(Vector2.One), typeof(Vector2), Defaults);
         AssertRejected(new Box<Vector2>(Vector2.One), typeof(Vector2), Generated.Default.Options);
+        AssertRejected(Quaternion.Identity, typeof(Quaternion), Defaults);
+        AssertRejected(new FieldAndIgnored { Total = 1 }, typeof(FieldAndIgnored), Defaults);
         AssertRejected(new Box<BigInteger>(17), typeof(BigInteger), Defaults);
         AssertRejected<List<IEvent>>([new Order("Ann", 17)], typeof(Order), Defaults);
 
@@ -93,6 +129,9 @@ public sealed partial class ValueJsonTests
         Assert.Equal("[{}]", Write<List<IEvent>>([new Marker()], Defaults));
         Assert.Equal("""{"content":null}""", Write(new Box<Vector2?>(null), Defaults));
         Assert.Equal("""{"Customer":"Ann","Total":17}""", Write(new Order("Ann", 17), SerializingOnly.Default.Options));
+        Assert.Equal("{}", Write(new Empty(), SerializingOnly.Default.Options));
+        Assert.Equal("{}", Write(new Transient(), Defaults));
+        Assert.Equal("Paid", RoundTrip<Status>(new Paid(), Defaults).ToString());
         Assert.Equal(new Marker(), Read<Marker>("""{"any":1}""", Defaults));
     }
 
@@ -138,5 +177,53 @@ public sealed partial class ValueJsonTests
 
     [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Serialization)]
     [JsonSerializable(typeof(Order))]
+    [JsonSerializable(typeof(Empty))]
     private sealed partial class SerializingOnly : JsonSerializerContext;
+
+    [JsonSourceGenerationOptions(IncludeFields = true)]
+    [JsonSerializable(typeof(Vector2))]
+    private sealed partial class WithFields : JsonSerializerContext;
+
+    private sealed record Empty;
+
+    private sealed record Converted<T>(T Inner);
+
+    private sealed class Unwrapping<T> : JsonConverter<Converted<T>>
+    {
+        public override Converted<T> Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            new(JsonSerializer.Deserialize<T>(ref reader, options)!);
+
+        public override void Write(Utf8JsonWriter writer, Converted<T> value, JsonSerializerOptions options) =>
+            JsonSerializer.Serialize(writer, value.Inner, options);
+    }
+
+    private sealed record Extensible(int Id)
+    {
+        [JsonExtensionData]
+        public Dictionary<string, JsonElement>? Rest { get; init; }
+    }
+
+    private struct FieldAndIgnored
+    {
+        public int Total;
+
+        [JsonIgnore]
+        public readonly bool IsEmpty => Total == 0;
+    }
+
+    private sealed class Transient
+    {
+        internal Action? OnChanged { get; init; }
+
+        [JsonIgnore]
+        internal int Cached { get; init; }
+    }
+
+    [JsonDerivedType(typeof(Paid), "paid")]
+    private abstract class Status(string label)
+    {
+        public override string ToString() => label;
+    }
+
+    private sealed class Paid() : Status("Paid");
 }
