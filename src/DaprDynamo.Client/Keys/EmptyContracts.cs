@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Numerics;
@@ -11,7 +12,8 @@ namespace DaprDynamo.Client.Keys;
 
 /// <summary>
 /// Amends the contracts of types from which the serializer takes no data, because it reads only the declared type's public properties.
-/// A tuple is stored with its fields. Any other such value is rejected, unless it has no data to lose.
+/// A tuple is stored with its fields. Any other such value is rejected, unless it has no data to lose. So is reading a
+/// type into which the serializer can put no data.
 /// </summary>
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A member that was trimmed only disables the check.")]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "A member that was trimmed only disables the check.")]
@@ -22,7 +24,19 @@ internal static class EmptyContracts
 
     internal static void Amend(JsonTypeInfo contract)
     {
-        if (contract.Kind != JsonTypeInfoKind.Object || OnlySerializes(contract.OriginatingResolver) || !CarriesNoData(contract))
+        if (contract.Kind != JsonTypeInfoKind.Object || OnlySerializes(contract.OriginatingResolver))
+        {
+            return;
+        }
+
+        if (RestoresNoData(contract))
+        {
+            contract.OnDeserializing = _ => throw new NotSupportedException(
+                $"Reading {contract.Type} would leave it empty, because none of its properties can be set. Give them public setters or "
+                + "[JsonInclude], or add a constructor with their names.");
+        }
+
+        if (!CarriesNoData(contract))
         {
             return;
         }
@@ -69,6 +83,20 @@ internal static class EmptyContracts
         var hasOnlyComputedProperties = stored.TrueForAll(property => IsComputed(property, contract.Type));
         return hasOnlyComputedProperties && (HasPublicField(contract.Type) || contract.Type == typeof(BigInteger));
     }
+
+    private static bool RestoresNoData(JsonTypeInfo contract)
+    {
+        var preferred = contract.PreferredPropertyObjectCreationHandling ?? contract.Options.PreferredObjectCreationHandling;
+        var restoresAny = contract.Properties.Any(property => property.Set is not null || property.AssociatedParameter is not null
+            || (property.ObjectCreationHandling ?? preferred) == JsonObjectCreationHandling.Populate);
+        return !restoresAny && contract.Properties.Any(property => property.Get is not null && CanChange(property, contract.Type));
+    }
+
+    // Any other property without a setter may be a constant, which is correct without being read.
+    private static bool CanChange(JsonPropertyInfo property, Type owner) => property.AttributeProvider is PropertyInfo member
+        && (member.CanWrite || (IsCollection(member.PropertyType) && !IsComputed(property, owner)));
+
+    private static bool IsCollection(Type type) => type != typeof(string) && typeof(IEnumerable).IsAssignableFrom(type);
 
     private static bool IsComputed(JsonPropertyInfo property, Type owner) =>
         property is { Set: null, AssociatedParameter: null, AttributeProvider: PropertyInfo { CanWrite: false } member }

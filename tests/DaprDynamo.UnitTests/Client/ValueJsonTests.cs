@@ -131,6 +131,8 @@ public sealed partial class ValueJsonTests
         Assert.Equal("""{"Customer":"Ann","Total":17}""", Write(new Order("Ann", 17), SerializingOnly.Default.Options));
         Assert.Equal("{}", Write(new Empty(), SerializingOnly.Default.Options));
         Assert.Equal("{}", Write(new Transient(), Defaults));
+        Assert.Equal([1], RoundTrip(new Immutable([1]), Defaults).Items);
+        Assert.Equal([1], RoundTrip(new Immutable([1]), Generated.Default.Options).Items);
         Assert.Equal("Paid", RoundTrip<Status>(new Paid(), Defaults).ToString());
         Assert.Equal(new Marker(), Read<Marker>("""{"any":1}""", Defaults));
     }
@@ -141,6 +143,17 @@ public sealed partial class ValueJsonTests
         var stored = Write(Vector2.One, new(Defaults) { IncludeFields = true });
 
         Assert.Throws<JsonException>(() => Read<Vector2>(stored, Defaults));
+    }
+
+    [Fact]
+    public void Type_that_would_be_read_as_empty_is_rejected_unless_it_is_populated()
+    {
+        var cart = new Cart { Items = { "tea" } };
+        var populating = new JsonSerializerOptions(Defaults) { PreferredObjectCreationHandling = JsonObjectCreationHandling.Populate };
+
+        Assert.Throws<NotSupportedException>(() => RoundTrip(cart, Defaults));
+        Assert.Throws<NotSupportedException>(() => RoundTrip(new Tally().Increment(), Defaults));
+        Assert.Equal(["tea"], RoundTrip(cart, populating).Items);
     }
 
     [Fact]
@@ -173,6 +186,7 @@ public sealed partial class ValueJsonTests
 
     [JsonSerializable(typeof(Order))]
     [JsonSerializable(typeof(Box<Vector2>))]
+    [JsonSerializable(typeof(Immutable))]
     private sealed partial class Generated : JsonSerializerContext;
 
     [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Serialization)]
@@ -185,6 +199,23 @@ public sealed partial class ValueJsonTests
     private sealed partial class WithFields : JsonSerializerContext;
 
     private sealed record Empty;
+
+    private sealed class Cart
+    {
+        public List<string> Items { get; } = [];
+    }
+
+    private sealed class Immutable(int[] items)
+    {
+        public int[] Items { get; } = items;
+    }
+
+    private sealed class Tally
+    {
+        public int Count { get; private set; }
+
+        public Tally Increment() => new() { Count = Count + 1 };
+    }
 
     private sealed record Converted<T>(T Inner);
 
