@@ -36,7 +36,7 @@ public sealed class LockLeaseTests : LockTest
             {
                 GC.Collect();
                 await AdvanceAsync(10);
-                return Logger.Warnings().Any();
+                return Logger.Warnings().Count > 0;
             },
             () => "No warning was logged.");
         await AdvanceAsync(100);
