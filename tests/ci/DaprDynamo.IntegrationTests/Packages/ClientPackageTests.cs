@@ -115,7 +115,7 @@ public sealed class ClientPackageTests : IDisposable
         string[] expected =
         [
             "value tea", "change carts/ann", "session signed in", "sidecar http://portal/", "connections 00:00:02 00:02:00", "loggers 0",
-            $"versions {dotnet} {dotnet}",
+            $"versions {dotnet} {Version.Parse(httpVersion).Major}",
         ];
         Assert.Equal(expected, output.ReplaceLineEndings("\n").Split('\n'));
     }
