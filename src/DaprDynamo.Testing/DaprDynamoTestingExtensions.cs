@@ -1,4 +1,5 @@
 using DaprDynamo.Client;
+using DaprDynamo.Client.Routing;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
@@ -15,12 +16,20 @@ public static class DaprDynamoTestingExtensions
     /// </summary>
     /// <param name="services">The application's services. The clients can be registered before or after this call.</param>
     /// <param name="cluster">The cluster.</param>
-    /// <param name="clientKey">The service key of one keyed client; null for all clients that no other call names.</param>
+    /// <param name="clientKey">
+    /// The service key of one keyed client; null for all clients that no other call names. If no client has this key, starting the host or
+    /// resolving any client throws <see cref="InvalidOperationException"/>.
+    /// </param>
     public static IServiceCollection UseDaprDynamo(
         this IServiceCollection services, DaprDynamoTestCluster cluster, string? clientKey = null)
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(cluster);
+
+        if (clientKey is not null)
+        {
+            RequireKeyedClient(services, clientKey);
+        }
 
         // Redirections run before the application's own steps, one of which rejects a missing address. Those for one key run last.
         var position = services.Count(service => !service.IsKeyedService
@@ -35,12 +44,34 @@ public static class DaprDynamoTestingExtensions
     /// <inheritdoc cref="UseDaprDynamo(IServiceCollection, DaprDynamoTestCluster, string)" path="/summary"/>
     /// <param name="host">The host of a <c>WebApplicationFactory</c>.</param>
     /// <param name="cluster">The cluster.</param>
-    /// <param name="clientKey">The service key of one keyed client; null for all clients that no other call names.</param>
+    /// <param name="clientKey">
+    /// The service key of one keyed client; null for all clients that no other call names. If no client has this key, starting the host or
+    /// resolving any client throws <see cref="InvalidOperationException"/>.
+    /// </param>
     public static IWebHostBuilder UseDaprDynamo(this IWebHostBuilder host, DaprDynamoTestCluster cluster, string? clientKey = null)
     {
         ArgumentNullException.ThrowIfNull(host);
         ArgumentNullException.ThrowIfNull(cluster);
         return host.ConfigureServices(services => services.UseDaprDynamo(cluster, clientKey));
+    }
+
+    // The client may be registered later, so the check runs whenever a client's options are built. It covers the options of all clients,
+    // because the one that was meant would otherwise reach its real address.
+    private static void RequireKeyedClient(IServiceCollection services, string key)
+    {
+        services.AddOptions<DaprDynamoClientOptions>(key).ValidateOnStart();
+        services.AddSingleton<IConfigureOptions<DaprDynamoClientOptions>>(
+            provider => new ConfigureNamedOptions<DaprDynamoClientOptions>(name: null, _ => Check(provider)));
+
+        void Check(IServiceProvider provider)
+        {
+            if (!provider.GetRequiredService<IServiceProviderIsKeyedService>().IsKeyedService(typeof(ClusterRouter), key))
+            {
+                throw new InvalidOperationException(
+                    $"UseDaprDynamo was called with the key '{key}', but no client has that key. Pass the key of an "
+                    + "AddKeyedDaprDynamoClient call, or omit the key for a client from AddDaprDynamoClient.");
+            }
+        }
     }
 
     private sealed class Redirection(DaprDynamoTestCluster cluster, string? key) : IPostConfigureOptions<DaprDynamoClientOptions>

@@ -62,6 +62,46 @@ public sealed class UseDaprDynamoTests : IAsyncLifetime
         Assert.False((await host.Services.GetRequiredService<IDaprDynamoClient>().GetAsync<int>("key")).Exists);
     }
 
+    [Theory]
+    [InlineData("archiv")]
+    [InlineData("store")]
+    public void No_client_resolves_if_the_key_matches_no_keyed_client(string key)
+    {
+        _builder.Configuration["ConnectionStrings:store"] = _cluster.ConnectionString;
+        _builder.AddDaprDynamoClient("store");
+        _builder.AddKeyedDaprDynamoClient("archive");
+        using var services = _builder.Services.UseDaprDynamo(_cluster, key).BuildServiceProvider();
+
+        Assert.All((string?[])[null, "archive"], registered => Assert.Contains(
+            $"'{key}'",
+            Assert.Throws<InvalidOperationException>(() => services.GetRequiredKeyedService<IDaprDynamoClient>(registered)).Message,
+            StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Host_does_not_start_if_the_key_matches_no_keyed_client()
+    {
+        _builder.Services.UseDaprDynamo(_cluster, "store");
+        using var host = _builder.Build();
+
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
+
+        Assert.Contains("'store'", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Host_starts_if_the_keyed_client_is_registered_later()
+    {
+        _builder.Services.UseDaprDynamo(_cluster, "archive");
+        _builder.AddKeyedDaprDynamoClient("archive");
+        using var host = _builder.Build();
+
+        await host.StartAsync();
+
+        Assert.True((await host.Services.GetRequiredKeyedService<IDaprDynamoClient>("archive").CreateAsync("key", 7)).Created);
+        await host.StopAsync();
+    }
+
     [Fact]
     public async Task Connection_string_reaches_the_cluster()
     {
