@@ -53,7 +53,9 @@ public sealed class DaprDynamoTestCluster : IAsyncDisposable
     /// <summary>Starts a new, empty cluster, and returns when it serves requests.</summary>
     /// <param name="options">The number of nodes, their settings and their log; null for three nodes with the defaults.</param>
     /// <param name="cancellationToken">Cancels the start.</param>
-    /// <exception cref="ArgumentException">The number of nodes is out of range, or a setting cannot be changed.</exception>
+    /// <exception cref="ArgumentException">
+    /// The number of nodes is out of range, or a setting cannot be changed or has the prefix <c>Dynamo:</c>.
+    /// </exception>
     /// <exception cref="Microsoft.Extensions.Options.OptionsValidationException">A setting is unknown or invalid.</exception>
     public static async Task<DaprDynamoTestCluster> StartAsync(
         DaprDynamoTestClusterOptions? options = null, CancellationToken cancellationToken = default)

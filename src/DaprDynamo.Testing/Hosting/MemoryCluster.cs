@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Node;
 using DaprDynamo.Node.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 
 namespace DaprDynamo.Testing.Hosting;
 
@@ -43,8 +44,22 @@ internal sealed class MemoryCluster : IAsyncDisposable
     private bool HasMajority => Nodes.Count(static node => node.IsRunning) * 2 > Nodes.Count;
 
     /// <summary>Starts the nodes of a new cluster. They have missed no writes, so there is no catching up to wait for.</summary>
-    internal Task CreateAsync(CancellationToken cancellationToken) =>
-        ChangeAsync(() => StartTogetherAsync(Nodes, cancellationToken), awaitsCatchUp: false, cancellationToken);
+    /// <exception cref="OptionsValidationException">A setting is unknown or invalid.</exception>
+    internal Task CreateAsync(CancellationToken cancellationToken)
+    {
+        return ChangeAsync(StartAndCheckAsync, awaitsCatchUp: false, cancellationToken);
+
+        async Task StartAndCheckAsync()
+        {
+            await StartTogetherAsync(Nodes, cancellationToken).ConfigureAwait(false);
+
+            // A node only logs an invalid client, and waits for a correction that cannot come in a test.
+            if (Nodes[0].TokenErrors is { Count: > 0 } errors)
+            {
+                throw new OptionsValidationException(Options.DefaultName, typeof(NodeOptions), errors);
+            }
+        }
+    }
 
     internal Task StartAsync(IEnumerable<MemoryNode> nodes, CancellationToken cancellationToken) =>
         ChangeAsync(() => StartTogetherAsync(nodes, cancellationToken), awaitsCatchUp: true, cancellationToken);

@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster;
 using DaprDynamo.Node;
+using DaprDynamo.Node.Access;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -20,6 +21,9 @@ internal sealed class MemoryNode(string id) : IAsyncDisposable
 
     /// <summary>The engine of the running node.</summary>
     internal StorageNode Engine => _host!.Running.Node;
+
+    /// <summary>Why the running node ignores some of its clients or tokens.</summary>
+    internal IReadOnlyList<string> TokenErrors => _host!.Host.Services.GetRequiredService<NodeTokens>().Errors;
 
     /// <summary>Starts the node unless it is running, and returns when it listens.</summary>
     /// <param name="shared">What all nodes of the cluster have in common.</param>

@@ -7,6 +7,7 @@ namespace DaprDynamo.Testing.Hosting;
 internal static class NodeSettings
 {
     private const string OneMinuteMs = "60000";
+    private const string SectionPrefix = $"{NodeOptions.Section}:";
 
     // These would replace what the cluster itself provides, or reach outside the process.
     private static readonly string[] Reserved =
@@ -18,7 +19,7 @@ internal static class NodeSettings
     ];
 
     /// <param name="settings">The test's settings, without the section's name.</param>
-    /// <exception cref="ArgumentException">A setting cannot be changed in a test cluster.</exception>
+    /// <exception cref="ArgumentException">A setting has the section's name, or cannot be changed in a test cluster.</exception>
     internal static Dictionary<string, string?> Combine(IDictionary<string, string?> settings)
     {
         var all = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase)
@@ -39,6 +40,11 @@ internal static class NodeSettings
         };
         foreach (var (name, value) in settings)
         {
+            if (name.StartsWith(SectionPrefix, StringComparison.OrdinalIgnoreCase))
+            {
+                throw new ArgumentException($"Remove the prefix '{SectionPrefix}' from the setting '{name}'.", nameof(settings));
+            }
+
             if (Reserved.Contains(name.Split(':')[0], StringComparer.OrdinalIgnoreCase))
             {
                 throw new ArgumentException($"The setting '{name}' cannot be changed in a test cluster.", nameof(settings));

@@ -168,13 +168,27 @@ public sealed class TestClusterTests
     [Theory]
     [InlineData("Seeds:0", typeof(ArgumentException))]
     [InlineData("storage", typeof(ArgumentException))]
+    [InlineData("Dynamo:ApiToken", typeof(ArgumentException))]
     [InlineData("ApiTokn", typeof(OptionsValidationException))]
     [InlineData("Replicas", typeof(OptionsValidationException))]
+    [InlineData("Clients:shop:Token", typeof(OptionsValidationException))]
     public async Task Unusable_setting_is_rejected_by_name(string name, Type expected)
     {
         var failure = await Assert.ThrowsAsync(
-            expected, () => DaprDynamoTestCluster.StartAsync(new() { NodeCount = 1, Settings = { [name] = "0" } }));
+            expected, () => DaprDynamoTestCluster.StartAsync(new() { NodeCount = 2, Settings = { [name] = "0" } }));
 
         Assert.Contains(name, failure.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Clients:shop:Token")]
+    [InlineData("Clients:shop:Tokens")]
+    [InlineData("Clients:shop:Write")]
+    public async Task Invalid_client_is_rejected_although_the_nodes_could_run_without_it(string name)
+    {
+        var failure = await Assert.ThrowsAsync<OptionsValidationException>(() => DaprDynamoTestCluster.StartAsync(
+            new() { NodeCount = 1, Settings = { ["ApiToken"] = "api", ["ClusterToken"] = "cluster", [name] = "secret" } }));
+
+        Assert.Contains($"{name}'", failure.Message, StringComparison.Ordinal);
     }
 }
