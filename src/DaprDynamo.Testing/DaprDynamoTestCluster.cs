@@ -1,6 +1,5 @@
 using System.Text.Json;
 using DaprDynamo.Client;
-using DaprDynamo.Node.Configuration;
 using DaprDynamo.Testing.Hosting;
 
 namespace DaprDynamo.Testing;
@@ -30,13 +29,17 @@ public sealed class DaprDynamoTestCluster : IAsyncDisposable
 
     private DaprDynamoTestCluster(DaprDynamoTestClusterOptions options)
     {
-        _cluster = new MemoryCluster(options.NodeCount, NodeSettings.Combine(options.Settings), options.Log);
-        _apiToken = options.Settings.TryGetValue(nameof(NodeOptions.ApiToken), out var token) ? token : null;
+        var settings = NodeSettings.Combine(options.Settings);
+        _cluster = new MemoryCluster(options.NodeCount, settings, options.Log);
+        _apiToken = NodeSettings.ApiTokenOf(settings);
         Nodes = [.. _cluster.Nodes.Select(node => new DaprDynamoTestNode(_cluster, node))];
         Client = CreateClient(static _ => { });
     }
 
-    /// <summary>A client with the default options, and the nodes' <c>ApiToken</c> if they have one.</summary>
+    /// <summary>
+    /// A client with the default options and all rights. It has the nodes' <c>ApiToken</c>, which is generated if the settings have
+    /// <c>Clients</c> but no such token.
+    /// </summary>
     public DaprDynamoClient Client { get; }
 
     /// <summary>The nodes, whether they are running or not.</summary>

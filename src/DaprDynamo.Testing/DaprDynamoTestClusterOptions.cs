@@ -8,7 +8,7 @@ public sealed class DaprDynamoTestClusterOptions
 
     /// <summary>
     /// Settings for every node, without the prefix <c>Dynamo:</c>, such as <c>ApiToken</c> or <c>Clients:shop:Write:0</c>. The cluster does
-    /// not start if one is unknown or invalid, or concerns the nodes' IDs, addresses, discovery or storage.
+    /// not start if one is unknown or invalid, or concerns the nodes' IDs, addresses, discovery, storage or sources of secrets.
     /// </summary>
     public IDictionary<string, string?> Settings { get; } = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
 

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using DaprDynamo.Node;
 using DaprDynamo.Node.Configuration;
 
@@ -15,7 +16,7 @@ internal static class NodeSettings
         nameof(NodeOptions.NodeId), nameof(NodeOptions.Storage), nameof(NodeOptions.DataDirectory), nameof(NodeOptions.Transport),
         nameof(NodeOptions.Discovery), nameof(NodeOptions.Seeds), nameof(NodeOptions.CreateCluster), nameof(NodeOptions.Replaces),
         nameof(NodeOptions.AdvertisedAddress), nameof(NodeOptions.PeerPort), nameof(NodeOptions.LeaveOnShutdown),
-        nameof(NodeOptions.HoldUpgrade), nameof(NodeOptions.SecretStore),
+        nameof(NodeOptions.HoldUpgrade), nameof(NodeOptions.SecretStore), nameof(NodeOptions.SecretsPath),
     ];
 
     /// <param name="settings">The test's settings, without the section's name.</param>
@@ -53,6 +54,20 @@ internal static class NodeSettings
             all[name] = value;
         }
 
-        return all.ToDictionary(static setting => InProcessNodeOptions.KeyOf(setting.Key), static setting => setting.Value);
+        // A named client makes the key API require a token, so the cluster's own clients need one with all rights.
+        if (all.Any(IsOfNamedClient) && string.IsNullOrEmpty(all.GetValueOrDefault(nameof(NodeOptions.ApiToken))))
+        {
+            all[nameof(NodeOptions.ApiToken)] = RandomNumberGenerator.GetHexString(32);
+        }
+
+        return all.ToDictionary(
+            static setting => InProcessNodeOptions.KeyOf(setting.Key), static setting => setting.Value, StringComparer.OrdinalIgnoreCase);
     }
+
+    /// <param name="combined">The result of <see cref="Combine"/>.</param>
+    internal static string? ApiTokenOf(IReadOnlyDictionary<string, string?> combined) =>
+        combined.GetValueOrDefault(InProcessNodeOptions.KeyOf(nameof(NodeOptions.ApiToken)));
+
+    private static bool IsOfNamedClient(KeyValuePair<string, string?> setting) =>
+        setting.Value is not null && setting.Key.StartsWith($"{nameof(NodeOptions.Clients)}:", StringComparison.OrdinalIgnoreCase);
 }

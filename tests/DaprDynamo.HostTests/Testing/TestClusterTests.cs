@@ -152,6 +152,27 @@ public sealed class TestClusterTests
         Assert.Contains("node-1", await http.GetStringAsync("/admin/members"), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData("")]
+    [InlineData("the-api-token-of-the-test")]
+    public async Task Helpers_have_all_rights_and_a_named_client_only_its_own(string? apiToken)
+    {
+        var options = PatientCluster.CreateOptions();
+        options.Settings["apitoken"] = apiToken;
+        options.Settings["clients:shop:Tokens:0"] = "secret";
+        options.Settings["clients:shop:Write:0"] = "cart-";
+        await using var cluster = await DaprDynamoTestCluster.StartAsync(options);
+        var shop = cluster.CreateClient(client => (client.BearerToken, client.TimeoutMs) = ("secret", LongTimeouts.ClientTimeoutMs));
+
+        await cluster.CreateSiblingsAsync("price", [1, 2]);
+
+        Assert.Equal([1, 2], (await cluster.Client.GetAsync<int>("price")).Siblings.Order());
+        Assert.True((await shop.CreateAsync("cart-1", 7)).Created);
+        var denied = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => shop.GetAsync<int>("price"));
+        Assert.Equal(HttpStatusCode.Forbidden, denied.Status);
+    }
+
     [Fact]
     public async Task Log_callback_receives_the_lines_of_every_node()
     {
@@ -167,6 +188,7 @@ public sealed class TestClusterTests
 
     [Theory]
     [InlineData("Seeds:0", typeof(ArgumentException))]
+    [InlineData("SecretsPath", typeof(ArgumentException))]
     [InlineData("storage", typeof(ArgumentException))]
     [InlineData("Dynamo:ApiToken", typeof(ArgumentException))]
     [InlineData("ApiTokn", typeof(OptionsValidationException))]
