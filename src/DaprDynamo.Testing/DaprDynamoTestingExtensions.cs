@@ -2,6 +2,7 @@ using DaprDynamo.Client;
 using DaprDynamo.Client.Routing;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Options;
 
 namespace DaprDynamo.Testing;
@@ -11,8 +12,8 @@ public static class DaprDynamoTestingExtensions
 {
     /// <summary>
     /// Points the application's clients at a test cluster, whichever address, connection string or Dapr app ID they have. They keep their
-    /// other options, their token and their HTTP handlers. The application also gets <see cref="DaprDynamoTestCluster.Time"/> as its
-    /// <see cref="TimeProvider"/>, unless it has another one than the system's.
+    /// other options, their token and their HTTP handlers, but use no proxy. The application also gets
+    /// <see cref="DaprDynamoTestCluster.Time"/> as its <see cref="TimeProvider"/>, unless it has another one than the system's.
     /// </summary>
     /// <param name="services">The application's services. The clients can be registered before or after this call.</param>
     /// <param name="cluster">The cluster.</param>
@@ -36,6 +37,7 @@ public static class DaprDynamoTestingExtensions
             && service.ImplementationInstance is Redirection earlier && (clientKey is not null || earlier.Key is null));
         services.Insert(
             position, ServiceDescriptor.Singleton<IPostConfigureOptions<DaprDynamoClientOptions>>(new Redirection(cluster, clientKey)));
+        services.AddSingleton<IPostConfigureOptions<HttpClientFactoryOptions>>(new ProxyBypass(clientKey));
 
         var time = services.LastOrDefault(static service => service.ServiceType == typeof(TimeProvider) && !service.IsKeyedService);
         return time is null || time.ImplementationInstance == TimeProvider.System ? services.AddSingleton(cluster.Time) : services;
@@ -85,6 +87,35 @@ public static class DaprDynamoTestingExtensions
                 options.Nodes = [.. cluster.Addresses];
                 options.BaseAddress = null;
                 options.DaprAppId = null;
+            }
+        }
+    }
+
+    /// <summary>A proxy, such as the one in <c>http_proxy</c>, cannot reach this machine's loopback ports.</summary>
+    private sealed class ProxyBypass(string? key) : IPostConfigureOptions<HttpClientFactoryOptions>
+    {
+        public void PostConfigure(string? name, HttpClientFactoryOptions options)
+        {
+            // The HTTP client of a keyed client is named "DaprDynamoClient:key".
+            if (name?.Split(':', 2) is [nameof(DaprDynamoClient), .. var rest] && (key is null || rest.Contains(key)))
+            {
+                options.HttpMessageHandlerBuilderActions.Add(static builder => DisableProxy(builder.PrimaryHandler));
+            }
+        }
+
+        private static void DisableProxy(HttpMessageHandler? handler)
+        {
+            switch (handler)
+            {
+                case SocketsHttpHandler { UseProxy: true } sockets:
+                    sockets.UseProxy = false;
+                    break;
+                case HttpClientHandler { UseProxy: true } client:
+                    client.UseProxy = false;
+                    break;
+                case DelegatingHandler outer:
+                    DisableProxy(outer.InnerHandler);
+                    break;
             }
         }
     }

@@ -1,3 +1,4 @@
+using System.Net;
 using DaprDynamo.Client;
 using DaprDynamo.Testing;
 using Microsoft.Extensions.Caching.Distributed;
@@ -112,6 +113,27 @@ public sealed class UseDaprDynamoTests : IAsyncLifetime
         Assert.True((await host.Services.GetRequiredService<IDaprDynamoClient>().CreateAsync("key", 7)).Created);
     }
 
+    [Theory]
+    [InlineData(null, null)]
+    [InlineData("archive", null)]
+    [InlineData("archive", "archive")]
+    public async Task Only_redirected_clients_bypass_the_proxy(string? key, string? redirectedKey)
+    {
+        var proxy = new ObservedProxy();
+        _builder.Services.UseDaprDynamo(_cluster, redirectedKey);
+        _builder.Services.ConfigureHttpClientDefaults(http => http.UseSocketsHttpHandler((handler, _) => handler.Proxy = proxy));
+        _builder.AddDaprDynamoClient("store");
+        _builder.AddKeyedDaprDynamoClient("archive");
+        using var host = _builder.Build();
+
+        await host.Services.GetRequiredKeyedService<IDaprDynamoClient>(key).OverwriteAsync("key", 7);
+        Assert.False(proxy.WasConsulted);
+
+        using var other = host.Services.GetRequiredService<IHttpClientFactory>().CreateClient("other");
+        using var response = await other.GetAsync(_cluster.Nodes[0].Address);
+        Assert.True(proxy.WasConsulted);
+    }
+
     [Fact]
     public void Application_keeps_its_own_time_provider()
     {
@@ -145,5 +167,20 @@ public sealed class UseDaprDynamoTests : IAsyncLifetime
 
         await _cluster.AdvanceTimeAsync(TimeSpan.FromMinutes(15));
         Assert.Null(await cache.GetStringAsync("used"));
+    }
+
+    private sealed class ObservedProxy : IWebProxy
+    {
+        public ICredentials? Credentials { get; set; }
+
+        internal bool WasConsulted { get; private set; }
+
+        public Uri? GetProxy(Uri destination)
+        {
+            WasConsulted = true;
+            return null;
+        }
+
+        public bool IsBypassed(Uri host) => false;
     }
 }
