@@ -1,6 +1,8 @@
 using DaprDynamo.Client;
+using DaprDynamo.Client.Routing;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Http;
 using Microsoft.Extensions.Options;
 
 namespace DaprDynamo.Testing;
@@ -10,23 +12,32 @@ public static class DaprDynamoTestingExtensions
 {
     /// <summary>
     /// Points the application's clients at a test cluster, whichever address, connection string or Dapr app ID they have. They keep their
-    /// other options, their token and their HTTP handlers. The application also gets <see cref="DaprDynamoTestCluster.Time"/> as its
-    /// <see cref="TimeProvider"/>, unless it has another one than the system's.
+    /// other options, their token and their HTTP handlers, but use no proxy. The application also gets
+    /// <see cref="DaprDynamoTestCluster.Time"/> as its <see cref="TimeProvider"/>, unless it has another one than the system's.
     /// </summary>
     /// <param name="services">The application's services. The clients can be registered before or after this call.</param>
     /// <param name="cluster">The cluster.</param>
-    /// <param name="clientKey">The service key of one keyed client; null for all clients that no other call names.</param>
+    /// <param name="clientKey">
+    /// The service key of one keyed client; null for all clients that no other call names. If no client has this key, starting the host or
+    /// resolving any client throws <see cref="InvalidOperationException"/>.
+    /// </param>
     public static IServiceCollection UseDaprDynamo(
         this IServiceCollection services, DaprDynamoTestCluster cluster, string? clientKey = null)
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(cluster);
 
+        if (clientKey is not null)
+        {
+            RequireKeyedClient(services, clientKey);
+        }
+
         // Redirections run before the application's own steps, one of which rejects a missing address. Those for one key run last.
         var position = services.Count(service => !service.IsKeyedService
             && service.ImplementationInstance is Redirection earlier && (clientKey is not null || earlier.Key is null));
         services.Insert(
             position, ServiceDescriptor.Singleton<IPostConfigureOptions<DaprDynamoClientOptions>>(new Redirection(cluster, clientKey)));
+        services.AddSingleton<IPostConfigureOptions<HttpClientFactoryOptions>>(new ProxyBypass(clientKey));
 
         var time = services.LastOrDefault(static service => service.ServiceType == typeof(TimeProvider) && !service.IsKeyedService);
         return time is null || time.ImplementationInstance == TimeProvider.System ? services.AddSingleton(cluster.Time) : services;
@@ -35,12 +46,34 @@ public static class DaprDynamoTestingExtensions
     /// <inheritdoc cref="UseDaprDynamo(IServiceCollection, DaprDynamoTestCluster, string)" path="/summary"/>
     /// <param name="host">The host of a <c>WebApplicationFactory</c>.</param>
     /// <param name="cluster">The cluster.</param>
-    /// <param name="clientKey">The service key of one keyed client; null for all clients that no other call names.</param>
+    /// <param name="clientKey">
+    /// The service key of one keyed client; null for all clients that no other call names. If no client has this key, starting the host or
+    /// resolving any client throws <see cref="InvalidOperationException"/>.
+    /// </param>
     public static IWebHostBuilder UseDaprDynamo(this IWebHostBuilder host, DaprDynamoTestCluster cluster, string? clientKey = null)
     {
         ArgumentNullException.ThrowIfNull(host);
         ArgumentNullException.ThrowIfNull(cluster);
         return host.ConfigureServices(services => services.UseDaprDynamo(cluster, clientKey));
+    }
+
+    // The client may be registered later, so the check runs whenever a client's options are built. It covers the options of all clients,
+    // because the one that was meant would otherwise reach its real address.
+    private static void RequireKeyedClient(IServiceCollection services, string key)
+    {
+        services.AddOptions<DaprDynamoClientOptions>(key).ValidateOnStart();
+        services.AddSingleton<IConfigureOptions<DaprDynamoClientOptions>>(
+            provider => new ConfigureNamedOptions<DaprDynamoClientOptions>(name: null, _ => Check(provider)));
+
+        void Check(IServiceProvider provider)
+        {
+            if (!provider.GetRequiredService<IServiceProviderIsKeyedService>().IsKeyedService(typeof(ClusterRouter), key))
+            {
+                throw new InvalidOperationException(
+                    $"UseDaprDynamo was called with the key '{key}', but no client has that key. Pass the key of an "
+                    + "AddKeyedDaprDynamoClient call, or omit the key for a client from AddDaprDynamoClient.");
+            }
+        }
     }
 
     private sealed class Redirection(DaprDynamoTestCluster cluster, string? key) : IPostConfigureOptions<DaprDynamoClientOptions>
@@ -54,6 +87,35 @@ public static class DaprDynamoTestingExtensions
                 options.Nodes = [.. cluster.Addresses];
                 options.BaseAddress = null;
                 options.DaprAppId = null;
+            }
+        }
+    }
+
+    /// <summary>A proxy, such as the one in <c>http_proxy</c>, cannot reach this machine's loopback ports.</summary>
+    private sealed class ProxyBypass(string? key) : IPostConfigureOptions<HttpClientFactoryOptions>
+    {
+        public void PostConfigure(string? name, HttpClientFactoryOptions options)
+        {
+            // The HTTP client of a keyed client is named "DaprDynamoClient:key".
+            if (name?.Split(':', 2) is [nameof(DaprDynamoClient), .. var rest] && (key is null || rest.Contains(key)))
+            {
+                options.HttpMessageHandlerBuilderActions.Add(static builder => DisableProxy(builder.PrimaryHandler));
+            }
+        }
+
+        private static void DisableProxy(HttpMessageHandler? handler)
+        {
+            switch (handler)
+            {
+                case SocketsHttpHandler { UseProxy: true } sockets:
+                    sockets.UseProxy = false;
+                    break;
+                case HttpClientHandler { UseProxy: true } client:
+                    client.UseProxy = false;
+                    break;
+                case DelegatingHandler outer:
+                    DisableProxy(outer.InnerHandler);
+                    break;
             }
         }
     }

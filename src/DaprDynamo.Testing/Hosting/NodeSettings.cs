@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using DaprDynamo.Node;
 using DaprDynamo.Node.Configuration;
 
@@ -7,6 +8,7 @@ namespace DaprDynamo.Testing.Hosting;
 internal static class NodeSettings
 {
     private const string OneMinuteMs = "60000";
+    private const string SectionPrefix = $"{NodeOptions.Section}:";
 
     // These would replace what the cluster itself provides, or reach outside the process.
     private static readonly string[] Reserved =
@@ -14,11 +16,11 @@ internal static class NodeSettings
         nameof(NodeOptions.NodeId), nameof(NodeOptions.Storage), nameof(NodeOptions.DataDirectory), nameof(NodeOptions.Transport),
         nameof(NodeOptions.Discovery), nameof(NodeOptions.Seeds), nameof(NodeOptions.CreateCluster), nameof(NodeOptions.Replaces),
         nameof(NodeOptions.AdvertisedAddress), nameof(NodeOptions.PeerPort), nameof(NodeOptions.LeaveOnShutdown),
-        nameof(NodeOptions.HoldUpgrade), nameof(NodeOptions.SecretStore),
+        nameof(NodeOptions.HoldUpgrade), nameof(NodeOptions.SecretStore), nameof(NodeOptions.SecretsPath),
     ];
 
     /// <param name="settings">The test's settings, without the section's name.</param>
-    /// <exception cref="ArgumentException">A setting cannot be changed in a test cluster.</exception>
+    /// <exception cref="ArgumentException">A setting has the section's name, or cannot be changed in a test cluster.</exception>
     internal static Dictionary<string, string?> Combine(IDictionary<string, string?> settings)
     {
         var all = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase)
@@ -39,6 +41,11 @@ internal static class NodeSettings
         };
         foreach (var (name, value) in settings)
         {
+            if (name.StartsWith(SectionPrefix, StringComparison.OrdinalIgnoreCase))
+            {
+                throw new ArgumentException($"Remove the prefix '{SectionPrefix}' from the setting '{name}'.", nameof(settings));
+            }
+
             if (Reserved.Contains(name.Split(':')[0], StringComparer.OrdinalIgnoreCase))
             {
                 throw new ArgumentException($"The setting '{name}' cannot be changed in a test cluster.", nameof(settings));
@@ -47,6 +54,20 @@ internal static class NodeSettings
             all[name] = value;
         }
 
-        return all.ToDictionary(static setting => InProcessNodeOptions.KeyOf(setting.Key), static setting => setting.Value);
+        // A named client makes the key API require a token, so the cluster's own clients need one with all rights.
+        if (all.Any(IsOfNamedClient) && string.IsNullOrEmpty(all.GetValueOrDefault(nameof(NodeOptions.ApiToken))))
+        {
+            all[nameof(NodeOptions.ApiToken)] = RandomNumberGenerator.GetHexString(32);
+        }
+
+        return all.ToDictionary(
+            static setting => InProcessNodeOptions.KeyOf(setting.Key), static setting => setting.Value, StringComparer.OrdinalIgnoreCase);
     }
+
+    /// <param name="combined">The result of <see cref="Combine"/>.</param>
+    internal static string? ApiTokenOf(IReadOnlyDictionary<string, string?> combined) =>
+        combined.GetValueOrDefault(InProcessNodeOptions.KeyOf(nameof(NodeOptions.ApiToken)));
+
+    private static bool IsOfNamedClient(KeyValuePair<string, string?> setting) =>
+        setting.Value is not null && setting.Key.StartsWith($"{nameof(NodeOptions.Clients)}:", StringComparison.OrdinalIgnoreCase);
 }

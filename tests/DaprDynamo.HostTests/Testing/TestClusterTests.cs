@@ -152,6 +152,27 @@ public sealed class TestClusterTests
         Assert.Contains("node-1", await http.GetStringAsync("/admin/members"), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData("")]
+    [InlineData("the-api-token-of-the-test")]
+    public async Task Helpers_have_all_rights_and_a_named_client_only_its_own(string? apiToken)
+    {
+        var options = PatientCluster.CreateOptions();
+        options.Settings["apitoken"] = apiToken;
+        options.Settings["clients:shop:Tokens:0"] = "secret";
+        options.Settings["clients:shop:Write:0"] = "cart-";
+        await using var cluster = await DaprDynamoTestCluster.StartAsync(options);
+        var shop = cluster.CreateClient(client => (client.BearerToken, client.TimeoutMs) = ("secret", LongTimeouts.ClientTimeoutMs));
+
+        await cluster.CreateSiblingsAsync("price", [1, 2]);
+
+        Assert.Equal([1, 2], (await cluster.Client.GetAsync<int>("price")).Siblings.Order());
+        Assert.True((await shop.CreateAsync("cart-1", 7)).Created);
+        var denied = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => shop.GetAsync<int>("price"));
+        Assert.Equal(HttpStatusCode.Forbidden, denied.Status);
+    }
+
     [Fact]
     public async Task Log_callback_receives_the_lines_of_every_node()
     {
@@ -167,14 +188,29 @@ public sealed class TestClusterTests
 
     [Theory]
     [InlineData("Seeds:0", typeof(ArgumentException))]
+    [InlineData("SecretsPath", typeof(ArgumentException))]
     [InlineData("storage", typeof(ArgumentException))]
+    [InlineData("Dynamo:ApiToken", typeof(ArgumentException))]
     [InlineData("ApiTokn", typeof(OptionsValidationException))]
     [InlineData("Replicas", typeof(OptionsValidationException))]
+    [InlineData("Clients:shop:Token", typeof(OptionsValidationException))]
     public async Task Unusable_setting_is_rejected_by_name(string name, Type expected)
     {
         var failure = await Assert.ThrowsAsync(
-            expected, () => DaprDynamoTestCluster.StartAsync(new() { NodeCount = 1, Settings = { [name] = "0" } }));
+            expected, () => DaprDynamoTestCluster.StartAsync(new() { NodeCount = 2, Settings = { [name] = "0" } }));
 
         Assert.Contains(name, failure.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Clients:shop:Token")]
+    [InlineData("Clients:shop:Tokens")]
+    [InlineData("Clients:shop:Write")]
+    public async Task Invalid_client_is_rejected_although_the_nodes_could_run_without_it(string name)
+    {
+        var failure = await Assert.ThrowsAsync<OptionsValidationException>(() => DaprDynamoTestCluster.StartAsync(
+            new() { NodeCount = 1, Settings = { ["ApiToken"] = "api", ["ClusterToken"] = "cluster", [name] = "secret" } }));
+
+        Assert.Contains($"{name}'", failure.Message, StringComparison.Ordinal);
     }
 }

@@ -1,3 +1,4 @@
+using System.Net;
 using DaprDynamo.Client;
 using DaprDynamo.Testing;
 using Microsoft.Extensions.Caching.Distributed;
@@ -62,6 +63,46 @@ public sealed class UseDaprDynamoTests : IAsyncLifetime
         Assert.False((await host.Services.GetRequiredService<IDaprDynamoClient>().GetAsync<int>("key")).Exists);
     }
 
+    [Theory]
+    [InlineData("archiv")]
+    [InlineData("store")]
+    public void No_client_resolves_if_the_key_matches_no_keyed_client(string key)
+    {
+        _builder.Configuration["ConnectionStrings:store"] = _cluster.ConnectionString;
+        _builder.AddDaprDynamoClient("store");
+        _builder.AddKeyedDaprDynamoClient("archive");
+        using var services = _builder.Services.UseDaprDynamo(_cluster, key).BuildServiceProvider();
+
+        Assert.All((string?[])[null, "archive"], registered => Assert.Contains(
+            $"'{key}'",
+            Assert.Throws<InvalidOperationException>(() => services.GetRequiredKeyedService<IDaprDynamoClient>(registered)).Message,
+            StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Host_does_not_start_if_the_key_matches_no_keyed_client()
+    {
+        _builder.Services.UseDaprDynamo(_cluster, "store");
+        using var host = _builder.Build();
+
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync());
+
+        Assert.Contains("'store'", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Host_starts_if_the_keyed_client_is_registered_later()
+    {
+        _builder.Services.UseDaprDynamo(_cluster, "archive");
+        _builder.AddKeyedDaprDynamoClient("archive");
+        using var host = _builder.Build();
+
+        await host.StartAsync();
+
+        Assert.True((await host.Services.GetRequiredKeyedService<IDaprDynamoClient>("archive").CreateAsync("key", 7)).Created);
+        await host.StopAsync();
+    }
+
     [Fact]
     public async Task Connection_string_reaches_the_cluster()
     {
@@ -70,6 +111,27 @@ public sealed class UseDaprDynamoTests : IAsyncLifetime
         using var host = _builder.Build();
 
         Assert.True((await host.Services.GetRequiredService<IDaprDynamoClient>().CreateAsync("key", 7)).Created);
+    }
+
+    [Theory]
+    [InlineData(null, null)]
+    [InlineData("archive", null)]
+    [InlineData("archive", "archive")]
+    public async Task Only_redirected_clients_bypass_the_proxy(string? key, string? redirectedKey)
+    {
+        var proxy = new ObservedProxy();
+        _builder.Services.UseDaprDynamo(_cluster, redirectedKey);
+        _builder.Services.ConfigureHttpClientDefaults(http => http.UseSocketsHttpHandler((handler, _) => handler.Proxy = proxy));
+        _builder.AddDaprDynamoClient("store");
+        _builder.AddKeyedDaprDynamoClient("archive");
+        using var host = _builder.Build();
+
+        await host.Services.GetRequiredKeyedService<IDaprDynamoClient>(key).OverwriteAsync("key", 7);
+        Assert.False(proxy.WasConsulted);
+
+        using var other = host.Services.GetRequiredService<IHttpClientFactory>().CreateClient("other");
+        using var response = await other.GetAsync(_cluster.Nodes[0].Address);
+        Assert.True(proxy.WasConsulted);
     }
 
     [Fact]
@@ -105,5 +167,20 @@ public sealed class UseDaprDynamoTests : IAsyncLifetime
 
         await _cluster.AdvanceTimeAsync(TimeSpan.FromMinutes(15));
         Assert.Null(await cache.GetStringAsync("used"));
+    }
+
+    private sealed class ObservedProxy : IWebProxy
+    {
+        public ICredentials? Credentials { get; set; }
+
+        internal bool WasConsulted { get; private set; }
+
+        public Uri? GetProxy(Uri destination)
+        {
+            WasConsulted = true;
+            return null;
+        }
+
+        public bool IsBypassed(Uri host) => false;
     }
 }
