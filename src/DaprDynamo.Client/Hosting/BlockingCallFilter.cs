@@ -23,23 +23,8 @@ internal sealed class BlockingCallFilter : IHttpMessageHandlerBuilderFilter
         // The HTTP client of a keyed client has the service key after a colon.
         if (builder.Name?.Split(':')[0] == nameof(DaprDynamoClient))
         {
-            builder.AdditionalHandlers.Add(new BlockingSendHandler());
-            UseConnectionStreams(builder.PrimaryHandler);
+            var connections = builder.PrimaryHandler is SocketsHttpHandler sockets ? BlockingConnections.CreateLike(sockets) : null;
+            builder.AdditionalHandlers.Add(new BlockingSendHandler(connections));
         }
     };
-
-    private static void UseConnectionStreams(HttpMessageHandler primary)
-    {
-        try
-        {
-            if (primary is SocketsHttpHandler { ConnectCallback: null } sockets)
-            {
-                sockets.ConnectCallback = ConnectionStream.ConnectAsync;
-            }
-        }
-        catch (InvalidOperationException)
-        {
-            // The application shares a handler that is already in use. It works, but needs the thread pool to connect.
-        }
-    }
 }

@@ -21,7 +21,7 @@ public static class DaprDynamoCachingExtensions
     /// <para>
     /// An entry holds up to 1 MiB. Expirations are rounded up to whole seconds and limited to ten years. Each call sends one request.
     /// Prefer the asynchronous methods, because the synchronous ones block a thread. The synchronous ones need no second thread from the
-    /// pool for their response, unless the application replaces the primary HTTP handler with a type of its own, or uses HTTP/2.
+    /// pool for their response, unless the application uses HTTP/2, or a primary handler other than <see cref="SocketsHttpHandler"/>.
     /// </para>
     /// <para>
     /// If the cluster is unavailable, a call throws a <see cref="DaprDynamoException"/> within

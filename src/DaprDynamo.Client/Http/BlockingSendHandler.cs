@@ -6,12 +6,25 @@ namespace DaprDynamo.Client.Http;
 /// The innermost handler, which sends the attempts of a <see cref="BlockingCall"/> synchronously. The handlers before it see an
 /// asynchronous request, because most of them override only <c>SendAsync</c>, and <c>Send</c> would skip them.
 /// </summary>
-internal sealed class BlockingSendHandler : DelegatingHandler
+/// <param name="connections">Sends these attempts, and is disposed with this handler; null to use the primary handler.</param>
+internal sealed class BlockingSendHandler(SocketsHttpHandler? connections) : DelegatingHandler
 {
+    private readonly Sender? _connections = connections is null ? null : new(connections);
+
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
         BlockingCall.Of(request) is { } call && SupportsSend(InnerHandler) && SupportsSend(request)
             ? call.SendAsync(() => SendAndBuffer(request, cancellationToken))
             : base.SendAsync(request, cancellationToken);
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing)
+        {
+            _connections?.Dispose();
+        }
+
+        base.Dispose(disposing);
+    }
 
     // A subclass of HttpClientHandler may override only SendAsync, and the mobile platforms' HttpClientHandler has no Send.
     private static bool SupportsSend(HttpMessageHandler? handler) => handler is SocketsHttpHandler
@@ -27,7 +40,7 @@ internal sealed class BlockingSendHandler : DelegatingHandler
     private HttpResponseMessage SendAndBuffer(HttpRequestMessage request, CancellationToken cancellationToken) =>
         ConnectionStream.WithoutThreadPool(() =>
         {
-            var response = Send(request, cancellationToken);
+            var response = _connections?.SendNow(request, cancellationToken) ?? Send(request, cancellationToken);
             try
             {
                 // The synchronous methods of a response body cannot be cancelled.
@@ -40,4 +53,11 @@ internal sealed class BlockingSendHandler : DelegatingHandler
                 throw;
             }
         });
+
+    /// <summary>Exposes a handler's <c>Send</c>. <see cref="HttpMessageInvoker"/> would count each request a second time.</summary>
+    private sealed class Sender(HttpMessageHandler inner) : DelegatingHandler(inner)
+    {
+        internal HttpResponseMessage SendNow(HttpRequestMessage request, CancellationToken cancellationToken) =>
+            Send(request, cancellationToken);
+    }
 }

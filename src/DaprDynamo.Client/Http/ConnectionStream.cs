@@ -5,10 +5,10 @@ namespace DaprDynamo.Client.Http;
 /// <summary>
 /// A TCP connection that does not need the thread pool while it serves a <see cref="BlockingCall"/>. Even for a synchronous request,
 /// <see cref="SocketsHttpHandler"/> connects asynchronously, and with TLS it also reads asynchronously. These operations get short-lived
-/// threads instead. For other requests, this is an ordinary <see cref="NetworkStream"/>.
+/// threads instead.
 /// </summary>
 /// <param name="socket">The connected socket.</param>
-/// <param name="opener">The call that waits for the connection and its TLS handshake; null if the request was asynchronous.</param>
+/// <param name="opener">The call that waits for the connection and its TLS handshake; null for a tunnel through a proxy.</param>
 internal sealed class ConnectionStream(Socket socket, BlockingCall? opener) : NetworkStream(socket, ownsSocket: true)
 {
     [ThreadStatic]

@@ -37,6 +37,22 @@ public sealed class BlockingCallTests(CacheStore store) : IClassFixture<CacheSto
     }
 
     [Fact]
+    public async Task Blocking_calls_have_their_own_connections_with_the_settings_of_the_application()
+    {
+        var opened = 0;
+        var cache = Application(http => http.UseSocketsHttpHandler((sockets, _) => sockets.PlaintextStreamFilter = (connection, _) =>
+        {
+            Interlocked.Increment(ref opened);
+            return new(connection.PlaintextStream);
+        })).GetRequiredService<IDistributedCache>();
+
+        await cache.SetAsync("mixed", [1]);
+        await RunOnOwnThreadAsync(() => Assert.Equal([1], cache.Get("mixed")));
+
+        Assert.Equal(2, opened);
+    }
+
+    [Fact]
     public async Task Blocking_call_is_hedged_if_a_node_never_responds()
     {
         await store.Cache().SetAsync("hedged", [1]);

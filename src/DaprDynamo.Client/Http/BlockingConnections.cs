@@ -1,0 +1,47 @@
+namespace DaprDynamo.Client.Http;
+
+/// <summary>
+/// The connection pool of a <see cref="BlockingCall"/>. An asynchronous request holds its connection until a pool thread has read the
+/// response. If blocking calls waited for the same connections, they would occupy the threads that are needed to release them.
+/// </summary>
+internal static class BlockingConnections
+{
+    /// <summary>Creates a handler with the settings of <paramref name="primary"/> that apply to HTTP/1.1.</summary>
+    internal static SocketsHttpHandler CreateLike(SocketsHttpHandler primary)
+    {
+        var copy = new SocketsHttpHandler
+        {
+            ActivityHeadersPropagator = primary.ActivityHeadersPropagator,
+            AllowAutoRedirect = primary.AllowAutoRedirect,
+            AutomaticDecompression = primary.AutomaticDecompression,
+            ConnectCallback = primary.ConnectCallback ?? ConnectionStream.ConnectAsync,
+            ConnectTimeout = primary.ConnectTimeout,
+            CookieContainer = primary.CookieContainer,
+            Credentials = primary.Credentials,
+            DefaultProxyCredentials = primary.DefaultProxyCredentials,
+            Expect100ContinueTimeout = primary.Expect100ContinueTimeout,
+            MaxAutomaticRedirections = primary.MaxAutomaticRedirections,
+            MaxConnectionsPerServer = primary.MaxConnectionsPerServer,
+            MaxResponseDrainSize = primary.MaxResponseDrainSize,
+            MaxResponseHeadersLength = primary.MaxResponseHeadersLength,
+            MeterFactory = primary.MeterFactory,
+            PlaintextStreamFilter = primary.PlaintextStreamFilter,
+            PooledConnectionIdleTimeout = primary.PooledConnectionIdleTimeout,
+            PooledConnectionLifetime = primary.PooledConnectionLifetime,
+            PreAuthenticate = primary.PreAuthenticate,
+            Proxy = primary.Proxy,
+            RequestHeaderEncodingSelector = primary.RequestHeaderEncodingSelector,
+            ResponseDrainTimeout = primary.ResponseDrainTimeout,
+            ResponseHeaderEncodingSelector = primary.ResponseHeaderEncodingSelector,
+            SslOptions = primary.SslOptions,
+            UseCookies = primary.UseCookies,
+            UseProxy = primary.UseProxy,
+        };
+        foreach (var property in primary.Properties)
+        {
+            copy.Properties.Add(property);
+        }
+
+        return copy;
+    }
+}
