@@ -12,12 +12,19 @@ internal sealed class CallPropagator(DistributedContextPropagator inner) : Distr
 {
     public override IReadOnlyCollection<string> Fields => inner.Fields;
 
-    /// <summary>Wraps the propagator of a new primary handler. Other types of handler do not expose theirs.</summary>
-    internal static void Install(HttpMessageHandler handler)
+    /// <summary>Wraps the propagator of a primary handler. Other types of handler do not expose theirs.</summary>
+    internal static void Install(HttpMessageHandler? handler)
     {
-        if (handler is SocketsHttpHandler { ActivityHeadersPropagator: { } own and not CallPropagator } sockets)
+        try
         {
-            sockets.ActivityHeadersPropagator = new CallPropagator(own);
+            if (handler is SocketsHttpHandler { ActivityHeadersPropagator: { } own and not CallPropagator } sockets)
+            {
+                sockets.ActivityHeadersPropagator = new CallPropagator(own);
+            }
+        }
+        catch (InvalidOperationException)
+        {
+            // The application shares a handler that is already in use. It works, but keeps HttpClient's spans.
         }
     }
 

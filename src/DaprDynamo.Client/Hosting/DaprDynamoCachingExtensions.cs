@@ -1,5 +1,4 @@
 using DaprDynamo.Client.Caching;
-using DaprDynamo.Client.Hosting;
 using DaprDynamo.Client.Keys;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
@@ -92,7 +91,6 @@ public static class DaprDynamoCachingExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         KeyAddress.ThrowIfInvalidKey(storeKey);
-        BlockingCallFilter.AddTo(builder.Services);
         builder.Services.AddSingleton<IConfigureOptions<KeyManagementOptions>>(provider =>
             new ConfigureOptions<KeyManagementOptions>(
                 options => options.XmlRepository = new KeyRingRepository(ResolveClient(provider, clientKey), storeKey)));
@@ -103,7 +101,6 @@ public static class DaprDynamoCachingExtensions
     {
         services.AddOptions<DaprDynamoCacheOptions>(optionsName).Configure(configure ?? (static _ => { }));
         services.TryAddSingleton(TimeProvider.System);
-        BlockingCallFilter.AddTo(services);
     }
 
     private static DaprDynamoCache CreateCache(IServiceProvider provider, DaprDynamoCacheOptions options) =>

@@ -1,5 +1,4 @@
 using DaprDynamo.Client.Configuration;
-using DaprDynamo.Client.Diagnostics;
 using DaprDynamo.Client.Hosting;
 using DaprDynamo.Client.Routing;
 using Microsoft.Extensions.DependencyInjection;
@@ -106,6 +105,7 @@ public static class DaprDynamoClientExtensions
             provider.GetRequiredService<ILogger<DaprDynamoClient>>()));
         services.Add(client);
         PrependHttpDefaults(services, httpName);
+        ClientPipelineFilter.AddTo(services);
         return services.AddHttpClient(httpName)
             .ConfigureHttpClient(static http => http.Timeout = Timeout.InfiniteTimeSpan)
             .ConfigurePrimaryHttpMessageHandler(static (handler, _) =>
@@ -114,8 +114,6 @@ public static class DaprDynamoClientExtensions
                 {
                     sockets.ConnectTimeout = ConnectTimeout;
                 }
-
-                CallPropagator.Install(handler);
             })
             .ConfigureAdditionalHttpMessageHandlers((handlers, provider) =>
             {

@@ -53,6 +53,21 @@ public sealed class BlockingCallTests(CacheStore store) : IClassFixture<CacheSto
     }
 
     [Fact]
+    public async Task Shared_primary_handler_that_is_in_use_is_accepted()
+    {
+        using var shared = new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromMinutes(1) };
+        var application = store.Application(services => services.AddDaprDynamoCache()
+            .ConfigureHttpClientDefaults(http => http.ConfigurePrimaryHttpMessageHandler(() => shared)));
+        using var other = application.GetRequiredService<IHttpClientFactory>().CreateClient("other");
+        using var response = await other.GetAsync(store.Address);
+        var cache = application.GetRequiredService<IDistributedCache>();
+
+        await cache.SetAsync("shared", [1]);
+
+        await RunOnOwnThreadAsync(() => Assert.Equal([1], cache.Get("shared")));
+    }
+
+    [Fact]
     public async Task Blocking_call_is_hedged_if_a_node_never_responds()
     {
         await store.Cache().SetAsync("hedged", [1]);
