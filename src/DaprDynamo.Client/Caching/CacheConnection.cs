@@ -22,6 +22,7 @@ internal sealed class CacheConnection(KeyConnection connection, string probeKey,
     // When a call last ended without a sign of an outage, and since when all calls have shown one (null if the last did not).
     private long _servedAt = long.MinValue;
     private long? _failingSince;
+    private bool _isProbing;
 
     // The latest failure of the current outage; null if there is no outage.
     private volatile Exception? _outage;
@@ -135,13 +136,35 @@ internal sealed class CacheConnection(KeyConnection connection, string probeKey,
             if (_failingSince is not { } since)
             {
                 _failingSince = Math.Max(startedAt, _servedAt);
+                return;
             }
-            else if (_outage is null && time.GetElapsedTime(since) >= MinOutageTime && IsConfirmedByNodeHealth(failure))
+
+            if (_outage is not null || time.GetElapsedTime(since) < MinOutageTime)
             {
-                _outage = failure;
+                return;
+            }
+
+            _outage = IsConfirmedByNodeHealth(failure) ? failure : null;
+
+            // Without discovery, nothing else finds out whether the callers are impatient or the node is down.
+            if (!_isProbing && (_outage is not null || failure is OperationCanceledException))
+            {
+                _isProbing = true;
 
                 // Without the caller's execution context, the probes are not part of its trace or of its blocking call.
                 ThreadPool.UnsafeQueueUserWorkItem(static self => _ = self.ProbeUntilAvailableAsync(), this, preferLocal: false);
+            }
+        }
+    }
+
+    /// <summary>Starts or continues an outage, unless the probe's failure is outdated because a call was served meanwhile.</summary>
+    private void RecordFailedProbe(long startedAt, Exception failure)
+    {
+        lock (_lock)
+        {
+            if (_outage is not null || _servedAt < startedAt)
+            {
+                _outage = failure;
             }
         }
     }
@@ -152,6 +175,7 @@ internal sealed class CacheConnection(KeyConnection connection, string probeKey,
         var probe = KeyRequest.Read(probeKey, ReadConsistency.Eventual, quorum: null);
         while (!_isDisposed)
         {
+            var startedAt = time.GetTimestamp();
             var read = connection.Telemetry.ObserveAsync(
                 "CacheProbe", probeKey, () => SendOrThrowIfUnavailableAsync(probe, CancellationToken.None));
             await ((Task)read).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -166,11 +190,15 @@ internal sealed class CacheConnection(KeyConnection connection, string probeKey,
                 break;
             }
 
-            _outage = failure;
+            RecordFailedProbe(startedAt, failure);
             await Task.Delay(ProbeInterval, time).ConfigureAwait(false);
         }
 
-        RecordServed();
-        _outage = null;
+        lock (_lock)
+        {
+            RecordServed();
+            _outage = null;
+            _isProbing = false;
+        }
     }
 }

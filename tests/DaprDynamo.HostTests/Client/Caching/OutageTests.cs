@@ -59,6 +59,33 @@ public sealed class OutageTests : IDisposable
     }
 
     [Fact]
+    public async Task Outage_of_a_base_address_is_found_although_every_caller_cancels()
+    {
+        Start(usesBaseAddress: true, timeoutMs: 300);
+        _nodes.Frozen["n1"] = true;
+
+        await Poll.UntilAsync(
+            async () => await CancelReadAsync() is DaprDynamoUnavailableException { WasNeverSent: true },
+            () => "The cache still sends requests.");
+
+        _nodes.Frozen.Clear();
+        await WaitUntilWritableAsync();
+    }
+
+    [Fact]
+    public async Task Cancellations_are_no_outage_while_the_probe_has_not_failed()
+    {
+        Start(usesBaseAddress: true);
+        _nodes.Frozen["n1"] = true;
+        await Poll.UntilAsync(
+            async () => await CancelReadAsync() is OperationCanceledException && _sent.Count > SentFor("impatient").Count,
+            () => "No probe was sent.");
+
+        Assert.IsAssignableFrom<OperationCanceledException>(await CancelReadAsync());
+        Assert.Equal(1, _sent.Count - SentFor("impatient").Count);
+    }
+
+    [Fact]
     public async Task Reads_that_keep_missing_their_quorum_are_an_outage()
     {
         Start(usesBaseAddress: true);
@@ -162,6 +189,15 @@ public sealed class OutageTests : IDisposable
             await Assert.ThrowsAnyAsync<TException>(() => Cache.GetAsync("early"));
             _clock.Leap(CacheConnection.MinOutageTime);
         }
+    }
+
+    private async Task<Exception?> CancelReadAsync()
+    {
+        _clock.Leap(CacheConnection.MinOutageTime);
+        using var caller = new CancellationTokenSource();
+        var read = Cache.GetAsync("impatient", caller.Token);
+        await caller.CancelAsync();
+        return await Record.ExceptionAsync(() => read);
     }
 
     private Task WaitUntilWritableAsync() => Poll.UntilAsync(
