@@ -292,7 +292,8 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
         var wasNeverSent = isUndelivered && !result.OtherAttemptMayHaveApplied;
         var status = (result.Failure as HttpRequestException)?.StatusCode;
         var reason = DescribeFailure(result.Failure, isUndelivered);
-        var nodes = order.Count == 1 ? order[0].Name : $"{order.Count} nodes (starting with {order[0].Name})";
+        var count = cluster.Map.CountNodesAt(order);
+        var nodes = count == 1 ? order[0].Name : $"{count} nodes (starting with {order[0].Name})";
         return new DaprDynamoUnavailableException($"{nodes} {reason}", status, result.Failure)
         {
             WasNeverSent = wasNeverSent,

@@ -49,6 +49,13 @@ internal sealed record ClusterMap(
         return new ClusterMap(tag, response.Formation, [.. nodes], [.. replicas]);
     }
 
+    /// <summary>Counts the nodes behind some addresses. An address that no member advertises may be a second name of a member.</summary>
+    internal int CountNodesAt(IReadOnlyList<NodeAddress> addresses)
+    {
+        var members = addresses.Count(address => Nodes.Any(member => member.Uri == address.Uri));
+        return Math.Max(members, addresses.Count - members);
+    }
+
     /// <summary>Returns a key's partition, which is the leading bits of the key's MD5 hash; 0 if no partitions are known.</summary>
     internal int PartitionOf(string key)
     {

@@ -62,7 +62,8 @@ internal sealed class NodeHealthTracker(IReadOnlyList<NodeAddress> configured, T
     {
         lock (_lock)
         {
-            return FindUsableNodes().Count(static node => node.Value.ConsecutiveFailures == 0);
+            var responding = FindUsableNodes().Where(static node => node.Value.ConsecutiveFailures == 0);
+            return _map.CountNodesAt([.. responding.Select(static node => node.Key)]);
         }
     }
 
