@@ -1,5 +1,4 @@
 using DaprDynamo.Client.Caching;
-using DaprDynamo.Client.Hosting;
 using DaprDynamo.Client.Keys;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
@@ -21,7 +20,7 @@ public static class DaprDynamoCachingExtensions
     /// <para>
     /// An entry holds up to 1 MiB. Expirations are rounded up to whole seconds and limited to ten years. Each call sends one request.
     /// Prefer the asynchronous methods, because the synchronous ones block a thread. The synchronous ones need no second thread from the
-    /// pool for their response, unless the application replaces the primary HTTP handler with a type of its own, or uses HTTP/2.
+    /// pool for their response, unless the application uses HTTP/2, or a primary handler other than <see cref="SocketsHttpHandler"/>.
     /// </para>
     /// <para>
     /// If the cluster is unavailable, a call throws a <see cref="DaprDynamoException"/> within
@@ -92,7 +91,6 @@ public static class DaprDynamoCachingExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         KeyAddress.ThrowIfInvalidKey(storeKey);
-        BlockingCallFilter.AddTo(builder.Services);
         builder.Services.AddSingleton<IConfigureOptions<KeyManagementOptions>>(provider =>
             new ConfigureOptions<KeyManagementOptions>(
                 options => options.XmlRepository = new KeyRingRepository(ResolveClient(provider, clientKey), storeKey)));
@@ -103,7 +101,6 @@ public static class DaprDynamoCachingExtensions
     {
         services.AddOptions<DaprDynamoCacheOptions>(optionsName).Configure(configure ?? (static _ => { }));
         services.TryAddSingleton(TimeProvider.System);
-        BlockingCallFilter.AddTo(services);
     }
 
     private static DaprDynamoCache CreateCache(IServiceProvider provider, DaprDynamoCacheOptions options) =>
