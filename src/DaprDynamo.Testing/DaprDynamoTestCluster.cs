@@ -108,18 +108,18 @@ public sealed class DaprDynamoTestCluster : IAsyncDisposable
 
     /// <summary>Replaces a key's values, or creates the key, with siblings: values that were written concurrently.</summary>
     /// <param name="key">The key.</param>
-    /// <param name="values">Two or more values. A read returns equal values only once.</param>
+    /// <param name="values">Two or more different values. Those with the same JSON count as one.</param>
     /// <param name="json">The application's <see cref="DaprDynamoClientOptions.Json"/>; null for the default.</param>
     /// <param name="cancellationToken">Cancels the writes.</param>
-    /// <exception cref="ArgumentException">There are fewer than two values.</exception>
+    /// <exception cref="ArgumentException">There are fewer than two different values.</exception>
     /// <exception cref="DaprDynamoException">A write failed.</exception>
     public async Task CreateSiblingsAsync<T>(
         string key, IReadOnlyList<T> values, JsonSerializerOptions? json = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(values);
-        if (values.Count < 2)
+        if (values.DistinctBy(value => JsonSerializer.Serialize(value, json ?? JsonSerializerOptions.Web)).Count() < 2)
         {
-            throw new ArgumentException("Siblings need at least two values.", nameof(values));
+            throw new ArgumentException("Siblings need at least two values whose JSON differs.", nameof(values));
         }
 
         // Each write has the clock from before all of them, so none replaces another. Only an existing key has a clock.

@@ -82,6 +82,20 @@ public sealed class TestClusterTests
     }
 
     [Fact]
+    public async Task Values_with_the_same_JSON_are_rejected_as_siblings_before_any_write()
+    {
+        await using var cluster = await PatientCluster.StartAsync(nodeCount: 1);
+        var client = cluster.CreatePatientClient();
+
+        await Assert.ThrowsAsync<ArgumentException>("values", () => cluster.CreateSiblingsAsync("key", [1, 1]));
+        await Assert.ThrowsAsync<ArgumentException>("values", () => cluster.CreateSiblingsAsync<int[]>("key", [[1], [1]]));
+        Assert.False((await client.GetAsync<int>("key")).Exists);
+
+        await cluster.CreateSiblingsAsync("key", [1, 1, 2]);
+        Assert.Equal([1, 2], (await client.GetAsync<int>("key")).Siblings.Order());
+    }
+
+    [Fact]
     public async Task Restarted_node_receives_the_writes_that_it_missed()
     {
         await using var cluster = await PatientCluster.StartAsync();
