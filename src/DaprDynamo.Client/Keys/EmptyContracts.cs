@@ -33,7 +33,7 @@ internal static class EmptyContracts
         {
             contract.OnDeserializing = _ => throw new NotSupportedException(
                 $"Reading {contract.Type} would leave it empty, because none of its properties can be set. Give them public setters or "
-                + "[JsonInclude], or add a constructor with their names.");
+                + "[JsonInclude], add a [JsonConstructor] with their names, or use a converter.");
         }
 
         if (!CarriesNoData(contract))
@@ -92,9 +92,11 @@ internal static class EmptyContracts
         return !restoresAny && contract.Properties.Any(property => property.Get is not null && CanChange(property, contract.Type));
     }
 
-    // Any other property without a setter may be a constant, which is correct without being read.
+    // Any other property without a setter may be a constant that the class's constructor sets, and is then correct without being read.
     private static bool CanChange(JsonPropertyInfo property, Type owner) => property.AttributeProvider is PropertyInfo member
-        && (member.CanWrite || (IsCollection(member.PropertyType) && !IsComputed(property, owner)));
+        && (member.CanWrite
+            || (owner.IsValueType && DataFieldsOf(owner).Any())
+            || (IsCollection(member.PropertyType) && !IsComputed(property, owner)));
 
     private static bool IsCollection(Type type) => type != typeof(string) && typeof(IEnumerable).IsAssignableFrom(type);
 

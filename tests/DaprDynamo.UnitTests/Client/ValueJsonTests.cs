@@ -153,6 +153,8 @@ public sealed partial class ValueJsonTests
 
         Assert.Throws<NotSupportedException>(() => RoundTrip(cart, Defaults));
         Assert.Throws<NotSupportedException>(() => RoundTrip(new Tally().Increment(), Defaults));
+        Assert.Throws<NotSupportedException>(() => RoundTrip(Complex.One, Defaults));
+        Assert.Equal(KeyValuePair.Create(1, 2), RoundTrip(KeyValuePair.Create(1, 2), Defaults));
         Assert.Equal(["tea"], RoundTrip(cart, populating).Items);
     }
 
