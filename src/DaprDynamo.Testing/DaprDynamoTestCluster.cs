@@ -1,5 +1,6 @@
 using System.Text.Json;
 using DaprDynamo.Client;
+using DaprDynamo.Client.Keys;
 using DaprDynamo.Testing.Hosting;
 
 namespace DaprDynamo.Testing;
@@ -117,7 +118,7 @@ public sealed class DaprDynamoTestCluster : IAsyncDisposable
         string key, IReadOnlyList<T> values, JsonSerializerOptions? json = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(values);
-        if (values.DistinctBy(value => JsonSerializer.Serialize(value, json ?? JsonSerializerOptions.Web)).Count() < 2)
+        if (values.DistinctBy(value => ValueJson.Serialize(value, json ?? Client.Json)).Count() < 2)
         {
             throw new ArgumentException("Siblings need at least two values whose JSON differs.", nameof(values));
         }

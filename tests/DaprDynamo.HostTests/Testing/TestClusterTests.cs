@@ -91,8 +91,8 @@ public sealed class TestClusterTests
         await Assert.ThrowsAsync<ArgumentException>("values", () => cluster.CreateSiblingsAsync<int[]>("key", [[1], [1]]));
         Assert.False((await client.GetAsync<int>("key")).Exists);
 
-        await cluster.CreateSiblingsAsync("key", [1, 1, 2]);
-        Assert.Equal([1, 2], (await client.GetAsync<int>("key")).Siblings.Order());
+        await cluster.CreateSiblingsAsync("key", [(1, 1), (1, 1), (1, 2)]);
+        Assert.Equal([(1, 1), (1, 2)], (await client.GetAsync<(int, int)>("key")).Siblings.Order());
     }
 
     [Fact]

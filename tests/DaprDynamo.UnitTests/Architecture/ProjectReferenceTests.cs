@@ -41,7 +41,7 @@ public class ProjectReferenceTests
         ],
         ["DaprDynamo.Testing"] =
         [
-            "DaprDynamo.Client", "DaprDynamo.Node",
+            "DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.Node",
             // The package gives the nodes their ring and their stores, and reads their readiness.
             "DaprDynamo.Core", "DaprDynamo.Cluster", "DaprDynamo.Storage",
         ],
