@@ -59,7 +59,7 @@ public static class DaprDynamoCachingExtensions
     {
         ArgumentNullException.ThrowIfNull(services);
         ArgumentException.ThrowIfNullOrEmpty(key);
-        if (services.Any(service => service.ServiceType == typeof(IDistributedCache) && Equals(service.ServiceKey, key)))
+        if (services.IsRegistered<IDistributedCache>(key))
         {
             throw new InvalidOperationException(
                 $"An IDistributedCache is already registered under the key '{key}'. Register each cache under a different key.");

@@ -61,7 +61,7 @@ public static class DaprDynamoClientExtensions
     /// <summary>Whether a client is already registered under this service key. A null key means the default, unkeyed client.</summary>
     internal static bool HasClient(this IServiceCollection services, string? key) => services.IsRegistered<ClusterRouter>(key);
 
-    private static bool IsRegistered<T>(this IServiceCollection services, string? key) =>
+    internal static bool IsRegistered<T>(this IServiceCollection services, string? key) =>
         services.Any(service => service.ServiceType == typeof(T) && Equals(service.ServiceKey, key));
 
     private static IHttpClientBuilder RegisterClient(IServiceCollection services, string? key, Action<DaprDynamoClientOptions> configure)

@@ -18,7 +18,7 @@ internal sealed class SidecarHandler : DelegatingHandler
     private readonly string _sidecar;
     private readonly string? _token;
 
-    /// <param name="appId">The app ID whose case is kept, although a URL's host is in lower case; null if there is none.</param>
+    /// <param name="appId">The configured app ID in its original case, which a URL's host loses; null if none is configured.</param>
     /// <param name="readVariable">Returns the value of an environment variable.</param>
     /// <exception cref="InvalidOperationException">The variables give no valid address.</exception>
     internal SidecarHandler(string? appId, Func<string, string?> readVariable)

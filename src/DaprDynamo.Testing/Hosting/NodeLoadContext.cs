@@ -11,7 +11,7 @@ namespace DaprDynamo.Testing.Hosting;
 /// </summary>
 internal sealed class NodeLoadContext() : AssemblyLoadContext("DaprDynamo node")
 {
-    // The package's targets file fills this folder. With a project reference there is none, and the node loads like any other assembly.
+    // The package's targets file fills this folder. With a project reference, it does not exist and the node loads normally.
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "daprdynamo-node");
 
     [ModuleInitializer]
