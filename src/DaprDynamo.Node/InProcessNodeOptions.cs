@@ -10,7 +10,10 @@ public sealed record InProcessNodeOptions
     /// <summary>The node's ID; null for the default.</summary>
     public string? NodeId { get; init; }
 
-    /// <summary>The address for clients. Port 0 suits only a single node, because the others must know the address as a seed.</summary>
+    /// <summary>
+    /// The address for clients, or several with semicolons between them. Port 0 suits only a single node, because the others must know the
+    /// first address as a seed.
+    /// </summary>
     public string Address { get; init; } = "http://127.0.0.1:0";
 
     /// <summary>Where the node stores its data.</summary>

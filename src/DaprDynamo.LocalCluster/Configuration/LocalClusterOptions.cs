@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
 
 namespace DaprDynamo.LocalCluster.Configuration;
 
@@ -40,5 +42,28 @@ internal sealed record LocalClusterOptions
 
     internal string AddressOf(int number) => string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{Port + number}");
 
+    /// <summary>
+    /// Returns a host's <c>urls</c> setting: its address, and the same port on <c>::1</c>. Most clients try that one first for
+    /// <c>localhost</c>, and Windows takes two seconds to refuse them.
+    /// </summary>
+    internal string ListenAddressesOf(int number) => HasIPv6Loopback()
+        ? string.Create(CultureInfo.InvariantCulture, $"{AddressOf(number)};http://[::1]:{Port + number}")
+        : AddressOf(number);
+
     internal string? FolderOf(int number) => DataDirectory is null ? null : Path.Combine(DataDirectory, NodeIdOf(number));
+
+    // Socket.OSSupportsIPv6 is true even in a container whose interfaces have IPv6 disabled.
+    private static bool HasIPv6Loopback()
+    {
+        try
+        {
+            using var probe = new Socket(AddressFamily.InterNetworkV6, SocketType.Stream, ProtocolType.Tcp);
+            probe.Bind(new IPEndPoint(IPAddress.IPv6Loopback, 0));
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
+    }
 }

@@ -110,7 +110,7 @@ internal sealed class LocalNode : IAsyncDisposable
     private static InProcessNodeOptions Describe(LocalClusterOptions options, NodeEntry entry, IEnumerable<NodeEntry> seeds) => new()
     {
         NodeId = entry.Id,
-        Address = options.AddressOf(entry.Number),
+        Address = options.ListenAddressesOf(entry.Number),
         Storage = options.DataDirectory is null ? StorageKind.Memory : StorageKind.Sqlite,
         DataDirectory = options.FolderOf(entry.Number),
         Seeds = [.. seeds.Select(seed => $"{seed.Id}={options.AddressOf(seed.Number)}")],

@@ -99,7 +99,7 @@ internal sealed class LocalPortal : IAsyncDisposable
         var environment = configuration.GetSection(NodeOptions.Section);
         var settings = new Dictionary<string, string?>
         {
-            [WebHostDefaults.ServerUrlsKey] = options.PortalAddress,
+            [WebHostDefaults.ServerUrlsKey] = options.ListenAddressesOf(0),
             [$"{PortalOptions.Section}:{nameof(PortalOptions.DataDirectory)}"] = folder,
             // Do not save node addresses: the local cluster tells the portal about every node, and an address from an earlier run may now
             // belong to another cluster.
