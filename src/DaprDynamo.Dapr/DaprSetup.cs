@@ -17,7 +17,13 @@ public static class DaprSetup
     /// </summary>
     public static IServiceCollection AddSidecar(this IServiceCollection services)
     {
-        services.AddDaprClient();
+        services.AddDaprClient(static dapr =>
+        {
+            // These options replace the SDK's, so repeat its only one.
+            var channel = DirectHandler.CreateChannelOptions();
+            channel.ThrowOperationCanceledOnCancellation = true;
+            dapr.UseGrpcChannelOptions(channel);
+        });
         return services.AddSingleton(ReadSettings);
     }
 

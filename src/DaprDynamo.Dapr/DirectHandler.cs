@@ -1,4 +1,6 @@
 using System.Net;
+using DaprDynamo.Contracts.Connections;
+using Grpc.Net.Client;
 
 namespace DaprDynamo.Dapr;
 
@@ -10,6 +12,7 @@ public static class DirectHandler
     /// <summary>Creates a handler that uses no proxy, redirects or cookies.</summary>
     public static SocketsHttpHandler Create() => new()
     {
+        ConnectCallback = HappyEyeballs.ConnectCallback,
         ConnectTimeout = ConnectTimeout,
         // Recycle connections so that DNS is queried again: a node may restart with the same name and a new address.
         PooledConnectionLifetime = TimeSpan.FromMinutes(5),
@@ -19,5 +22,12 @@ public static class DirectHandler
         AutomaticDecompression = DecompressionMethods.None,
         // Do not propagate trace headers, because these internal requests are not part of a client's trace.
         ActivityHeadersPropagator = null,
+    };
+
+    /// <summary>Creates the options of a gRPC channel to the sidecar, whose default host is <c>localhost</c>.</summary>
+    internal static GrpcChannelOptions CreateChannelOptions() => new()
+    {
+        HttpHandler = new SocketsHttpHandler { ConnectCallback = HappyEyeballs.ConnectCallback, EnableMultipleHttp2Connections = true },
+        DisposeHttpClient = true,
     };
 }

@@ -29,7 +29,8 @@ public static class Invocation
     public static CallInvoker CreateInvoker(DaprSettings sidecar, string appId)
     {
         ArgumentNullException.ThrowIfNull(sidecar);
-        return DaprClient.CreateInvocationInvoker(appId, sidecar.GrpcEndpoint?.GetLeftPart(UriPartial.Authority), sidecar.ApiToken);
+        return DaprClient.CreateInvocationInvoker(
+            appId, DirectHandler.CreateChannelOptions(), sidecar.GrpcEndpoint?.GetLeftPart(UriPartial.Authority), sidecar.ApiToken);
     }
 
     /// <summary>

@@ -10,8 +10,8 @@ namespace DaprDynamo.Dapr;
 /// Waits until the sidecar accepts outbound calls and has the expected app ID, and then monitors it. It uses the outbound health check,
 /// because the full check waits for the application, which would deadlock the startup.
 /// </summary>
-/// <param name="settings">The sidecar's address, for messages.</param>
-/// <param name="dapr">The client that probes the sidecar.</param>
+/// <param name="settings">The sidecar's address and token.</param>
+/// <param name="dapr">The client that reads the sidecar's app ID.</param>
 /// <param name="appId">The app ID that the sidecar must have.</param>
 /// <param name="time">The clock for intervals and timeouts.</param>
 /// <param name="logger">Receives startup delays, outages and recoveries.</param>
@@ -22,6 +22,9 @@ public sealed class SidecarReadiness(
     private static readonly TimeSpan ProbeIntervalAfterStartup = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(10);
+
+    // The SDK's health check has an HTTP handler that cannot be replaced, and that tries the addresses of localhost sequentially.
+    private readonly HttpClient _http = new(DirectHandler.Create());
 
     private volatile string? _notReadyReason = $"Waiting for the Dapr sidecar at {settings.HttpEndpoint}.";
     private volatile string? _outageReason;
@@ -34,6 +37,13 @@ public sealed class SidecarReadiness(
     /// reported outage, because the sidecar may have recovered since the last probe.
     /// </summary>
     public string? OutageReason => _notReadyReason ?? _outageReason;
+
+    /// <inheritdoc/>
+    public override void Dispose()
+    {
+        base.Dispose();
+        _http.Dispose();
+    }
 
     /// <inheritdoc/>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -89,13 +99,33 @@ public sealed class SidecarReadiness(
         logger.LogInformation("The Dapr sidecar of {AppId} at {Endpoint} is ready", appId, settings.HttpEndpoint);
     }
 
+    private async Task<bool> CheckOutboundHealthAsync(CancellationToken cancellationToken)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(settings.HttpEndpoint, "/v1.0/healthz/outbound"));
+        if (settings.ApiToken is { } token)
+        {
+            request.Headers.Add(DaprSettings.TokenHeader, token);
+        }
+
+        try
+        {
+            using var response = await _http.SendAsync(request, cancellationToken).ConfigureAwait(false);
+            return response.IsSuccessStatusCode;
+        }
+        catch (HttpRequestException)
+        {
+            return false;
+        }
+    }
+
     private async Task<ProbeResult> ProbeAsync(CancellationToken stopping)
     {
         using var timeout = new CancellationTokenSource(ProbeTimeout, time);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stopping);
         try
         {
-            if (!await dapr.CheckOutboundHealthAsync(linked.Token).ConfigureAwait(false))
+            var isHealthy = await CheckOutboundHealthAsync(linked.Token).ConfigureAwait(false);
+            if (!isHealthy)
             {
                 return ProbeResult.Failed($"Waiting for the Dapr sidecar at {settings.HttpEndpoint}.");
             }

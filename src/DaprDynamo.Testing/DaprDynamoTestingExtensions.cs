@@ -1,4 +1,5 @@
 using DaprDynamo.Client;
+using DaprDynamo.Client.Hosting;
 using DaprDynamo.Client.Routing;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -96,8 +97,7 @@ public static class DaprDynamoTestingExtensions
     {
         public void PostConfigure(string? name, HttpClientFactoryOptions options)
         {
-            // The HTTP client of a keyed client is named "DaprDynamoClient:key".
-            if (name?.Split(':', 2) is [nameof(DaprDynamoClient), .. var rest] && (key is null || rest.Contains(key)))
+            if (key is null ? HttpClientNames.IsOfAnyClient(name) : name == HttpClientNames.Of(key))
             {
                 options.HttpMessageHandlerBuilderActions.Add(static builder => DisableProxy(builder.PrimaryHandler));
             }

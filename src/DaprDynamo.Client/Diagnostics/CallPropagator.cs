@@ -12,21 +12,9 @@ internal sealed class CallPropagator(DistributedContextPropagator inner) : Distr
 {
     public override IReadOnlyCollection<string> Fields => inner.Fields;
 
-    /// <summary>Wraps the propagator of a primary handler. Other types of handler do not expose theirs.</summary>
-    internal static void Install(HttpMessageHandler? handler)
-    {
-        try
-        {
-            if (handler is SocketsHttpHandler { ActivityHeadersPropagator: { } own and not CallPropagator } sockets)
-            {
-                sockets.ActivityHeadersPropagator = new CallPropagator(own);
-            }
-        }
-        catch (InvalidOperationException)
-        {
-            // The application shares a handler that is already in use. It works, but keeps HttpClient's spans.
-        }
-    }
+    /// <summary>Wraps a handler's propagator, unless it is already wrapped. Null stays null, because it turns tracing off.</summary>
+    internal static DistributedContextPropagator? Wrap(DistributedContextPropagator? own) =>
+        own is null or CallPropagator ? own : new CallPropagator(own);
 
     public override void Inject(Activity? activity, object? carrier, PropagatorSetterCallback? setter)
     {

@@ -1,13 +1,14 @@
 using DaprDynamo.Client.Diagnostics;
 using DaprDynamo.Client.Http;
+using DaprDynamo.Contracts.Connections;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Http;
 
 namespace DaprDynamo.Client.Hosting;
 
 /// <summary>
-/// Prepares the HTTP pipelines of the registered clients for tracing and for a <see cref="BlockingCall"/>. Only a filter sees the final
-/// primary handler, because the application can replace it after the registration.
+/// Prepares the HTTP pipelines of the registered clients for <see cref="HappyEyeballs"/>, tracing and a <see cref="BlockingCall"/>. Only a
+/// filter sees the final primary handler, because the application can replace it after the registration.
 /// </summary>
 internal sealed class ClientPipelineFilter : IHttpMessageHandlerBuilderFilter
 {
@@ -23,14 +24,31 @@ internal sealed class ClientPipelineFilter : IHttpMessageHandlerBuilderFilter
     public Action<HttpMessageHandlerBuilder> Configure(Action<HttpMessageHandlerBuilder> next) => builder =>
     {
         next(builder);
-
-        // The HTTP client of a keyed client has the service key after a colon.
-        if (builder.Name?.Split(':')[0] == nameof(DaprDynamoClient))
+        if (!HttpClientNames.IsOfAnyClient(builder.Name))
         {
-            var connections = builder.PrimaryHandler is SocketsHttpHandler sockets ? BlockingConnections.CreateLike(sockets) : null;
-            CallPropagator.Install(builder.PrimaryHandler);
-            CallPropagator.Install(connections);
-            builder.AdditionalHandlers.Add(new BlockingSendHandler(connections));
+            return;
         }
+
+        // Other types of handler expose neither their connections nor their propagator.
+        var sockets = builder.PrimaryHandler as SocketsHttpHandler;
+        if (sockets is not null)
+        {
+            Prepare(sockets);
+        }
+
+        builder.AdditionalHandlers.Add(new BlockingSendHandler(sockets));
     };
+
+    private static void Prepare(SocketsHttpHandler primary)
+    {
+        try
+        {
+            primary.ConnectCallback ??= HappyEyeballs.ConnectCallback;
+            primary.ActivityHeadersPropagator = CallPropagator.Wrap(primary.ActivityHeadersPropagator);
+        }
+        catch (InvalidOperationException)
+        {
+            // The application shares a handler that is already in use. It works, but keeps its own way to connect, and its spans.
+        }
+    }
 }

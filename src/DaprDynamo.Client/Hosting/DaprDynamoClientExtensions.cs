@@ -75,7 +75,7 @@ public static class DaprDynamoClientExtensions
         }
 
         var optionsName = key ?? Options.DefaultName;
-        var httpName = key is null ? nameof(DaprDynamoClient) : $"{nameof(DaprDynamoClient)}:{key}";
+        var httpName = HttpClientNames.Of(key);
         var client = ServiceDescriptor.KeyedTransient(key, (provider, _) => new DaprDynamoClient(
             CreateHttpClient(provider, httpName),
             OptionsOf(provider, optionsName),

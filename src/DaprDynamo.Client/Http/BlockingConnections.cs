@@ -1,3 +1,5 @@
+using DaprDynamo.Contracts.Connections;
+
 namespace DaprDynamo.Client.Http;
 
 /// <summary>
@@ -9,12 +11,13 @@ internal static class BlockingConnections
     /// <summary>Creates a handler with the settings of <paramref name="primary"/> that apply to HTTP/1.1.</summary>
     internal static SocketsHttpHandler CreateLike(SocketsHttpHandler primary)
     {
+        var applicationCallback = primary.ConnectCallback == HappyEyeballs.ConnectCallback ? null : primary.ConnectCallback;
         var copy = new SocketsHttpHandler
         {
             ActivityHeadersPropagator = primary.ActivityHeadersPropagator,
             AllowAutoRedirect = primary.AllowAutoRedirect,
             AutomaticDecompression = primary.AutomaticDecompression,
-            ConnectCallback = primary.ConnectCallback ?? ConnectionStream.ConnectAsync,
+            ConnectCallback = applicationCallback ?? ConnectionStream.ConnectAsync,
             ConnectTimeout = primary.ConnectTimeout,
             CookieContainer = primary.CookieContainer,
             Credentials = primary.Credentials,

@@ -6,10 +6,10 @@ namespace DaprDynamo.Client.Http;
 /// The innermost handler, which sends the attempts of a <see cref="BlockingCall"/> synchronously. The handlers before it see an
 /// asynchronous request, because most of them override only <c>SendAsync</c>, and <c>Send</c> would skip them.
 /// </summary>
-/// <param name="connections">Sends these attempts, and is disposed with this handler; null to use the primary handler.</param>
-internal sealed class BlockingSendHandler(SocketsHttpHandler? connections) : DelegatingHandler
+/// <param name="primary">The source of the settings of <see cref="BlockingConnections"/>; null to send through the inner handler.</param>
+internal sealed class BlockingSendHandler(SocketsHttpHandler? primary) : DelegatingHandler
 {
-    private readonly Sender? _connections = connections is null ? null : new(connections);
+    private readonly Lazy<Sender>? _connections = primary is null ? null : new(() => new(BlockingConnections.CreateLike(primary)));
 
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
         BlockingCall.Of(request) is { } call && SupportsSend(InnerHandler) && SupportsSend(request)
@@ -18,9 +18,9 @@ internal sealed class BlockingSendHandler(SocketsHttpHandler? connections) : Del
 
     protected override void Dispose(bool disposing)
     {
-        if (disposing)
+        if (disposing && _connections is { IsValueCreated: true })
         {
-            _connections?.Dispose();
+            _connections.Value.Dispose();
         }
 
         base.Dispose(disposing);
@@ -40,7 +40,7 @@ internal sealed class BlockingSendHandler(SocketsHttpHandler? connections) : Del
     private HttpResponseMessage SendAndBuffer(HttpRequestMessage request, CancellationToken cancellationToken) =>
         ConnectionStream.WithoutThreadPool(() =>
         {
-            var response = _connections?.SendNow(request, cancellationToken) ?? Send(request, cancellationToken);
+            var response = _connections?.Value.SendNow(request, cancellationToken) ?? Send(request, cancellationToken);
             try
             {
                 // The synchronous methods of a response body cannot be cancelled.

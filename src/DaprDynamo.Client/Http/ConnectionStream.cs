@@ -1,4 +1,6 @@
+using System.Net;
 using System.Net.Sockets;
+using DaprDynamo.Contracts.Connections;
 
 namespace DaprDynamo.Client.Http;
 
@@ -11,6 +13,11 @@ namespace DaprDynamo.Client.Http;
 /// <param name="opener">The call that waits for the connection and its TLS handshake; null for a tunnel through a proxy.</param>
 internal sealed class ConnectionStream(Socket socket, BlockingCall? opener) : NetworkStream(socket, ownsSocket: true)
 {
+    private static readonly HappyEyeballs BlockingConnector = new(
+        static (host, cancellationToken) => RunOnOwnThreadAsync(() => Dns.GetHostAddresses(host), cancellationToken),
+        static (socket, endPoint) => RunOnOwnThreadAsync(() => Connect(socket, endPoint), CancellationToken.None),
+        OwnThreadTimeProvider.Instance);
+
     [ThreadStatic]
     private static bool _avoidsThreadPool;
 
@@ -18,29 +25,8 @@ internal sealed class ConnectionStream(Socket socket, BlockingCall? opener) : Ne
     internal static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken)
     {
         var opener = BlockingCall.Of(context.InitialRequestMessage);
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
-        {
-            if (opener is null)
-            {
-                await socket.ConnectAsync(context.DnsEndPoint, cancellationToken).ConfigureAwait(false);
-                return new ConnectionStream(socket, opener: null);
-            }
-
-            // Do not wait for the thread after a cancellation, because closing the socket does not interrupt a name resolution.
-            return await RunOnOwnThreadAsync(socket, Connect, cancellationToken).WaitAsync(cancellationToken).ConfigureAwait(false);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
-
-        ConnectionStream Connect()
-        {
-            socket.Connect(context.DnsEndPoint);
-            return new(socket, opener);
-        }
+        var connector = opener is null ? HappyEyeballs.Default : BlockingConnector;
+        return new ConnectionStream(await connector.ConnectAsync(context.DnsEndPoint, cancellationToken).ConfigureAwait(false), opener);
     }
 
     /// <summary>Runs an operation whose asynchronous reads must complete even if the thread pool has no free thread.</summary>
@@ -60,10 +46,16 @@ internal sealed class ConnectionStream(Socket socket, BlockingCall? opener) : Ne
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
         (_avoidsThreadPool || opener is { IsRunning: true }) && !CanReadNow()
-            ? new(ReadOnOwnThreadAsync(buffer, cancellationToken))
+            ? new(RunOnOwnThreadAsync(() => ReadOrAbort(buffer, cancellationToken), cancellationToken))
             : base.ReadAsync(buffer, cancellationToken);
 
-    private static Task<T> RunOnOwnThreadAsync<T>(Socket socket, Func<T> operation, CancellationToken cancellationToken)
+    private static Socket Connect(Socket socket, IPEndPoint endPoint)
+    {
+        socket.Connect(endPoint);
+        return socket;
+    }
+
+    private static Task<T> RunOnOwnThreadAsync<T>(Func<T> operation, CancellationToken cancellationToken)
     {
         var avoidsThreadPool = _avoidsThreadPool;
         return Task.Factory.StartNew(Run, cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default);
@@ -72,15 +64,7 @@ internal sealed class ConnectionStream(Socket socket, BlockingCall? opener) : Ne
         {
             // This stays set for the continuations, which run on this thread and may read again.
             _avoidsThreadPool = avoidsThreadPool;
-            using var abort = cancellationToken.Register(socket.Dispose);
-            try
-            {
-                return operation();
-            }
-            catch (Exception failure) when (cancellationToken.IsCancellationRequested)
-            {
-                throw new OperationCanceledException(failure.Message, failure, cancellationToken);
-            }
+            return operation();
         }
     }
 
@@ -97,6 +81,16 @@ internal sealed class ConnectionStream(Socket socket, BlockingCall? opener) : Ne
         }
     }
 
-    private Task<int> ReadOnOwnThreadAsync(Memory<byte> buffer, CancellationToken cancellationToken) =>
-        RunOnOwnThreadAsync(Socket, () => Read(buffer.Span), cancellationToken);
+    private int ReadOrAbort(Memory<byte> buffer, CancellationToken cancellationToken)
+    {
+        using var abort = cancellationToken.Register(Socket.Dispose);
+        try
+        {
+            return Read(buffer.Span);
+        }
+        catch (Exception failure) when (cancellationToken.IsCancellationRequested)
+        {
+            throw new OperationCanceledException(failure.Message, failure, cancellationToken);
+        }
+    }
 }

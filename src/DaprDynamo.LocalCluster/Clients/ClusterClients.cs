@@ -1,6 +1,7 @@
 using DaprDynamo.Client;
 using DaprDynamo.Client.Configuration;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Contracts.Connections;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.LocalCluster.Output;
 
@@ -17,7 +18,7 @@ internal sealed class ClusterClients : IDisposable
     /// <param name="apiToken">The bearer token for the key API; null to send none.</param>
     /// <param name="clusterToken">The bearer token for the admin API; null to send none.</param>
     internal ClusterClients(Uri address, string? apiToken, string? clusterToken)
-        : this(new SocketsHttpHandler(), AddressSelection.Of(address), new ClusterConnectionSettings([address], apiToken, clusterToken))
+        : this(CreateConnections(), AddressSelection.Of(address), new ClusterConnectionSettings([address], apiToken, clusterToken))
     {
     }
 
@@ -62,7 +63,7 @@ internal sealed class ClusterClients : IDisposable
         ClusterConnectionSettings settings, ClusterApi api, CancellationToken cancellationToken)
     {
         // The command reuses the probes' connections, so that a load balancer among the addresses keeps leading to the probed node.
-        var connections = new SocketsHttpHandler();
+        var connections = CreateConnections();
         try
         {
             using var http = CreateHttpClient(connections);
@@ -119,6 +120,8 @@ internal sealed class ClusterClients : IDisposable
         Admin.Dispose();
         _http.Dispose();
     }
+
+    private static SocketsHttpHandler CreateConnections() => new() { ConnectCallback = HappyEyeballs.ConnectCallback };
 
     private static HttpClient CreateHttpClient(SocketsHttpHandler connections)
     {

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
+using DaprDynamo.Contracts.Connections;
 using Microsoft.AspNetCore.Authentication.OpenIdConnect;
 using Microsoft.AspNetCore.WebUtilities;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
@@ -12,7 +13,8 @@ namespace DaprDynamo.Portal.Access;
 /// authorization requests, or in its <c>Authorization</c> header. A provider that offers both may accept only the one that was registered
 /// for this client, which its discovery document does not state. So a refused request is sent once more, by the other method.
 /// </summary>
-internal sealed class OidcClientSecretHandler(OpenIdConnectOptions options) : DelegatingHandler(new HttpClientHandler())
+internal sealed class OidcClientSecretHandler(OpenIdConnectOptions options)
+    : DelegatingHandler(new SocketsHttpHandler { ConnectCallback = HappyEyeballs.ConnectCallback })
 {
     internal const string FormMethod = "client_secret_post";
     internal const string HeaderMethod = "client_secret_basic";

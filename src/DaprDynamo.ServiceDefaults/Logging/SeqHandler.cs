@@ -1,4 +1,5 @@
 using System.Net;
+using DaprDynamo.Contracts.Connections;
 using DaprDynamo.ServiceDefaults.Options;
 
 namespace DaprDynamo.ServiceDefaults.Logging;
@@ -9,8 +10,14 @@ namespace DaprDynamo.ServiceDefaults.Logging;
 /// </param>
 /// <param name="shutdown">Cancels all requests.</param>
 internal sealed class SeqHandler(Action<string?> completed, CancellationToken shutdown) : DelegatingHandler(
-    // Send no trace headers, because a batch of log events belongs to no single trace.
-    new SocketsHttpHandler { PooledConnectionLifetime = TimeSpan.FromMinutes(5), ActivityHeadersPropagator = null })
+    new SocketsHttpHandler
+    {
+        ConnectCallback = HappyEyeballs.ConnectCallback,
+        PooledConnectionLifetime = TimeSpan.FromMinutes(5),
+
+        // Send no trace headers, because a batch of log events belongs to no single trace.
+        ActivityHeadersPropagator = null,
+    })
 {
     private const int TimeoutSeconds = 10;
     private const int MaxResponseSizeBytes = 64 * 1024;

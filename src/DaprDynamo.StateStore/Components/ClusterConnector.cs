@@ -2,6 +2,7 @@ using System.Diagnostics;
 using DaprDynamo.Client;
 using DaprDynamo.Client.Keys;
 using DaprDynamo.Client.Routing;
+using DaprDynamo.Contracts.Connections;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.ServiceDefaults;
 using DaprDynamo.StateStore.Configuration;
@@ -35,6 +36,8 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
 
     internal static HttpMessageHandler CreateHandler(IConfiguration configuration) => new SocketsHttpHandler
     {
+        ConnectCallback = HappyEyeballs.ConnectCallback,
+
         // A host that is down never refuses a connection, so a short timeout leaves time to fail over.
         ConnectTimeout = TimeSpan.FromSeconds(2),
 

@@ -7,6 +7,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Contracts.Connections;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Transport.Configuration;
 using DaprDynamo.Transport.Links;
@@ -77,18 +78,18 @@ public sealed partial class TcpCarrier : ILinkCarrier, IDisposable
 
     private async Task<Socket> ConnectAsync(string host, int port, CancellationToken cancellationToken)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        Socket? socket = null;
         try
         {
             using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             timeout.CancelAfter(_options.ConnectTimeoutMs);
-            await socket.ConnectAsync(host, port, timeout.Token).ConfigureAwait(false);
+            socket = await HappyEyeballs.Default.ConnectAsync(new DnsEndPoint(host, port), timeout.Token).ConfigureAwait(false);
             LinkSocket.EnableKeepAlive(socket);
             return socket;
         }
         catch (Exception failure)
         {
-            socket.Dispose();
+            socket?.Dispose();
             if (failure is OperationCanceledException && !cancellationToken.IsCancellationRequested)
             {
                 throw new IOException($"The connection timed out after {_options.ConnectTimeoutMs} ms.", failure);

@@ -8,6 +8,7 @@ namespace DaprDynamo.UnitTests.Architecture;
 /// The folders of each project form layers, listed here from the bottom up. A folder uses only those before it in the list. The files
 /// in the project's root folder are the top layer, unless the list places that folder elsewhere.
 /// </summary>
+[Trait("Tier", "Second")]
 public partial class LayerTests
 {
     private const string Client = "DaprDynamo.Client";
@@ -28,7 +29,7 @@ public partial class LayerTests
         ],
         ["DaprDynamo.Storage"] = ["Configuration", "Counts", "Commits", "Database", "Memory", "Log", "Maintenance", "Listing"],
         ["DaprDynamo.Transport"] = ["Configuration", "Protocol", "Frames", "Links", "Carriers", "Discovery"],
-        ["DaprDynamo.Contracts"] = ["PublicApi", "Admin", "Telemetry", "Hub"],
+        ["DaprDynamo.Contracts"] = ["Connections", "PublicApi", "Admin", "Telemetry", "Hub"],
         [Client] =
         [
             "Configuration", "Errors", "Diagnostics", "Http", "Routing", "Keys", "Updates", "Batches", "Transactions", "Watches", "Locks",

@@ -3,6 +3,7 @@ using Xunit;
 namespace DaprDynamo.UnitTests.Architecture;
 
 /// <summary>Checks that each project depends only on the projects that the design allows.</summary>
+[Trait("Tier", "Second")]
 public class ProjectReferenceTests
 {
     private static readonly Dictionary<string, string[]> AllowedDependencies = new(StringComparer.Ordinal)
@@ -18,7 +19,7 @@ public class ProjectReferenceTests
         ["DaprDynamo.Dapr"] = ["DaprDynamo.Contracts"],
         ["DaprDynamo.Cluster"] = ["DaprDynamo.Core"],
         ["DaprDynamo.Storage"] = ["DaprDynamo.Core", "DaprDynamo.Cluster", "DaprDynamo.Disk"],
-        ["DaprDynamo.Transport"] = ["DaprDynamo.Core", "DaprDynamo.Cluster", "DaprDynamo.Dapr"],
+        ["DaprDynamo.Transport"] = ["DaprDynamo.Core", "DaprDynamo.Cluster", "DaprDynamo.Dapr", "DaprDynamo.Contracts"],
         ["DaprDynamo.Node"] =
         [
             "DaprDynamo.Contracts", "DaprDynamo.ServiceDefaults", "DaprDynamo.HttpApi", "DaprDynamo.Dapr",

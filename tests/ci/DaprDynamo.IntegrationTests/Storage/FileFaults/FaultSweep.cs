@@ -39,7 +39,7 @@ internal static partial class FaultSweep
     };
 
     /// <summary>Usage: ERRNO IS_LASTING SCENARIO...</summary>
-    public static async Task<int> Main(string[] arguments)
+    internal static async Task<int> RunAsync(string[] arguments)
     {
         var error = int.Parse(arguments[0], CultureInfo.InvariantCulture);
         var isLasting = bool.Parse(arguments[1]);

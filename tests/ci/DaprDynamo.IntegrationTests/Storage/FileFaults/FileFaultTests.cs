@@ -41,7 +41,7 @@ public sealed class FileFaultTests
         await using var sweep = ChildProcess.StartProgram(
             "sweep",
             "dotnet",
-            ["exec", typeof(FaultSweep).Assembly.Location, $"{error}", $"{isLasting}", .. scenarios],
+            ["exec", typeof(ChildProgram).Assembly.Location, nameof(FaultSweep), $"{error}", $"{isLasting}", .. scenarios],
             work.Path,
             new Dictionary<string, string>(StringComparer.Ordinal) { [FaultInjector.LibraryVariable] = library });
 
