@@ -134,6 +134,7 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
 
     /// <summary>The record has what all three replicas of a key can accept while they cannot reach each other.</summary>
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Largest_record_is_restored_through_the_portal_and_backed_up_again()
     {
         await using var portal = await TestPortal.StartAsync([$"--Portal:Nodes:0={clusters.Large[1].Address}"]);

@@ -28,6 +28,7 @@ public sealed class InterruptionTests(InterruptionTests.OneNode node) : IClassFi
     [InlineData(true, false, true)]
     [InlineData(true, true, false)]
     [InlineData(true, true, true)]
+    [Trait("Tier", "Second")]
     public async Task Restore_gives_the_same_keys_after_any_interruption(bool overwrites, bool takesEffect, bool killsTool)
     {
         // The file needs three batches, three writes of siblings, two checks of the cluster's ID and, to overwrite, three comparisons.

@@ -42,6 +42,7 @@ public sealed class RecordSizeTests
     [Theory]
     [InlineData(DataFormat.JsonLines)]
     [InlineData(DataFormat.Csv)]
+    [Trait("Tier", "Second")]
     public async Task Export_of_the_largest_record_is_imported(DataFormat format)
     {
         var entry = LargestEntry("k");
@@ -101,6 +102,7 @@ public sealed class RecordSizeTests
     [Theory]
     [InlineData(DataFormat.JsonLines)]
     [InlineData(DataFormat.Csv)]
+    [Trait("Tier", "Second")]
     public async Task Largest_value_of_a_Dapr_application_survives_a_restore_and_an_export(DataFormat format)
     {
         await using var node = await TestNode.StartAsync(configure: services => services.AddSingleton(new RequestBodyReader(MiB)));

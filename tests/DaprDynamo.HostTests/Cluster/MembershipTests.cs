@@ -13,6 +13,7 @@ public sealed class MembershipTests
     private const int KeyCount = 200;
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Node_that_leaves_on_shutdown_hands_over_its_data_and_can_rejoin()
     {
         await using var cluster = await StartAsync(3);
@@ -31,6 +32,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Removed_node_rejoins_only_with_an_empty_disk()
     {
         await using var cluster = await StartAsync(5);

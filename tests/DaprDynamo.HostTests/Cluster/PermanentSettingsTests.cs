@@ -17,6 +17,7 @@ public sealed class PermanentSettingsTests
     [InlineData("Dynamo:Replicas", "5", "3")]
     [InlineData("Dynamo:ClusterName", "renamed", "daprdynamo")]
     [InlineData("Dynamo:Partitions", "64", "256")]
+    [Trait("Tier", "Second")]
     public async Task Member_starts_only_with_the_value_that_its_cluster_was_created_with(string setting, string changed, string original)
     {
         await using var cluster = await StartAsync(2);
@@ -46,6 +47,7 @@ public sealed class PermanentSettingsTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Departed_node_rejoins_with_the_value_that_the_last_member_has_changed_to()
     {
         await using var cluster = await StartAsync(2);
@@ -78,6 +80,7 @@ public sealed class PermanentSettingsTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Wiped_node_with_another_value_rejoins_after_the_value_is_corrected()
     {
         await using var cluster = await StartAsync(2);

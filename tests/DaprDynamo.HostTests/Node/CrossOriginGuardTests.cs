@@ -8,7 +8,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Node;
 
 /// <summary>Tests a node's protection against requests that other websites make through a browser (CSRF and DNS rebinding).</summary>
-public sealed class CrossOriginGuardTests
+public sealed class CrossOriginGuardTests(SharedHosts hosts) : IClassFixture<SharedHosts>
 {
     private const string BothTokens = "Dynamo:ClusterToken=a|Dynamo:ApiToken=b";
     private const string AnonymousPublicAccess = "urls=http://127.0.0.1:0;http://0.0.0.0:0|Dynamo:AllowAnonymous=true";
@@ -28,7 +28,7 @@ public sealed class CrossOriginGuardTests
     [InlineData("GET", "/peer", "Host", "evil.example")]
     public async Task Cross_origin_write_or_unknown_host_name_is_rejected(string method, string path, string header, string value)
     {
-        await using var node = await StartAsync("");
+        var node = await GetReadyNodeAsync("");
 
         using var response = await SendAsync(node, method, path, header, value);
 
@@ -49,7 +49,7 @@ public sealed class CrossOriginGuardTests
     [InlineData("AllowedHosts=db.example", "GET", "Host", "127.0.0.1")]
     public async Task Request_with_an_allowed_host_name_or_origin_is_served(string settings, string method, string header, string value)
     {
-        await using var node = await StartAsync(settings);
+        var node = await GetReadyNodeAsync(settings);
 
         using var response = await SendAsync(node, method, "/v1/cart", header, value);
 
@@ -65,7 +65,7 @@ public sealed class CrossOriginGuardTests
     [InlineData("node-1.nodes:5081", "Dynamo:Seeds:0=http://node-1.nodes:5081", HttpStatusCode.OK)]
     public async Task Peer_endpoint_accepts_internal_host_names_only(string name, string settings, HttpStatusCode expected)
     {
-        await using var node = await TestNode.StartAsync(ParseSettings(settings));
+        var node = await GetNodeAsync(settings);
 
         using var response = await SendAsync(node, "GET", PeerPort.Path, "Host", name);
 
@@ -82,7 +82,7 @@ public sealed class CrossOriginGuardTests
     [InlineData("", "/healthz/live", HttpStatusCode.OK)]
     public async Task Host_name_is_not_checked_on_routes_that_require_a_token(string settings, string path, HttpStatusCode expected)
     {
-        await using var node = await StartAsync(settings);
+        var node = await GetReadyNodeAsync(settings);
 
         using var response = await SendAsync(node, "GET", path, "Host", "any.example");
 
@@ -94,7 +94,7 @@ public sealed class CrossOriginGuardTests
     [InlineData("https://evil.example", null)]
     public async Task Allowed_origins_get_CORS_headers(string origin, string? allowed)
     {
-        await using var node = await StartAsync("AllowedOrigins=https://shop.example;https://admin.example");
+        var node = await GetReadyNodeAsync("AllowedOrigins=https://shop.example;https://admin.example");
         using var preflight = new HttpRequestMessage(HttpMethod.Options, "/v1/cart")
         {
             Headers = { { "Origin", origin }, { "Access-Control-Request-Method", "DELETE" } },
@@ -130,9 +130,12 @@ public sealed class CrossOriginGuardTests
         settings.Split('|', StringSplitOptions.RemoveEmptyEntries).Select(part => part.Split('=', 2))
             .ToDictionary(part => part[0], part => (string?)part[1]);
 
-    private static async Task<TestNode> StartAsync(string settings)
+    private Task<TestNode> GetNodeAsync(string settings) =>
+        hosts.GetOrStartAsync(settings, () => TestNode.StartAsync(ParseSettings(settings)));
+
+    private async Task<TestNode> GetReadyNodeAsync(string settings)
     {
-        var node = await TestNode.StartAsync(ParseSettings(settings));
+        var node = await GetNodeAsync(settings);
         await node.WaitUntilReadyAsync();
         return node;
     }

@@ -45,6 +45,7 @@ public sealed class DiagnosticsTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Node_reports_the_shortest_round_trip_only_to_another_zone()
     {
         await using var cluster = await TestCluster.StartAsync(2);

@@ -53,6 +53,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Renewed_certificate_is_used_on_both_ports_without_closing_a_connection()
     {
         var files = new TestCertificateAuthority("cluster", _folder);

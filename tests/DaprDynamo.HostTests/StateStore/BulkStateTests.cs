@@ -73,6 +73,7 @@ public sealed class BulkStateTests(StateStoreFixture store)
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Bulk_requests_may_have_more_keys_than_one_batch()
     {
         var keys = Enumerable.Range(0, KeyApi.MaxBatchOperations + 1).Select(number => $"{_first}-{number}").ToList();

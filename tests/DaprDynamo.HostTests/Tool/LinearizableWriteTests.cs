@@ -80,6 +80,7 @@ public sealed class LinearizableWriteTests(RequestViewTests.ThreeNodes nodes) : 
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Without_a_majority_deletes_use_the_quorums_of_the_cluster_and_warn()
     {
         var settings = new Dictionary<string, string?> { ["Dynamo:ReadQuorum"] = "1", ["Dynamo:WriteQuorum"] = "1" };

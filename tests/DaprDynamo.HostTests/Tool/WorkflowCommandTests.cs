@@ -38,6 +38,7 @@ public sealed class WorkflowCommandTests(RunningStore store) : IClassFixture<Run
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Odd_IDs_are_listed_escaped_and_shown()
     {
         string[] ids = ["a", "a||b", "a|", "a/../b", "<b>\u001b[31m"];
@@ -54,6 +55,7 @@ public sealed class WorkflowCommandTests(RunningStore store) : IClassFixture<Run
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Events_that_each_exceed_a_batch_response_are_read_whole()
     {
         var text = new string('x', 4_000_000);

@@ -61,6 +61,7 @@ public sealed class ZoneCommandTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Rebalance_says_why_a_member_has_no_zone_in_the_ring()
     {
         await using var cluster = await TestCluster.StartAsync(1, InZone("a"));

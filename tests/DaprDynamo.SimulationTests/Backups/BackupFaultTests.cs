@@ -15,6 +15,7 @@ namespace DaprDynamo.SimulationTests.Backups;
 /// </summary>
 [Collection(ManySeedsCollection.Name)]
 [Trait("Load", "ManySeeds")]
+[Trait("Tier", "Second")]
 public sealed class BackupFaultTests(ITestOutputHelper output)
 {
     private const long FirstSeed = 98_000_001;

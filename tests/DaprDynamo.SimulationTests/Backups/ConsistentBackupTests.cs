@@ -59,6 +59,7 @@ public sealed class ConsistentBackupTests : IDisposable
     [InlineData(1)]
     [InlineData(200)]
     [InlineData(2_000)]
+    [Trait("Tier", "Second")]
     public void Repeated_pauses_take_less_than_a_second_of_any_ten(int holdMs)
     {
         var writes = _scenario.RepeatTransaction(Nodes[0], () => [Put(Inside, "1"), Put(Outside, "1")]);

@@ -26,6 +26,7 @@ public sealed class EngineSupportTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
+    [Trait("Tier", "Second")]
     public async Task Write_that_only_one_replica_has_is_listed_and_read(int replica)
     {
         await using var cluster = await LinkedCluster.StartAsync();

@@ -65,6 +65,7 @@ public class BatchTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Concurrent_batches_from_many_clients_lose_no_write()
     {
         await using var cluster = await LinkedCluster.StartAsync();

@@ -48,6 +48,7 @@ public class RecordMemoryTests
 
     [Theory]
     [MemberData(nameof(KindsAndNodes))]
+    [Trait("Tier", "Second")]
     public async Task Memory_use_of_concurrent_batches_is_bounded(string kind, int nodes)
     {
         var meter = new LoadedRecordMeter();
@@ -70,6 +71,7 @@ public class RecordMemoryTests
 
     [Theory]
     [MemberData(nameof(KindsAndNodes))]
+    [Trait("Tier", "Second")]
     public async Task Memory_use_of_concurrent_single_operations_is_bounded(string kind, int nodes)
     {
         var meter = new LoadedRecordMeter();
@@ -164,6 +166,7 @@ public class RecordMemoryTests
     [Theory]
     [InlineData("overwrite")]
     [InlineData("put")]
+    [Trait("Tier", "Second")]
     public async Task Replica_that_lags_behind_the_quorum_loads_only_what_its_budget_allows(string kind)
     {
         var lagging = new LoadedRecordMeter();

@@ -19,6 +19,7 @@ public class FaultPairTests
 
     /// <summary>Fails if a change to the engine's messages hides a step from the simulator.</summary>
     [Fact]
+    [Trait("Tier", "Second")]
     public void Every_protocol_step_triggers_a_fault_of_a_pair()
     {
         var steps = Enum.GetValues<ProtocolStep>();

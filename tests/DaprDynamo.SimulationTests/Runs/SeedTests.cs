@@ -11,6 +11,7 @@ namespace DaprDynamo.SimulationTests.Runs;
 /// </summary>
 [Collection(ManySeedsCollection.Name)]
 [Trait("Load", "ManySeeds")]
+[Trait("Tier", "Second")]
 public class SeedTests
 {
     private const int Seeds = 60;

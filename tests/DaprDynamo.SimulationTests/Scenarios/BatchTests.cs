@@ -80,6 +80,7 @@ public class BatchTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public void Coordinator_crash_during_a_batch_leaves_at_most_one_value_per_key()
     {
         using var scenario = Scenario.Start(Engine);

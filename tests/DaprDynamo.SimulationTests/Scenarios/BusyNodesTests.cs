@@ -33,6 +33,7 @@ public class BusyNodesTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public void Slow_cluster_serves_all_requests_while_each_node_crashes_in_turn()
     {
         using var scenario = Scenario.Start(Engine);

@@ -47,6 +47,7 @@ public class DeadMembersTests
 
     [Theory]
     [MemberData(nameof(MemberPairsToRemove))]
+    [Trait("Tier", "Second")]
     public void Two_of_six_members_can_be_removed_without_data_loss(int first, int second)
     {
         using var scenario = Scenario.Start(Engine, nodes: 6);

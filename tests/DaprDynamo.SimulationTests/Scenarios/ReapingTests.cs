@@ -66,6 +66,7 @@ public class ReapingTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "Second")]
     public void Idle_cluster_with_deleted_keys_sends_only_heartbeats(bool isOneAway)
     {
         using var scenario = Scenario.Start(Engine, nodes: 4);
@@ -111,6 +112,7 @@ public class ReapingTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public void Sweep_that_falls_behind_takes_larger_steps()
     {
         var few = new CapacityLimits { MaxTombstonesPerMessage = 1, MaxTombstonesPerMessageWhenBehind = 50 };

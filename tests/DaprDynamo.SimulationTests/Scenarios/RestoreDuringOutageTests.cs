@@ -57,6 +57,7 @@ public sealed class RestoreDuringOutageTests : IDisposable
     [InlineData(3, 2)]
     [InlineData(5, 1)]
     [InlineData(5, 2)]
+    [Trait("Tier", "Second")]
     public void Copies_of_different_ages_recover_after_the_other_members_are_removed(int size, int lostCount)
     {
         List<MemoryRecordStore> copies = [StartAndCopy(size), .. _nodes.Skip(1).Select(Copy)];

@@ -46,6 +46,7 @@ public class ZoneTests
     [InlineData("a")]
     [InlineData("b")]
     [InlineData("c")]
+    [Trait("Tier", "Second")]
     public void Six_nodes_get_three_zones_and_then_lose_one_without_a_failed_request(string lostZone)
     {
         using var scenario = Scenario.Start(Engine, nodes: 6);

@@ -18,6 +18,7 @@ public sealed class ContentionTests
     private static readonly Key[] HotKeys = [.. ManyKeys.Of(5)];
 
     [Fact]
+    [Trait("Tier", "Second")]
     public void Two_hundred_clients_on_five_keys_keep_the_goodput_of_eight()
     {
         var random = new Random(1);
@@ -33,6 +34,7 @@ public sealed class ContentionTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public void Transactions_that_check_the_same_key_never_have_an_unknown_outcome()
     {
         var results = RunClients(300, client => [Check(HotKeys[0], Condition.AnyValue), Put(Key.FromText($"own/{client}"), "1")]);

@@ -15,6 +15,7 @@ public class StreamFaultTests
     private static readonly IReadOnlyList<Key> Keys = ManyKeys.Of(40);
 
     [Fact]
+    [Trait("Tier", "Second")]
     public void Writes_from_across_a_network_partition_are_emitted_after_it_heals()
     {
         using var scenario = Scenario.Start(Engine);
@@ -36,6 +37,7 @@ public class StreamFaultTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public void Write_that_reaches_its_replicas_as_a_hint_is_emitted_once_as_created()
     {
         using var scenario = Scenario.Start(Engine);

@@ -115,6 +115,7 @@ public class WatchedChangesTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public void Watch_resumes_on_another_node_ten_minutes_after_its_node_crashed()
     {
         using var scenario = Scenario.Start(Engine);

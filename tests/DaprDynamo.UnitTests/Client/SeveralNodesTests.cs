@@ -90,6 +90,7 @@ public sealed class SeveralNodesTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Member_that_the_client_cannot_reach_gets_no_request()
     {
         // The nodes are in a private network, and only n1 has a public address.

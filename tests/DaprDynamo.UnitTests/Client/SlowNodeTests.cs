@@ -80,6 +80,7 @@ public sealed class SlowNodeTests : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData("GET")]
     [InlineData("POST")]
+    [Trait("Tier", "Second")]
     public async Task Client_learns_to_avoid_a_frozen_node_even_if_all_calls_to_it_are_cancelled(string method)
     {
         _nodes.Frozen["n2"] = true;

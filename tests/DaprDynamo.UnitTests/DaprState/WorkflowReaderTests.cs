@@ -48,6 +48,7 @@ public sealed class WorkflowReaderTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Transactions_between_any_two_reads_never_show_a_false_status_or_an_error()
     {
         var random = new Random(TestSeed.Value);
@@ -106,6 +107,7 @@ public sealed class WorkflowReaderTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Damaged_values_never_break_the_reader_the_decoder_or_the_tool()
     {
         var random = new Random(TestSeed.Value);

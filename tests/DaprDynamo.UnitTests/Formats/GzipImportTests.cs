@@ -27,6 +27,7 @@ public sealed class GzipImportTests
     [Theory]
     [InlineData(3)]
     [InlineData(4)]
+    [Trait("Tier", "Second")]
     public async Task Concatenated_files_from_a_pipe_give_all_their_records(int seed)
     {
         var random = new Random(seed);

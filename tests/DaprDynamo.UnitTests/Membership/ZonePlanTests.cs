@@ -233,6 +233,7 @@ public class ZonePlanTests(ITestOutputHelper output)
     [InlineData("abcdabcd", 256)]
     [InlineData("abcabcabcabc", 256)]
     [InlineData("abcabcabcabcabcabcabcabc", 1024)]
+    [Trait("Tier", "Second")]
     public void Rebalance_evens_out_the_replicas_within_each_zone(string zones, int partitions)
     {
         var ring = Unzoned(zones.Length, partitions);

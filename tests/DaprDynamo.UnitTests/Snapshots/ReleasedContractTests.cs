@@ -20,6 +20,7 @@ public class ReleasedContractTests
 
     [Theory]
     [MemberData(nameof(Versions))]
+    [Trait("Tier", "Second")]
     public void Released_client_can_deserialize_every_value_of_the_current_contracts(string version)
     {
         var released = ReleasedPackages.Of(Release.Of(version));

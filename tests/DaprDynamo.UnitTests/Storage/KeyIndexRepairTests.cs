@@ -37,6 +37,7 @@ public sealed class KeyIndexRepairTests : IDisposable
     [InlineData("values_size_bytes = 1")]
     [InlineData("changed_at_ms = 7")]
     [InlineData("expires_at_ms = 1")]
+    [Trait("Tier", "Second")]
     public async Task Listing_that_meets_a_corrupt_row_is_right_and_starts_a_rebuild(string assignmentSql)
     {
         await FillAsync();
@@ -72,6 +73,7 @@ public sealed class KeyIndexRepairTests : IDisposable
     [InlineData("startup")]
     [InlineData("listing")]
     [InlineData("write")]
+    [Trait("Tier", "Second")]
     public async Task Corrupt_page_fails_no_request_and_no_restart(string foundBy)
     {
         await FillAsync();
@@ -107,6 +109,7 @@ public sealed class KeyIndexRepairTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Tier", "Second")]
     public async Task Deletes_let_the_rebuild_continue_on_a_nearly_full_disk(bool canShrink)
     {
         await FillAsync();
@@ -160,6 +163,7 @@ public sealed class KeyIndexRepairTests : IDisposable
     [InlineData("DELETE FROM live_keys", 1000)]
     [InlineData($"DELETE FROM records WHERE {OneKeySql}", 999)]
     [InlineData($"UPDATE live_keys SET siblings = 2 WHERE {OneKeySql}", 1000)]
+    [Trait("Tier", "Second")]
     public async Task Scrub_finds_an_index_that_differs_from_the_records(string sql, int keyCount)
     {
         await FillAsync();
@@ -173,6 +177,7 @@ public sealed class KeyIndexRepairTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Scrub_accepts_an_index_that_writes_and_flushes_are_changing()
     {
         await FillAsync();

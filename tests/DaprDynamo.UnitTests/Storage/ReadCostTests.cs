@@ -33,6 +33,7 @@ public sealed class ReadCostTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "Second")]
     public async Task Lookups_and_listings_do_not_read_neighbouring_large_values(bool isMigrated)
     {
         Needs.Linux("it reads the I/O counters of a thread");
@@ -86,6 +87,7 @@ public sealed class ReadCostTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Start_repair_and_expiry_read_only_their_part_of_the_index()
     {
         Needs.Linux("it reads the I/O counters of a thread");

@@ -30,6 +30,7 @@ public sealed class RowFilterTests : IDisposable
     [Theory]
     [InlineData(0)]
     [InlineData(64 * 1024)]
+    [Trait("Tier", "Second")]
     public async Task Rows_written_before_during_and_after_a_build_are_found(int maxLogSizeBytes)
     {
         await using var store = await OpenAsync(maxLogSizeBytes);

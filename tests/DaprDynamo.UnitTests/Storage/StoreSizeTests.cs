@@ -54,6 +54,7 @@ public sealed class StoreSizeTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Deletes_reach_the_database_only_as_fast_as_it_shrinks()
     {
         // One chunk of the flush frees 8 MiB, and all of them 56 MiB.
@@ -131,6 +132,7 @@ public sealed class StoreSizeTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Small_file_on_a_nearly_full_disk_returns_the_space_of_removed_records()
     {
         var keys = StoreKeys.Numbered("small-", 10_000).ToList();
@@ -203,6 +205,7 @@ public sealed class StoreSizeTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Store_of_an_earlier_release_shrinks_its_file_when_opened()
     {
         await using (var store = Open(_folder))

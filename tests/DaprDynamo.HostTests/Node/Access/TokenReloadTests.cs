@@ -69,6 +69,7 @@ public sealed class TokenReloadTests : IDisposable
     [InlineData("Dynamo__Zone", "west", "Dynamo:Zone takes effect only after a restart")]
     [InlineData("Dynamo__ClusterToken", "added", "needs a restart")]
     [InlineData("clients.json", """{"Dynamo": {"ApiToken": """, "not valid JSON")]
+    [Trait("Tier", "Second")]
     public async Task Invalid_edit_keeps_the_old_tokens_and_warns(string name, string? content, string warning)
     {
         _secrets.Write(("Dynamo__ApiToken", "old"));
@@ -83,6 +84,7 @@ public sealed class TokenReloadTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Mistakes_of_other_teams_block_no_revocation_and_grant_nothing()
     {
         _secrets.Write(
@@ -143,6 +145,7 @@ public sealed class TokenReloadTests : IDisposable
     [Theory]
     [InlineData(false, 404)]
     [InlineData(true, 401)]
+    [Trait("Tier", "Second")]
     public async Task Stale_copy_revives_no_token_while_its_original_is_broken(bool isBrokenAtStart, int currentStatus)
     {
         const string Current = """{"Dynamo":{"Clients":{"a":{"Tokens":["current"],"Read":["*"]}}}}""";
@@ -162,6 +165,7 @@ public sealed class TokenReloadTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Clock_stays_valid_while_its_cluster_token_is_accepted()
     {
         _secrets.Write(("Dynamo__ClusterToken", "old"));

@@ -12,6 +12,7 @@ namespace DaprDynamo.HostTests.Node.Contract;
 
 /// <summary>Generates a client from the served OpenAPI document with NSwag, compiles it, and runs it against a node.</summary>
 [Collection(ContractNodesCollection.Name)]
+[Trait("Tier", "Second")]
 public sealed class GeneratedClientTests(ContractNodes nodes)
 {
     private const string Program = """

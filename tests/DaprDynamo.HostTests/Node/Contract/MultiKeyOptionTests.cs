@@ -101,6 +101,7 @@ public sealed class MultiKeyOptionTests(ContractNodes nodes)
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Quorum_of_one_lists_and_deletes_keys_while_the_default_quorum_is_unavailable()
     {
         await using var cluster = await TestCluster.StartAsync(2);

@@ -7,6 +7,7 @@ using Xunit;
 
 namespace DaprDynamo.HostTests.Node.PublicApi;
 
+[Trait("Tier", "Second")]
 public sealed class UnknownTimeResponseTests
 {
     private static readonly Dictionary<string, string?> Settings = new()

@@ -95,6 +95,7 @@ public sealed class WatchEndpointTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Node_that_has_left_ends_streams_and_long_polls()
     {
         await using var cluster = await TestCluster.StartAsync(4);
@@ -108,6 +109,7 @@ public sealed class WatchEndpointTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Node_that_cannot_reach_its_peers_ends_streams_and_long_polls()
     {
         await using var cluster = await TestCluster.StartAsync(3);

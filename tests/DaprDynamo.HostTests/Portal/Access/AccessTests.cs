@@ -11,7 +11,7 @@ using Xunit;
 
 namespace DaprDynamo.HostTests.Portal.Access;
 
-public sealed class AccessTests
+public sealed class AccessTests(SharedHosts hosts) : IClassFixture<SharedHosts>
 {
     private const string HubPath = "/hubs/cluster/negotiate?negotiateVersion=1";
     private static readonly string[] WithTokens = ["--Portal:Token=operators-secret", "--Portal:ViewerToken=viewers-secret"];
@@ -48,7 +48,7 @@ public sealed class AccessTests
     [Fact]
     public async Task Loopback_portal_needs_no_token_and_sends_security_headers()
     {
-        await using var portal = await PortalUnderTest.StartAsync();
+        var portal = await GetSharedPortalAsync();
         using var page = await portal.Http.GetAsync("/");
         Assert.Equal(HttpStatusCode.OK, page.StatusCode);
         var policy = Assert.Single(page.Headers.GetValues("Content-Security-Policy"));
@@ -65,7 +65,7 @@ public sealed class AccessTests
     public async Task Portal_without_a_token_rejects_unknown_hosts_and_cross_origin_writes(
         string method, string? host, string? origin, HttpStatusCode expected)
     {
-        await using var portal = await PortalUnderTest.StartAsync();
+        var portal = await GetSharedPortalAsync();
         using var request = new HttpRequestMessage(new HttpMethod(method), method == "GET" ? "/" : "/v1/cart");
         request.Headers.Host = host;
         if (origin is not null)
@@ -114,7 +114,7 @@ public sealed class AccessTests
     [InlineData("guess", true, HttpStatusCode.Unauthorized)]
     public async Task Hub_accepts_operator_and_viewer_tokens_in_header_or_query(string? token, bool asHeader, HttpStatusCode expected)
     {
-        await using var portal = await PortalUnderTest.StartAsync(WithTokens);
+        var portal = await GetSharedPortalAsync(WithTokens);
         using var request = new HttpRequestMessage(HttpMethod.Post, HubPath + (token is null || asHeader ? "" : $"&access_token={token}"));
         request.Headers.Authorization = asHeader ? new AuthenticationHeaderValue("Bearer", token) : null;
         using var response = await portal.Http.SendAsync(request);
@@ -251,7 +251,7 @@ public sealed class AccessTests
     [Fact]
     public async Task Readiness_probe_shows_failure_details_only_to_authenticated_users()
     {
-        await using var portal = await PortalUnderTest.StartAsync(WithTokens);
+        var portal = await GetSharedPortalAsync(WithTokens);
         Assert.DoesNotContain("127.0.0.1:9", await ReadAsync(null), StringComparison.Ordinal);
         await Poll.UntilAsync(
             async () => (await ReadAsync("viewers-secret")).Contains("127.0.0.1:9", StringComparison.Ordinal), () => portal.Output);
@@ -276,7 +276,7 @@ public sealed class AccessTests
     [Fact]
     public async Task Unknown_path_reveals_nothing_to_anonymous_users()
     {
-        await using var portal = await PortalUnderTest.StartAsync(WithTokens);
+        var portal = await GetSharedPortalAsync(WithTokens);
         using var request = new HttpRequestMessage(HttpMethod.Get, "/nothing/here");
         request.Headers.Add("Accept", "text/html");
         using var response = await portal.Http.SendAsync(request);
@@ -298,9 +298,9 @@ public sealed class AccessTests
     }
 
     // This portal has no reachable node, so a request that passes authorization gets 503.
-    private static async Task<HttpStatusCode> SendAsync(HttpMethod method, string? token, string[] arguments)
+    private async Task<HttpStatusCode> SendAsync(HttpMethod method, string? token, string[] arguments)
     {
-        await using var portal = await PortalUnderTest.StartAsync(arguments);
+        var portal = await GetSharedPortalAsync(arguments);
         using var request = new HttpRequestMessage(method, "/v1/cart");
         if (method == HttpMethod.Put)
         {
@@ -311,4 +311,7 @@ public sealed class AccessTests
         using var response = await portal.Http.SendAsync(request);
         return response.StatusCode;
     }
+
+    private Task<PortalUnderTest> GetSharedPortalAsync(params string[] arguments) =>
+        hosts.GetOrStartAsync(string.Join(' ', arguments), () => PortalUnderTest.StartAsync(arguments));
 }

@@ -68,6 +68,7 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Each_endpoint_of_a_portal_with_single_sign_on_admits_only_the_expected_roles()
     {
         var port = LoopbackPorts.FindFreeRange(1);
@@ -115,6 +116,7 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Each_endpoint_of_a_portal_without_tokens_admits_only_the_expected_callers()
     {
         var port = LoopbackPorts.FindFreeRange(1);
@@ -194,6 +196,7 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Node_without_tokens_allows_each_kind_of_caller_only_the_expected_endpoints()
     {
         await using var node = await TestNode.StartAsync();

@@ -87,6 +87,7 @@ public sealed class OidcSignInTests(TestIdentityProvider provider) : IClassFixtu
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Sign_in_survives_a_restart_but_not_a_new_sign_in_or_changed_roles()
     {
         await using var portal = await PortalUnderTest.StartAsync(provider.PortalArguments);

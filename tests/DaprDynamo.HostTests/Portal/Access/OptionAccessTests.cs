@@ -53,6 +53,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
     private static readonly string[] BatchVerbs = ["get", "create", "put", "delete", "check"];
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Each_key_API_option_has_the_expected_effect_for_each_kind_of_caller()
     {
         var rows = new List<(string Operation, string Option, string Outcomes)>();

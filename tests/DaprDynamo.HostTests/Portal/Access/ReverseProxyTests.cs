@@ -22,6 +22,7 @@ public sealed partial class ReverseProxyTests
     [InlineData(PathHandling.StripAndForwardPrefix, TrustsProxy)]
     [InlineData(PathHandling.StripPrefix, KnowsPath)]
     [InlineData(PathHandling.KeepPrefix, KnowsPath)]
+    [Trait("Tier", "Second")]
     public async Task Links_styles_and_scripts_work_below_a_path_base(PathHandling handling, string setting)
     {
         await using var portal = await TestPortal.StartAsync([$"--Portal:Token={Token}", setting]);

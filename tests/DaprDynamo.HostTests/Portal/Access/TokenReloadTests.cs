@@ -34,6 +34,7 @@ public sealed class TokenReloadTests : IAsyncLifetime, IDisposable
     public void Dispose() => _secrets.Dispose();
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Revoking_a_portal_token_or_a_client_ends_its_watches()
     {
         _secrets.Write(("Portal__Token", "new"), ("Portal__AcceptedTokens__0", "old"));
@@ -72,6 +73,7 @@ public sealed class TokenReloadTests : IAsyncLifetime, IDisposable
     [InlineData("--Portal:ReadOnly=false", "revoked", "Accept: */*", 401)]
     [InlineData("--Portal:ReadOnly=false", "api", "Accept: */*", 201)]
     [InlineData("--Portal:ReadOnly=true", "cart", "Accept: */*", 403)]
+    [Trait("Tier", "Second")]
     public async Task Client_never_gets_the_rights_of_the_portal(string setting, string token, string header, int status)
     {
         await StartPortalAsync(setting);
@@ -83,6 +85,7 @@ public sealed class TokenReloadTests : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData("--Portal:ReadOnly=false")]
     [InlineData("--Portal:Token=operator")]
+    [Trait("Tier", "Second")]
     public async Task Token_of_a_client_in_a_browser_with_an_unrelated_cookie_is_kept(string setting)
     {
         var token = new string('x', 32);

@@ -18,6 +18,7 @@ public sealed class ErrorCountTests
     private const string StrongRead = "/v1/cart?consistency=strong";
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Portal_shows_each_error_that_a_client_got_exactly_once()
     {
         await using var cluster = await TestCluster.StartAsync(

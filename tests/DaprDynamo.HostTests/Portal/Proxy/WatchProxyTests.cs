@@ -34,6 +34,7 @@ public sealed class WatchProxyTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task EventSource_fails_over_from_a_node_that_rejects_it()
     {
         await using var cluster = await TestCluster.StartAsync(3);
@@ -156,6 +157,7 @@ public sealed class WatchProxyTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Watcher_that_does_not_read_does_not_block_shutdown()
     {
         await using var node = await ScriptedNode.StartAsync(static async context =>

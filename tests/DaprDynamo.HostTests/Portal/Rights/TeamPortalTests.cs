@@ -114,6 +114,7 @@ public sealed partial class TeamPortalTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Portal_with_a_teams_token_shows_no_key_or_value_of_another_team()
     {
         await StartPortalAsync("secret-of-api");
@@ -126,6 +127,7 @@ public sealed partial class TeamPortalTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Running_portal_hides_keys_when_its_rights_shrink_or_are_revoked()
     {
         GrantCart("*");

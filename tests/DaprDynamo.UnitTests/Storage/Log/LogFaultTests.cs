@@ -153,6 +153,7 @@ public sealed class LogFaultTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task First_write_fails_while_the_database_is_locked_and_succeeds_afterwards()
     {
         await using var store = Open();
