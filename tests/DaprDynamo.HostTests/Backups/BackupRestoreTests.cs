@@ -195,6 +195,7 @@ public sealed class BackupRestoreTests(BackupRestoreTests.Clusters clusters) : I
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Backup_without_a_node_fails_or_is_marked_and_succeeds_once_the_node_is_back()
     {
         var entries = Numbered(_prefix, 40);

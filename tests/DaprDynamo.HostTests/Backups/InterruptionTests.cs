@@ -14,6 +14,7 @@ using static DaprDynamo.TestKit.Backups.Samples;
 namespace DaprDynamo.HostTests.Backups;
 
 /// <summary>Interrupts a small restore or backup at each of its steps in turn, repeats it, and checks the result.</summary>
+[Trait("Tier", "Second")]
 public sealed class InterruptionTests(InterruptionTests.OneNode node) : IClassFixture<InterruptionTests.OneNode>
 {
     // This rate makes batches and pages of two keys. The skipping clock removes the waits between them.
@@ -28,7 +29,6 @@ public sealed class InterruptionTests(InterruptionTests.OneNode node) : IClassFi
     [InlineData(true, false, true)]
     [InlineData(true, true, false)]
     [InlineData(true, true, true)]
-    [Trait("Tier", "Second")]
     public async Task Restore_gives_the_same_keys_after_any_interruption(bool overwrites, bool takesEffect, bool killsTool)
     {
         // The file needs three batches, three writes of siblings, two checks of the cluster's ID and, to overwrite, three comparisons.

@@ -43,6 +43,7 @@ public sealed class LastBackupTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Latest_report_replaces_a_time_from_a_wrong_clock_and_is_stored_by_all_nodes()
     {
         await using var cluster = await TestCluster.StartAsync(2, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" });

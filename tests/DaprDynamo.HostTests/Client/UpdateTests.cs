@@ -8,6 +8,7 @@ namespace DaprDynamo.HostTests.Client;
 public sealed class UpdateTests(RunningStore store) : IClassFixture<RunningStore>
 {
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Many_clients_update_one_key_and_all_succeed()
     {
         const int Clients = 16;

@@ -68,6 +68,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task New_node_replaces_a_dead_one_and_takes_its_tokens()
     {
         await using var cluster = await StartAsync(4);

@@ -64,6 +64,7 @@ public sealed class PermanentSettingsTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Folder_of_an_earlier_release_adopts_only_a_value_that_the_other_members_accept()
     {
         await using var cluster = await StartAsync(2);

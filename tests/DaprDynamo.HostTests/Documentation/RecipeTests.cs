@@ -142,6 +142,7 @@ public sealed partial class RecipeTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Transaction_recipes_transfer_index_and_publish()
     {
         await Shop.OverwriteAsync("accounts/ann", 15);
@@ -170,6 +171,7 @@ public sealed partial class RecipeTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Watch_recipe_survives_a_start_during_an_outage()
     {
         await Shop.OverwriteAsync("orders/1", "listed");

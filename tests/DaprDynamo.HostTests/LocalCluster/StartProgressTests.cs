@@ -39,6 +39,7 @@ public sealed class StartProgressTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Progress_lines_count_the_nodes_without_describing_each_one()
     {
         await using var nodes = new LocalNodeManager(

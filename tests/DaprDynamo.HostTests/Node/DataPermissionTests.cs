@@ -98,6 +98,7 @@ public sealed class DataPermissionTests : IDisposable
     [Theory]
     [InlineData("755", "700", "600")]
     [InlineData("2777", "2770", "660")]
+    [Trait("Tier", "Second")]
     public async Task Portal_shares_its_data_only_with_the_group_of_a_setgid_folder(string volume, string folder, string file)
     {
         SetMode(_volume.Path, volume);

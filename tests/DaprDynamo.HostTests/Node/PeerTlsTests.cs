@@ -43,6 +43,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Node_that_requires_TLS_rejects_a_seed_without_TLS()
     {
         await using var cluster = await TestCluster.StartAsync(1);

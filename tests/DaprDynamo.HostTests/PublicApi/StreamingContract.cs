@@ -36,6 +36,7 @@ public abstract class StreamingContract(IApiUnderTest target, ITestOutputHelper 
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Stream_reports_that_a_value_has_expired()
     {
         var key = NewKey();

@@ -80,6 +80,7 @@ public sealed class LogDeliveryTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Events_below_the_minimum_level_set_by_Seq_are_not_counted_as_dropped()
     {
         await using var seq = await FakeSeq.StartAsync();

@@ -104,6 +104,7 @@ public sealed class TelemetryTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Hanging_collector_does_not_delay_the_shutdown()
     {
         using var unresponsiveCollector = new TcpListener(IPAddress.Loopback, 0);

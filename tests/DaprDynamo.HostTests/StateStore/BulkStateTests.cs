@@ -86,6 +86,7 @@ public sealed class BulkStateTests(StateStoreFixture store)
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Bulk_writes_may_exceed_4_MiB_but_a_bulk_get_names_the_limit()
     {
         var value = new string('v', 1_000_000);

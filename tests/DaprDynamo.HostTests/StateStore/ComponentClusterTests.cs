@@ -72,6 +72,7 @@ public sealed class ComponentClusterTests(StateStoreFixture cluster) : IDisposab
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Name_in_use_keeps_its_URLs_if_an_added_one_lists_no_members()
     {
         await using var store = await StartStoreBehindKeyOnlyProxyAsync();

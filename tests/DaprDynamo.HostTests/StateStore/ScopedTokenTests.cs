@@ -63,6 +63,7 @@ public sealed class ScopedTokenTests(ScopedCluster cluster) : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Name_in_use_takes_a_new_token_only_of_the_same_client()
     {
         await using var nodes = await TestCluster.StartAsync(1, new Dictionary<string, string?>

@@ -114,6 +114,7 @@ public sealed class StateTransactionTests(StateStoreFixture cluster)
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Largest_values_fit_and_both_size_limits_are_named()
     {
         await _sidecar.TransactAsync(Binary(_a, extraBytes: -3_000_000), Binary(_b));

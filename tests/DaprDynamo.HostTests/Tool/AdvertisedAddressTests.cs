@@ -20,6 +20,7 @@ public sealed class AdvertisedAddressTests : IDisposable
     private readonly ToolRun _tool = new();
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Discovered_nodes_receive_a_token_from_the_environment_but_never_a_saved_token()
     {
         var received = new ConcurrentQueue<string>();

@@ -21,6 +21,7 @@ public sealed class LinearizableWriteTests(RequestViewTests.ThreeNodes nodes) : 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "Second")]
     public async Task Key_that_transactions_keep_updating_stays_deleted(bool isByPrefix)
     {
         for (var round = 0; round < 12; round++)

@@ -47,6 +47,7 @@ public sealed class SeveralAddressesTests : IDisposable
     [Theory]
     [InlineData("put cart 7")]
     [InlineData("rebalance")]
+    [Trait("Tier", "Second")]
     public async Task Frozen_node_gets_no_command(string command)
     {
         await using var node = await TestNode.StartAsync(Tokens);
@@ -115,6 +116,7 @@ public sealed class SeveralAddressesTests : IDisposable
     [InlineData("put cart 7", true)]
     [InlineData("status", false)]
     [InlineData("rebalance", true)]
+    [Trait("Tier", "Second")]
     public async Task Addresses_of_different_clusters_are_an_error(string command, bool otherRejectsTheToken)
     {
         await using var own = await TestNode.StartAsync();
@@ -127,6 +129,7 @@ public sealed class SeveralAddressesTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Portal_counts_as_an_address_of_its_cluster()
     {
         await using var own = await TestNode.StartAsync();

@@ -8,6 +8,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Tool;
 
 /// <summary>Follows the manual's procedure for zones, and checks what the operator sees at each step.</summary>
+[Trait("Tier", "Second")]
 public sealed class ZoneCommandTests
 {
     [Fact]
@@ -61,7 +62,6 @@ public sealed class ZoneCommandTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task Rebalance_says_why_a_member_has_no_zone_in_the_ring()
     {
         await using var cluster = await TestCluster.StartAsync(1, InZone("a"));

@@ -208,6 +208,7 @@ public class RecordMemoryTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Replica_returns_a_size_only_to_a_sender_that_states_a_limit()
     {
         await using var cluster = await StartAsync(nodes: 3, new LoadedRecordMeter());

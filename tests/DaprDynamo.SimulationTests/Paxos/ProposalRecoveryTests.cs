@@ -21,6 +21,7 @@ public sealed class ProposalRecoveryTests : IDisposable
     public void Dispose() => _scenario.Dispose();
 
     [Fact]
+    [Trait("Tier", "Second")]
     public void Proposer_of_a_busy_key_keeps_its_ballot()
     {
         _scenario.Cluster.Network.Conditions.AddLatency(First.NodeId, TimeSpan.FromMilliseconds(10));

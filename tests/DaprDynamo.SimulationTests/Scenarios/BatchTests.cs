@@ -129,6 +129,7 @@ public class BatchTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public void Batches_succeed_during_a_join()
     {
         using var scenario = Scenario.Start(Engine);

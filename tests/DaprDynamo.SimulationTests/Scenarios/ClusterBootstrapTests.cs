@@ -85,6 +85,7 @@ public class ClusterBootstrapTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public void Nodes_with_connected_seed_lists_create_one_cluster()
     {
         for (var seed = 1; seed <= 60; seed++)

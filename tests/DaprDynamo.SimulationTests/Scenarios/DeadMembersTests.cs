@@ -93,6 +93,7 @@ public class DeadMembersTests
     [InlineData(4, true)]
     [InlineData(5, false)]
     [InlineData(6, true)]
+    [Trait("Tier", "Second")]
     public void Member_that_was_down_during_a_removal_copies_its_new_partitions_on_return(int first, bool isOnlyFrozen)
     {
         using var scenario = Scenario.Start(Engine, nodes: 6);

@@ -38,6 +38,7 @@ public class InterruptedJoinTests
 
     /// <summary>If turns expired, all nodes on a slow network would end up proposing at once, and deny each other the lease.</summary>
     [Fact]
+    [Trait("Tier", "Second")]
     public void Slow_joining_node_keeps_its_turn()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);

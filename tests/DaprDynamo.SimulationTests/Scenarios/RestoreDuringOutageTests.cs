@@ -28,6 +28,7 @@ public sealed class RestoreDuringOutageTests : IDisposable
     [InlineData(5, true)]
     [InlineData(5, false)]
     [InlineData(7, false)]
+    [Trait("Tier", "Second")]
     public void Last_copies_survive_the_forced_removal_of_the_other_replicas(int size, bool startsFirst)
     {
         var copy = StartAndCopy(size);

@@ -30,6 +30,7 @@ public class SplitMembershipTests
     [Theory]
     [InlineData(0)]
     [InlineData(4)]
+    [Trait("Tier", "Second")]
     public void Removal_overrides_a_concurrent_rejoin_across_a_network_partition(int restarts)
     {
         using var split = new SplitCluster();

@@ -147,6 +147,7 @@ public sealed class TransactionTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public void Competing_transactions_and_strong_reads_all_succeed()
     {
         var keys = ManyKeys.Of(6);

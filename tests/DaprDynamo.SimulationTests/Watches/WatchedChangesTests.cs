@@ -76,6 +76,7 @@ public class WatchedChangesTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public void Events_of_a_key_stay_in_order_when_a_stream_resumes_after_its_node_crashes()
     {
         using var scenario = Scenario.Start(Engine);

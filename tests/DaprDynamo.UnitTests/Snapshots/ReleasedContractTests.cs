@@ -30,6 +30,7 @@ public class ReleasedContractTests
 
     [Theory]
     [MemberData(nameof(Versions))]
+    [Trait("Tier", "Second")]
     public void Current_client_can_deserialize_every_value_of_the_released_contracts(string version) =>
         Assert.Empty(FindUnreadable(ReleasedPackages.Of(Release.Of(version)).Contracts, Contracts, AdminJson.Options));
 

@@ -62,6 +62,7 @@ public sealed class SecretFaultTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Later_fault_closes_a_node_and_ends_its_watches_until_it_is_corrected()
     {
         _secrets.Write(("secrets.json", "{}"));
@@ -79,6 +80,7 @@ public sealed class SecretFaultTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Closed_node_links_to_no_peer_until_the_fault_is_corrected()
     {
         await using var cluster = await TestCluster.StartAsync(1);
@@ -107,6 +109,7 @@ public sealed class SecretFaultTests : IDisposable
     [InlineData("secrets.json", """{"Dynamo":{"ApiToken":""}}""", 200)]
     [InlineData("notes", "Rotate in May.", 200)]
     [InlineData("Dynamo__Clients.json", "{", 401)]
+    [Trait("Tier", "Second")]
     public async Task AllowAnonymous_keeps_routes_open_unless_they_have_clients(string name, string content, int keyApiStatus)
     {
         _secrets.Write((name, content));
@@ -133,6 +136,7 @@ public sealed class SecretFaultTests : IDisposable
     [InlineData("secrets.json", """{"Portal":{"Token":""}}""")]
     [InlineData("secrets.json", """{"Portal":{"Oidc":{"Authority":""}}}""")]
     [InlineData("Dynamo__Clients.json", "{")]
+    [Trait("Tier", "Second")]
     public async Task Portal_with_a_fault_is_closed_until_it_is_corrected(string name, string content)
     {
         _secrets.Write((name, content));

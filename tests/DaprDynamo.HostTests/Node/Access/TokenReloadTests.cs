@@ -52,6 +52,7 @@ public sealed class TokenReloadTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task First_token_ends_anonymous_watches()
     {
         _secrets.Write(("secrets.json", "{}"));
@@ -125,6 +126,7 @@ public sealed class TokenReloadTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task New_broken_file_disables_no_client_and_an_emptied_file_revokes_its_own()
     {
         _secrets.Write(("Dynamo__Clients__a.json", """{"Dynamo":{"Clients":{"a":{"Tokens":["a"],"Read":["*"]}}}}"""));
@@ -188,6 +190,7 @@ public sealed class TokenReloadTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Secret_that_Kubernetes_swaps_through_a_symbolic_link_is_reloaded()
     {
         Needs.Unix("Kubernetes mounts secrets through symbolic links");

@@ -148,6 +148,7 @@ public sealed class RequestViewTests(RequestViewTests.ThreeNodes nodes) : IClass
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Watch_is_traced_as_long_lived_when_it_ends()
     {
         var traceId = ActivityTraceId.CreateRandom().ToHexString();

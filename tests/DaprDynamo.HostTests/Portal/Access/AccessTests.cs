@@ -126,6 +126,7 @@ public sealed class AccessTests(SharedHosts hosts) : IClassFixture<SharedHosts>
     [InlineData("null", HttpStatusCode.Forbidden)]
     [InlineData(null, HttpStatusCode.OK)]
     [InlineData("", HttpStatusCode.OK)]
+    [Trait("Tier", "Second")]
     public async Task Hub_rejects_cross_origin_requests_with_a_sign_in_cookie(string? origin, HttpStatusCode expected)
     {
         await using var portal = await PortalUnderTest.StartAsync(WithTokens);
@@ -144,6 +145,7 @@ public sealed class AccessTests(SharedHosts hosts) : IClassFixture<SharedHosts>
     [InlineData("operators-secret", null, HttpStatusCode.ServiceUnavailable)]
     [InlineData("operators-secret", "http://127.0.0.1:1", HttpStatusCode.Forbidden)]
     [InlineData("viewers-secret", null, HttpStatusCode.Forbidden)]
+    [Trait("Tier", "Second")]
     public async Task Write_with_a_cookie_requires_an_operator_and_the_same_origin(string token, string? origin, HttpStatusCode expected)
     {
         await using var portal = await PortalUnderTest.StartAsync(WithTokens);
@@ -158,6 +160,7 @@ public sealed class AccessTests(SharedHosts hosts) : IClassFixture<SharedHosts>
     [InlineData("/v1/cart")]
     [InlineData("/cluster")]
     [InlineData(HubPath)]
+    [Trait("Tier", "Second")]
     public async Task Invalid_bearer_tokens_do_not_lock_out_a_valid_one(string path)
     {
         await using var portal = await PortalUnderTest.StartAsync(WithTokens);

@@ -15,6 +15,7 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
     private static readonly (string, string) CrossOriginHeader = ("Origin", "http://127.0.0.1:1");
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Each_endpoint_of_a_portal_with_tokens_admits_only_the_expected_callers()
     {
         var port = LoopbackPorts.FindFreeRange(1);

@@ -72,6 +72,7 @@ public sealed class OidcSignInTests(TestIdentityProvider provider) : IClassFixtu
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Activity_does_not_extend_a_single_sign_on()
     {
         var clock = new ShiftedClock();

@@ -20,6 +20,7 @@ public sealed class SidecarGuardTests
     [InlineData("GET", "/cluster", "dapr-api-token: any")]
     [InlineData("POST", HubPath, Caller)]
     [InlineData("POST", "/_blazor/negotiate?negotiateVersion=1", Caller)]
+    [Trait("Tier", "Second")]
     public async Task Portal_without_a_token_denies_pages_and_hub_to_sidecar_callers(string method, string path, string header)
     {
         await using var portal = await PortalUnderTest.StartAsync();

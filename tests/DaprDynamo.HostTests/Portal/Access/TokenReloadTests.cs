@@ -54,6 +54,7 @@ public sealed class TokenReloadTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Deleted_operator_token_does_not_open_the_portal()
     {
         _secrets.Write(("Portal__Token", "old"));

@@ -34,6 +34,7 @@ public sealed class HubClientTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Client_receives_every_key_of_a_batch_and_the_read_of_an_open_long_poll()
     {
         const int batchSize = 150;

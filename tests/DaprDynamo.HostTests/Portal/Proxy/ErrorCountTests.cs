@@ -72,6 +72,7 @@ public sealed class ErrorCountTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Failed_request_of_a_page_counts_as_an_error()
     {
         await using var node = await ScriptedNode.StartAsync(context => FailAsync(context, 507, ProblemTypes.StoreFull));

@@ -70,6 +70,7 @@ public sealed class ProxyLimitTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Stalled_response_is_aborted_after_the_proxy_timeout()
     {
         await using var node = await ScriptedNode.StartAsync(static async context =>

@@ -39,6 +39,7 @@ public sealed class KeyTimerTests : PortalTestContext
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task List_shows_a_renewal_and_does_not_render_for_checks_that_find_none()
     {
         _keys.All.Add(FakeKeySet.Of("session") with { ExpiresAt = FirstExpiry });
@@ -46,6 +47,7 @@ public sealed class KeyTimerTests : PortalTestContext
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public Task Open_key_shows_a_renewal_and_does_not_render_for_checks_that_find_none() =>
         AssertFollowsRenewalAsync(Render<KeyPane>(parameters => parameters.Add(it => it.Key, "lock")));
 

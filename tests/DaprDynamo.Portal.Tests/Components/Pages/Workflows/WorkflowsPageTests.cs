@@ -134,6 +134,7 @@ public sealed class WorkflowsPageTests : PortalTestContext
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Damaged_values_never_break_the_page()
     {
         var random = new Random(TestSeed.Value);
