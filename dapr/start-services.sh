@@ -12,7 +12,6 @@ common="--listen-address=127.0.0.1 --healthz-listen-address=127.0.0.1 --enable-m
 
 # shellcheck disable=SC2086
 "$programs/placement" $common --port=50005 --healthz-port=9113 --initial-cluster=dapr-placement-0=127.0.0.1:14113 &
-placement=$!
 
 # The scheduler holds the reminders that resume workflows, so its data is kept beside the cluster's. Its etcd ignores the log level.
 mkdir -p data
@@ -20,7 +19,7 @@ mkdir -p data
 "$programs/scheduler" $common --port=50006 --healthz-port=9114 --override-broadcast-host-port=127.0.0.1:50006 \
     --etcd-data-dir=data/scheduler --etcd-client-listen-address=127.0.0.1 --etcd-client-port=14114 \
     --etcd-initial-cluster=dapr-scheduler-server-0=http://127.0.0.1:14115 2>data/scheduler.log &
-scheduler=$!
 
-trap 'kill "$placement" "$scheduler" 2>/dev/null; wait; exit 0' INT TERM
+# "dapr run" signals the whole process group. A second signal from here would abort the services' shutdown with a fatal error.
+trap 'wait; exit 0' INT TERM
 wait

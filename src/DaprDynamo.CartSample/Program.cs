@@ -1,6 +1,7 @@
 // Shopping carts in a Dapr state store. To start the sample, see src/docs/state-store.md.
 using Dapr.Client;
 using DaprDynamo.CartSample;
+using Microsoft.Extensions.Logging.Console;
 
 const string Store = Cart.Store;
 const int MaxAttempts = 20;
@@ -10,10 +11,13 @@ var firstWrite = new StateOptions { Concurrency = ConcurrencyMode.FirstWrite };
 var expiresInOneWeek = new Dictionary<string, string> { ["ttlInSeconds"] = "604800" };
 
 var builder = WebApplication.CreateBuilder(args);
+builder.Logging.AddConsoleFormatter<LogFormatter, ConsoleFormatterOptions>();
+builder.Logging.AddConsole(options => options.FormatterName ??= nameof(LogFormatter));
 builder.Services.AddDaprClient();
 
 // Set CHECKOUT to false where Dapr's placement and scheduler services do not run. The SDK would log an error every five seconds.
-var hasCheckout = builder.Configuration.GetValue("Checkout", defaultValue: true);
+// Any other value is ignored, because unrelated programs also use a variable of that name.
+var hasCheckout = !string.Equals(builder.Configuration["Checkout"]?.Trim(), "false", StringComparison.OrdinalIgnoreCase);
 if (hasCheckout)
 {
     builder.Services.AddCheckout();
