@@ -29,7 +29,7 @@ apps:
     readBufferSize: 64Ki
     env:
       ASPNETCORE_URLS: http://127.0.0.1:5081
-    command: ["dotnet", "run", "--project", "src/DaprDynamo.Node", "--artifacts-path", "artifacts/node-1"]
+    command: ["dotnet", "run", "--project", "dapr/launcher", "--property:Program=Node"]
   - appID: node-2
     appDirPath: ..
     appPort: 6082
@@ -44,7 +44,7 @@ apps:
     readBufferSize: 64Ki
     env:
       ASPNETCORE_URLS: http://127.0.0.1:5082
-    command: ["dotnet", "run", "--project", "src/DaprDynamo.Node", "--artifacts-path", "artifacts/node-2"]
+    command: ["dotnet", "run", "--project", "dapr/launcher", "--property:Program=Node"]
   - appID: node-3
     appDirPath: ..
     appPort: 6083
@@ -59,7 +59,7 @@ apps:
     readBufferSize: 64Ki
     env:
       ASPNETCORE_URLS: http://127.0.0.1:5083
-    command: ["dotnet", "run", "--project", "src/DaprDynamo.Node", "--artifacts-path", "artifacts/node-3"]
+    command: ["dotnet", "run", "--project", "dapr/launcher", "--property:Program=Node"]
   - appID: node-4
     appDirPath: ..
     appPort: 6084
@@ -74,7 +74,7 @@ apps:
     readBufferSize: 64Ki
     env:
       ASPNETCORE_URLS: http://127.0.0.1:5084
-    command: ["dotnet", "run", "--project", "src/DaprDynamo.Node", "--artifacts-path", "artifacts/node-4"]
+    command: ["dotnet", "run", "--project", "dapr/launcher", "--property:Program=Node"]
   - appID: node-5
     appDirPath: ..
     appPort: 6085
@@ -89,7 +89,7 @@ apps:
     readBufferSize: 64Ki
     env:
       ASPNETCORE_URLS: http://127.0.0.1:5085
-    command: ["dotnet", "run", "--project", "src/DaprDynamo.Node", "--artifacts-path", "artifacts/node-5"]
+    command: ["dotnet", "run", "--project", "dapr/launcher", "--property:Program=Node"]
   - appID: portal
     appDirPath: ..
     # This path is relative to the app's appDirPath, unlike the paths in the "common" section.
@@ -107,4 +107,4 @@ apps:
       Portal__Transport: Dapr
       Portal__Nodes__0: node-1
       Portal__Nodes__1: node-2
-    command: ["dotnet", "run", "--project", "src/DaprDynamo.Portal", "--artifacts-path", "artifacts/portal", "--", "--urls", "http://127.0.0.1:5080"]
+    command: ["dotnet", "run", "--project", "dapr/launcher", "--property:Program=Portal", "--", "--urls", "http://127.0.0.1:5080"]

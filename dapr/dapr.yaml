@@ -1,6 +1,5 @@
 # Five nodes and the portal on one machine, each with its sidecar: dapr run -f dapr/dapr.yaml
-# Each app builds into its own directory, because concurrent builds would conflict. Ports are fixed, because Consul identifies a sidecar
-# by its port.
+# The apps share one build: see launcher/launcher.proj. Ports are fixed, because Consul identifies a sidecar by its port.
 #
 # A node has two ports. The node's sidecar forwards calls from other nodes and from applications to appPort (HTTP/2 only). Clients without
 # Dapr use the port in ASPNETCORE_URLS. The node gets its appPort and app ID from Dapr, and uses the app ID as its node ID.
@@ -44,7 +43,7 @@ apps:
     readBufferSize: 64Ki
     env:
       ASPNETCORE_URLS: http://127.0.0.1:5081
-    command: ["dotnet", "run", "--project", "src/DaprDynamo.Node", "--artifacts-path", "artifacts/node-1"]
+    command: ["dotnet", "run", "--project", "dapr/launcher", "--property:Program=Node"]
   - appID: node-2
     appDirPath: ..
     appPort: 6082
@@ -59,7 +58,7 @@ apps:
     readBufferSize: 64Ki
     env:
       ASPNETCORE_URLS: http://127.0.0.1:5082
-    command: ["dotnet", "run", "--project", "src/DaprDynamo.Node", "--artifacts-path", "artifacts/node-2"]
+    command: ["dotnet", "run", "--project", "dapr/launcher", "--property:Program=Node"]
   - appID: node-3
     appDirPath: ..
     appPort: 6083
@@ -74,7 +73,7 @@ apps:
     readBufferSize: 64Ki
     env:
       ASPNETCORE_URLS: http://127.0.0.1:5083
-    command: ["dotnet", "run", "--project", "src/DaprDynamo.Node", "--artifacts-path", "artifacts/node-3"]
+    command: ["dotnet", "run", "--project", "dapr/launcher", "--property:Program=Node"]
   - appID: node-4
     appDirPath: ..
     appPort: 6084
@@ -89,7 +88,7 @@ apps:
     readBufferSize: 64Ki
     env:
       ASPNETCORE_URLS: http://127.0.0.1:5084
-    command: ["dotnet", "run", "--project", "src/DaprDynamo.Node", "--artifacts-path", "artifacts/node-4"]
+    command: ["dotnet", "run", "--project", "dapr/launcher", "--property:Program=Node"]
   - appID: node-5
     appDirPath: ..
     appPort: 6085
@@ -104,7 +103,7 @@ apps:
     readBufferSize: 64Ki
     env:
       ASPNETCORE_URLS: http://127.0.0.1:5085
-    command: ["dotnet", "run", "--project", "src/DaprDynamo.Node", "--artifacts-path", "artifacts/node-5"]
+    command: ["dotnet", "run", "--project", "dapr/launcher", "--property:Program=Node"]
   - appID: portal
     appDirPath: ..
     appPort: 6080
@@ -120,4 +119,4 @@ apps:
       Portal__Transport: Dapr
       Portal__Nodes__0: node-1
       Portal__Nodes__1: node-2
-    command: ["dotnet", "run", "--project", "src/DaprDynamo.Portal", "--artifacts-path", "artifacts/portal", "--", "--urls", "http://127.0.0.1:5080"]
+    command: ["dotnet", "run", "--project", "dapr/launcher", "--property:Program=Portal", "--", "--urls", "http://127.0.0.1:5080"]

@@ -146,10 +146,11 @@ public class DaprFilesTests
             Assert.True(File.Exists(ConfigurationPathOf(run, app)), ConfigurationPathOf(run, app));
             Assert.True(NodeId.IsValid(app["appID"]));
             Assert.Equal(["dotnet", "run", "--project"], Enumerable.Range(0, 3).Select(index => app[$"command[{index}]"]));
-            Assert.Single(Directory.GetFiles(Path.Combine(run.Folder, app["appDirPath"], app["command[3]"]), "*.csproj"));
+            Assert.Single(Directory.GetFiles(Path.Combine(run.Folder, app["appDirPath"], app["command[3]"]), "*proj"));
 
-            // Each app has its own output folder, because concurrent builds in one folder would conflict.
-            Assert.Equal(("--artifacts-path", $"artifacts/{app["appID"]}"), (app["command[4]"], app["command[5]"]));
+            // Every app uses the launcher, because concurrent builds in one folder would conflict.
+            var program = app["appID"] == "portal" ? "Portal" : "Node";
+            Assert.Equal(("dapr/launcher", $"--property:Program={program}"), (app["command[3]"], app["command[4]"]));
             Assert.Equal(("true", "/healthz/live"), (app["enableAppHealthCheck"], app["appHealthCheckPath"]));
         });
     }
