@@ -9,9 +9,6 @@ namespace DaprDynamo.LocalCluster.Commands;
 /// <param name="ExitCode">One of <see cref="ExitCodes"/>.</param>
 internal sealed record Failure(string? Message, int ExitCode)
 {
-    // The error code EPIPE: the program that reads the output has closed the pipe, as in 'watch | head -1'. The tool treats it as success.
-    private const int BrokenPipe = 32;
-
     /// <summary>Maps an exception to a message and an exit code. Returns null for an unexpected exception, which indicates a bug.</summary>
     /// <param name="exception">The exception that the command threw.</param>
     /// <param name="isMutating">Whether the command writes. If so, a lost response means that the outcome is unknown.</param>
@@ -45,7 +42,8 @@ internal sealed record Failure(string? Message, int ExitCode)
         // a request.
         ArgumentException { ParamName: "key" or "prefix" or "after" or "from" or "etag" or "ttl" } invalid =>
             new(invalid.Message, ExitCodes.BadArguments),
-        IOException { HResult: BrokenPipe } => new(null, ExitCodes.Success),
+        // The reader has all that it wants, as in 'watch | head -1'.
+        IOException error when StandardOutput.IsClosedPipe(error) => new(null, ExitCodes.Success),
         IOException or UnauthorizedAccessException => new(exception.Message, ExitCodes.Failed),
         _ => null,
     };

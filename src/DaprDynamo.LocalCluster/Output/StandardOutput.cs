@@ -10,6 +10,10 @@ namespace DaprDynamo.LocalCluster.Output;
 internal static class StandardOutput
 {
     private const int FileDescriptor = 1;
+    private const int ErrnoBrokenPipe = 32;
+    private const int WindowsBrokenPipe = 109;
+    private const int WindowsPipeClosing = 232;
+    private const int WindowsPipeNotConnected = 233;
 
     internal static TextWriter Open() => OpenIfPipe() is { } pipe
         ? TextWriter.Synchronized(new StreamWriter(pipe, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false)) { AutoFlush = true })
@@ -18,10 +22,17 @@ internal static class StandardOutput
     /// <summary>Opens standard output for bytes, without a buffer.</summary>
     internal static Stream OpenBinary() => OpenIfPipe() ?? Console.OpenStandardOutput();
 
-    /// <returns>Null on Windows, and if standard output is not a pipe.</returns>
-    private static FileStream? OpenIfPipe()
+    /// <summary>Whether a write failed because the program that reads the output has closed the pipe.</summary>
+    internal static bool IsClosedPipe(IOException error) => OperatingSystem.IsWindows()
+        ? error.HResult is WindowsBrokenPipe or WindowsPipeClosing or WindowsPipeNotConnected
+        : error.HResult == ErrnoBrokenPipe;
+
+    /// <returns>Null if standard output is not a pipe.</returns>
+    private static Stream? OpenIfPipe() => OperatingSystem.IsWindows() ? WindowsOutputPipe.Open() : OpenIfUnixPipe();
+
+    private static FileStream? OpenIfUnixPipe()
     {
-        if (OperatingSystem.IsWindows() || !Console.IsOutputRedirected)
+        if (!Console.IsOutputRedirected)
         {
             return null;
         }
