@@ -17,6 +17,9 @@ public sealed class ConnectionLimit
     // endpoints, so at least a quarter of the limit remains for files and outbound connections.
     private const int OpenFileLimitDivisor = 4;
 
+    // Without an open file limit, memory is what connections exhaust. Each endpoint may have one for this much of the heap's limit.
+    private const int HeapBytesPerConnection = 128 * 1024;
+
     // A rejected connection is closed after this time, even if the client keeps sending.
     private static readonly TimeSpan RejectionTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
@@ -41,17 +44,16 @@ public sealed class ConnectionLimit
     /// <summary>Adds the connection limit to an endpoint.</summary>
     /// <param name="listen">The endpoint.</param>
     /// <param name="max">
-    /// The maximum number of connections; null for a quarter of the open file limit, or no limit if that is unknown.
+    /// The maximum number of connections; null for a quarter of the open file limit, or else a limit that follows the memory.
     /// </param>
     public static void AddTo(ListenOptions listen, int? max = null)
     {
         ArgumentNullException.ThrowIfNull(listen);
-        if ((max ?? ProcessLimits.MaxOpenFiles / OpenFileLimitDivisor) is { } bound)
-        {
-            var time = listen.ApplicationServices.GetService<TimeProvider>() ?? TimeProvider.System;
-            var limit = new ConnectionLimit(bound, time, listen.ApplicationServices.GetRequiredService<ILogger<ConnectionLimit>>());
-            listen.Use(next => connection => limit.ServeAsync(connection, next));
-        }
+        var bound = max ?? (ProcessLimits.MaxOpenFiles / OpenFileLimitDivisor);
+        bound ??= (int)(ProcessLimits.MemorySizeBytes / HeapBytesPerConnection);
+        var time = listen.ApplicationServices.GetService<TimeProvider>() ?? TimeProvider.System;
+        var limit = new ConnectionLimit(bound.Value, time, listen.ApplicationServices.GetRequiredService<ILogger<ConnectionLimit>>());
+        listen.Use(next => connection => limit.ServeAsync(connection, next));
     }
 
     private async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
@@ -132,11 +134,12 @@ public sealed class ConnectionLimit
         var isFirst = Interlocked.CompareExchange(ref _lastWarningTimestamp, _time.GetTimestamp(), warnedAt) == warnedAt;
         if (isFirst)
         {
+            var remedy = ProcessLimits.MaxOpenFiles is null
+                ? "give the process more memory"
+                : "raise the process's open file limit (ulimit -n). The connection limit is a quarter of the open file limit";
             _logger.LogWarning(
-                "Rejecting connections at {Address}: the limit of {Max} open connections was reached. "
-                + "To allow more, raise the process's open file limit (ulimit -n). "
-                + "The connection limit is a quarter of the open file limit",
-                connection.LocalEndPoint, _maxConnections);
+                "Rejecting connections at {Address}: the limit of {Max} open connections was reached. To allow more, {Remedy}",
+                connection.LocalEndPoint, _maxConnections, remedy);
         }
     }
 
