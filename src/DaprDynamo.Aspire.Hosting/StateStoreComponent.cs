@@ -11,6 +11,12 @@ internal static class StateStoreComponent
     internal static async Task WriteAsync(
         DaprDynamoStateStoreResource stateStore, DaprDynamoResource cluster, CancellationToken cancellationToken)
     {
+        // The state store does not start on Windows, so the file would only expose the token.
+        if (OperatingSystem.IsWindows())
+        {
+            return;
+        }
+
         var addresses = cluster.Nodes.Select<ExecutableResource, IValueProvider>(DaprDynamoResource.AddressOf);
         var nodes = await Task.WhenAll(addresses.Select(address => address.GetValueAsync(cancellationToken).AsTask()));
         var token = cluster.ApiToken is { } parameter ? await parameter.GetValueAsync(cancellationToken) : null;
@@ -30,9 +36,7 @@ internal static class StateStoreComponent
                 - {name: actorStateStore, value: "true"}
 
             """;
-        _ = OperatingSystem.IsWindows()
-            ? Directory.CreateDirectory(stateStore.ResourcesPath)
-            : Directory.CreateDirectory(stateStore.ResourcesPath, OwnerOnly);
+        Directory.CreateDirectory(stateStore.ResourcesPath, OwnerOnly);
         await File.WriteAllTextAsync(Path.Combine(stateStore.ResourcesPath, $"{stateStore.Name}.yaml"), text, cancellationToken);
     }
 }

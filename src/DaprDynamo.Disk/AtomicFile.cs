@@ -36,7 +36,7 @@ public static class AtomicFile
     {
         if (OperatingSystem.IsWindows())
         {
-            HeldFiles.Retry(() => RenameOnWindows(temporaryPath, path, keptPath));
+            RenameOnWindows(temporaryPath, path, keptPath);
             return;
         }
 
@@ -80,13 +80,20 @@ public static class AtomicFile
 
     private static void RenameOnWindows(string temporaryPath, string path, string? keptPath)
     {
-        if (keptPath is null)
+        // File.Replace also renames twice, but would give the new file the ACL of the earlier one, which may not be private.
+        if (keptPath is not null)
         {
-            File.Move(temporaryPath, path, overwrite: true);
+            HeldFiles.Retry(() => File.Move(path, keptPath));
         }
-        else
+
+        try
         {
-            File.Replace(temporaryPath, path, keptPath);
+            HeldFiles.Retry(() => File.Move(temporaryPath, path, overwrite: true));
+        }
+        catch when (keptPath is not null)
+        {
+            Restore(keptPath, path);
+            throw;
         }
     }
 

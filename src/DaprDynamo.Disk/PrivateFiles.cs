@@ -25,7 +25,7 @@ public static class PrivateFiles
         CreateDirectory(parent, audience);
         if (OperatingSystem.IsWindows())
         {
-            Directory.CreateDirectory(folder);
+            WindowsAcl.CreateDirectory(folder, parent, audience);
             return;
         }
 
@@ -56,7 +56,8 @@ public static class PrivateFiles
         var options = new FileStreamOptions { Mode = mode, Access = access, Share = share, BufferSize = 0 };
         if (OperatingSystem.IsWindows())
         {
-            return new FileStream(path, options);
+            // Data files inherit the ACL of their directory, because SQLite's journals do so whatever the ACL of the database is.
+            return audience == FileAudience.Owner ? WindowsAcl.OpenFile(path, options) : new FileStream(path, options);
         }
 
         var granted = FindGrantedMode(Path.GetDirectoryName(Path.GetFullPath(path))!, audience) & GroupFileMode;
@@ -82,6 +83,25 @@ public static class PrivateFiles
             file.Dispose();
             throw;
         }
+    }
+
+    /// <summary>Creates a buffered file for <see cref="FileAudience.Owner"/> that disappears with its stream or its process.</summary>
+    /// <exception cref="IOException">The disk is full, read-only or failed, or the file exists.</exception>
+    /// <exception cref="UnauthorizedAccessException">The directory is not writable.</exception>
+    public static FileStream CreateTemporary(string path)
+    {
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite };
+        if (OperatingSystem.IsWindows())
+        {
+            options.Options = FileOptions.DeleteOnClose;
+            return WindowsAcl.OpenFile(path, options);
+        }
+
+        // On Unix, DeleteOnClose leaves the file behind if the process is killed. An open file stays usable without its name.
+        options.UnixCreateMode = OwnerFileMode;
+        var file = new FileStream(path, options);
+        File.Delete(path);
+        return file;
     }
 
     /// <summary>

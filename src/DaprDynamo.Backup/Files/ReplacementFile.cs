@@ -60,8 +60,9 @@ public sealed class ReplacementFile : IPendingFile
     public static bool HasContent(string path) => HasContent(FileProbe.Find(TargetOf(path)));
 
     /// <summary>Returns whether a stream is the <see cref="Stream"/> of a file that is committed to disk, unlike a pipe.</summary>
-    public static bool IsOrdinaryFile(Stream stream) =>
-        stream is FileStream { CanSeek: true } file && file.Name.EndsWith(PartialSuffix, StringComparison.Ordinal);
+    /// <remarks>On Windows, the stream has no name, and needs none: unlike <c>/dev/null</c>, a device there cannot seek.</remarks>
+    public static bool IsOrdinaryFile(Stream stream) => stream is FileStream { CanSeek: true } file
+        && (OperatingSystem.IsWindows() || file.Name.EndsWith(PartialSuffix, StringComparison.Ordinal));
 
     /// <summary>Forces the content to disk, replaces the previous file atomically, and forces the new name to disk.</summary>
     /// <exception cref="IOException">The disk is full or failing. The previous file is then unchanged.</exception>

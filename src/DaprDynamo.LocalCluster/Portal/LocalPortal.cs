@@ -45,7 +45,7 @@ internal sealed class LocalPortal : IAsyncDisposable
             portal = new LocalPortal(
                 PortalHost.Build(
                     [],
-                    SettingsOf(options, temporary?.FullName ?? Path.Combine(options.DataDirectory!, "portal")),
+                    SettingsOf(options, Path.Combine(temporary?.FullName ?? options.DataDirectory!, "portal")),
                     defaults => defaults.MinimumLogLevel = LogEventLevel.Warning,
                     services => IgnoreKestrelConfiguration(services)
                         .AddSingleton<IHostLifetime, PassiveHostLifetime>()
