@@ -17,7 +17,7 @@ extensions:
 services:
   - name: node-1
     project: src/DaprDynamo.Node/DaprDynamo.Node.csproj
-    args: --urls http://127.0.0.1:5081
+    args: --urls http://localhost:5081
     bindings:
       - name: sidecar
         protocol: http
@@ -40,7 +40,7 @@ services:
         value: WithSeedMajority
   - name: node-2
     project: src/DaprDynamo.Node/DaprDynamo.Node.csproj
-    args: --urls http://127.0.0.1:5082
+    args: --urls http://localhost:5082
     bindings:
       - name: sidecar
         protocol: http
@@ -63,7 +63,7 @@ services:
         value: WithSeedMajority
   - name: node-3
     project: src/DaprDynamo.Node/DaprDynamo.Node.csproj
-    args: --urls http://127.0.0.1:5083
+    args: --urls http://localhost:5083
     bindings:
       - name: sidecar
         protocol: http
@@ -86,7 +86,7 @@ services:
         value: WithSeedMajority
   - name: node-4
     project: src/DaprDynamo.Node/DaprDynamo.Node.csproj
-    args: --urls http://127.0.0.1:5084
+    args: --urls http://localhost:5084
     bindings:
       - name: sidecar
         protocol: http
@@ -109,7 +109,7 @@ services:
         value: WithSeedMajority
   - name: node-5
     project: src/DaprDynamo.Node/DaprDynamo.Node.csproj
-    args: --urls http://127.0.0.1:5085
+    args: --urls http://localhost:5085
     bindings:
       - name: sidecar
         protocol: http
@@ -132,7 +132,7 @@ services:
         value: WithSeedMajority
   - name: portal
     project: src/DaprDynamo.Portal/DaprDynamo.Portal.csproj
-    args: --urls http://127.0.0.1:5080
+    args: --urls http://localhost:5080
     bindings:
       - name: sidecar
         protocol: http

@@ -28,7 +28,7 @@ apps:
     maxBodySize: 64Mi
     readBufferSize: 64Ki
     env:
-      ASPNETCORE_URLS: http://127.0.0.1:5081
+      ASPNETCORE_URLS: http://localhost:5081
     command: ["dotnet", "run", "--project", "dapr/launcher", "--property:Program=Node"]
   - appID: node-2
     appDirPath: ..
@@ -43,7 +43,7 @@ apps:
     maxBodySize: 64Mi
     readBufferSize: 64Ki
     env:
-      ASPNETCORE_URLS: http://127.0.0.1:5082
+      ASPNETCORE_URLS: http://localhost:5082
     command: ["dotnet", "run", "--project", "dapr/launcher", "--property:Program=Node"]
   - appID: node-3
     appDirPath: ..
@@ -58,7 +58,7 @@ apps:
     maxBodySize: 64Mi
     readBufferSize: 64Ki
     env:
-      ASPNETCORE_URLS: http://127.0.0.1:5083
+      ASPNETCORE_URLS: http://localhost:5083
     command: ["dotnet", "run", "--project", "dapr/launcher", "--property:Program=Node"]
   - appID: node-4
     appDirPath: ..
@@ -73,7 +73,7 @@ apps:
     maxBodySize: 64Mi
     readBufferSize: 64Ki
     env:
-      ASPNETCORE_URLS: http://127.0.0.1:5084
+      ASPNETCORE_URLS: http://localhost:5084
     command: ["dotnet", "run", "--project", "dapr/launcher", "--property:Program=Node"]
   - appID: node-5
     appDirPath: ..
@@ -88,7 +88,7 @@ apps:
     maxBodySize: 64Mi
     readBufferSize: 64Ki
     env:
-      ASPNETCORE_URLS: http://127.0.0.1:5085
+      ASPNETCORE_URLS: http://localhost:5085
     command: ["dotnet", "run", "--project", "dapr/launcher", "--property:Program=Node"]
   - appID: portal
     appDirPath: ..
@@ -107,4 +107,4 @@ apps:
       Portal__Transport: Dapr
       Portal__Nodes__0: node-1
       Portal__Nodes__1: node-2
-    command: ["dotnet", "run", "--project", "dapr/launcher", "--property:Program=Portal", "--", "--urls", "http://127.0.0.1:5080"]
+    command: ["dotnet", "run", "--project", "dapr/launcher", "--property:Program=Portal", "--", "--urls", "http://localhost:5080"]
