@@ -25,13 +25,13 @@ internal sealed class HappyEyeballs(
             new NetworkStream(await Default.ConnectAsync(context.DnsEndPoint, cancellationToken).ConfigureAwait(false), ownsSocket: true);
 
     /// <returns>The first socket that connects. All others are closed.</returns>
-    /// <exception cref="SocketException">The name does not resolve, or all addresses failed. This is the last failure.</exception>
+    /// <exception cref="SocketException">The name does not resolve, or all addresses failed.</exception>
     internal async Task<Socket> ConnectAsync(DnsEndPoint server, CancellationToken cancellationToken)
     {
         var untried = new Queue<IPAddress>(await ResolveAsync(server.Host, cancellationToken).ConfigureAwait(false));
         var sockets = new List<Socket>();
         var attempts = new List<Task<AttemptResult>>();
-        Exception? lastFailure = null;
+        Exception? reportedFailure = null;
         try
         {
             while (untried.Count + attempts.Count > 0)
@@ -57,11 +57,14 @@ internal sealed class HappyEyeballs(
                     }
 
                     attempts.Remove(finished);
-                    lastFailure = result.Failure;
+
+                    // A refusal comes from the server's machine, so it explains more than a missing route in the other family.
+                    var isRefused = reportedFailure is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
+                    reportedFailure = isRefused ? reportedFailure : result.Failure;
                 }
             }
 
-            throw lastFailure ?? new SocketException((int)SocketError.HostNotFound);
+            throw reportedFailure ?? new SocketException((int)SocketError.HostNotFound);
         }
         finally
         {

@@ -51,7 +51,8 @@ public sealed class HappyEyeballsTests
 
         for (var index = 0; index < expected.Length; index++)
         {
-            (await WaitForAttemptAsync(index)).Outcome.SetException(new SocketException((int)SocketError.ConnectionRefused));
+            var error = expected[index] == "127.0.0.1" ? SocketError.ConnectionRefused : SocketError.AddressNotAvailable;
+            (await WaitForAttemptAsync(index)).Outcome.SetException(new SocketException((int)error));
         }
 
         var failure = await Assert.ThrowsAsync<SocketException>(() => race.WithTimeoutAsync());
