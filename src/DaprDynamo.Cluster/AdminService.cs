@@ -18,6 +18,7 @@ public sealed class AdminService
     private readonly IRecordIndex _index;
     private readonly HintStore _hints;
     private readonly LostRecordLedger _losses;
+    private readonly InvariantViolations _violations;
     private readonly FailureDetector _detector;
     private readonly PeerStatusTable _statuses;
     private readonly RoundTripTable _roundTrips;
@@ -29,9 +30,7 @@ public sealed class AdminService
 
     internal AdminService(
         NodeContext node,
-        IRecordIndex index,
-        HintStore hints,
-        LostRecordLedger losses,
+        LocalState local,
         PeerServices peers,
         RingMaintenance ring,
         ReplicaMaintenance maintenance,
@@ -39,9 +38,10 @@ public sealed class AdminService
         RemovedMemberMonitor removedMembers)
     {
         _node = node;
-        _index = index;
-        _hints = hints;
-        _losses = losses;
+        _index = local.Records.Index;
+        _hints = local.Hints;
+        _losses = local.Losses;
+        _violations = local.Violations;
         _detector = peers.Detector;
         _statuses = peers.Statuses;
         _roundTrips = peers.RoundTrips;
@@ -83,6 +83,9 @@ public sealed class AdminService
 
     /// <summary>The corrupt records of this node that no replica could restore.</summary>
     public LostRecords LostRecords => _losses.Current;
+
+    /// <summary>The violations of internal invariants since the node started; null if there were none.</summary>
+    public ViolationSummary? Violations => _violations.Summary;
 
     /// <summary>Whether a recent write or check has found no space in the store.</summary>
     public bool IsDiskFull => _node.Disk.State == DiskState.Full;

@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Backups;
 using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Gossip;
 using DaprDynamo.Cluster.Listing;
 using DaprDynamo.Cluster.Membership;
@@ -93,8 +94,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var scan = new ClusterScan(node, ringEpochs, new KeyCoverage(node, replicas, peers.Detector, lister), router.ExecuteAsync);
         var hintCounter = new HintCounter(node, local.Hints, local.Losses, replicas, peers.Detector);
         Keys = new KeyService(router, batches, transactions, scan, hintCounter);
-        Admin = new AdminService(
-            node, local.Records.Index, local.Hints, local.Losses, peers, ring, maintenance, _health, _gossip.RemovedMembers);
+        Admin = new AdminService(node, local, peers, ring, maintenance, _health, _gossip.RemovedMembers);
         _changeLog = changeLog;
         Watches = new WatchService(node, ringEpochs, local.Records, changeLog, peers, memory, router, () => NotServingReason is null);
         var pauses = new PauseResponder(node, writeGate, votes, local.Pending, local.Losses);
@@ -173,6 +173,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         ports = ports with { Store = new MonitoredStore(ports.Store, disk) };
         var store = ports.Store;
         var time = ports.Time;
+        var violations = new InvariantViolations(time, ports.Logger);
         var epochs = await ActorEpochAllocator.OpenAsync(store, options.Capacity, cancellationToken);
         var members = await MemberTable.OpenAsync(membership, store, new AsyncPulse(time), ports.Logger, cancellationToken);
         if (members.ClusterId is null)
@@ -208,7 +209,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var hints = new HintStore(store, options.MaxHints, options.Capacity.MaxCorruptHintsDeletedPerRead, records, ports.Logger);
         var losses = await LostRecordLedger.OpenAsync(store, cancellationToken);
         var pending = new PendingProposals(registers, store.Index, node.Space, node.Members.Current.Settings.Quorum.Replicas);
-        var local = new LocalState(store, records, registers, hints, losses, pending);
+        var local = new LocalState(store, records, registers, hints, losses, pending, violations);
         var changeLog = await ChangeLogStore.OpenAsync(node, store, records.ChangeLogRecorder, cancellationToken);
         var engine = new StorageNode(node, local, epochs, changeLog, ports);
         await engine._gossip.RunLocalStartupStepsAsync();
