@@ -309,7 +309,7 @@ internal sealed class MemberTable : IMembership
             await (mustPersist
                 ? PersistAsync(view, effectiveClusterId, HasPermanentSettings)
                 : PersistOrRetryLaterAsync(view, effectiveClusterId));
-            Recovery.Apply(state => state.WithMembers(view.Members.Values.Where(member => member.NodeId != SelfId)));
+            Recovery.ApplyEvidence(state => state.WithMembers(view.Members.Values.Where(member => member.NodeId != SelfId)));
             ClusterId = effectiveClusterId;
             _minEpoch = minEpoch;
             _current = view;

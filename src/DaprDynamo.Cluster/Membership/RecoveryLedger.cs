@@ -43,14 +43,14 @@ internal sealed class RecoveryLedger
     {
         var watermarkBytes = await store.ReadMetadataAsync(WatermarksName, cancellationToken);
         var transferBytes = await store.ReadMetadataAsync(TransferName, cancellationToken);
-        var watermarks = watermarkBytes is null ? SavedWatermarks.Empty : SavedWatermarks.Decode(watermarkBytes);
+        var watermarks = watermarkBytes is null ? DiskWatermarks.Empty : DiskWatermarks.Decode(watermarkBytes);
         var transfer = transferBytes is null ? TransferTask.None : TransferTask.Decode(transferBytes);
         var self = savedView?.Members.GetValueOrDefault(selfId);
         var state = RecoveryState.Start(watermarks, transfer, self, savedView?.MemberIds.Remove(selfId));
         return new(store, selfId, state) { WasShutDownCleanly = watermarks.IsShutDown || savedView is null };
     }
 
-    /// <summary>Applies a transition immediately. What it changes in the watermarks is persisted by their next write.</summary>
+    /// <summary>Applies a transition immediately.</summary>
     internal void Apply(Func<RecoveryState, RecoveryState> transition)
     {
         lock (_lock)
@@ -59,18 +59,22 @@ internal sealed class RecoveryLedger
         }
     }
 
+    /// <summary>Applies a transition immediately. What it changes in the watermarks is persisted by their next write.</summary>
+    internal void ApplyEvidence(Func<RollbackDetection, RollbackDetection> transition) =>
+        Apply(state => state with { Rollback = transition(state.Rollback) });
+
     /// <summary>Persists the watermarks after a transition. It then runs again, because heartbeats may have arrived in between.</summary>
     /// <exception cref="StoreException">The write failed.</exception>
-    internal Task SaveWatermarksAsync(Func<RecoveryState, RecoveryState> transition) => _watermarkWrites.RunAsync(async () =>
+    internal Task SaveWatermarksAsync(Func<RollbackDetection, RollbackDetection> transition) => _watermarkWrites.RunAsync(async () =>
     {
-        var changed = transition(_state).Watermarks;
+        var changed = transition(_state.Rollback).Watermarks;
         await _store.WriteMetadataAsync(WatermarksName, changed.Encode(), CancellationToken.None);
-        Apply(state => transition(state) with { DurableWatermarks = changed });
+        ApplyEvidence(state => transition(state) with { DurableWatermarks = changed });
         return true;
     });
 
     /// <summary>Like <see cref="SaveWatermarksAsync"/>, but changes nothing if the disk rejects the write.</summary>
-    internal async Task TrySaveWatermarksAsync(Func<RecoveryState, RecoveryState> transition)
+    internal async Task TrySaveWatermarksAsync(Func<RollbackDetection, RollbackDetection> transition)
     {
         try
         {
@@ -83,8 +87,7 @@ internal sealed class RecoveryLedger
     }
 
     /// <summary>Persists what has been applied since the last write, unless the disk rejects it.</summary>
-    internal Task TryFlushAsync() =>
-        _state.Watermarks == _state.DurableWatermarks ? Task.CompletedTask : TrySaveWatermarksAsync(static state => state);
+    internal Task TryFlushAsync() => _state.Rollback.HasUnsavedChanges ? TrySaveWatermarksAsync(static state => state) : Task.CompletedTask;
 
     /// <param name="persist">False if repeating the work after a restart is cheaper than the write.</param>
     /// <returns>The task that the node must work on now.</returns>

@@ -278,7 +278,7 @@ internal sealed class ReplicaClient(
     private void ObserveWatermarks(string nodeId, Pong pong)
     {
         var evidence = new RollbackEvidence(pong.Status.DiskWatermark, pong.Remembered, pong.MayBeRolledBack, pong.StorageGeneration);
-        node.Recovery.Apply(state => state.WithResponseFrom(nodeId, evidence, node.Members.OwnRecord));
+        node.Recovery.ApplyEvidence(state => state.WithResponseFrom(nodeId, evidence, node.Members.OwnRecord));
     }
 
     /// <summary>

@@ -8,7 +8,7 @@ using DaprDynamo.Core.Recovery;
 namespace DaprDynamo.Cluster.Recovery;
 
 /// <summary>
-/// Increments this node's disk watermark while its data changes, and reports it in heartbeat responses. See <see cref="SavedWatermarks"/>.
+/// Increments this node's disk watermark while its data changes, and reports it in heartbeat responses. See <see cref="DiskWatermarks"/>.
 /// </summary>
 internal sealed class DiskWatermarkUpdater(
     NodeContext node, LocalRecords records, HintStore hints, PeerStatusTable statuses, FailureDetector detector, ReapingGate gate)
@@ -27,13 +27,13 @@ internal sealed class DiskWatermarkUpdater(
     {
         if (ping.Remembered is { } remembered)
         {
-            node.Recovery.Apply(state => state.WithHeartbeatFrom(ping.SenderId, remembered.Latest));
+            node.Recovery.ApplyEvidence(state => state.WithHeartbeatFrom(ping.SenderId, remembered.Latest));
         }
 
         // Read this before the version, which must be later than the removal of the last hint, and than the loss of a corrupt record.
         var isUnsettled = Volatile.Read(ref _hintChangeCountWhenEmpty) != hints.ChangeCount || records.CorruptKeys.Count > 0;
         var recovery = node.Recovery.State;
-        var version = recovery.VersionToReport(ping.SenderId, node.Members.OwnRecord);
+        var version = recovery.Rollback.VersionToReport(ping.SenderId, node.Members.OwnRecord);
         return pong with
         {
             Status = pong.Status with { DiskWatermark = version.Watermark },
@@ -41,8 +41,8 @@ internal sealed class DiskWatermarkUpdater(
             Remembered = recovery.Watermarks.RememberedOf(ping.SenderId),
             StorageGeneration = recovery.HasCompletedCheck ? records.StorageGeneration : 0,
             HasUnsettledWrites = isUnsettled,
-            MayBeRolledBack =
-                recovery.MayBeRolledBack(nodeId => RingChangeBarrier.MayStillRespond(node.Members.Current, nodeId, detector.IsSuspect)),
+            MayBeRolledBack = recovery.Rollback.MayBeRolledBack(
+                nodeId => RingChangeBarrier.MayStillRespond(node.Members.Current, nodeId, detector.IsSuspect)),
             BlocksRequesterRecords = recovery.ExchangeWith(ping.SenderId) != RecordExchange.Open,
             UrgentWatermark = gate.UrgentWatermark,
         };
@@ -77,7 +77,7 @@ internal sealed class DiskWatermarkUpdater(
             _changeCountAtLastUpdate = changes;
             Volatile.Write(ref _hintChangeCountWhenEmpty, hasHints ? Unknown : hintChanges);
             var view = node.Members.Current;
-            var watermark = node.Recovery.State.DurableWatermarks.OwnWatermark(self);
+            var watermark = node.Recovery.State.Rollback.DurableWatermarks.OwnWatermark(self);
             gate.Advance(startedAtMs, watermark, FindLowestReceivedWatermark(view), view.RingEpoch);
         }
         catch (StoreException)

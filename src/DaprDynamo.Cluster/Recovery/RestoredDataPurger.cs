@@ -179,8 +179,8 @@ internal sealed class RestoredDataPurger(
         var responses = await Task.WhenAll(askedIds.Select(nodeId => RequestAsync(nodeId, Ping.Instance, stopping)));
         var pongs = askedIds.Zip(responses).Where(static pair => pair.Second is Pong)
             .ToImmutableDictionary(static pair => pair.First, static pair => (Pong)pair.Second);
-        var state = node.Recovery.State;
-        return new(node.SelfId, view, _viewInCopy, pongs, state.Witnesses, state.ThisStart.Version.Watermark)
+        var state = node.Recovery.State.Rollback;
+        return new(node.SelfId, view, _viewInCopy, pongs, state.ListWitnesses(), state.ThisStart.Version.Watermark)
         {
             AwaitableIds = [.. view.MemberIds.Where(nodeId => RingChangeBarrier.MayStillRespond(view, nodeId, detector.IsSuspect))],
         };

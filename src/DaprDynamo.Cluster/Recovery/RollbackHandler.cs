@@ -146,9 +146,9 @@ internal sealed class RollbackHandler(NodeContext node, StorageGenerations gener
     private async Task PurgeAsync(CancellationToken stopping)
     {
         // Purge even if no witness can prove a delete. A member that has not responded yet may, and until then no value must spread.
-        var before = node.Recovery.State;
+        var before = node.Recovery.State.Rollback;
         var needsPurge = !before.HasPurged && node.Members.OwnRecord is { IsInCluster: true, IsRemoved: false };
-        var purge = needsPurge ? await purger.PurgeAsync(stopping) : new(StepResult.Done, before.Witnesses);
+        var purge = needsPurge ? await purger.PurgeAsync(stopping) : new(StepResult.Done, before.ListWitnesses());
         _purge = purge.Progress;
         if (_purge.WaitReason is { } reason)
         {
@@ -167,7 +167,7 @@ internal sealed class RollbackHandler(NodeContext node, StorageGenerations gener
 
         if (needsPurge && purge.Witnesses.Values.Any(static witness => witness.HasReceivedCopy))
         {
-            node.Recovery.Apply(state => state.WithPurge(node.Time.GetTimestamp(), purge.PossiblyStaleIds));
+            node.Recovery.ApplyEvidence(state => state.WithPurge(node.Time.GetTimestamp(), purge.PossiblyStaleIds));
         }
 
         var historyId = generations.Current;

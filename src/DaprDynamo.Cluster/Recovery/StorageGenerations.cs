@@ -78,7 +78,7 @@ internal sealed class StorageGenerations(NodeContext node, LocalRecords records,
     /// <summary>Protects the values that this node writes from now on from the purge after a late detection.</summary>
     internal Task RecordInUseAsync()
     {
-        node.Recovery.Apply(state => state.WithGenerationInUse(Current));
+        node.Recovery.ApplyEvidence(state => state.WithGenerationInUse(Current));
         return node.Recovery.TryFlushAsync();
     }
 

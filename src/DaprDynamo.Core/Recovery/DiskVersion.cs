@@ -5,7 +5,7 @@ namespace DaprDynamo.Core.Recovery;
 /// later state derive from an earlier one. A history also ends after about a year of changes, which only makes a purge more cautious.
 /// </summary>
 /// <param name="HistoryId">Distinguishes histories whose watermarks are equal, as after two restores of one snapshot.</param>
-/// <param name="Watermark">See <see cref="SavedWatermarks"/>. Its high bits number the replacements and restores.</param>
+/// <param name="Watermark">See <see cref="DiskWatermarks"/>. Its high bits number the replacements and restores.</param>
 public readonly record struct DiskVersion(ulong HistoryId, ulong Watermark)
 {
     private const int Shift = 26;

@@ -14,8 +14,10 @@ public sealed record RestorePoint(DiskVersion Version, ImmutableSortedSet<ulong>
     private bool IsFull => LaterGenerations.Count >= MaxGenerations;
 
     /// <summary>Returns whether a value may have been written after this start.</summary>
-    public bool MayPrecede(Dot dot) => IsFull || LaterGenerations.Contains(dot.Actor.Generation);
+    public bool MayPrecede(Dot dot) => MayPrecede(dot.Actor.Generation);
+
+    internal bool MayPrecede(ulong generation) => IsFull || LaterGenerations.Contains(generation);
 
     internal RestorePoint WithGeneration(ulong generation) =>
-        IsFull || LaterGenerations.Contains(generation) ? this : this with { LaterGenerations = LaterGenerations.Add(generation) };
+        MayPrecede(generation) ? this : this with { LaterGenerations = LaterGenerations.Add(generation) };
 }

@@ -12,7 +12,7 @@
  * Each of these macros removes one rule of the engine, and makes an assertion fail:
  *   NO_CONFIRMATION       records move before the peer has ruled out a rollback (RecoveryState.ExchangeWith)
  *   STALE_PEER_TRUSTED    a node that has purged takes records from a peer that may have been restored too (ExchangeWith)
- *   NEW_MEMBER_TRUSTED    a member that has joined since the copy need not confirm (RecoveryState.WithMembers)
+ *   NEW_MEMBER_TRUSTED    a member that has joined since the copy need not confirm (RollbackDetection.WithMembers)
  *   RESTART_FORGETS       a restart compares the watermark of its own start, not that of the first one in doubt (RecoveryState.Start)
  *   PURGE_WITHOUT_RECEIPT any witness proves a delete, even if it never received the value (PurgeEvidence)
  *   STALE_REFERENCE       a replica is a reference before it has ruled out its own restore (PurgeEvidence)

@@ -82,7 +82,7 @@ internal sealed class RestoreMonitor(Simulator simulator, SimulatedCluster clust
         var copy = ReadRecoveryState(restored, viewInCopy);
         return new(
             ReadRecoveryState(replica, view: null).Watermarks.RememberedOf(restored.NodeId),
-            copy.Watermarks.Unconfirmed.GetValueOrDefault(replica.NodeId) ?? copy.ThisStart);
+            copy.Watermarks.StandingOf(replica.NodeId).StartInDoubt ?? copy.Rollback.ThisStart);
     }
 
     private static RecoveryState ReadRecoveryState(SimulatedNode node, ClusterView? view) =>
