@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Reaping;
 using DaprDynamo.Cluster.Replication;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Cluster.Transfers;
 
 namespace DaprDynamo.Cluster;
@@ -32,8 +33,14 @@ internal sealed class ReplicaMaintenance
         var droppedBallots = new DroppedBallotFollower(node, local.Registers, peers.Statuses);
         Loops =
         [
-            handoff.RunAsync, Scrubber.RunAsync, CorruptRecordRepair.RunAsync, ExchangeScheduler.RunAsync, Reaper.RunAsync,
-            dropper.RunRecordLoopAsync, dropper.RunHintLoopAsync, droppedBallots.RunAsync,
+            new("hinted-handoff", handoff.RunAsync),
+            new("scrub", Scrubber.RunAsync),
+            new("corrupt-record-repair", CorruptRecordRepair.RunAsync),
+            new("anti-entropy", ExchangeScheduler.RunAsync),
+            new("tombstone-reaping", Reaper.RunAsync),
+            new("expired-value-cleanup", dropper.RunRecordLoopAsync),
+            new("expired-hint-cleanup", dropper.RunHintLoopAsync),
+            new("dropped-ballot-sync", droppedBallots.RunAsync),
         ];
     }
 
@@ -56,5 +63,5 @@ internal sealed class ReplicaMaintenance
     internal TombstoneReaper Reaper { get; }
 
     /// <summary>The background loops, which run until the node stops.</summary>
-    internal IReadOnlyList<Func<CancellationToken, Task>> Loops { get; }
+    internal IReadOnlyList<NamedLoop> Loops { get; }
 }

@@ -5,6 +5,7 @@ using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Rebalancing;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Replication;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Cluster.Transfers;
 
 namespace DaprDynamo.Cluster;
@@ -42,7 +43,12 @@ internal sealed class RingMaintenance
             node, peers.Client, peers.Detector, Leases, proposals, leader, leaveHandoff, gossip, random);
         var registerCleaner = new OrphanedRegisterCleaner(node, local.Records, local.Registers, peers.Detector, peers.Statuses);
         var orphans = new OrphanedRecordCleaner(node, local.Records, peers.Detector, barrier, handoff, registerCleaner);
-        Loops = [Coordinator.RunAsync, OwnershipTransfer.RunAsync, orphans.RunAsync];
+        Loops =
+        [
+            new("ring-changes", Coordinator.RunAsync),
+            new("partition-transfer", OwnershipTransfer.RunAsync),
+            new("orphaned-record-cleanup", orphans.RunAsync),
+        ];
     }
 
     /// <summary>Drives joins, leaves, removals and rebalancing.</summary>
@@ -64,7 +70,7 @@ internal sealed class RingMaintenance
     internal KeyStateMerger Merger { get; }
 
     /// <summary>The background loops, which run until the node stops.</summary>
-    internal IReadOnlyList<Func<CancellationToken, Task>> Loops { get; }
+    internal IReadOnlyList<NamedLoop> Loops { get; }
 
     /// <summary>
     /// This node's response to a heartbeat. The caller adds the health report and the counters that detect a restored backup (disk

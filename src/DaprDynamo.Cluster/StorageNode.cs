@@ -31,7 +31,9 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     private readonly PeerRequestHandler _peerRequestHandler;
     private readonly BackgroundWork _background;
     private readonly Proposer _proposer;
-    private readonly BackgroundLoops _loops;
+    private readonly NamedLoop[] _namedLoops;
+    private readonly CancellationTokenSource _stopping = new();
+    private Task _runningLoops = Task.CompletedTask;
 
     private StorageNode(NodeContext node, LocalState local, ActorEpochAllocator epochs, ChangeLogStore changeLog, NodePorts ports)
     {
@@ -108,13 +110,27 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var heartbeats = new HeartbeatSender(node, replicas, peers.Detector, peers.RoundTrips, forHeartbeats);
 
         // These loops use the stored records, or rely on the stored membership.
-        Func<CancellationToken, Task>[] afterCheck =
-            [.. ring.Loops, .. maintenance.Loops, proposalRecovery.RunAsync, _gossip.SeedSync.RunAsync, _health.Readiness.RunAsync];
-        _loops = new BackgroundLoops(node.Time, node.Logger, [
-            _gossip.RunAsync, heartbeats.RunAsync, .. afterCheck.Select(recovery.Rollbacks.StartAfterCheck), .. Watches.Loops,
-            _health.DiskMonitor.RunAsync, local.Registers.Retention.RunAsync, _gossip.RemovedMembers.RunAsync, resolver.RunAsync,
-            _gossip.Seeds.RunAsync,
-        ]);
+        NamedLoop[] afterCheck =
+        [
+            .. ring.Loops,
+            .. maintenance.Loops,
+            new("proposal-recovery", proposalRecovery.RunAsync),
+            new("seed-sync", _gossip.SeedSync.RunAsync),
+            new("catch-up", _health.Readiness.RunAsync),
+        ];
+        _namedLoops =
+        [
+            new("gossip", _gossip.RunAsync),
+            new("heartbeats", heartbeats.RunAsync),
+            .. afterCheck.Select(recovery.Rollbacks.StartAfterCheck),
+            .. Watches.Loops,
+            new("disk-monitor", _health.DiskMonitor.RunAsync),
+            new("receipt-cleanup", local.Registers.Retention.RunAsync),
+            new("removed-member-monitor", _gossip.RemovedMembers.RunAsync),
+            new("transaction-lock-resolver", resolver.RunAsync),
+            new("seed-monitor", _gossip.Seeds.RunAsync),
+        ];
+        Loops = new BackgroundLoops(node.Time, node.Logger);
     }
 
     /// <summary>Reads, writes and lists keys.</summary>
@@ -128,6 +144,9 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
 
     /// <summary>Changes the ring and reports the node's state.</summary>
     public AdminService Admin { get; }
+
+    /// <summary>The engine's background loops, which the host samples and reports.</summary>
+    public BackgroundLoops Loops { get; }
 
     /// <summary>This node's view of the cluster's members. It is empty until the node has found a cluster.</summary>
     public IMembership Membership => _node.Members;
@@ -213,7 +232,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var changeLog = await ChangeLogStore.OpenAsync(node, store, records.ChangeLogRecorder, cancellationToken);
         var engine = new StorageNode(node, local, epochs, changeLog, ports);
         await engine._gossip.RunLocalStartupStepsAsync();
-        engine._loops.Start();
+        engine._runningLoops = Task.WhenAll(engine._namedLoops.Select(loop => engine.Loops.RunAsync(loop, engine._stopping.Token)));
         return engine;
     }
 
@@ -234,7 +253,13 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     /// </summary>
     public async ValueTask DisposeAsync()
     {
-        await _loops.DisposeAsync();
+        if (!_stopping.IsCancellationRequested)
+        {
+            _stopping.Cancel();
+            await _runningLoops;
+            _stopping.Dispose();
+        }
+
         await _changeLog.SaveAfterAsync(WhenAllIdleAsync());
 
         async Task WhenAllIdleAsync()

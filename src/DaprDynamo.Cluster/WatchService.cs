@@ -41,9 +41,14 @@ public sealed class WatchService
         _keyStateReads = new(states.ReadAsync, _background, node.Time, node.Logger);
         _readKeyCoalescer = new(ReadAsync, _background, node.Time, node.Logger);
         _expiries = new ExpiryNotifier(node, records, savedLog.ExpiriesLoggedUpToMs);
+        var follower = new ChangeFeedFollower(node, _changeLogClient, _hub, isServing);
         Loops =
-            [new ChangeFeedFollower(node, _changeLogClient, _hub, isServing).RunAsync, _expiries.RunLoggingLoopAsync,
-                _expiries.RunCountingLoopAsync, savedLog.RunAsync];
+        [
+            new("change-feed", follower.RunAsync),
+            new("expiry-events", _expiries.RunLoggingLoopAsync),
+            new("expiry-counts", _expiries.RunCountingLoopAsync),
+            new("saved-change-log-cleanup", savedLog.RunAsync),
+        ];
 
         async Task<OperationResult?> ReadAsync(ReadKey read) =>
             await router.ExecuteAsync(read, Deadline.After(ReadTimeout, node.Time), CancellationToken.None);
@@ -56,7 +61,7 @@ public sealed class WatchService
     public bool LogsExpiries => _expiries.HasStarted;
 
     /// <summary>The background loops that the node must run for watches.</summary>
-    internal IReadOnlyList<Func<CancellationToken, Task>> Loops { get; }
+    internal IReadOnlyList<NamedLoop> Loops { get; }
 
     /// <summary>Completes when no key read on behalf of a watch is in flight.</summary>
     internal Task WhenIdleAsync() => _background.WhenIdleAsync();

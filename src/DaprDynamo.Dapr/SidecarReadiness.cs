@@ -38,6 +38,9 @@ public sealed class SidecarReadiness(
     /// </summary>
     public string? OutageReason => _notReadyReason ?? _outageReason;
 
+    /// <summary>Called after each probe that follows the startup, so that a host can notice if the probes stop.</summary>
+    public Action? OnProbed { get; set; }
+
     /// <inheritdoc/>
     public override void Dispose()
     {
@@ -67,6 +70,7 @@ public sealed class SidecarReadiness(
             }
 
             _outageReason = outage;
+            OnProbed?.Invoke();
         }
     }
 

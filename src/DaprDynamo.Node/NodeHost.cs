@@ -4,6 +4,7 @@ using System.Reflection;
 using System.Text.Json.Serialization.Metadata;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Quorum;
@@ -196,6 +197,8 @@ public static class NodeHost
         services.AddOptions<HostOptions>().Configure<NodeOptions>((host, options) =>
             host.ShutdownTimeout += options.LeaveOnShutdown ? TimeSpan.FromSeconds(options.LeaveTimeoutSeconds) : TimeSpan.Zero);
         services.AddSingleton(provider => CreateClusterSettings(provider.GetRequiredService<NodeOptions>()));
+        services.AddSingleton(provider =>
+            new BackgroundLoops(provider.GetRequiredService<TimeProvider>(), provider.GetRequiredService<ILogger<BackgroundLoops>>()));
         services.AddPeerTransport();
         services.AddSingleton<RecordStoreFactory>();
         services.AddSingleton<UpgradePreflight>();
@@ -259,6 +262,8 @@ public static class NodeHost
         services.AddSingleton<StatsReport>();
         services.AddSingleton<ProcessMonitor>();
         services.AddHostedService(provider => provider.GetRequiredService<ProcessMonitor>());
+        services.AddSingleton<LoopMonitor>();
+        services.AddHostedService(provider => provider.GetRequiredService<LoopMonitor>());
         services.AddSingleton<DiagnosticsReport>();
         services.AddSingleton<ProblemReport>();
         services.AddHostedService(provider => provider.GetRequiredService<ProblemReport>());

@@ -44,7 +44,7 @@ internal sealed class ExchangeScheduler(
         _expediteSignal.PulseAll();
     }
 
-    internal async Task RunAsync(CancellationToken stopping)
+    internal async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         while (true)
         {
@@ -65,7 +65,9 @@ internal sealed class ExchangeScheduler(
                 _scheduleByPeer[peerId] = new(endedAt, EarliestAt: endedAt + pause, DueAt: endedAt + interval);
             }
 
-            await _expediteSignal.WaitAsync(TimeSpan.FromMilliseconds(Math.Min(1000, node.Options.ExchangeIntervalMs / 10.0)), stopping);
+            loop.CompletePass();
+            var pollInterval = TimeSpan.FromMilliseconds(Math.Min(1000, node.Options.ExchangeIntervalMs / 10.0));
+            await loop.IdleAsync(_expediteSignal.WaitAsync(pollInterval, stopping));
         }
     }
 

@@ -25,19 +25,21 @@ internal sealed class Scrubber(NodeContext node, IRecordStore store, LocalRecord
         (double)_position.Step / _stepCount,
         _position.LastPassEndedAtMs is > 0 and var endedAtMs ? DateTimeOffset.FromUnixTimeMilliseconds(endedAtMs) : null);
 
-    internal async Task RunAsync(CancellationToken stopping)
+    internal async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         await LoadPositionAsync(stopping);
         await ScrubAsync(_stepCount, node.Options.Capacity.StartupScrubSizeBytes, stopping);
+        loop.CompletePass();
         var stepInterval = TimeSpan.FromMilliseconds(node.Options.ScrubIntervalMs) / _stepCount;
         var nextStep = Deadline.After(stepInterval, node.Time);
         while (true)
         {
-            await Task.Delay(new[] { nextStep.Remaining(node.Time) + TimeSpan.FromMilliseconds(1), MaxDelay }.Min(), node.Time, stopping);
+            await loop.DelayAsync(new[] { nextStep.Remaining(node.Time) + TimeSpan.FromMilliseconds(1), MaxDelay }.Min(), stopping);
             if (nextStep.HasPassed(node.Time))
             {
                 nextStep = Deadline.After(stepInterval, node.Time);
                 await ScrubAsync(steps: 1, long.MaxValue, stopping);
+                loop.CompletePass();
             }
         }
     }

@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Recovery;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
 
 namespace DaprDynamo.Cluster.Gossip;
@@ -73,11 +74,11 @@ internal sealed class MemberGossip(
         }
     }
 
-    internal async Task RunAsync(CancellationToken stopping)
+    internal async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         try
         {
-            await RunGossipLoopAsync(stopping);
+            await RunGossipLoopAsync(loop, stopping);
         }
         finally
         {
@@ -88,9 +89,9 @@ internal sealed class MemberGossip(
         }
     }
 
-    private async Task RunGossipLoopAsync(CancellationToken stopping)
+    private async Task RunGossipLoopAsync(BackgroundLoop loop, CancellationToken stopping)
     {
-        await WaitForTransportAsync(stopping);
+        await WaitForTransportAsync(loop, stopping);
         if (!node.Recovery.State.HasCompletedCheck)
         {
             await rollbacks.CheckAsync(nodeId => sync.PullAsync(nodeId, stopping), stopping);
@@ -128,7 +129,9 @@ internal sealed class MemberGossip(
             }
 
             var jitter = 0.8 + (0.4 * random.NextDouble());
-            await node.Members.Changed.WaitAsync(TimeSpan.FromMilliseconds(node.Options.HeartbeatIntervalMs * jitter / 2), stopping);
+            var interval = TimeSpan.FromMilliseconds(node.Options.HeartbeatIntervalMs * jitter / 2);
+            loop.CompletePass();
+            await loop.IdleAsync(node.Members.Changed.WaitAsync(interval, stopping));
         }
     }
 
@@ -145,13 +148,13 @@ internal sealed class MemberGossip(
     };
 
     /// <summary>Waits until the transport can send, so that a slow sidecar does not use up the startup timeouts.</summary>
-    private async Task WaitForTransportAsync(CancellationToken stopping)
+    private async Task WaitForTransportAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         while (transport.NotReadyReason is { } reason)
         {
             NotServingReason = reason;
             node.Alerts.ReportWaiting("transport", reason);
-            await Task.Delay(TransportPollInterval, node.Time, stopping);
+            await loop.DelayAsync(TransportPollInterval, stopping);
         }
 
         _initialSyncStartedAt = node.Time.GetTimestamp();

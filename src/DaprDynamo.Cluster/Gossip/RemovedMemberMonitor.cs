@@ -35,11 +35,11 @@ internal sealed class RemovedMemberMonitor(NodeContext node, IReplicaTransport t
         }
     }
 
-    internal async Task RunAsync(CancellationToken stopping)
+    internal async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         while (true)
         {
-            await Task.Delay(PollInterval, node.Time, stopping);
+            await loop.DelayAsync(PollInterval, stopping);
             var view = node.Members.Current;
             var warnings = Warnings.Clear();
             foreach (var removed in view.Members.Values.Where(member => NeedsPolling(view, member)))
@@ -57,6 +57,8 @@ internal sealed class RemovedMemberMonitor(NodeContext node, IReplicaTransport t
             {
                 node.Alerts.Warn(AlertName, string.Join(' ', warnings.Values));
             }
+
+            loop.CompletePass();
         }
     }
 

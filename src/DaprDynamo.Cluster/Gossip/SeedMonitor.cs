@@ -1,6 +1,7 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
 
 namespace DaprDynamo.Cluster.Gossip;
@@ -30,7 +31,7 @@ internal sealed class SeedMonitor(NodeContext node, ClusterBootstrapper bootstra
         _ => _awaitsFirstPass ? "The node is asking its seeds for their cluster." : null,
     };
 
-    internal async Task RunAsync(CancellationToken stopping)
+    internal async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         while (node.Members is { ClusterId: null } or { SeedCheck: not null } && !node.Members.Options.Discovery.IsStandalone)
         {
@@ -39,10 +40,9 @@ internal sealed class SeedMonitor(NodeContext node, ClusterBootstrapper bootstra
                 await RunPassAsync(check, stopping);
             }
 
-            await Task.Delay(TimeSpan.FromMilliseconds(node.Options.HeartbeatIntervalMs), node.Time, stopping);
+            loop.CompletePass();
+            await loop.DelayAsync(TimeSpan.FromMilliseconds(node.Options.HeartbeatIntervalMs), stopping);
         }
-
-        await Task.Delay(Timeout.InfiniteTimeSpan, node.Time, stopping);
     }
 
     private async Task RunPassAsync(SeedCheck check, CancellationToken stopping)

@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
 
 namespace DaprDynamo.Cluster.Gossip;
@@ -15,12 +16,12 @@ internal sealed class SeedSync(NodeContext node, PeerStatusTable peers, ClusterB
 
     private int _syncRoundCount;
 
-    internal async Task RunAsync(CancellationToken stopping)
+    internal async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         var delay = MinSyncInterval;
         while (true)
         {
-            await Task.Delay(delay, node.Time, stopping);
+            await loop.DelayAsync(delay, stopping);
             if (node.Members.OwnRecord is { IsInCluster: true } && node.Members.Current.MemberIds.Any(IsUnreachable))
             {
                 await SyncAsync(stopping);
@@ -30,6 +31,8 @@ internal sealed class SeedSync(NodeContext node, PeerStatusTable peers, ClusterB
             {
                 delay = MinSyncInterval;
             }
+
+            loop.CompletePass();
         }
     }
 

@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Scheduling;
 
 namespace DaprDynamo.Cluster.Health;
 
@@ -31,11 +32,11 @@ internal sealed class DiskMonitor(NodeContext node, IRecordStore store, PeerStat
     private Task _spaceCheck = Task.CompletedTask;
     private long _probedAt = node.Time.GetTimestamp();
 
-    internal async Task RunAsync(CancellationToken stopping)
+    internal async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         while (true)
         {
-            await Task.Delay(SampleInterval, node.Time, stopping);
+            await loop.DelayAsync(SampleInterval, stopping);
             var disk = node.Disk;
             int[] withoutProgress =
                 [disk.ReadActivity.SampleConsecutiveStalls(), disk.RecordWriteActivity.SampleConsecutiveStalls(
@@ -54,6 +55,7 @@ internal sealed class DiskMonitor(NodeContext node, IRecordStore store, PeerStat
             }
 
             UpdateAlerts();
+            loop.CompletePass();
         }
     }
 

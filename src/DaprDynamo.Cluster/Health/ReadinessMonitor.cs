@@ -6,6 +6,7 @@ using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Rebalancing;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Recovery;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Recovery;
 
@@ -39,7 +40,8 @@ internal sealed class ReadinessMonitor(
     internal string? NotReadyReason => node.Disk.FaultDescription ?? DescribeMembershipProblem()
         ?? (catchUp.State.HasCaughtUp ? null : catchUp.WaitReason);
 
-    internal Task RunAsync(CancellationToken stopping) => catchUp.RunAsync(() => DescribeMembershipProblem() is null, stopping);
+    internal Task RunAsync(BackgroundLoop loop, CancellationToken stopping) =>
+        catchUp.RunAsync(() => DescribeMembershipProblem() is null, loop, stopping);
 
     /// <summary>Builds the health report that this node includes in its response to a peer's heartbeat.</summary>
     internal NodeHealth CreateHealthReportFor(string senderId)

@@ -32,7 +32,7 @@ internal sealed class HeartbeatSender(
 
     private long? _clusterTimeUnknownSince;
 
-    internal async Task RunAsync(CancellationToken stopping)
+    internal async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         while (true)
         {
@@ -52,10 +52,11 @@ internal sealed class HeartbeatSender(
             var jitter = 0.8 + (0.4 * random.NextDouble());
             var roundStartedAt = node.Time.GetTimestamp();
             var interval = TimeSpan.FromMilliseconds(Math.Max(1, node.Options.HeartbeatIntervalMs * jitter));
-            await replicas.WaitForStaleViewRejectionAsync(interval, stopping);
+            loop.CompletePass();
+            await loop.IdleAsync(replicas.WaitForStaleViewRejectionAsync(interval, stopping));
             if (node.Time.GetElapsedTime(roundStartedAt) < MinInterval)
             {
-                await Task.Delay(MinInterval, node.Time, stopping);
+                await loop.DelayAsync(MinInterval, stopping);
             }
         }
     }

@@ -255,6 +255,7 @@ internal sealed class ReplicaClient(
         else
         {
             response = await transport.SendAsync(target, sent, deadline, cancellationToken);
+            BackgroundLoop.ReportProgress();
             response = response is Pong heartbeat ? CheckRelease(target, isCompatible, heartbeat) : response;
             detector.Observe(nodeId, response, started, isPaxosRead: request is PrepareRequest prepare && prepare.Ballot == Ballot.None);
         }

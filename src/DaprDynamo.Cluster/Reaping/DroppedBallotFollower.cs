@@ -1,6 +1,7 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Scheduling;
 
 namespace DaprDynamo.Cluster.Reaping;
 
@@ -10,7 +11,7 @@ namespace DaprDynamo.Cluster.Reaping;
 /// </summary>
 internal sealed class DroppedBallotFollower(NodeContext node, RegisterStore registers, PeerStatusTable statuses)
 {
-    internal async Task RunAsync(CancellationToken stopping)
+    internal async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         while (true)
         {
@@ -21,13 +22,15 @@ internal sealed class DroppedBallotFollower(NodeContext node, RegisterStore regi
                 {
                     await registers.RaiseHighestDroppedBallotAsync(highest);
                 }
+
+                loop.CompletePass();
             }
             catch (StoreException)
             {
                 // The disk monitor reports a fault, and the next round tries again.
             }
 
-            await Task.Delay(TimeSpan.FromMilliseconds(node.Options.HeartbeatIntervalMs), node.Time, stopping);
+            await loop.DelayAsync(TimeSpan.FromMilliseconds(node.Options.HeartbeatIntervalMs), stopping);
         }
     }
 }

@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Reaping;
@@ -17,17 +18,20 @@ internal sealed class ExpiredValueDropper(NodeContext node, LocalRecords records
     private readonly DueRecordFinder _dueRecords = new(node, records);
     private readonly RecordGroups _groups = new(records);
 
-    internal Task RunRecordLoopAsync(CancellationToken stopping) => RepeatAsync(DropFromRecordsAsync, stopping);
+    internal Task RunRecordLoopAsync(BackgroundLoop loop, CancellationToken stopping) =>
+        RepeatAsync(DropFromRecordsAsync, loop, stopping);
 
-    internal Task RunHintLoopAsync(CancellationToken stopping) => RepeatAsync(DropFromHintsAsync, stopping);
+    internal Task RunHintLoopAsync(BackgroundLoop loop, CancellationToken stopping) =>
+        RepeatAsync(DropFromHintsAsync, loop, stopping);
 
     /// <param name="sweepAsync">Returns whether the next sweep may follow without a rest.</param>
-    private async Task RepeatAsync(Func<SweepPace, CancellationToken, Task<bool>> sweepAsync, CancellationToken stopping)
+    private async Task RepeatAsync(
+        Func<SweepPace, CancellationToken, Task<bool>> sweepAsync, BackgroundLoop loop, CancellationToken stopping)
     {
         var pace = new SweepPace(node.Time, node.Options);
         while (true)
         {
-            await pace.WaitUntilSweepIsDueAsync(stopping);
+            await loop.IdleAsync(pace.WaitUntilSweepIsDueAsync(stopping));
             pace.StartSweep();
             try
             {
@@ -36,6 +40,8 @@ internal sealed class ExpiredValueDropper(NodeContext node, LocalRecords records
                 {
                     pace.Rest();
                 }
+
+                loop.CompletePass();
             }
             catch (StoreException)
             {

@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Ring;
 using Microsoft.Extensions.Logging;
 
@@ -62,7 +63,7 @@ internal sealed class TombstoneReaper(
     internal int CountHeldUpBy(string memberId) =>
         _delayedInLastSweep.Where(pair => pair.Key.MemberId == memberId).Sum(static pair => pair.Value);
 
-    internal async Task RunAsync(CancellationToken stopping)
+    internal async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         var wasPaused = false;
         while (true)
@@ -95,6 +96,8 @@ internal sealed class TombstoneReaper(
                 {
                     await _registerScanner.ScanDuePartitionsAsync(view, keys => round.RunAsync([.. keys]), stopping);
                 }
+
+                loop.CompletePass();
             }
             catch (StoreBusyException)
             {
@@ -102,10 +105,11 @@ internal sealed class TombstoneReaper(
             }
             catch (StoreException failure)
             {
+                loop.FailPass();
                 node.Logger.LogWarning(failure, "Failed to reap tombstones; retrying");
             }
 
-            await Task.Delay(TimeSpan.FromMilliseconds(node.Options.HeartbeatIntervalMs), node.Time, stopping);
+            await loop.DelayAsync(TimeSpan.FromMilliseconds(node.Options.HeartbeatIntervalMs), stopping);
         }
     }
 

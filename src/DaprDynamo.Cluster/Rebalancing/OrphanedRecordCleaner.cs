@@ -27,7 +27,7 @@ internal sealed class OrphanedRecordCleaner(
 
     private readonly BackgroundThrottle _throttle = new(node.Time);
 
-    internal async Task RunAsync(CancellationToken stopping)
+    internal async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         var doneEpoch = ulong.MaxValue;
         var doneAt = 0L;
@@ -47,14 +47,17 @@ internal sealed class OrphanedRecordCleaner(
                         doneEpoch = view.RingEpoch;
                         doneAt = node.Time.GetTimestamp();
                     }
+
+                    loop.CompletePass();
                 }
                 catch (StoreException failure)
                 {
+                    loop.FailPass();
                     node.Logger.LogWarning(failure, "Failed to delete local copies of records that now belong to other nodes; retrying");
                 }
             }
 
-            await Task.Delay(view.RingEpoch == doneEpoch ? IdleInterval : PollInterval, node.Time, stopping);
+            await loop.DelayAsync(view.RingEpoch == doneEpoch ? IdleInterval : PollInterval, stopping);
         }
     }
 

@@ -69,22 +69,24 @@ internal sealed class OwnershipTransfer(
             .Count(partition => view.IsReplica(node.SelfId, partition) && !state.MayRead(partition) && !copy.HasNoLiveSource(partition))
         : 0;
 
-    internal async Task RunAsync(CancellationToken stopping)
+    internal async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         while (true)
         {
             try
             {
                 await RunPendingTransferAsync(stopping);
+                loop.CompletePass();
             }
             catch (StoreException failure)
             {
+                loop.FailPass();
                 node.Logger.LogWarning(failure, "Failed to copy a partition; retrying");
-                await Task.Delay(RetryDelay, node.Time, stopping);
+                await loop.DelayAsync(RetryDelay, stopping);
             }
 
             var isIdle = node.Members.Current.ChangingMembers.IsEmpty && !node.Recovery.State.Transfer.IsRefill;
-            await node.Members.Changed.WaitAsync(isIdle ? IdleInterval : PollInterval, stopping);
+            await loop.IdleAsync(node.Members.Changed.WaitAsync(isIdle ? IdleInterval : PollInterval, stopping));
         }
     }
 
@@ -221,6 +223,8 @@ internal sealed class OwnershipTransfer(
         {
             if (await copy.CopyAsync(view, partition, stopping) is not { } copied)
             {
+                // A source that is down gets no request, and the pass may have thousands of such partitions.
+                BackgroundLoop.ReportProgress();
                 failed = true;
                 await Task.Delay(RetryDelay, node.Time, stopping);
                 return;

@@ -96,7 +96,7 @@ internal sealed class RingChangeCoordinator(
         }
     }
 
-    internal async Task RunAsync(CancellationToken stopping)
+    internal async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         while (true)
         {
@@ -104,13 +104,15 @@ internal sealed class RingChangeCoordinator(
             {
                 var step = await StepAsync();
                 WaitReason = step.WaitReason;
+                loop.CompletePass();
             }
             catch (StoreException failure)
             {
+                loop.FailPass();
                 node.Logger.LogWarning(failure, "Failed to save a step of a ring change; retrying");
             }
 
-            await node.Members.Changed.WaitAsync(NextPollDelay(), stopping);
+            await loop.IdleAsync(node.Members.Changed.WaitAsync(NextPollDelay(), stopping));
         }
     }
 

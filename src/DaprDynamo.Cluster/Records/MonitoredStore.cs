@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Records;
@@ -52,6 +53,7 @@ internal sealed partial class MonitoredStore(IRecordStore store, DiskHealth disk
         finally
         {
             disk.RecordWriteActivity.RecordCallEnded(hasReachedDisk);
+            BackgroundLoop.ReportProgress();
         }
     }
 
@@ -171,6 +173,7 @@ internal sealed partial class MonitoredStore(IRecordStore store, DiskHealth disk
         finally
         {
             activity.RecordCallEnded(hasReachedDisk);
+            BackgroundLoop.ReportProgress();
         }
     }
 }

@@ -59,23 +59,25 @@ internal sealed class ReceiptRetention(IReceiptStore store, PaxosLimits limits, 
         return selected;
     }
 
-    internal async Task RunAsync(CancellationToken stopping)
+    internal async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         var period = TimeSpan.FromMilliseconds(limits.ReceiptRetentionMs);
         var throttle = new BackgroundThrottle(time);
-        await Task.Delay(CapAtMaxSweepInterval(period), time, stopping);
+        await loop.DelayAsync(CapAtMaxSweepInterval(period), stopping);
         while (true)
         {
             try
             {
                 await SweepAsync(throttle, stopping);
+                loop.CompletePass();
             }
             catch (StoreException failure)
             {
+                loop.FailPass();
                 logger.LogWarning(failure, "Failed to delete expired idempotency keys; retrying later");
             }
 
-            await Task.Delay(CapAtMaxSweepInterval(period / SweepsPerRetentionPeriod), time, stopping);
+            await loop.DelayAsync(CapAtMaxSweepInterval(period / SweepsPerRetentionPeriod), stopping);
         }
     }
 

@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.AntiEntropy;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Recovery;
 
 namespace DaprDynamo.Cluster.Recovery;
@@ -43,7 +44,7 @@ internal sealed class CatchUpTracker(NodeContext node, PeerStatusTable peers, Ex
 
     /// <summary>Runs the background loop that tracks whether the node has received the writes that it missed during an outage.</summary>
     /// <param name="isOtherwiseReady">Whether the node has joined, holds its partitions and reaches enough members.</param>
-    internal async Task RunAsync(Func<bool> isOtherwiseReady, CancellationToken stopping)
+    internal async Task RunAsync(Func<bool> isOtherwiseReady, BackgroundLoop loop, CancellationToken stopping)
     {
         // Start the first attempt to catch up on missed writes. After a restart, every anti-entropy comparison since startup counts towards
         // it. A node that starts empty needs no comparison, because it copies every partition from the other replicas.
@@ -65,7 +66,8 @@ internal sealed class CatchUpTracker(NodeContext node, PeerStatusTable peers, Ex
                 node.Recovery.Apply(state => state.WithCaughtUp(!_progress.IsBlocked));
             }
 
-            await Task.Delay(_progress.IsBlocked ? PollInterval : IdleInterval, node.Time, stopping);
+            loop.CompletePass();
+            await loop.DelayAsync(_progress.IsBlocked ? PollInterval : IdleInterval, stopping);
         }
     }
 

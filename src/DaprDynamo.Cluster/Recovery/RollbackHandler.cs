@@ -51,15 +51,15 @@ internal sealed class RollbackHandler(NodeContext node, StorageGenerations gener
     }
 
     /// <summary>Makes a background loop start only after the check.</summary>
-    internal Func<CancellationToken, Task> StartAfterCheck(Func<CancellationToken, Task> loop) => async stopping =>
+    internal NamedLoop StartAfterCheck(NamedLoop named) => new(named.Name, async (loop, stopping) =>
     {
         while (!node.Recovery.State.HasCompletedCheck)
         {
-            await _checkCompletedSignal.WaitAsync(RetryDelay, stopping);
+            await loop.IdleAsync(_checkCompletedSignal.WaitAsync(RetryDelay, stopping));
         }
 
-        await loop(stopping);
-    };
+        await named.RunAsync(loop, stopping);
+    });
 
     /// <summary>
     /// Filters this node's own member record out of the records received from a peer, if it is newer than the local version. A newer

@@ -29,7 +29,7 @@ internal sealed class HintedHandoff(
     // accept it at the same time.
     private int _concurrency = node.Options.MaxHandoffInFlight;
 
-    internal async Task RunAsync(CancellationToken stopping)
+    internal async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         var throttle = new BackgroundThrottle(node.Time);
         while (true)
@@ -40,13 +40,16 @@ internal sealed class HintedHandoff(
                 {
                     await DeliverForOwnerAsync(ownerId, throttle, stopping);
                 }
+
+                loop.CompletePass();
             }
             catch (StoreException failure)
             {
+                loop.FailPass();
                 node.Logger.LogWarning(failure, "Failed to read hints; retrying");
             }
 
-            await Task.Delay(TimeSpan.FromMilliseconds(node.Options.HeartbeatIntervalMs), node.Time, stopping);
+            await loop.DelayAsync(TimeSpan.FromMilliseconds(node.Options.HeartbeatIntervalMs), stopping);
         }
     }
 

@@ -37,7 +37,7 @@ internal sealed class RecordRepair(
     private long? _summaryLoggedAt;
     private int _repairedSinceLastLog;
 
-    internal async Task RunAsync(CancellationToken stopping)
+    internal async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         var throttle = new BackgroundThrottle(node.Time);
         while (true)
@@ -54,7 +54,8 @@ internal sealed class RecordRepair(
 
             LogSummary();
             UpdateLossAlert();
-            await records.CorruptKeys.KeyAdded.WaitAsync(RetryInterval, stopping);
+            loop.CompletePass();
+            await loop.IdleAsync(records.CorruptKeys.KeyAdded.WaitAsync(RetryInterval, stopping));
         }
     }
 

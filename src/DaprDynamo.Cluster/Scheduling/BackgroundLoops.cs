@@ -1,64 +1,79 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 
 namespace DaprDynamo.Cluster.Scheduling;
 
-/// <summary>
-/// Runs the node's background loops until the node stops. If a loop throws, the failure is logged and the loop is restarted.
-/// </summary>
-internal sealed class BackgroundLoops(TimeProvider time, ILogger logger, params IReadOnlyList<Func<CancellationToken, Task>> loops)
-    : IAsyncDisposable
+/// <summary>The code of a background loop, and the name under which operators see it.</summary>
+/// <param name="RunAsync">Runs until its token is cancelled, or until it will never have work again.</param>
+public sealed record NamedLoop(string Name, Func<BackgroundLoop, CancellationToken, Task> RunAsync);
+
+/// <summary>Runs the background loops of the engine or of its host, restarts those that throw, and reports their state.</summary>
+public sealed class BackgroundLoops(TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
 
-    private readonly CancellationTokenSource _stopping = new();
-    private Task _running = Task.CompletedTask;
-    private bool _stopped;
+    private readonly ConcurrentQueue<BackgroundLoop> _loops = new();
 
-    internal void Start() => _running = Task.WhenAll(loops.Select(RunAsync));
-
-    /// <summary>Cancels the loops and waits until they have exited.</summary>
-    public async ValueTask DisposeAsync()
+    /// <summary>Runs a loop until it returns or the token is cancelled. Never throws.</summary>
+    public async Task RunAsync(NamedLoop named, CancellationToken stopping)
     {
-        if (_stopped)
-        {
-            return;
-        }
-
-        _stopped = true;
-        _stopping.Cancel();
-        await _running;
-        _stopping.Dispose();
-    }
-
-    private async Task RunAsync(Func<CancellationToken, Task> loop)
-    {
-        while (!_stopping.IsCancellationRequested)
+        var loop = Add(named.Name);
+        loop.MakeCurrent();
+        var nextLog = Deadline.After(TimeSpan.Zero, time);
+        for (var delay = TimeSpan.Zero; ; delay = RestartDelay)
         {
             try
             {
-                await loop(_stopping.Token);
+                await loop.DelayAsync(delay, stopping);
+                await named.RunAsync(loop, stopping);
+                break;
             }
-            catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
+            catch (OperationCanceledException) when (stopping.IsCancellationRequested)
             {
-                return;
+                break;
             }
             catch (Exception failure)
             {
-                logger.LogError(failure, "Background task failed; restarting it");
-                await DelayRestartAsync();
+                loop.FailPass();
+                if (nextLog.HasPassed(time))
+                {
+                    nextLog = Deadline.After(LogInterval, time);
+                    logger.LogError(failure, "Background task failed; restarting the loop {Loop}", named.Name);
+                }
             }
+        }
+
+        loop.SetWorking(false);
+    }
+
+    /// <summary>Tracks a loop that has its own thread or timer. After its first pass, it counts as stuck once the passes stop.</summary>
+    /// <returns>The callback for each completed pass.</returns>
+    public Action Observe(string name)
+    {
+        var loop = Add(name);
+        return () =>
+        {
+            loop.CompletePass();
+            loop.SetWorking(true);
+        };
+    }
+
+    /// <summary>Advances the time by which the loops are judged. Call it periodically, with the intended interval.</summary>
+    public void Sample(TimeSpan interval)
+    {
+        foreach (var loop in _loops)
+        {
+            loop.Sample(interval);
         }
     }
 
-    private async Task DelayRestartAsync()
+    public IReadOnlyList<LoopStatus> Read() => [.. _loops.Select(static loop => loop.Read())];
+
+    private BackgroundLoop Add(string name)
     {
-        try
-        {
-            await Task.Delay(RestartDelay, time, _stopping.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            // The node is stopping.
-        }
+        var loop = new BackgroundLoop(name, time);
+        _loops.Enqueue(loop);
+        return loop;
     }
 }

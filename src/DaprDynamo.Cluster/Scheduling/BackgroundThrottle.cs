@@ -15,8 +15,11 @@ internal sealed class BackgroundThrottle(TimeProvider time)
     /// <summary>Pauses after one step of background work, for a time that depends on how long the step took.</summary>
     /// <param name="stepStartedAt">The timestamp at which the step began.</param>
     /// <param name="slowdown">A factor of 1 or more that lengthens the pause while client latency is high.</param>
-    internal Task PauseAfterStepAsync(long stepStartedAt, CancellationToken stopping, double slowdown = 1) =>
-        Task.Delay(CapPause(ComputePause(time.GetElapsedTime(stepStartedAt)) * slowdown), time, stopping);
+    internal Task PauseAfterStepAsync(long stepStartedAt, CancellationToken stopping, double slowdown = 1)
+    {
+        BackgroundLoop.ReportProgress();
+        return Task.Delay(CapPause(ComputePause(time.GetElapsedTime(stepStartedAt)) * slowdown), time, stopping);
+    }
 
     /// <summary>Records the duration of a step, and returns how long to pause after it.</summary>
     internal TimeSpan ComputePause(TimeSpan duration)

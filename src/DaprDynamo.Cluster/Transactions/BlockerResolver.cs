@@ -18,17 +18,19 @@ internal sealed class BlockerResolver(NodeContext node, Proposer proposer, StepC
     /// <summary>Gives an inquiry the time to commit all intents, even on a busy cluster.</summary>
     private static readonly TimeSpan TimeoutPerIntent = TimeSpan.FromMilliseconds(10);
 
-    internal async Task RunAsync(CancellationToken stopping)
+    internal async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         while (true)
         {
-            var inquiry = await proposer.Inquiries.ReadAsync(stopping);
+            var inquiry = await loop.IdleAsync(proposer.Inquiries.ReadAsync(stopping));
             var isStarted = background.TryStart(() => InquireAsync(inquiry));
             if (!isStarted)
             {
                 // The proposer asks again after a pause.
                 proposer.EndInquiry(inquiry);
             }
+
+            loop.CompletePass();
         }
     }
 

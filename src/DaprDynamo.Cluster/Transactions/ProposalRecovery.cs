@@ -31,18 +31,19 @@ internal sealed class ProposalRecovery(
     private readonly HashSet<ulong> _endedAttemptIds = [];
     private Dictionary<Key, PendingProposal> _pending = [];
 
-    internal async Task RunAsync(CancellationToken stopping)
+    internal async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         while (true)
         {
             await LoadEarlierProposalsAsync(stopping);
-            await Task.Delay(PollInterval, node.Time, stopping);
+            await loop.DelayAsync(PollInterval, stopping);
             var due = FindKeysDueForRecovery();
             await RemoveKeysOfActiveAttemptsAsync(due, stopping);
             foreach (var keys in due.Chunk(node.Options.Paxos.MaxConcurrentRecoveries))
             {
                 stopping.ThrowIfCancellationRequested();
                 var results = await Task.WhenAll(keys.Select(RecoverAsync));
+                BackgroundLoop.ReportProgress();
 
                 // If none of the keys just tried could be recovered, leave the remaining keys for the next poll. A majority of the replicas
                 // is probably unreachable, and each further attempt would only write another Paxos promise to disk.
@@ -51,6 +52,8 @@ internal sealed class ProposalRecovery(
                     break;
                 }
             }
+
+            loop.CompletePass();
         }
     }
 

@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
 using Microsoft.Extensions.Logging;
 
 namespace DaprDynamo.Cluster.Watches;
@@ -22,23 +23,24 @@ internal sealed class ChangeFeedFollower(NodeContext node, ChangeLogClient logs,
     /// <summary>The pause between polls, which lets entries accumulate into larger pages under load.</summary>
     private static readonly TimeSpan DelayBetweenPolls = TimeSpan.FromMilliseconds(5);
 
-    internal async Task RunAsync(CancellationToken stopping)
+    internal async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         while (true)
         {
             if (hub.WatchCount > 0)
             {
-                await FollowAllAsync(stopping);
+                await FollowAllAsync(loop, stopping);
             }
 
-            await hub.WatchAdded.WaitAsync(TimeSpan.FromDays(1), node.Time, stopping);
+            loop.CompletePass();
+            await loop.IdleAsync(hub.WatchAdded.WaitAsync(TimeSpan.FromDays(1), node.Time, stopping));
         }
     }
 
-    private async Task FollowAllAsync(CancellationToken stopping)
+    private async Task FollowAllAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         using var detached = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        var loops = new Dictionary<string, Task>(StringComparer.Ordinal);
+        var polls = new Dictionary<string, Task>(StringComparer.Ordinal);
         try
         {
             foreach (var (nodeId, tail) in await logs.ReadTailsAsync(stopping))
@@ -52,19 +54,20 @@ internal sealed class ChangeFeedFollower(NodeContext node, ChangeLogClient logs,
                 var present = node.Members.Current.MemberIds;
                 hub.UpdateMembers(present, isServing());
                 hub.MarkPollingStarted();
-                foreach (var nodeId in present.Where(nodeId => loops.GetValueOrDefault(nodeId) is not { IsCompleted: false }))
+                foreach (var nodeId in present.Where(nodeId => polls.GetValueOrDefault(nodeId) is not { IsCompleted: false }))
                 {
-                    loops[nodeId] = FollowAsync(nodeId, detached.Token);
+                    polls[nodeId] = FollowAsync(nodeId, detached.Token);
                 }
 
-                await Task.Delay(MemberCheckInterval, node.Time, stopping);
+                loop.CompletePass();
+                await loop.DelayAsync(MemberCheckInterval, stopping);
                 isDetached = hub.TryStopPolling();
             }
         }
         finally
         {
             detached.Cancel();
-            await Task.WhenAll(loops.Values);
+            await Task.WhenAll(polls.Values);
         }
     }
 

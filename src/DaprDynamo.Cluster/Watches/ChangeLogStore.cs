@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Scheduling;
 using Microsoft.Extensions.Logging;
 
 namespace DaprDynamo.Cluster.Watches;
@@ -69,12 +70,13 @@ internal sealed class ChangeLogStore
     }
 
     /// <summary>Keeps trying to delete the change log that the previous run saved, if a full disk prevented that at startup.</summary>
-    internal async Task RunAsync(CancellationToken stopping)
+    internal async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
-        while (true)
+        while (_mustDeleteSavedLog)
         {
-            await Task.Delay(_mustDeleteSavedLog ? RetryInterval : Timeout.InfiniteTimeSpan, _node.Time, stopping);
+            await loop.DelayAsync(RetryInterval, stopping);
             await ClearAsync(stopping);
+            loop.CompletePass();
         }
     }
 

@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Scheduling;
 
 namespace DaprDynamo.Cluster.Watches;
 
@@ -23,23 +24,26 @@ internal sealed class ExpiryNotifier(NodeContext node, LocalRecords records, lon
 
     internal bool HasStarted => _hasStarted;
 
-    internal Task RunLoggingLoopAsync(CancellationToken stopping) => RepeatAsync(nowMs => LogAsync(nowMs, stopping), stopping);
+    internal Task RunLoggingLoopAsync(BackgroundLoop loop, CancellationToken stopping) =>
+        RepeatAsync(nowMs => LogAsync(nowMs, stopping), loop, stopping);
 
     /// <summary>Has its own loop, because counting waits for the store's writer, which must not delay the events.</summary>
-    internal Task RunCountingLoopAsync(CancellationToken stopping) =>
-        RepeatAsync(nowMs => records.Index.CountExpiredAsync(nowMs - (nowMs % CountingStepMs), stopping), stopping);
+    internal Task RunCountingLoopAsync(BackgroundLoop loop, CancellationToken stopping) =>
+        RepeatAsync(nowMs => records.Index.CountExpiredAsync(nowMs - (nowMs % CountingStepMs), stopping), loop, stopping);
 
-    private async Task RepeatAsync(Func<long, ValueTask> stepAsync, CancellationToken stopping)
+    private async Task RepeatAsync(Func<long, ValueTask> stepAsync, BackgroundLoop loop, CancellationToken stopping)
     {
         while (true)
         {
-            await Task.Delay(Interval, node.Time, stopping);
+            await loop.DelayAsync(Interval, stopping);
             try
             {
                 if (node.ClusterTime.Read() is { IsKnown: true, UnixTimeMs: var nowMs })
                 {
                     await stepAsync(nowMs);
                 }
+
+                loop.CompletePass();
             }
             catch (StoreException)
             {

@@ -111,6 +111,12 @@ public static class ClusterProblemKinds
     /// <summary>The node has named clients, but its admin API needs no token.</summary>
     public const string AdminApiOpen = "admin-api-open";
 
+    /// <summary>The node has found a bug in itself since it started, and has failed the affected operation.</summary>
+    public const string InvariantViolated = "invariant-violated";
+
+    /// <summary>A background loop of the node is stuck, or keeps failing.</summary>
+    public const string LoopStalled = "loop-stalled";
+
     /// <summary>All kinds, in the order in which lists show problems of equal severity.</summary>
     public static IReadOnlyList<string> All { get; } =
     [
@@ -118,6 +124,6 @@ public static class ClusterProblemKinds
         SidecarUnavailable, DiskFaulty, DiskFull, DiskNearlyFull, NotReady, IncompleteCopies, ClusterTimeUnknown, RingChange,
         TooFewMembers, ZoneLossNotSurvived, ZoneSettings, BackupOld, MemoryLow, FileDescriptorsLow, ProcessStalled, SlowDisk, SlowLink,
         HostBusy, TransactionStuck, RequestsFailing, RequestsRejected, RequestsSlow, HintsPending, ReapingOverdue, LogEventsDropped,
-        SecretsInvalid, AdminApiOpen,
+        SecretsInvalid, AdminApiOpen, InvariantViolated, LoopStalled,
     ];
 }

@@ -21,6 +21,9 @@ public sealed record DiagnosticsResponse
     /// <summary>The node's Dapr sidecar; null if the node does not reach its peers through Dapr.</summary>
     public SidecarDiagnostics? Sidecar { get; init; }
 
+    /// <summary>The node's background loops, ordered by name; null before release 0.6.0.</summary>
+    public IReadOnlyList<LoopDiagnostics>? Loops { get; init; }
+
     /// <summary>The latest 20 distinct warnings and errors that the node has logged since it started, newest first.</summary>
     public required IReadOnlyList<LoggedWarning> Warnings { get; init; }
 
@@ -114,6 +117,14 @@ public sealed record PeerDiagnostics(string NodeId, LatencySummary? RoundTrip, b
 /// <param name="P50Ms">The median, in milliseconds.</param>
 /// <param name="P90Ms">The 90th percentile, in milliseconds.</param>
 public sealed record LatencySummary(int SampleCount, double P50Ms, double P90Ms);
+
+/// <summary>One of a node's background loops.</summary>
+/// <param name="Name">What the loop does, such as <c>anti-entropy</c>. The names may change in any release.</param>
+/// <param name="LastPassAt">When it last completed a pass; null if it has completed none. Some loops run only when they have work.</param>
+/// <param name="FailureCount">The number of passes that have failed since then.</param>
+/// <param name="IsStuck">Whether its current pass has made no progress for five minutes.</param>
+/// <param name="IsFailing">Whether at least three passes in a row have failed, over at least a minute.</param>
+public sealed record LoopDiagnostics(string Name, DateTimeOffset? LastPassAt, long FailureCount, bool IsStuck, bool IsFailing);
 
 /// <summary>The state of a node's Dapr sidecar.</summary>
 /// <param name="OutageReason">The reason why the sidecar is unavailable; null if it is available.</param>

@@ -15,6 +15,7 @@ internal sealed class DiagnosticsReport(
     NodeOptions options,
     RunningNode running,
     ProcessMonitor process,
+    LoopMonitor loops,
     RecentWarnings warnings,
     IConfiguration configuration,
     NodeTokens tokens,
@@ -46,6 +47,7 @@ internal sealed class DiagnosticsReport(
         Sidecar = options.Transport == TransportKind.Dapr
             ? new SidecarDiagnostics(RedactIfPresent(services.GetRequiredService<SidecarReadiness>().OutageReason))
             : null,
+        Loops = loops.Read(),
         Warnings = [],
         Settings = _settings,
     };

@@ -5,6 +5,7 @@ using System.Text.Json.Serialization;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Node.Access;
 using DaprDynamo.Node.Configuration;
@@ -25,7 +26,7 @@ namespace DaprDynamo.Node.Admin;
 internal sealed class ProblemReport(
     NodeOptions options, RunningNode running, Rebalancing rebalancing, DiagnosticsReport diagnostics, ProcessMonitor process,
     StoreMetrics store, LastBackup lastBackup, RequestStatistics requests, DroppedLogEvents droppedLogEvents, IMeterFactory meters,
-    ServiceIdentity identity, NodeTokens tokens, TimeProvider time) : BackgroundService, INodeReporter
+    ServiceIdentity identity, NodeTokens tokens, BackgroundLoops loops, TimeProvider time) : BackgroundService, INodeReporter
 {
     // It is below the share that is a problem, so that reaping does not stop where the next write raises the warning again.
     private const double LowOnSpaceShare = 0.8;
@@ -98,12 +99,16 @@ internal sealed class ProblemReport(
         return new(byNode);
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        loops.RunAsync(new("request-history", RunAsync), stoppingToken);
+
+    private async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         using var timer = new PeriodicTimer(ActivityHistory.SampleInterval, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken))
+        while (await loop.IdleAsync(timer.WaitForNextTickAsync(stopping)))
         {
             _history = _history.With(CountActivity(requests.ReadTotals()));
+            loop.CompletePass();
         }
     }
 
@@ -139,6 +144,7 @@ internal sealed class ProblemReport(
             Hints = hints.IsCompletedSuccessfully ? hints.Result : ImmutableDictionary<string, long>.Empty,
             OverdueTombstones = view.MemberIds.ToDictionary(nodeId => nodeId, admin.CountTombstonesHeldUpBy, StringComparer.Ordinal),
             UnacknowledgedLostRecords = admin.LostRecords.Unacknowledged,
+            Violations = admin.Violations,
             OlderClusterSeed = running.Node.OlderClusterSeed,
             BackupAge = time.GetUtcNow() - lastBackup.StartedAt,
             MaxBackupAge = TimeSpan.FromHours(options.MaxBackupAgeHours),

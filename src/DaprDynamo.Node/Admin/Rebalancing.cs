@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Rebalancing;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Node.Hosting;
 
 namespace DaprDynamo.Node.Admin;
@@ -8,7 +9,7 @@ namespace DaprDynamo.Node.Admin;
 /// Continues a requested rebalance in the background. It starts one ring change after another, each for one member, until the partitions
 /// are evenly distributed.
 /// </summary>
-internal sealed class Rebalancing(RunningNode running, TimeProvider time, ILogger<Rebalancing> logger) : BackgroundService
+internal sealed class Rebalancing(RunningNode running, BackgroundLoops loops, ILogger<Rebalancing> logger) : BackgroundService
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(300);
 
@@ -38,16 +39,21 @@ internal sealed class Rebalancing(RunningNode running, TimeProvider time, ILogge
         base.Dispose();
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        loops.RunAsync(new("rebalancing", RunAsync), stoppingToken);
+
+    private async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         while (true)
         {
-            await _rebalanceRequested.WaitAsync(stoppingToken);
             while (_steps.IsRebalanceInProgress)
             {
-                await Task.Delay(PollInterval, time, stoppingToken);
+                await loop.DelayAsync(PollInterval, stopping);
                 await StartNextStepOrAbortAsync(running.Membership.Current);
+                loop.CompletePass();
             }
+
+            await loop.IdleAsync(_rebalanceRequested.WaitAsync(stopping));
         }
     }
 

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.ServiceDefaults.Guard;
+using DaprDynamo.ServiceDefaults.Options;
 
 namespace DaprDynamo.Node.Diagnostics;
 
@@ -9,7 +10,7 @@ namespace DaprDynamo.Node.Diagnostics;
 /// Measures the pauses and the resource usage of this process. It uses the system's clock and a dedicated thread, because a timer on the
 /// thread pool would also be late while the pool is busy. Memory and file descriptors are read only on request.
 /// </summary>
-internal sealed class ProcessMonitor : BackgroundService
+internal sealed class ProcessMonitor : BackgroundService, IPeriodicService
 {
     private const string DescriptorFolder = "/proc/self/fd";
 
@@ -29,6 +30,10 @@ internal sealed class ProcessMonitor : BackgroundService
     private volatile CpuSample[] _cpuSamples;
 
     public ProcessMonitor() => _cpuSamples = [TakeCpuSample()];
+
+    public string LoopName => "process-monitor";
+
+    public Action? OnPassCompleted { get; set; }
 
     internal ProcessDiagnostics Read()
     {
@@ -100,6 +105,8 @@ internal sealed class ProcessMonitor : BackgroundService
             {
                 _cpuSamples = [.. _cpuSamples.TakeLast(MaxCpuSamples - 1), TakeCpuSample()];
             }
+
+            OnPassCompleted?.Invoke();
         }
 
         Interlocked.Decrement(ref _runningCount);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HttpApi.Health;
 
@@ -29,6 +30,9 @@ internal sealed record NodeFacts(MembersResponse Members, RingResponse Ring, Dia
     internal IReadOnlyList<string> SecretErrors { get; init; } = [];
 
     internal bool HasClientsWithoutClusterToken { get; init; }
+
+    /// <inheritdoc cref="Cluster.AdminService.Violations"/>
+    internal ViolationSummary? Violations { get; init; }
 
     internal TimeSpan OldestIntentAge { get; init; }
 

@@ -14,6 +14,7 @@ internal static class ProblemRules
     [
         .. ClusterRules.List(facts),
         .. DataRules.List(facts),
+        .. SelfCheckRules.List(facts),
         .. AccessRules.List(facts),
         .. ResourceRules.List(facts),
         .. ActivityRules.List(facts),

@@ -1,6 +1,7 @@
 using Dapr.Client;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Dapr;
 using DaprDynamo.Node.Access;
 using DaprDynamo.Node.Configuration;
@@ -232,7 +233,7 @@ internal static class PeerTransport
         provider.GetRequiredService<ConsulAgent>(),
         provider.GetRequiredService<ConsulNode>(),
         provider.GetRequiredService<MembershipOptions>().Address,
-        provider.GetRequiredService<TimeProvider>(),
+        provider.GetRequiredService<BackgroundLoops>(),
         provider.GetRequiredService<ILogger<ConsulRegistration>>())
     {
         SkipsTlsVerification = provider.GetRequiredService<NodeOptions>().ConsulSkipTlsVerify,

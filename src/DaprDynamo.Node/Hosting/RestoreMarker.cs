@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Disk;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.ServiceDefaults.Startup;
@@ -9,7 +10,7 @@ namespace DaprDynamo.Node.Hosting;
 /// Deletes the file by which an operator declares that the data directory was restored from a copy. It waits until the node is ready, so
 /// that a crash before then repeats the recovery.
 /// </summary>
-internal sealed class RestoreMarker(RunningNode running, TimeProvider time, ILogger<RestoreMarker> logger) : BackgroundService
+internal sealed class RestoreMarker(RunningNode running, BackgroundLoops loops, ILogger<RestoreMarker> logger) : BackgroundService
 {
     // Windows hides the extension that it adds to a new text file.
     private static readonly string[] FileNames = ["restored", "restored.txt"];
@@ -51,13 +52,16 @@ internal sealed class RestoreMarker(RunningNode running, TimeProvider time, ILog
         }
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        loops.RunAsync(new("restore-marker", RunAsync), stoppingToken);
+
+    private async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         foreach (var path in running.RestoreMarkerPaths)
         {
             while (running.Node.NotReadyReason is not null)
             {
-                await Task.Delay(PollInterval, time, stoppingToken);
+                await loop.DelayAsync(PollInterval, stopping);
             }
 
             try
@@ -70,6 +74,8 @@ internal sealed class RestoreMarker(RunningNode running, TimeProvider time, ILog
                 logger.LogWarning("Delete {Path}, or the next start counts as a restore too. {Reason}", path, failure.Message);
             }
         }
+
+        loop.CompletePass();
     }
 
     private static bool IsMarker(string path) => FileNames.Contains(Path.GetFileName(path), StringComparer.OrdinalIgnoreCase);

@@ -1,4 +1,5 @@
 using DaprDynamo.Node.Hosting;
+using DaprDynamo.ServiceDefaults.Options;
 using Serilog.Core;
 using Serilog.Events;
 
@@ -10,7 +11,7 @@ namespace DaprDynamo.Node.Telemetry;
 /// </summary>
 internal sealed class ActivitySummary(
     RequestStatistics statistics, StoreMetrics store, RunningNode running, TimeProvider time, Serilog.ILogger logger)
-    : IHostedLifecycleService, IDisposable
+    : IHostedLifecycleService, IPeriodicService, IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
@@ -20,12 +21,16 @@ internal sealed class ActivitySummary(
     private long _intervalStartedAt;
     private ITimer? _timer;
 
+    public string LoopName => "activity-summary";
+
+    public Action? OnPassCompleted { get; set; }
+
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
         _intervalStartedAt = time.GetTimestamp();
-        _timer = time.CreateTimer(_ => LogSummary(), state: null, Interval, Interval);
+        _timer = time.CreateTimer(_ => RunPass(), state: null, Interval, Interval);
         return Task.CompletedTask;
     }
 
@@ -44,6 +49,12 @@ internal sealed class ActivitySummary(
     }
 
     public void Dispose() => _timer?.Dispose();
+
+    private void RunPass()
+    {
+        LogSummary();
+        OnPassCompleted?.Invoke();
+    }
 
     private void LogSummary()
     {

@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Node.Hosting;
@@ -10,7 +11,7 @@ namespace DaprDynamo.Node.Telemetry;
 /// Emits telemetry events for changes in membership, peer health, transfers and hints by polling the node's state twice a second. A change
 /// that is reverted between two polls produces no event; it would be too brief to display.
 /// </summary>
-internal sealed class ClusterEventMonitor(RunningNode running, EventViews events, TimeProvider time, ILogger<ClusterEventMonitor> logger)
+internal sealed class ClusterEventMonitor(RunningNode running, EventViews events, TimeProvider time, BackgroundLoops loops)
     : BackgroundService
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
@@ -20,30 +21,17 @@ internal sealed class ClusterEventMonitor(RunningNode running, EventViews events
     private readonly Dictionary<string, TransferProgress> _transfers = new(StringComparer.Ordinal);
     private Dictionary<string, long> _hintCountsByOwner = new(StringComparer.Ordinal);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        loops.RunAsync(new("cluster-events", RunAsync), stoppingToken);
+
+    private async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
-        var isFailing = false;
         while (true)
         {
-            try
-            {
-                EmitMemberChangeEvents(running.Membership.Current);
-                await PollHintsAsync();
-                isFailing = false;
-            }
-            catch (Exception failure)
-            {
-                // Log the failure once and continue. An unhandled exception would stop the host, and a telemetry failure must not stop the
-                // node from serving clients.
-                if (!isFailing)
-                {
-                    logger.LogError(failure, "Failed to record cluster events; retrying");
-                }
-
-                isFailing = true;
-            }
-
-            await Task.Delay(PollInterval, time, stoppingToken);
+            EmitMemberChangeEvents(running.Membership.Current);
+            await PollHintsAsync();
+            loop.CompletePass();
+            await loop.DelayAsync(PollInterval, stopping);
         }
     }
 

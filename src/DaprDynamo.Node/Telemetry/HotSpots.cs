@@ -4,6 +4,7 @@ using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.ServiceDefaults.Credentials;
+using DaprDynamo.ServiceDefaults.Options;
 
 namespace DaprDynamo.Node.Telemetry;
 
@@ -11,7 +12,7 @@ namespace DaprDynamo.Node.Telemetry;
 /// Finds the keys, key prefixes and callers with the most requests, and the most contended keys. It counts in periods of 30 seconds and
 /// reports the current period together with the previous one. The result contains keys, so it must not reach logs or metrics. Thread-safe.
 /// </summary>
-internal sealed class HotSpots : IContentionObserver, IDisposable
+internal sealed class HotSpots : IContentionObserver, IPeriodicService, IDisposable
 {
     /// <summary>The length of one counting period.</summary>
     internal static readonly TimeSpan PeriodDuration = TimeSpan.FromSeconds(30);
@@ -33,6 +34,10 @@ internal sealed class HotSpots : IContentionObserver, IDisposable
         _periods = new Periods(new Period(time.GetTimestamp()), new Period(time.GetTimestamp()));
         _timer = time.CreateTimer(_ => StartPeriod(), state: null, PeriodDuration, PeriodDuration);
     }
+
+    public string LoopName => "hot-spots";
+
+    public Action? OnPassCompleted { get; set; }
 
     public void Dispose() => _timer.Dispose();
 
@@ -111,7 +116,11 @@ internal sealed class HotSpots : IContentionObserver, IDisposable
         return new(previous.Total + current.Total, [.. items.Take(MaxReportedItems)], maxUnlistedCount);
     }
 
-    private void StartPeriod() => _periods = new Periods(_periods.Current, new Period(_time.GetTimestamp()));
+    private void StartPeriod()
+    {
+        _periods = new Periods(_periods.Current, new Period(_time.GetTimestamp()));
+        OnPassCompleted?.Invoke();
+    }
 
     private sealed record Periods(Period Previous, Period Current);
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Threading.Channels;
 using DaprDynamo.Cluster.Diagnostics;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.HttpApi.Requests;
 using DaprDynamo.Node.Configuration;
@@ -15,7 +16,7 @@ namespace DaprDynamo.Node.Telemetry;
 /// may list no replica calls.
 /// </summary>
 internal sealed class RequestRecorder(
-    NodeOptions options, EventViews events, LoggedTraces logged, TimeProvider time, ILogger<RequestRecorder> logger)
+    NodeOptions options, EventViews events, LoggedTraces logged, BackgroundLoops loops, TimeProvider time, ILogger<RequestRecorder> logger)
     : BackgroundService, IOperationObserver
 {
     /// <summary>The latency from which a request counts as slow and is exempt from sampling.</summary>
@@ -101,13 +102,17 @@ internal sealed class RequestRecorder(
     /// <summary>The current trace ID, or a random one that serves only for sampling if the request has none.</summary>
     private static ActivityTraceId CurrentTraceId => Activity.Current?.TraceId ?? ActivityTraceId.CreateRandom();
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        loops.RunAsync(new("request-events", RunAsync), stoppingToken);
+
+    private async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         // Poll only while something is queued, so that an idle node sleeps.
-        while (_operationsAwaitingReplicaCalls.Count > 0 || await _completedOperations.Reader.WaitToReadAsync(stoppingToken))
+        while (_operationsAwaitingReplicaCalls.Count > 0 || await loop.IdleAsync(_completedOperations.Reader.WaitToReadAsync(stopping)))
         {
-            await Task.Delay(PollInterval, time, stoppingToken);
+            await loop.DelayAsync(PollInterval, stopping);
             PublishCompletedOperations();
+            loop.CompletePass();
         }
     }
 

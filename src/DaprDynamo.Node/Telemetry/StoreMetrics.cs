@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.ServiceDefaults.Options;
@@ -21,16 +22,17 @@ internal sealed class StoreMetrics : BackgroundService
 
     private readonly NodeOptions _options;
     private readonly RunningNode _running;
-    private readonly TimeProvider _time;
+    private readonly BackgroundLoops _loops;
     private readonly LastBackup _lastBackup;
     private volatile StoreUsage? _latestUsage;
 
     public StoreMetrics(
-        IMeterFactory meters, ServiceIdentity identity, NodeOptions options, RunningNode running, LastBackup lastBackup, TimeProvider time)
+        IMeterFactory meters, ServiceIdentity identity, NodeOptions options, RunningNode running, LastBackup lastBackup,
+        BackgroundLoops loops)
     {
         _options = options;
         _running = running;
-        _time = time;
+        _loops = loops;
         _lastBackup = lastBackup;
         var meter = meters.Create(NodeMeter.Options("DaprDynamo.Store", identity));
         Gauge("dynamo.keys", "{key}", "Keys of which this node holds a replica.", static usage => usage.Keys);
@@ -62,16 +64,19 @@ internal sealed class StoreMetrics : BackgroundService
         }
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        _loops.RunAsync(new("store-metrics", RunAsync), stoppingToken);
+
+    private async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
-        using var timer = new PeriodicTimer(Interval, _time);
-        do
+        while (true)
         {
             // Sample on another thread and wait with the stopping token, so that shutdown does not hang if a stalled disk blocks the
             // sample.
-            await Task.Run(SampleAsync, stoppingToken).WaitAsync(stoppingToken);
+            await Task.Run(SampleAsync, stopping).WaitAsync(stopping);
+            loop.CompletePass();
+            await loop.DelayAsync(Interval, stopping);
         }
-        while (await timer.WaitForNextTickAsync(stoppingToken));
     }
 
     private IEnumerable<Measurement<long>> Measure(Func<StoreUsage, long?> read) =>

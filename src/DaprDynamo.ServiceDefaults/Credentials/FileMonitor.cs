@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using DaprDynamo.Disk;
+using DaprDynamo.ServiceDefaults.Options;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -23,11 +24,16 @@ internal interface IReloadable
 /// Reloads credentials when their files change. It compares the files' content once a second. Change notifications would miss the symbolic
 /// links through which Kubernetes mounts secrets, and would use one of the few inotify instances that Linux allows per user.
 /// </summary>
-internal sealed class FileMonitor(IEnumerable<IReloadable> credentials, TimeProvider time, ILogger<FileMonitor> logger) : BackgroundService
+internal sealed class FileMonitor(IEnumerable<IReloadable> credentials, TimeProvider time, ILogger<FileMonitor> logger)
+    : BackgroundService, IPeriodicService
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     private readonly Monitored[] _monitored = [.. credentials.Select(static each => new Monitored(each))];
+
+    public string LoopName => "credential-reload";
+
+    public Action? OnPassCompleted { get; set; }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -35,6 +41,7 @@ internal sealed class FileMonitor(IEnumerable<IReloadable> credentials, TimeProv
         do
         {
             Array.ForEach(_monitored, Check);
+            OnPassCompleted?.Invoke();
         }
         while (await timer.WaitForNextTickAsync(stoppingToken));
     }

@@ -1,3 +1,4 @@
+using DaprDynamo.Cluster.Scheduling;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -10,10 +11,10 @@ namespace DaprDynamo.Transport.Discovery;
 /// <param name="agent">The Consul client.</param>
 /// <param name="node">The local node.</param>
 /// <param name="address">The address at which other nodes reach this node.</param>
-/// <param name="time">The clock for the polling interval.</param>
+/// <param name="loops">Runs the polling loop.</param>
 /// <param name="logger">Receives one warning per Consul outage.</param>
 public sealed class ConsulRegistration(
-    ConsulAgent agent, ConsulNode node, Uri address, TimeProvider time, ILogger<ConsulRegistration> logger)
+    ConsulAgent agent, ConsulNode node, Uri address, BackgroundLoops loops, ILogger<ConsulRegistration> logger)
     : BackgroundService
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
@@ -49,7 +50,10 @@ public sealed class ConsulRegistration(
     }
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        loops.RunAsync(new("consul-registration", RunAsync), stoppingToken);
+
+    private async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         // Start as unregistered, so that the node registers at startup even if Consul already has its service ID. A crashed process may
         // have left an outdated registration with that ID.
@@ -58,14 +62,15 @@ public sealed class ConsulRegistration(
         {
             try
             {
-                if (!hasRegistered || !await agent.IsRegisteredAsync(ServiceId, stoppingToken).ConfigureAwait(false))
+                if (!hasRegistered || !await agent.IsRegisteredAsync(ServiceId, stopping).ConfigureAwait(false))
                 {
-                    await agent.RegisterAsync(BuildServiceDefinition(), stoppingToken).ConfigureAwait(false);
+                    await agent.RegisterAsync(BuildServiceDefinition(), stopping).ConfigureAwait(false);
                     hasRegistered = true;
                     logger.LogInformation("Registered {NodeId} in Consul as {ServiceId}", node.NodeId, ServiceId);
                 }
 
                 _isRegistrationFailing = false;
+                loop.CompletePass();
             }
             catch (ConsulException failure)
             {
@@ -75,9 +80,10 @@ public sealed class ConsulRegistration(
                 }
 
                 _isRegistrationFailing = true;
+                loop.FailPass();
             }
 
-            await Task.Delay(PollInterval, time, stoppingToken).ConfigureAwait(false);
+            await loop.DelayAsync(PollInterval, stopping);
         }
     }
 

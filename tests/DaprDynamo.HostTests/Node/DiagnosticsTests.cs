@@ -2,6 +2,7 @@ using System.Net.Http.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Peers;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Diagnostics;
@@ -59,6 +60,29 @@ public sealed class DiagnosticsTests
                 return peers is [{ RoundTrip: not null, ZoneRoundTripMs: null }, { NodeId: "node-3", ZoneRoundTripMs: > 0 }];
             },
             () => string.Join(' ', peers));
+    }
+
+    [Fact]
+    public async Task Node_reports_the_passes_of_its_loops_and_lists_a_stuck_one_as_a_problem()
+    {
+        await using var node = await TestNode.StartAsync();
+        var hostLoops = node.Host.Services.GetRequiredService<BackgroundLoops>();
+        HashSet<string> pending = ["gossip", "anti-entropy", "store-metrics", "process-monitor"];
+
+        await Poll.UntilAsync(
+            async () =>
+            {
+                var loops = (await node.Http.GetFromJsonAsync<DiagnosticsResponse>("/admin/diagnostics"))!.Loops!;
+                Assert.Distinct(loops.Select(loop => loop.Name));
+                pending.ExceptWith(loops.Where(loop => loop.LastPassAt is not null).Select(loop => loop.Name));
+                return pending.Count == 0;
+            },
+            () => string.Join(' ', pending));
+        _ = hostLoops.RunAsync(new("hanging", (_, _) => new TaskCompletionSource().Task), CancellationToken.None);
+        hostLoops.Sample(BackgroundLoop.StuckAfter);
+
+        var problems = await node.Http.GetStringAsync(new Uri("/admin/problems", UriKind.Relative));
+        Assert.Contains("The loop hanging has made no progress", problems, StringComparison.Ordinal);
     }
 
     [Fact]

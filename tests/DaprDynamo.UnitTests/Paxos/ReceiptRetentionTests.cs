@@ -23,7 +23,7 @@ public class ReceiptRetentionTests
             CancellationToken.None);
         using var stopping = new CancellationTokenSource();
         var retention = new ReceiptRetention(store.Receipts, new() { ReceiptRetentionMs = 7 * DayMs }, time, NullLogger.Instance);
-        var running = retention.RunAsync(stopping.Token);
+        var running = retention.RunAsync(new("receipts", time), stopping.Token);
 
         time.Advance(TimeSpan.FromHours(1));
         await stopping.CancelAsync();

@@ -22,6 +22,29 @@ public sealed class ProblemRulesTests
             .WithProblems("node-2", facts => facts with { Diagnostics = facts.Diagnostics with { Disk = new(new(99, 100), null, null) } })
             .Summarize());
 
+    [Theory]
+    [InlineData(false, false, "Healthy")]
+    [InlineData(true, false, "Degraded: loop-stalled node-2")]
+    [InlineData(false, true, "Degraded: loop-stalled node-2")]
+    public void Stuck_or_failing_loop_degrades_the_cluster(bool isStuck, bool isFailing, string expected)
+    {
+        LoopDiagnostics[] loops = [new("scrub", LastPassAt: null, FailureCount: 3, isStuck, isFailing)];
+
+        var cluster = Five.WithProblems("node-2", facts => facts with { Diagnostics = facts.Diagnostics with { Loops = loops } });
+
+        Assert.Equal(expected, cluster.Summarize());
+    }
+
+    [Fact]
+    public void Violated_invariant_is_critical_and_is_quoted()
+    {
+        var cluster = Five.WithProblems("node-2", facts => facts with { Violations = new(2, "A ballot fell.", DateTimeOffset.UnixEpoch) });
+
+        var problem = Assert.Single(cluster.Merge().Problems);
+        Assert.Equal((ClusterProblemKinds.InvariantViolated, ProblemSeverity.Critical), (problem.Kind, problem.Severity));
+        Assert.EndsWith("A ballot fell.", problem.Detail, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Metric_has_a_series_for_every_kind() => Assert.Equal(
         typeof(ClusterProblemKinds).GetFields().Select(field => (string?)field.GetRawConstantValue()), ClusterProblemKinds.All);

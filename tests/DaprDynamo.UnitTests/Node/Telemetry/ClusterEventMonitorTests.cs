@@ -16,7 +16,7 @@ public class ClusterEventMonitorTests
         await using var running = new RunningNode(
             new NodeOptions(), null!, null!, null!, null!, null!, null!, null!, TimeProvider.System, NullLoggerFactory.Instance);
         var log = new FakeLogger<ClusterEventMonitor>();
-        using var watch = new ClusterEventMonitor(running, new EventViews(10), TimeProvider.System, log);
+        using var watch = new ClusterEventMonitor(running, new EventViews(10), TimeProvider.System, new(TimeProvider.System, log));
 
         await watch.StartAsync(CancellationToken.None);
         await Poll.UntilAsync(() => log.Collector.Count > 0, () => "Nothing was logged.");

@@ -25,7 +25,8 @@ public sealed class RequestRecorderTests : IDisposable
     private readonly RequestRecorder _recorder;
 
     public RequestRecorderTests() => _recorder = new RequestRecorder(
-        new NodeOptions { NodeId = "node-1" }, _events, new LoggedTraces(), _time, NullLogger<RequestRecorder>.Instance);
+        new NodeOptions { NodeId = "node-1" }, _events, new LoggedTraces(), new(_time, NullLogger.Instance), _time,
+        NullLogger<RequestRecorder>.Instance);
 
     [Fact]
     public void Sampling_keeps_failures_and_slow_requests()

@@ -16,7 +16,8 @@ public class TelemetryEndpointsTests
         var options = new NodeOptions { NodeId = "node-1" };
         var events = new EventViews(10);
         using var recorder = new RequestRecorder(
-            options, events, new LoggedTraces(), TimeProvider.System, NullLogger<RequestRecorder>.Instance);
+            options, events, new LoggedTraces(), new(TimeProvider.System, NullLogger.Instance), TimeProvider.System,
+            NullLogger<RequestRecorder>.Instance);
         var httpRecorder = new HttpRequestRecorder(options, recorder, events, TimeProvider.System);
         var endpoints = new TelemetryEndpoints(options, events, recorder, httpRecorder, TimeProvider.System, lifetime);
         var waiting = endpoints.ReadAsync(CancellationToken.None, after: 0, wait: 30);

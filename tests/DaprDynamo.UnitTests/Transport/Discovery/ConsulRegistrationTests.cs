@@ -74,7 +74,7 @@ public class ConsulRegistrationTests
         new ConsulAgent(new Uri("http://localhost:8500"), null, consul, Timeout.InfiniteTimeSpan),
         new ConsulNode("node-1", "shop", UsesDapr: false, IsDurable: true),
         Address,
-        new FastForwardTime(),
+        new(new FastForwardTime(), NullLogger.Instance),
         NullLogger<ConsulRegistration>.Instance);
 
     /// <summary>Fakes the registration endpoints of a Consul agent, and records the requests.</summary>

@@ -50,6 +50,19 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
     }
 
     [Fact]
+    public async Task Node_page_shows_the_loops_of_a_node_that_reports_them()
+    {
+        await PollAsync(Healthy(3).With(
+            "node-2",
+            node => node with { Loops = [new("gossip", DateTimeOffset.UnixEpoch, 0, false, false), new("scrub", null, 0, true, false)] }));
+
+        var card = RenderNode("node-2").Find("[aria-labelledby=loops-title]").TextContent;
+
+        Assert.All(["gossip", "scrub is stuck", "none yet"], text => Assert.Contains(text, card, StringComparison.Ordinal));
+        Assert.False(RenderNode("node-1").HasComponent<NodeLoops>());
+    }
+
+    [Fact]
     public async Task Node_page_hides_warnings_and_settings_from_a_monitor()
     {
         User.MayViewKeys = false;

@@ -1,0 +1,44 @@
+using System.Globalization;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Contracts.Admin;
+
+namespace DaprDynamo.Node.Health;
+
+/// <summary>Finds the faults that a node detects in its own code: violated invariants, and background loops that do not work.</summary>
+internal static class SelfCheckRules
+{
+    internal static IEnumerable<ClusterProblem> List(NodeFacts facts) =>
+        new[] { FindViolation(facts), FindStalledLoops(facts) }.OfType<ClusterProblem>();
+
+    private static ClusterProblem? FindViolation(NodeFacts facts) => facts.Violations is not { } violations ? null : new()
+    {
+        Kind = ClusterProblemKinds.InvariantViolated,
+        Severity = ProblemSeverity.Critical,
+        NodeId = facts.NodeId,
+        Title = "An internal invariant was violated",
+        Detail = string.Create(
+            CultureInfo.InvariantCulture,
+            $"{violations.Count} since the start. The latest, at {violations.LatestAt:u}: {violations.Latest}"),
+        Impact = "The operation failed instead of storing a wrong state. Further operations may fail too.",
+        Remedy = "This is a bug. Report it with the node's log, then restart the node.",
+    };
+
+    private static ClusterProblem? FindStalledLoops(NodeFacts facts)
+    {
+        var stalled = (facts.Diagnostics.Loops ?? []).Where(loop => loop.IsStuck || loop.IsFailing).ToList();
+        return stalled.Count == 0 ? null : new()
+        {
+            Kind = ClusterProblemKinds.LoopStalled,
+            Severity = ProblemSeverity.Warning,
+            NodeId = facts.NodeId,
+            Title = "Background work is stuck or failing",
+            Detail = string.Join(' ', stalled.Select(Describe)),
+            Impact = "The work of these loops, such as repairing replicas or freeing disk space, is not being done.",
+            Remedy = "Look for the cause in the node's log, and check its disk. If neither shows one, restart the node.",
+        };
+    }
+
+    private static string Describe(LoopDiagnostics loop) => loop.IsStuck
+        ? $"The loop {loop.Name} has made no progress for {(int)BackgroundLoop.StuckAfter.TotalMinutes} minutes or more."
+        : $"The loop {loop.Name} has failed {loop.FailureCount} times in a row.";
+}
