@@ -28,7 +28,9 @@ public static unsafe partial class SqliteFileErrors
         }
 
         var error = OfFile(connection, FilePointerControl);
-        return error != 0 ? error : OfFile(connection, JournalPointerControl);
+
+        // A failed allocation leaves its error behind, which says nothing about later reads.
+        return error != 0 && !DiskErrors.IsDiskFull(error) ? error : OfFile(connection, JournalPointerControl);
     }
 
     private static bool IsOpen([NotNullWhen(true)] SafeHandle? connection) => connection is { IsInvalid: false };
@@ -52,5 +54,5 @@ public static unsafe partial class SqliteFileErrors
     private static partial int ReadSystemError(SafeHandle connection);
 
     [LibraryImport("e_sqlite3", EntryPoint = "sqlite3_file_control", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int ControlFile(SafeHandle connection, string database, int control, void* argument);
+    internal static partial int ControlFile(SafeHandle connection, string database, int control, void* argument);
 }

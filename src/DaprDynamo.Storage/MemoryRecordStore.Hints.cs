@@ -1,6 +1,7 @@
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Counts;
+using DaprDynamo.Storage.Database;
 using DaprDynamo.Storage.Memory;
 
 namespace DaprDynamo.Storage;
@@ -56,7 +57,7 @@ public sealed partial class MemoryRecordStore
             return after;
         }
 
-        AdjustSizeWithinLimit(SizeBytesOf(key, after) - SizeBytesOf(key, before));
+        AdjustSizeWithinLimit(SizeBytesOf(key, after) - SizeBytesOf(key, before), SpaceReserve.UseOf(after));
         if (hint is null)
         {
             _hintCounts = _hintCounts.WithHintAdded(ownerId);

@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Counts;
+using DaprDynamo.Storage.Database;
 using DaprDynamo.Storage.Listing;
 using DaprDynamo.Storage.Memory;
 
@@ -34,7 +35,7 @@ public sealed partial class MemoryRecordStore : IRecordStore
     /// <param name="generation">The store's generation, at least 1; null for a random one.</param>
     /// <param name="maxSizeBytes">
     /// The size limit for keys and values, in bytes; at least 1. A change that would exceed it fails with <see cref="StoreFullException"/>.
-    /// A change that frees space always succeeds.
+    /// Its last part is reserved for deletes. A change that frees space always succeeds.
     /// </param>
     /// <exception cref="ArgumentOutOfRangeException">The generation or the size is out of range.</exception>
     public MemoryRecordStore(PartitionSpace space, ulong? generation = null, long maxSizeBytes = DefaultMaxSizeBytes)
@@ -134,6 +135,10 @@ public sealed partial class MemoryRecordStore : IRecordStore
     }
 
     /// <inheritdoc/>
+    public ValueTask<bool> IsFullAsync(CancellationToken cancellationToken) =>
+        RunLocked(() => FreeBytesFor(SpaceUse.Value) <= 0, cancellationToken);
+
+    /// <inheritdoc/>
     public ValueTask<byte[]?> ReadMetadataAsync(string name, CancellationToken cancellationToken)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
@@ -198,7 +203,7 @@ public sealed partial class MemoryRecordStore : IRecordStore
         var receipts = after.NewReceipts ?? [];
         var recordGrowth = SizeBytesOf(key, after.Record) - SizeBytesOf(key, before.Record);
         var registerGrowth = SizeBytesOf(key, after.Register) - SizeBytesOf(key, before.Register);
-        AdjustSizeWithinLimit(recordGrowth + registerGrowth + AddedSizeBytesOf(receipts));
+        AdjustSizeWithinLimit(recordGrowth + registerGrowth + AddedSizeBytesOf(receipts), SpaceReserve.UseOf(before, after));
         _receipts.Add(receipts);
         Put(ref _partitions[partition], key, before.Record, after.Record);
         Put(ref _registers[partition], key, before.Register, after.Register);
@@ -239,9 +244,11 @@ public sealed partial class MemoryRecordStore : IRecordStore
     private static long SizeBytesOf(Key key, StoredRegister? register) =>
         register is null ? 0 : RecordOverheadSizeBytes + key.Utf8.Length + register.Bytes.Length;
 
-    private void AdjustSizeWithinLimit(long byBytes)
+    private long FreeBytesFor(SpaceUse use) => _maxSizeBytes - _sizeBytes - SpaceReserve.FreeBytesRequiredAfter(use, _maxSizeBytes);
+
+    private void AdjustSizeWithinLimit(long byBytes, SpaceUse use = SpaceUse.Deletion)
     {
-        if (byBytes > 0 && _sizeBytes + byBytes > _maxSizeBytes)
+        if (byBytes > 0 && byBytes > FreeBytesFor(use))
         {
             throw new StoreFullException(
                 $"The in-memory store has reached its limit of {_maxSizeBytes} bytes. Delete keys, or raise the limit.");

@@ -33,7 +33,7 @@ internal sealed class RecordSession(
     private RecordCounts _uncommittedCounts = counts;
     private RecordCounts _committedCounts = counts;
     private long _uncommittedGrowthSizeBytes;
-    private bool _storesNewValues;
+    private SpaceUse _spaceUse;
     private volatile int _repairCount;
 
     /// <summary>The number of repairs of corrupt keys since the store was opened.</summary>
@@ -57,7 +57,7 @@ internal sealed class RecordSession(
         _uncommittedRecordChanges.Clear();
         _uncommittedCounts = _committedCounts;
         _uncommittedGrowthSizeBytes = 0;
-        _storesNewValues = false;
+        _spaceUse = SpaceUse.Deletion;
         WrittenSizeBytes = 0;
     }
 
@@ -116,6 +116,7 @@ internal sealed class RecordSession(
         if (!ReferenceEquals(before, after))
         {
             PutRecord(key, before, after);
+            AddSpaceUse(SpaceReserve.UseOf(after));
         }
 
         return after;
@@ -170,6 +171,7 @@ internal sealed class RecordSession(
                 key,
                 CachedKeyState.Of(record),
                 _uncommittedCounts.WithCorruptRecordRemoved(database.Records.SiblingCountOf(key)).WithRecordChange(null, record));
+            AddSpaceUse(SpaceReserve.UseOf(record));
             totals.Invalidate(key);
             return true;
         }
@@ -211,8 +213,7 @@ internal sealed class RecordSession(
     private static long StoredSizeBytesOf(Key key, StoredRecord? record) =>
         record is null ? 0 : RowOverheadSizeBytes + key.Utf8.Length + record.Versions.ValuesSizeBytes;
 
-    private static long SizeBytesOf(StoredKey stored) =>
-        (stored.Record?.Versions.ValuesSizeBytes ?? 0) + (stored.Register?.Bytes.Length ?? 0);
+    private void AddSpaceUse(SpaceUse use) => _spaceUse = use > _spaceUse ? use : _spaceUse;
 
     private void WriteChanges()
     {
@@ -224,7 +225,7 @@ internal sealed class RecordSession(
         log.Write(new LogChanges(_uncommittedKeys, _uncommittedReceipts, _uncommittedCounts)
         {
             GrowthSizeBytes = _uncommittedGrowthSizeBytes,
-            StoresNewValues = _storesNewValues,
+            SpaceUse = _spaceUse,
         });
         Volatile.Write(ref _committedCounts, _uncommittedCounts);
         foreach (var (key, changed) in _uncommittedKeys)
@@ -242,7 +243,6 @@ internal sealed class RecordSession(
 
     private void PutKey(Key key, StoredKey before, StoredKey after)
     {
-        var storedNewValues = _storesNewValues;
         if (!ReferenceEquals(before.Record, after.Record))
         {
             PutRecord(key, before.Record, after.Record);
@@ -253,12 +253,7 @@ internal sealed class RecordSession(
             Put(key, CachedKeyState.Of(after.Register), _uncommittedCounts);
         }
 
-        if (before.Register?.MayHaveProposal == true && SizeBytesOf(after) <= SizeBytesOf(before) + RowOverheadSizeBytes)
-        {
-            // The change only moves or repeats an accepted proposal, which readers of the key may be waiting for.
-            _storesNewValues = storedNewValues;
-        }
-
+        AddSpaceUse(SpaceReserve.UseOf(before, after));
         AddReceipts(after.NewReceipts ?? []);
     }
 
@@ -274,7 +269,6 @@ internal sealed class RecordSession(
         ref var state = ref CollectionsMarshal.GetValueRefOrAddDefault(_uncommittedKeys, key, out _);
         state = changed.OverlayOn(state);
         _uncommittedCounts = counts;
-        _storesNewValues |= changed.Record is { HasValueBytes: true } || changed.SizeBytes > LargeValueTable.MaxInlineSizeBytes;
         WrittenSizeBytes += key.Utf8.Length + changed.SizeBytes;
     }
 

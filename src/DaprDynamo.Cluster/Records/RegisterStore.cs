@@ -211,7 +211,8 @@ internal sealed class RegisterStore
             IsPaxosStateCorrupt = true,
         };
 
-    internal static StoredRegister Encode(Register register) => new(RegisterCodec.Encode(register)) { Decoded = register };
+    internal static StoredRegister Encode(Register register) =>
+        new(RegisterCodec.Encode(register)) { Decoded = register, ValuesSizeBytes = register.Accepted?.NewRecord.ValuesSizeBytes ?? 0 };
 
     /// <summary>Decodes a stored Paxos register; returns null if it is corrupt.</summary>
     internal static Register? TryDecode(StoredRegister stored)

@@ -55,6 +55,9 @@ public sealed record StoredRegister(ReadOnlyMemory<byte> Bytes)
             && value?.Receipts.Length + (value?.Accepted?.Receipts.Length ?? 0) <= MaxCachedReceipts ? value : null;
     }
 
+    /// <summary>An upper bound on the size of the accepted proposal's values. It is exact for a register that is being written.</summary>
+    public long ValuesSizeBytes { get; init; } = Bytes.Length;
+
     /// <summary>Whether the register holds an accepted but uncommitted proposal, or may do so because it is corrupt.</summary>
     public bool MayHaveProposal => RegisterStore.TryDecode(this) is not { Accepted: null };
 

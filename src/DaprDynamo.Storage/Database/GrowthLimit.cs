@@ -1,5 +1,7 @@
 using System.Globalization;
+using DaprDynamo.Disk;
 using Microsoft.Data.Sqlite;
+using SQLitePCL;
 
 namespace DaprDynamo.Storage.Database;
 
@@ -7,25 +9,24 @@ namespace DaprDynamo.Storage.Database;
 /// Stops the database from growing into the last free space of its disk. Deleting and shrinking need free space too, for SQLite's
 /// write-ahead log, so a database that had filled its disk completely could never recover. Not thread-safe.
 /// </summary>
-internal sealed class GrowthLimit(SqliteConnection connection, SqliteFile file)
+internal sealed class GrowthLimit(SqliteConnection connection, SqliteFile file) : IDisposable
 {
-    /// <summary>The disk space that writes of values leave free. It is twice what SQLite's write-ahead log normally needs.</summary>
-    public const long ReserveSizeBytes = 16L * 1024 * 1024;
-
-    private const int MinVolumeSizePerReserve = 8;
-
     // With more free space than this, no single transaction can reach the reserve.
     private const long AmpleFreeSizeBytes = 1L << 30;
 
+    // A file system can reject an allocation while it still reports a little free space.
+    private const int MinFreePages = 64;
+
+    private readonly SqliteStatement _pageCount = new(connection, "PRAGMA page_count");
+    private readonly long _pageSizeBytes = (long)SqliteFile.ExecuteScalar(connection, "PRAGMA page_size")!;
     private long _maxSizeBytes = file.MaxSizeBytes;
     private bool _hasAmpleSpace;
 
+    /// <summary>Whether the disk's free space limits this transaction.</summary>
+    public bool IsSpaceShort => _maxSizeBytes < file.MaxSizeBytes;
+
     /// <summary>Makes the writes that follow fail with "disk full" if they would enlarge the file into the reserve.</summary>
-    /// <param name="storesValues">
-    /// Whether the writes store values. Other writes may use half of the reserve, because a delete can need a little space before it frees
-    /// any.
-    /// </param>
-    public void ProtectReserve(bool storesValues)
+    public void ProtectReserve(SpaceUse use)
     {
         if (_hasAmpleSpace || file.ReadVolumeSpace() is not { FreeBytes: < AmpleFreeSizeBytes } volume)
         {
@@ -33,8 +34,30 @@ internal sealed class GrowthLimit(SqliteConnection connection, SqliteFile file)
             return;
         }
 
-        var reserveBytes = ReserveOf(volume.TotalBytes) / (storesValues ? 1 : 2);
+        var reserveBytes = SpaceReserve.FreeBytesRequiredAfter(use, volume.TotalBytes);
         Set(MaxSizeBytesOf(file, volume.FreeBytes, reserveBytes));
+    }
+
+    /// <summary>
+    /// Allocates the disk space for the transaction's new pages; call it before the commit. SQLite would do so only at the next checkpoint.
+    /// Its log could have taken that space by then, and only a checkpoint frees the log, so no write would ever succeed again.
+    /// </summary>
+    /// <exception cref="SqliteException">The disk is full.</exception>
+    public void AllocateNewPages()
+    {
+        var pageCount = _pageCount.ReadInteger();
+        var sizeBytes = pageCount * _pageSizeBytes;
+        if (sizeBytes <= file.DatabaseSizeBytes || file.ReadVolumeSpace() is not { FreeBytes: < AmpleFreeSizeBytes })
+        {
+            return;
+        }
+
+        // A failure with space left is not the commit's: some file systems cannot allocate in advance.
+        var isAllocated = SqliteFileSpace.TryAllocate(connection.Handle!, pageCount, (int)_pageSizeBytes);
+        if (!isAllocated && file.DatabaseSizeBytes + file.ReadVolumeSpace()?.FreeBytes < sizeBytes + (MinFreePages * _pageSizeBytes))
+        {
+            throw new SqliteException("The disk has no space for the database's new pages.", raw.SQLITE_FULL);
+        }
     }
 
     /// <summary>
@@ -47,7 +70,7 @@ internal sealed class GrowthLimit(SqliteConnection connection, SqliteFile file)
             return false;
         }
 
-        var reserveBytes = ReserveOf(volume.TotalBytes);
+        var reserveBytes = SpaceReserve.FreeBytesRequiredAfter(SpaceUse.Value, volume.TotalBytes);
         var usedBytes = file.DatabaseSizeBytes - file.UnusedSizeBytes;
         return MaxSizeBytesOf(file, volume.FreeBytes, reserveBytes) - usedBytes < reserveBytes / 2;
     }
@@ -67,13 +90,11 @@ internal sealed class GrowthLimit(SqliteConnection connection, SqliteFile file)
         SqliteFile.Run(connection, string.Create(CultureInfo.InvariantCulture, $"PRAGMA max_page_count = {maxPages}"));
     }
 
-    private static long ReserveOf(long volumeSizeBytes) => Math.Min(ReserveSizeBytes, volumeSizeBytes / MinVolumeSizePerReserve);
+    public void Dispose() => _pageCount.Dispose();
 
-    private static long MaxSizeBytesOf(SqliteFile file, long freeBytes, long reserveBytes)
-    {
-        var missingReserveBytes = Math.Max(reserveBytes - file.WalSizeBytes, 0);
-        return Math.Min(file.MaxSizeBytes, file.DatabaseSizeBytes + freeBytes - missingReserveBytes);
-    }
+    /// <summary>SQLite's log counts as free space, because a write that needs that space truncates the log and runs again.</summary>
+    private static long MaxSizeBytesOf(SqliteFile file, long freeBytes, long reserveBytes) =>
+        Math.Min(file.MaxSizeBytes, file.DatabaseSizeBytes + file.WalSizeBytes + freeBytes - reserveBytes);
 
     private void Set(long maxSizeBytes)
     {

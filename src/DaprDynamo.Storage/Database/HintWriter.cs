@@ -33,7 +33,7 @@ internal sealed class HintWriter(
             return after;
         }
 
-        growthLimit.ProtectReserve(storesValues: after is { HasValueBytes: true });
+        growthLimit.ProtectReserve(SpaceReserve.UseOf(after));
         if (after is null)
         {
             _table.Remove(ownerId, key);

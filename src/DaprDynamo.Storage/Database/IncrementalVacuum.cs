@@ -44,7 +44,7 @@ internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile 
     /// <summary>Counts the file's free pages, and updates <see cref="SqliteFile.UnusedSizeBytes"/>.</summary>
     public long MeasureFreePages()
     {
-        var count = QueryCount(_freePageCount);
+        var count = _freePageCount.ReadInteger();
         file.UnusedSizeBytes = count * _pageSizeBytes;
         return count;
     }
@@ -57,7 +57,7 @@ internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile 
         var before = MeasureFreePages();
         var isDue = IsDiskNearlyFull
             ? before > MaxFreePagesOnNearlyFullDisk
-            : before > MaxFreePages && (file.HasExcessUnusedSpace || HasTooManyFreePages(before, QueryCount(_pageCount)));
+            : before > MaxFreePages && (file.HasExcessUnusedSpace || HasTooManyFreePages(before, _pageCount.ReadInteger()));
         var canShrink = isDue && !IntegrityCheck.HasCorruptKeyIndex(connection, file);
         var listPages = 1 + (before / FreePagesPerListPage);
         SqliteFile.SetWriterCache(connection, extraSizeBytes: canShrink ? Math.Min(listPages, MaxCachedListPages) * _pageSizeBytes : 0);
@@ -114,10 +114,4 @@ internal sealed class IncrementalVacuum(SqliteConnection connection, SqliteFile 
     }
 
     private static bool HasTooManyFreePages(long unused, long all) => unused > MaxFreePages && unused > MaxFreeFraction * all;
-
-    private static long QueryCount(SqliteStatement statement)
-    {
-        using var row = statement.Read();
-        return row.Read() ? row.Integer(0) : 0;
-    }
 }

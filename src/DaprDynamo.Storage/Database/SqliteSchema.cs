@@ -196,7 +196,7 @@ internal static class SqliteSchema
             // several MiB that do not fit into the file. Until they do, that log cannot be reused, and even deletes fail.
             throw new StoreFullException(
                 $"Cannot upgrade the database '{exceptions.DatabasePath}', because the disk is full. "
-                + $"Free {GrowthLimit.ReserveSizeBytes >> 20} MiB of disk space, then start the node again. "
+                + $"Free {SpaceReserve.MaxSizeBytes >> 20} MiB of disk space, then start the node again. "
                 + "The database is unchanged, so the earlier release can still open it.",
                 error);
         }

@@ -32,6 +32,13 @@ internal sealed class SqliteStatement(SqliteConnection connection, string sql) :
         return new SqliteRows(connection, _statement);
     }
 
+    /// <summary>Runs a query, and returns the first column of its first row; 0 if there is no row.</summary>
+    public long ReadInteger()
+    {
+        using var row = Read();
+        return row.Read() ? row.Integer(0) : 0;
+    }
+
     /// <summary>Sets consecutive parameters for the next execution, in addition to those that the execution itself passes.</summary>
     /// <exception cref="SqliteException">The statement could not be prepared, or a value could not be bound.</exception>
     [MemberNotNull(nameof(_statement))]

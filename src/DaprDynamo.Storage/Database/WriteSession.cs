@@ -103,6 +103,11 @@ internal sealed class WriteSession : IWriteSession
             _migration.WritePosition(MigrationPosition.RepairStart);
         }
 
+        if (HasWritten)
+        {
+            _growthLimit.AllocateNewPages();
+        }
+
         _commit.Run();
         _committedRecordCounts = _recordCounts;
         Volatile.Write(ref _committedHintCounts, _hints.Counts);
@@ -128,11 +133,11 @@ internal sealed class WriteSession : IWriteSession
         error is not SqliteException && IsTransactionOpen && ChangedRowCount == _changedRowCountBeforeOperation;
 
     /// <summary>
-    /// Returns true after a corrupt page or a full disk, which may affect only one of the operations. After a corrupt page, even a single
-    /// operation is retried, because it may now bypass a corrupt key index.
+    /// Returns true after a corrupt page or a full disk, which may affect only one of the operations. Even a single operation is
+    /// retried, because it may now bypass a corrupt key index, or use the space of SQLite's truncated log.
     /// </summary>
     public bool ShouldRetrySeparately(Exception error, int operationCount) => error is SqliteException fromSqlite
-        && (StoreExceptionFactory.IsCorruption(fromSqlite) || (operationCount > 1 && TranslateError(error) is StoreFullException));
+        && (StoreExceptionFactory.IsCorruption(fromSqlite) || TranslateError(error) is StoreFullException);
 
     /// <inheritdoc/>
     public Exception TranslateError(Exception error) => _file.ExceptionFactory.Translate(error);
@@ -150,6 +155,12 @@ internal sealed class WriteSession : IWriteSession
         {
             if (state.Record is { } record)
             {
+                if (_growthLimit.IsSpaceShort && !record.HasValueBytes)
+                {
+                    // SQLite merges nearly empty pages when a row is deleted, but not when it shrinks.
+                    _records.Rows.Remove(key);
+                }
+
                 _file.Filters.Records.Add(key.RingPosition);
                 TrackWrittenBytes(_records.Put(key, record));
             }
@@ -198,7 +209,7 @@ internal sealed class WriteSession : IWriteSession
     }
 
     /// <inheritdoc cref="GrowthLimit.ProtectReserve"/>
-    public void ProtectDiskReserve(bool storesValues) => _growthLimit.ProtectReserve(storesValues);
+    public void ProtectDiskReserve(SpaceUse use) => _growthLimit.ProtectReserve(use);
 
     /// <inheritdoc cref="MigrationTable.RunStep"/>
     public MigrationPosition? RunMigrationStep(MigrationPosition current, IReadOnlyCollection<string> corruptTables, bool isLoading)
@@ -308,6 +319,7 @@ internal sealed class WriteSession : IWriteSession
     public void Dispose()
     {
         _shrinker.Dispose();
+        _growthLimit.Dispose();
         _records.Dispose();
         KeyIndex.Dispose();
         _migration.Dispose();

@@ -14,8 +14,8 @@ internal readonly record struct LogChanges(Dictionary<Key, CachedKeyState> Keys,
     /// <summary>The estimated number of bytes by which the changed records enlarge the database; negative if they free space.</summary>
     public long GrowthSizeBytes { get; init; }
 
-    /// <summary>Whether the commit brings new values, which must leave the disk's reserve free. Committing a proposal does not.</summary>
-    public bool StoresNewValues { get; init; }
+    /// <summary>The use with the least right to the disk's reserve, among the commit's changes.</summary>
+    public SpaceUse SpaceUse { get; init; }
 
     /// <summary>The memtable of the log to which the commit is appended; null to encode all records in full.</summary>
     public MemTable? Logged { get; init; }
@@ -23,7 +23,7 @@ internal readonly record struct LogChanges(Dictionary<Key, CachedKeyState> Keys,
     /// <summary>Writes this commit's changes directly to the SQLite database, bypassing the store's write-ahead log.</summary>
     public void WriteTo(WriteSession session)
     {
-        session.ProtectDiskReserve(StoresNewValues);
+        session.ProtectDiskReserve(SpaceUse);
         session.WriteRecordsAndRegisters(Keys, Counts);
         session.WriteKeyIndex(Keys);
         session.PutReceipts(Receipts);

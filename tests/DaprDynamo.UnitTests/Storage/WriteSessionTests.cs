@@ -3,6 +3,7 @@ using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage.Commits;
 using DaprDynamo.Storage.Configuration;
 using DaprDynamo.Storage.Database;
+using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 using static DaprDynamo.TestKit.Storage.StoreSamples;
@@ -72,6 +73,27 @@ public sealed class WriteSessionTests : IDisposable
 
         Task ChangeHintAsync(string key, RecordChange change) =>
             writer.WriteAsync(session => session.ChangeHint("node-2", Key(key), change), CancellationToken.None);
+    }
+
+    [Fact]
+    public async Task Operation_that_lacks_only_the_space_of_the_log_succeeds_after_its_truncation()
+    {
+        await using var writer = CreateWriter();
+        writer.Start("writer");
+
+        await writer.WriteAsync(
+            session =>
+            {
+                if (new FileInfo(_folder.DatabasePath + "-wal").Length > 0)
+                {
+                    throw new SqliteException("The disk is full.", SQLitePCL.raw.SQLITE_FULL);
+                }
+
+                session.WriteMetadata("name", [1]);
+            },
+            CancellationToken.None);
+
+        Assert.Equal(1, writer.CommitCount);
     }
 
     private static void RunOutOfMemory(WriteSession session) => throw new InsufficientMemoryException();
