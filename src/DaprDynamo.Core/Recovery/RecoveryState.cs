@@ -157,7 +157,8 @@ public sealed record RecoveryState
         && (!isGained || Transfer.HasCopiedForRingChange(changing, partition));
 
     /// <summary>Returns how records may move between this node and a peer. This node's own requests need an open exchange.</summary>
-    public RecordExchange ExchangeWith(string peerId) => Rollback.IsPending ? RecordExchange.Closed : Watermarks.StandingOf(peerId).Exchange;
+    public RecordExchange ExchangeWith(string peerId) =>
+        Rollback.IsPending ? RecordExchange.Closed : Watermarks.StandingOf(peerId).Exchange;
 
     /// <summary>Returns whether this node may execute a peer's request.</summary>
     public bool MayExecute(string peerId, RecordAccess access) => access switch
