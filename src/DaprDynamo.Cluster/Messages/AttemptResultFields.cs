@@ -5,14 +5,19 @@ namespace DaprDynamo.Cluster.Messages;
 
 /// <summary>
 /// The wire format of a forwarded operation's result; see <see cref="FieldCodec"/>. It has one layout for all kinds of result, and sends an
-/// executed step as <see cref="OperationStatus.Found"/>.
+/// executed step as <see cref="OperationStatus.Found"/>, and a queued one as <see cref="OperationStatus.Overloaded"/>.
 /// </summary>
 internal static class AttemptResultFields
 {
     internal static AttemptResult Result(ref FieldCodec f, AttemptResult? attempt)
     {
         var m = attempt is NeedsMemory ? new(OperationStatus.LeftOut, Coordinator: "", attempt.Effect) : (OperationResult?)attempt;
-        var status = f.EnumValue(1, m?.Status == OperationStatus.StepExecuted ? OperationStatus.Found : m?.Status);
+        var status = f.EnumValue(1, m?.Status switch
+        {
+            OperationStatus.StepExecuted => OperationStatus.Found,
+            OperationStatus.StillQueued => OperationStatus.Overloaded,
+            var other => other,
+        });
         var coordinator = f.Text(2, m?.Coordinator);
         var versions = f.Record(3, m?.Versions);
         var responders = f.List(4, m?.Responders, CoreTypeCodecs.Text);
@@ -23,15 +28,16 @@ internal static class AttemptResultFields
         var retry = f.EnumValue(9, m?.RetryKind);
         var isClusterTimeUnknown = f.Flag(10, m?.IsClusterTimeUnknown);
         var sizeBytesToReserve = f.Number(11, (attempt as NeedsMemory)?.RecordSizeBytes);
-        var step = f.LengthDelimitedField(12, m?.Step, TransactionStepFields.Result);
+        var step = f.LengthDelimitedField(12, m?.Step, EncodedReply.Fields);
         var isTooLate = f.Flag(13, m?.IsTooLate);
-        var isQueued = f.Flag(14, m?.IsQueued);
+        var isQueued = f.Flag(14, m?.Status == OperationStatus.StillQueued);
         if (attempt is not null || sizeBytesToReserve > 0)
         {
             return attempt ?? new NeedsMemory(sizeBytesToReserve);
         }
 
         status = step is null ? status : OperationStatus.StepExecuted;
+        status = isQueued ? OperationStatus.StillQueued : status;
         var effect = OperationResult.EffectOf(status) == OperationEffect.Applied ? OperationEffect.Applied : OperationEffect.Unknown;
         return new OperationResult(status, coordinator, hadNoEffect ? OperationEffect.None : effect)
         {
@@ -44,7 +50,6 @@ internal static class AttemptResultFields
             IsClusterTimeUnknown = isClusterTimeUnknown,
             Step = step,
             IsTooLate = isTooLate,
-            IsQueued = isQueued,
         };
     }
 }

@@ -60,6 +60,9 @@ public enum OperationStatus
 
     /// <summary>A step of a transaction was executed, and has its own outcome. Clients never see this status.</summary>
     StepExecuted = 16,
+
+    /// <summary>A step of a transaction has waited long behind others, and should be sent again. Clients never see this status.</summary>
+    StillQueued = 17,
 }
 
 /// <summary>The result of an operation.</summary>
@@ -117,12 +120,6 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator,
     /// nodes.
     /// </summary>
     public bool AreValuesOmitted { get; init; }
-
-    /// <summary>
-    /// Whether the status is <see cref="OperationStatus.Overloaded"/> only because a step is still queued behind other transactions; see
-    /// <see cref="EvaluatingStep.ReportsWaiting"/>.
-    /// </summary>
-    internal bool IsQueued { get; init; }
 
     /// <summary>The outcome if the status is <see cref="OperationStatus.StepExecuted"/>; otherwise null.</summary>
     internal StepReply? Step { get; init; }

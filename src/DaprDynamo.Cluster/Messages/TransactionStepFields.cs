@@ -5,7 +5,7 @@ using DaprDynamo.Core.Transactions;
 
 namespace DaprDynamo.Cluster.Messages;
 
-/// <summary>The wire format of each <see cref="TransactionStep"/> and its result; see <see cref="FieldCodec"/>.</summary>
+/// <summary>The wire format of each <see cref="TransactionStep"/>; see <see cref="FieldCodec"/>.</summary>
 internal static class TransactionStepFields
 {
     internal static TransactionStep Step(ref FieldCodec f, TransactionStep? m)
@@ -43,14 +43,6 @@ internal static class TransactionStepFields
             ?? throw new InvalidDataException("Unknown step of a transaction from a peer.");
         return m ?? step with { Quorum = quorum > 0 ? quorum : null, Identity = new(requestId, fingerprint) };
     }
-
-    internal static StepReply Result(ref FieldCodec f, StepReply? m) =>
-        new(f.EnumValue(1, m?.Outcome), f.Fixed64(2, m?.Id), f.Number(3, m?.RejectedNumber))
-        {
-            NeedsNoCommit = f.Flag(4, m?.NeedsNoCommit),
-            Window = new(f.Number(5, m?.Window.FromMs), f.Number(6, m?.Window.UntilMs)),
-            SizeBytes = f.Number(7, m?.SizeBytes),
-        };
 
     private static TransactionStep? Variant<T>(ref FieldCodec f, int number, T? m, FieldLayout<T> fields)
         where T : TransactionStep => f.LengthDelimitedField(number, m, fields);

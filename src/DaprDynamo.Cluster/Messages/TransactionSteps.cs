@@ -38,12 +38,12 @@ internal sealed record RenewAttempt(Key Key, ulong AttemptId) : TransactionStep(
 internal abstract record EvaluatingStep(Key Key, ulong AttemptId, ulong StartOrder, ImmutableArray<TransactionOperation> Operations)
     : TransactionStep(Key)
 {
-    /// <summary>Whether the coordinator wants to respond before the commits; see <see cref="StepReply.NeedsNoCommit"/>.</summary>
+    /// <summary>Whether the coordinator wants to respond before the commits; see <see cref="IntentWritten.NeedsNoCommit"/>.</summary>
     public bool MayRespondEarly { get; init; }
 
     /// <summary>
-    /// Whether the proposer ends a long wait behind other transactions with <see cref="OperationResult.IsQueued"/>. The coordinator then
-    /// renews its attempt, and sends the step again. It keeps its place, because that depends only on <see cref="StartOrder"/>.
+    /// Whether the proposer ends a long wait behind other transactions with <see cref="OperationStatus.StillQueued"/>. The coordinator
+    /// then renews its attempt, and sends the step again. It keeps its place, because that depends only on <see cref="StartOrder"/>.
     /// </summary>
     public bool ReportsWaiting { get; init; }
 
@@ -52,14 +52,11 @@ internal abstract record EvaluatingStep(Key Key, ulong AttemptId, ulong StartOrd
     internal override bool MayReturnValues => !Operations.All(static operation => operation.IsBlindPut);
 }
 
-/// <summary>
-/// Reads a key linearizably without locking it, and evaluates gets and checks. The reply's <see cref="StepReply.Id"/> identifies the key's
-/// state: two steps return the same one only if no linearizable write took effect in between.
-/// </summary>
-/// <param name="Operations">Empty to learn only the ID, the size, and the proposer's time (<see cref="StepReply.Window"/>).</param>
+/// <summary>Reads a key linearizably without locking it, and evaluates gets and checks.</summary>
+/// <param name="Operations">Empty to learn only the ID of the key's state, its size, and the proposer's time.</param>
 /// <param name="ExpiredUpToMs">
-/// The cluster time by which values have expired for the operations, in milliseconds since 1970; 0 for the proposer's time. The step is
-/// aborted if such a value has not expired at the proposer yet. The ID describes the state before the proposer removes those values.
+/// The cluster time by which values have expired for the operations, in milliseconds since 1970; 0 for the proposer's time. The ID of the
+/// state is that from before the proposer removes those values.
 /// </param>
 internal sealed record Observe(Key Key, ImmutableArray<TransactionOperation> Operations, long ExpiredUpToMs)
     : EvaluatingStep(Key, AttemptId: 0, StartOrder: 0, Operations);
@@ -113,44 +110,3 @@ internal sealed record Resolve(Key Key, ulong AttemptId, ulong IntentId, bool Is
 /// Waits until the key is unlocked, and stores its record on the step's quorum. Returns the version that the transaction has put.
 /// </summary>
 internal sealed record ConfirmWrite(Key Key) : TransactionStep(Key);
-
-/// <summary>The state of an attempt after a step. The numbers are sent between nodes and must not change.</summary>
-internal enum StepOutcome
-{
-    /// <summary>The attempt has not been decided.</summary>
-    Running = 1,
-
-    /// <summary>The attempt takes effect.</summary>
-    Committed = 2,
-
-    /// <summary>The attempt has no effect.</summary>
-    Aborted = 3,
-
-    /// <summary>The attempt can no longer be decided. It either has no effect, or is committed on all of its keys.</summary>
-    Ended = 4,
-
-    /// <summary>A condition has failed, or the idempotency key belongs to another request. The attempt has no effect.</summary>
-    Rejected = 5,
-
-    /// <summary>An earlier attempt has taken effect, so this one has none.</summary>
-    Replayed = 6,
-}
-
-/// <summary>The result of a <see cref="TransactionStep"/>.</summary>
-/// <param name="Outcome">The state of the attempt.</param>
-/// <param name="Id">The ID of the new attempt or intent, or of the observed state; 0 for other steps.</param>
-/// <param name="RejectedNumber">The number of the operation whose condition has failed; 0 for none.</param>
-internal sealed record StepReply(StepOutcome Outcome, ulong Id = 0, int RejectedNumber = 0)
-{
-    /// <summary>
-    /// Whether the transaction may be acknowledged before this key's commit: the intent writes nothing, or all replicas have accepted the
-    /// proposal and show that to readers (<see cref="Core.Quorum.PendingWrite"/>).
-    /// </summary>
-    public bool NeedsNoCommit { get; init; }
-
-    /// <summary>When the evaluation of a new intent or an observation holds.</summary>
-    public EvaluationWindow Window { get; init; }
-
-    /// <summary>The size of the values that an <see cref="Observe"/> step without operations has found.</summary>
-    public long SizeBytes { get; init; }
-}

@@ -103,6 +103,8 @@ internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selec
 
     private AttemptResult? ResultOf(RunningOperation operation, PeerResponse response) => response switch
     {
+        OperationCoordinated { Result: OperationResult { Step: EncodedReply reply } result }
+            when operation.Operation is TransactionStep step => result with { Step = reply.Decode(step) },
         OperationCoordinated coordinated => coordinated.Result,
         _ when response is PeerFailure { CertainlyNotApplied: true } || operation.Operation.IsRead => null,
         _ => operation.CreateResult(OperationStatus.QuorumNotReached, node.SelfId, OperationEffect.Unknown),

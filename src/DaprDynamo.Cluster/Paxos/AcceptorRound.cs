@@ -26,7 +26,7 @@ internal enum RoundState
 /// One request to the acceptors of a key, and their responses so far. It never waits: its owner adds each response, and polls it. Fallback
 /// nodes take no part, and an acceptor that is suspected to be down is awaited only for the maximum hedge delay.
 /// </summary>
-internal sealed class AcceptorRound
+internal abstract class AcceptorRound
 {
     /// <summary>
     /// The time limit of a Paxos round that collects promises or accepts. A node that lost its disk waits longer than this before it copies
@@ -49,7 +49,7 @@ internal sealed class AcceptorRound
     private int _sentCount;
 
     /// <param name="acceptorIds">The acceptors, in the order in which to contact them.</param>
-    internal AcceptorRound(
+    private protected AcceptorRound(
         IProposerHost host, RoundContext context, PaxosPhase phase, PeerRequest request, ReadOnlySpan<string> acceptorIds)
     {
         _host = host;
@@ -132,14 +132,12 @@ internal sealed class AcceptorRound
     /// <summary>
     /// Sends the request to every acceptor that has no response yet. Otherwise, polling contacts as few as a quorum needs.
     /// </summary>
-    internal AcceptorRound SendToAll()
+    internal void SendToAll()
     {
         while (_sentCount < _slots.Length)
         {
             SendToNext(isHedge: false);
         }
-
-        return this;
     }
 
     internal void Add(string nodeId, PeerResponse response)

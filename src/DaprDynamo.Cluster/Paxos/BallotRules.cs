@@ -14,7 +14,7 @@ internal enum BallotOrigin
 }
 
 /// <summary>The ballot for a phase 1.</summary>
-/// <param name="IsRecovering">See <see cref="ProposalBatch.IsRecovering"/>.</param>
+/// <param name="IsRecovering">See <see cref="PrepareRound.IsRecovering"/>.</param>
 internal readonly record struct BallotChoice(Ballot Ballot, BallotOrigin Origin, bool IsRecovering);
 
 /// <summary>Decides when a key needs a higher ballot. Each one costs a write on a majority, and preempts any other proposer.</summary>

@@ -18,7 +18,8 @@ internal enum BatchAction
     CheckBasis,
     Prepare,
     Propose,
-    Resolve,
+    CommitHeld,
+    AbortHeld,
     Reply,
     RespondFromRead,
 
@@ -54,7 +55,7 @@ internal readonly struct BatchPlanner(
         { Operations.Count: 0 } => new(BatchAction.End),
         { Step: { } step } => PlanStep(batch.Operations[0], step),
         _ when state.Held is not null => new(BatchAction.Block),
-        { Local: null } => new(BatchAction.Load),
+        { Attempt.Local: null } => new(BatchAction.Load),
         _ => PlanReadsAndWrites(),
     };
 
@@ -78,7 +79,7 @@ internal readonly struct BatchPlanner(
             return ReadOrWriteBack() ?? RespondFromRead(plan, needsWriteQuorum: plan.HasSuccessfulWriteResult);
         }
 
-        if (needsLatestRecord && !batch.HasReadFromMajority)
+        if (needsLatestRecord && !batch.Attempt.HasReadFromMajority)
         {
             return new(BatchAction.Read);
         }
@@ -90,7 +91,7 @@ internal readonly struct BatchPlanner(
 
         // Acceptors check the basis in phase 2 as well, but too late to fail a condition: once a single acceptor has accepted a proposal,
         // a later proposer may complete it.
-        var isBasisKnown = batch.HasReadFromMajority || batch.IsBasisConfirmed;
+        var isBasisKnown = batch.Attempt.HasReadFromMajority || batch.Attempt.IsBasisConfirmed;
         var needsBasis = !isBasisKnown && batch.Operations.Exists(static queued => queued.HasCondition);
         var needsReceipts = !batch.HasLookedUpReceipts && !batch.Receipts.RequestIdsToLookUp.IsEmpty;
         return needsBasis || needsReceipts ? new(BatchAction.CheckBasis) : Propose(plan);
@@ -100,66 +101,67 @@ internal readonly struct BatchPlanner(
     {
         if (UpdateAttempts(step) is { } known)
         {
-            return Reply(known);
+            return Reply(new AttemptReport(known));
         }
 
         if (state.Leadership is null)
         {
-            return new(batch.Local is null ? BatchAction.Load : BatchAction.Prepare);
+            return new(batch.Attempt.Local is null ? BatchAction.Load : BatchAction.Prepare);
         }
 
         return (step, state.Held) switch
         {
             (BeginAttempt, _) => Reply(RegisterAttempt()),
-            (Resolve resolve, { } held) when resolve.Matches(held.Role) => new(BatchAction.Resolve),
-            (Resolve { IsCommitted: false }, _) => Reply(new(StepOutcome.Aborted)),
+            (Resolve resolve, { } held) when resolve.Matches(held.Role) =>
+                new(resolve.IsCommitted ? BatchAction.CommitHeld : BatchAction.AbortHeld),
+            (Resolve { IsCommitted: false }, _) => Reply(new Resolved(IsCommitted: false)),
             (AskOutcome ask, { Role: Decision decision }) when decision.AttemptId == ask.AttemptId =>
-                Reply(new(decision.Lists(ask.IntentId) ? StepOutcome.Committed : StepOutcome.Aborted)),
+                Reply(new AttemptReport(decision.Lists(ask.IntentId) ? AttemptOutcome.Committed : AttemptOutcome.Aborted)),
             (_, not null) when !queue.MayRunWhileLocked(step) => new(BatchAction.Block),
-            _ when batch.Local is null => new(BatchAction.Load),
+            _ when batch.Attempt.Local is null => new(BatchAction.Load),
             (ConfirmWrite, _) => ReadOrWriteBack() ?? Confirm(queued, step),
 
             // Either round also proves that no higher ballot was prepared before the step arrived.
-            _ when batch is { HasReadFromMajority: true, IsRecordOnMajority: true } => PlanStepOnLatestRecord(queued, step),
+            _ when batch is { Attempt.HasReadFromMajority: true, IsRecordOnMajority: true } => PlanStepOnLatestRecord(queued, step),
             _ => ReadOrWriteBack() ?? PlanStepOnLatestRecord(queued, step),
         };
     }
 
     /// <summary>Applies a step to the attempts in memory.</summary>
-    /// <returns>The step's reply, if that needs no replica.</returns>
-    private StepReply? UpdateAttempts(TransactionStep step)
+    /// <returns>The outcome to report; null if the step needs the replicas.</returns>
+    private AttemptOutcome? UpdateAttempts(TransactionStep step)
     {
         switch (step)
         {
             case RenewAttempt renewal when state.Held is { Role: Decision } held && held.Role.AttemptId == renewal.AttemptId:
                 held.InquiryDueAt = Deadline.After(OpenAttempts.MaxSilence, host.Node.Time);
-                return new(StepOutcome.Committed);
+                return AttemptOutcome.Committed;
             case RenewAttempt renewal:
                 state.Attempts?.Renew(renewal.AttemptId, Uptime);
-                return ReplyAbout(renewal.AttemptId) ?? new(StepOutcome.Aborted);
+                return OutcomeOf(renewal.AttemptId) ?? AttemptOutcome.Aborted;
             case AskOutcome ask:
                 state.Attempts?.Challenge(ask.AttemptId, ask.Challenger, Uptime);
-                return ReplyAbout(ask.AttemptId);
+                return OutcomeOf(ask.AttemptId);
             case Decide decide when state.Attempts?.StateOf(decide.AttemptId) == AttemptState.Aborted:
-                return new(StepOutcome.Aborted);
+                return AttemptOutcome.Aborted;
             default:
                 return null;
         }
     }
 
-    private StepReply? ReplyAbout(ulong attemptId) => state.Attempts?.StateOf(attemptId) switch
+    private AttemptOutcome? OutcomeOf(ulong attemptId) => state.Attempts?.StateOf(attemptId) switch
     {
-        AttemptState.Running => new(StepOutcome.Running),
-        AttemptState.Aborted => new(StepOutcome.Aborted),
+        AttemptState.Running => AttemptOutcome.Running,
+        AttemptState.Aborted => AttemptOutcome.Aborted,
         _ => null,
     };
 
-    private StepReply RegisterAttempt()
+    private AttemptBegun RegisterAttempt()
     {
         var attemptId = host.Ids.Next();
         state.Attempts ??= new();
         state.Attempts.Begin(attemptId, Uptime);
-        return new(StepOutcome.Running, attemptId);
+        return new(attemptId);
     }
 
     private NextAction PlanStepOnLatestRecord(QueuedOperation queued, TransactionStep step)
@@ -168,21 +170,21 @@ internal readonly struct BatchPlanner(
         return step switch
         {
             Decide decide when held is { Role: Decision } && held.Role.AttemptId == decide.AttemptId =>
-                Reply(new(StepOutcome.Committed), ProposalPlan.RecordFor(decide, batch.Record.Merge(held.Proposal.NewRecord))),
+                Reply(new Decided(), ProposalPlan.RecordFor(decide, batch.Record.Merge(held.Proposal.NewRecord))),
             WriteIntent write when held is { Role: Intent intent } && intent.AttemptId == write.AttemptId => Reply(
-                new(StepOutcome.Running, intent.Id) { Window = ProposalPlan.WindowOf(write, batch.Record, host.Node.ClusterTime.Read()) },
+                new IntentWritten(intent.Id, ProposalPlan.WindowOf(write, batch.Record, host.Node.ClusterTime.Read())),
                 ProposalPlan.RecordFor(write, batch.Record.Merge(held.Proposal.NewRecord))),
-            Resolve => SupersedeEarlierProposals(queued, StepOutcome.Committed),
+            Resolve => SupersedeEarlierProposals(queued, new Resolved(IsCommitted: true)),
             EvaluatingStep evaluating when !queue.MayRunWhileLocked(step) => EvaluateStep(evaluating),
-            _ => SupersedeEarlierProposals(queued, StepOutcome.Ended),
+            _ => SupersedeEarlierProposals(queued, new AttemptReport(AttemptOutcome.Ended)),
         };
     }
 
     /// <summary>Makes sure that recovery completes no earlier proposal. Another transaction's held proposal already does.</summary>
-    private NextAction SupersedeEarlierProposals(QueuedOperation queued, StepOutcome outcome) =>
+    private NextAction SupersedeEarlierProposals(QueuedOperation queued, StepReply reply) =>
         state.Held is not null || state.HasSupersededEarlierProposals
-            ? Reply(new(outcome))
-            : Propose(ProposalPlan.WithResult(PlannedResult.OfStep(queued, new(outcome)), batch.Record));
+            ? Reply(reply)
+            : Propose(ProposalPlan.WithResult(PlannedResult.OfStep(queued, reply), batch.Record));
 
     private NextAction EvaluateStep(EvaluatingStep step)
     {
@@ -193,7 +195,7 @@ internal readonly struct BatchPlanner(
             return Propose(plan);
         }
 
-        if (result.Step?.Outcome == StepOutcome.Aborted)
+        if (result.Step is AttemptReport { Outcome: AttemptOutcome.Aborted })
         {
             state.Attempts?.Abort(step.AttemptId, Uptime);
         }
@@ -209,7 +211,7 @@ internal readonly struct BatchPlanner(
     {
         var (retry, receipt) = step.Identity.ClassifyRetry(batch.Receipts.Find);
         var version = KeyEffect.VersionOf(retry == RetryKind.Replay ? receipt : default, batch.Record);
-        var result = PlannedResult.OfStep(queued, new(StepOutcome.Committed), version);
+        var result = PlannedResult.OfStep(queued, new WriteConfirmed(), version);
         return RespondFromRead(ProposalPlan.WithResult(result, batch.Record), needsWriteQuorum: true);
     }
 
@@ -217,12 +219,12 @@ internal readonly struct BatchPlanner(
     {
         // Every replica has accepted the predecessor, so no earlier proposal can be chosen any more.
         var hasNoOpenProposal = !state.MayHaveProposalInProgress || hasPredecessor;
-        return ProposalPlan.Of(batch.Operations, new(batch.Record, host.Node.ClusterTime.Read(), batch.Local!.Actor, batch.Receipts)
+        return ProposalPlan.Of(batch.Operations, new(batch.Record, host.Node.ClusterTime.Read(), batch.Attempt.Local!.Actor, batch.Receipts)
         {
-            LastDotCounter = batch.Local.LastDotCounter,
+            LastDotCounter = batch.Attempt.Local.LastDotCounter,
             MayFillDotCounterGaps = hasNoOpenProposal && batch.Operations.TrueForAll(static queued => queued.ProposedWrites.IsEmpty),
             UnusedId = batch.Operations[0].Step is null ? 0 : host.Ids.Next(),
-            PromiseDigest = batch.PromiseDigest,
+            PromiseDigest = batch.Attempt.PromiseDigest,
         });
     }
 
@@ -230,7 +232,7 @@ internal readonly struct BatchPlanner(
     /// <returns>Null if it does.</returns>
     private NextAction? ReadOrWriteBack() => batch switch
     {
-        { Read: null } => new(BatchAction.Read),
+        { Attempt.Read: null } => new(BatchAction.Read),
         { IsRecordOnMajority: false } => new(BatchAction.WriteBack),
         _ => null,
     };

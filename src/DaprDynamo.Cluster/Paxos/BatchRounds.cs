@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
@@ -12,9 +11,9 @@ internal readonly struct BatchRounds(IProposerHost host, ProposalBatch batch)
 {
     private Key Key => batch.Context.Key;
 
-    /// <summary>Reads from a majority without a ballot, which persists no promise and preempts no proposer.</summary>
+    /// <summary>Reads from a majority.</summary>
     /// <param name="basis">If given, only the replicas that store a write or delete beyond it send their record.</param>
-    internal AcceptorRound Read(ProposalBasis? basis = null)
+    internal ReadRound Read(ProposalBasis? basis = null)
     {
         var request = new PrepareRequest(Key, Ballot.None)
         {
@@ -22,42 +21,44 @@ internal readonly struct BatchRounds(IProposerHost host, ProposalBatch batch)
             ProposerRecordSummary = basis,
         };
         var order = host.OrderForRead(batch.AcceptorIds);
-        return new(host, batch.Context, PaxosPhase.Read, request, CollectionsMarshal.AsSpan(order)) { IsReadOnly = true };
+        return new(host, batch.Context, request, CollectionsMarshal.AsSpan(order)) { IsReadOnly = true };
     }
 
     /// <summary>Sends the record to the replicas that, in the latest read, returned a different one or did not respond.</summary>
-    internal AcceptorRound WriteBack()
+    internal MergeRound WriteBack()
     {
         var round = CreateMerge(batch.Record, batch.AcceptorIds.AsSpan());
         foreach (var nodeId in batch.AcceptorIds)
         {
-            if (batch.Record.Equals((batch.Read!.ResponseOf(nodeId) as AcceptorResponse)?.Versions))
+            if (batch.Record.Equals((batch.Attempt.Read?.ResponseOf(nodeId) as AcceptorResponse)?.Versions))
             {
                 round.Add(nodeId, ReplicaMerged.Instance);
             }
         }
 
-        return round.SendToAll();
+        return SendToAll(round);
     }
 
-    internal AcceptorRound WriteLocally(DottedVersionVectorSet record) => CreateMerge(record, [host.Node.SelfId]).SendToAll();
+    internal MergeRound WriteLocally(DottedVersionVectorSet record) => SendToAll(CreateMerge(record, [host.Node.SelfId]));
 
-    internal AcceptorRound Prepare(BallotChoice choice)
+    internal PrepareRound Prepare(BallotChoice choice)
     {
         // The proposer needs its own promise, however slow its disk is.
         var order = host.OrderForRead(batch.AcceptorIds);
         order.Remove(host.Node.SelfId);
         order.Insert(0, host.Node.SelfId);
         var request = new PrepareRequest(Key, choice.Ballot) { RequestIds = batch.Receipts.RequestIdsToLookUp };
-        return new(host, batch.Context, PaxosPhase.Prepare, request, CollectionsMarshal.AsSpan(order))
+        var round = new PrepareRound(host, batch.Context, request, CollectionsMarshal.AsSpan(order))
         {
             IsReadOnly = choice.Origin == BallotOrigin.Reused,
+            IsRecovering = choice.IsRecovering,
         };
+        return round.IsRecovering ? SendToAll(round) : round;
     }
 
     /// <param name="basis">Null for a recovery.</param>
     /// <param name="predecessor">See <see cref="AcceptRequest.Predecessor"/>; null for none.</param>
-    internal AcceptorRound Accept(Proposal proposal, ProposalBasis? basis, Proposal? predecessor)
+    internal AcceptRound Accept(Proposal proposal, ProposalBasis? basis, Proposal? predecessor)
     {
         // The proposer's peers are a majority only in one set of at least three replicas. A recovery leaves the earlier votes in place.
         var peerCount = basis is not null && batch.View.WriteGroupsOf(Key) is [{ Length: >= 3 } replicaIds] ? replicaIds.Length - 1 : 0;
@@ -66,9 +67,16 @@ internal readonly struct BatchRounds(IProposerHost host, ProposalBatch batch)
             PeerCount = peerCount,
             Predecessor = predecessor?.Id ?? ProposalId.None,
         };
-        return new AcceptorRound(host, batch.Context, PaxosPhase.Accept, request, batch.AcceptorIds.AsSpan()).SendToAll();
+        return SendToAll(new AcceptRound(host, batch.Context, request, batch.AcceptorIds.AsSpan()));
     }
 
-    private AcceptorRound CreateMerge(DottedVersionVectorSet record, ReadOnlySpan<string> nodeIds) =>
-        new(host, batch.Context, PaxosPhase.WriteBack, new MergeReplica(Key, record, MergeCause.Write, default), nodeIds);
+    private static TRound SendToAll<TRound>(TRound round)
+        where TRound : AcceptorRound
+    {
+        round.SendToAll();
+        return round;
+    }
+
+    private MergeRound CreateMerge(DottedVersionVectorSet record, ReadOnlySpan<string> nodeIds) =>
+        new(host, batch.Context, new MergeReplica(Key, record, MergeCause.Write, default), nodeIds);
 }

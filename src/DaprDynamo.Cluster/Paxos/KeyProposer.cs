@@ -1,11 +1,10 @@
 using System.Collections.Immutable;
-using System.Diagnostics;
-using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Invariants;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Ring;
@@ -29,7 +28,8 @@ namespace DaprDynamo.Cluster.Paxos;
 /// leaves with the next message. A transaction's proposal stays uncommitted, and so locks the key until a <see cref="Resolve"/>
 /// step.</item>
 /// </list>
-/// No write is applied twice: an attempt first checks whether an earlier one was chosen after all.
+/// No write is applied twice: an attempt first checks whether an earlier one was chosen after all. The manual's page
+/// <c>protocol.md</c> defines the terms, and gives the failure that each rule survives.
 /// </summary>
 internal sealed class KeyProposer
 {
@@ -50,19 +50,8 @@ internal sealed class KeyProposer
     private readonly ProposalQueue _queue;
     private readonly PendingCommit _commit;
     private readonly OperationResponder _responder;
-    private Phase _phase;
     private ProposalBatch? _batch;
-
-    // The batch's latest read, prepare or accept, and the plan that an accept proposes. Recovery has no plan.
-    private AcceptorRound? _round;
-    private ProposalPlan? _plan;
-
-    // A write to this node's store, or a commit, that follows from that round and for which the batch waits.
-    private AcceptorRound? _localWrite;
-    private AcceptorRound? _awaitedCommit;
-
-    // The end of the current phase's optional wait, such as a backoff.
-    private Deadline _waitUntil;
+    private Stage _stage;
 
     internal KeyProposer(Key key, IProposerHost host)
     {
@@ -73,24 +62,80 @@ internal sealed class KeyProposer
         _responder = new(host.Node);
     }
 
+    /// <summary>
+    /// What the proposer waits for. <see cref="Advance"/> names the fields of <see cref="Stage"/> that each phase has. Apart from the
+    /// successors below, a failed round leads to <see cref="Starting"/>, and the end of the batch to <see cref="Idle"/>.
+    /// </summary>
     private enum Phase
     {
+        /// <summary>Waits for an operation that can run. Only this phase has no batch. Next: <see cref="Starting"/>.</summary>
         Idle,
+
+        /// <summary>Waits for a backoff, and for a commit that the batch may not overlap. Next: <see cref="Planning"/>.</summary>
         Starting,
+
+        /// <summary>Does not wait. Next: the phase of the round that the <see cref="BatchPlanner"/> picks.</summary>
         Planning,
+
+        /// <summary>Waits for the key's local state. Next: <see cref="Planning"/>.</summary>
         Loading,
+
+        /// <summary>Waits for a majority's records. Next: <see cref="StoringReadRecord"/> or <see cref="Planning"/>.</summary>
         Reading,
+
+        /// <summary>Waits until this node stores what the read has found. Next: <see cref="Planning"/>.</summary>
         StoringReadRecord,
+
+        /// <summary>Waits until a majority stores what the read has found. Next: <see cref="Planning"/>.</summary>
         WritingBack,
+
+        /// <summary>Waits for a majority to check the basis. Next: <see cref="StoringMissedWrites"/> or <see cref="Planning"/>.</summary>
         CheckingBasis,
+
+        /// <summary>Waits until this node stores the unconditional writes that it had missed. Next: <see cref="Starting"/>.</summary>
         StoringMissedWrites,
+
+        /// <summary>
+        /// Waits for the promises of a majority and this node. Next: <see cref="AwaitingAllPromises"/> or one of its successors, or another
+        /// prepare if a reused ballot has unfinished work.
+        /// </summary>
         Preparing,
+
+        /// <summary>Briefly waits for the other promises. Next: <see cref="StoringPromisedRecord"/> or one of its successors.</summary>
         AwaitingAllPromises,
+
+        /// <summary>Waits until this node stores what phase 1 has found. Next: <see cref="Recovering"/> or <see cref="Planning"/>.</summary>
         StoringPromisedRecord,
+
+        /// <summary>
+        /// Waits for a majority to accept an earlier proposer's proposal again. Next: <see cref="CommittingRecovered"/>, or
+        /// <see cref="Planning"/> if the proposal is a transaction's.
+        /// </summary>
+        Recovering,
+
+        /// <summary>Waits for a majority and this node to commit that proposal. Next: <see cref="Planning"/>.</summary>
+        CommittingRecovered,
+
+        /// <summary>
+        /// Waits for a majority to accept the batch's proposal. Next: <see cref="AwaitingAllVotes"/> or one of its successors, or
+        /// <see cref="StoringMissedWrites"/>.
+        /// </summary>
         Accepting,
+
+        /// <summary>
+        /// Briefly waits for the other votes. Next: <see cref="AwaitingOwnVote"/> for a transaction's proposal, otherwise
+        /// <see cref="Committing"/>, unless the commit is deferred.
+        /// </summary>
         AwaitingAllVotes,
+
+        /// <summary>Waits for this node's vote, because the step must keep its memory while the local store holds the value.</summary>
         AwaitingOwnVote,
+
+        /// <summary>Waits for a majority and this node to commit the batch's proposal.</summary>
         Committing,
+
+        /// <summary>Waits for a majority and this node to commit or abort the held proposal.</summary>
+        Resolving,
     }
 
     internal ProposerState State { get; } = new();
@@ -104,13 +149,7 @@ internal sealed class KeyProposer
 
     private TimeProvider Time => Node.Time;
 
-    private ProposalBatch Batch => _batch!;
-
-    private AcceptorRound Round => _round!;
-
-    /// <summary>Whether the latest accept repeats an earlier proposer's proposal.</summary>
-    [MemberNotNullWhen(false, nameof(_plan))]
-    private bool IsCompletingEarlierProposal => _plan is null;
+    private ProposalBatch Batch => _batch ?? throw new InvariantViolationException("A proposer that is not idle has a batch.");
 
     private BatchRounds Rounds => new(_host, Batch);
 
@@ -133,7 +172,7 @@ internal sealed class KeyProposer
         PollCommit();
         for (var next = Advance(); next is not null; next = Advance())
         {
-            _phase = next.Value;
+            _stage = next.Value;
             PollCommit();
         }
 
@@ -154,12 +193,14 @@ internal sealed class KeyProposer
     }
 
     /// <summary>Fails the current batch because of an error. The key's next batch starts afresh.</summary>
-    internal void Fail(Exception error)
+    internal void Fail(Exception error) => _stage = FailBecauseOf(error);
+
+    private Stage FailBecauseOf(Exception error)
     {
         var level = error is StoreException ? LogLevel.Warning : LogLevel.Error;
         Node.Logger.Log(level, error, "Failed to execute linearizable operations on key {KeyHash}", _key.HashText);
         State.GiveUpBallot();
-        _phase = _batch is null ? Phase.Idle : FailBatch(error switch
+        return _batch is null ? new(Phase.Idle) : FailBatch(error switch
         {
             StoreFullException => OperationStatus.StoreFull,
             StoreBusyException => OperationStatus.Overloaded,
@@ -170,31 +211,37 @@ internal sealed class KeyProposer
         });
     }
 
-    /// <returns>The next phase; null to wait for an event.</returns>
-    private Phase? Advance() => _phase switch
+    /// <returns>The next stage; null to wait for an event.</returns>
+    private Stage? Advance() => _stage switch
     {
-        Phase.Idle => StartBatch(),
-        Phase.Starting => StartAttempt(),
-        Phase.Planning => Plan(),
-        Phase.Loading => Batch.Local is null ? null : Phase.Planning,
-        Phase.Reading => AfterMajority(static self => self.OnRead()),
-        Phase.StoringReadRecord => AfterLocalWrite(static _ => Phase.Planning),
-        Phase.WritingBack => AfterMajority(static self => self.OnWrittenBack()),
-        Phase.CheckingBasis => AfterMajority(static self => self.OnBasisChecked()),
-        Phase.StoringMissedWrites => AfterLocalWrite(static self => self.Retry()),
-        Phase.Preparing => PollPromises(),
-        Phase.AwaitingAllPromises => Round.Poll(int.MaxValue, _waitUntil) == RoundState.Pending ? null : OnPromised(),
-        Phase.StoringPromisedRecord => AfterLocalWrite(static self => self.TakeOver()),
-        Phase.Accepting => PollVotes(),
-        Phase.AwaitingAllVotes =>
-            Round.Poll(int.MaxValue, _waitUntil) == RoundState.Pending ? null : OnVotesGathered(Round.IsMarkedEverywhere),
-        Phase.AwaitingOwnVote => Round.IsOwnResponsePending ? null : EndBatch(),
-        _ => PollAwaitedCommit(),
+        { Phase: Phase.Idle } => StartBatch(),
+        { Phase: Phase.Starting, Until: var until } => StartAttempt(until),
+        { Phase: Phase.Planning } => Plan(),
+        { Phase: Phase.Loading } => Batch.Attempt.Local is null ? null : new(Phase.Planning),
+        (Phase.Reading, ReadRound read) => PollRead(read),
+        (Phase.StoringReadRecord, MergeRound write) => IsStoredLocally(write) ? new(Phase.Planning) : WaitForLocalWrite(write),
+        (Phase.WritingBack, MergeRound write) => PollWriteBack(write),
+        (Phase.CheckingBasis, ReadRound { Basis: { } basis } read) => PollBasisCheck(read, basis),
+        (Phase.StoringMissedWrites, MergeRound write) => IsStoredLocally(write) ? Retry() : WaitForLocalWrite(write),
+        (Phase.Preparing, PrepareRound prepare) => PollPromises(prepare),
+        (Phase.AwaitingAllPromises, PrepareRound prepare) { Until: var until } =>
+            prepare.Poll(int.MaxValue, until) == RoundState.Pending ? null : OnPromised(prepare),
+        (Phase.StoringPromisedRecord, MergeRound write) { Takeover: { } takeover } =>
+            IsStoredLocally(write) ? TakeOver(takeover) : WaitForLocalWrite(write),
+        (Phase.Recovering, AcceptRound accept) => PollVotes(accept, plan: null),
+        (Phase.CommittingRecovered, CommitRound commit) => _commit.IsPending ? null : OnRecoveredCommitEnded(commit),
+        (Phase.Accepting, AcceptRound accept) { Plan: { } plan } => PollVotes(accept, plan),
+        (Phase.AwaitingAllVotes, AcceptRound accept) { Plan: { } plan, Until: var until } =>
+            accept.Poll(int.MaxValue, until) == RoundState.Pending ? null : OnVotesGathered(accept, plan, accept.IsMarkedEverywhere),
+        (Phase.AwaitingOwnVote, AcceptRound accept) => accept.IsOwnResponsePending ? null : EndBatch(),
+        (Phase.Committing, CommitRound commit) { Plan: { } plan, Votes: { } accept } => PollOwnCommit(commit, accept, plan),
+        (Phase.Resolving, CommitRound commit) => _commit.IsPending ? null : OnResolveEnded(commit),
+        _ => throw new InvariantViolationException($"A proposer in the phase {_stage.Phase} has the fields of that phase."),
     };
 
     // Batches and attempts.
 
-    private Phase? StartBatch()
+    private Stage? StartBatch()
     {
         var operations = _queue.TakeBatch();
         if (operations is null)
@@ -216,7 +263,6 @@ internal sealed class KeyProposer
         // In arrival order, the clients nearest to this node would win every race for a contended key.
         _host.Random.Shuffle(CollectionsMarshal.AsSpan(operations));
         _batch = new(Node, _host.AcquireView(), operations);
-        _waitUntil = default;
         State.GiveUpBallotIfRingChanged(Batch.View.RingEpoch);
         if (State.Held is { HasValue: false } && Batch.Step is Resolve or Decide or WriteIntent)
         {
@@ -225,7 +271,7 @@ internal sealed class KeyProposer
         }
 
         State.LastStepAt = Batch.Step is null ? State.LastStepAt : Time.GetTimestamp();
-        return Phase.Starting;
+        return new(Phase.Starting);
     }
 
     /// <summary>Asks about the transaction that blocks the queue, unless its coordinator still has time to finish it.</summary>
@@ -245,7 +291,7 @@ internal sealed class KeyProposer
         _host.WakeBy(held.NextInquiryFor(challenger));
     }
 
-    private Phase? StartAttempt()
+    private Stage? StartAttempt(Deadline notBefore)
     {
         Batch.RemoveCompleted();
         var isRecovery = Batch.Operations.Exists(static queued => queued.IsProposalRecovery);
@@ -258,9 +304,9 @@ internal sealed class KeyProposer
             return FailBatch(OperationStatus.QuorumNotReached);
         }
 
-        if (!_waitUntil.HasPassed(Time))
+        if (!notBefore.HasPassed(Time))
         {
-            _host.WakeBy(_waitUntil);
+            _host.WakeBy(notBefore);
             return null;
         }
 
@@ -276,22 +322,21 @@ internal sealed class KeyProposer
         }
 
         Batch.BeginAttempt(predecessor: _commit.Proposal, State.Leadership);
-        return Phase.Planning;
+        return new(Phase.Planning);
     }
 
     /// <summary>Without a ballot, it first backs off for a random time. Otherwise two proposers could preempt each other forever.</summary>
-    private Phase Retry()
+    private Stage Retry() => new(Phase.Starting)
     {
-        _waitUntil = State.Leadership is null ? Deadline.After(ContentionBackoff.After(Batch.AttemptCount, _host.Random), Time) : default;
-        return Phase.Starting;
-    }
+        Until = State.Leadership is null ? Deadline.After(ContentionBackoff.After(Batch.AttemptCount, _host.Random), Time) : default,
+    };
 
     /// <summary>
     /// Retries after a round without a majority, unless an acceptor has withheld a record for which the batch has no memory.
     /// </summary>
-    private Phase RetryWithoutMajority()
+    private Stage RetryWithoutMajority(AcceptorRound round)
     {
-        if (Round.WithheldSizeBytes is not (> 0 and var sizeBytes))
+        if (round.WithheldSizeBytes is not (> 0 and var sizeBytes))
         {
             return Retry();
         }
@@ -302,7 +347,7 @@ internal sealed class KeyProposer
     }
 
     /// <summary>Returns the batch to the queue, because a transaction has locked the key.</summary>
-    private Phase Block()
+    private Stage Block()
     {
         // A write that was proposed cannot wait. Another batch could fill the gap of its dot, and make it look chosen.
         foreach (var queued in Batch.Operations.Where(static queued => queued.WasProposed))
@@ -315,21 +360,21 @@ internal sealed class KeyProposer
         return EndBatch();
     }
 
-    private Phase FailBatch(OperationStatus status)
+    private Stage FailBatch(OperationStatus status)
     {
         Batch.Operations.ForEach(queued => queued.Fail(status));
         return EndBatch();
     }
 
-    private Phase EndBatch()
+    private Stage EndBatch()
     {
         Batch.ReleaseMemory();
         _host.ReleaseView(Batch.View);
-        (_batch, _round, _plan, _localWrite, _awaitedCommit) = (null, null, null, null, null);
-        return Phase.Idle;
+        _batch = null;
+        return new(Phase.Idle);
     }
 
-    private Phase Plan()
+    private Stage Plan()
     {
         Batch.RemoveCompleted();
         var next = new BatchPlanner(_host, State, _queue, Batch, hasPredecessor: _commit.IsPending).Plan();
@@ -339,32 +384,27 @@ internal sealed class KeyProposer
             BatchAction.Block => Block(),
             BatchAction.Retry => Retry(),
             BatchAction.Load => StartLoad(),
-            BatchAction.Read => Await(Rounds.Read(), Phase.Reading),
-            BatchAction.WriteBack => Await(Rounds.WriteBack(), Phase.WritingBack),
-            BatchAction.CheckBasis => Await(Rounds.Read(Batch.Basis), Phase.CheckingBasis),
+            BatchAction.Read => new(Phase.Reading, Rounds.Read()),
+            BatchAction.WriteBack => new(Phase.WritingBack, Rounds.WriteBack()),
+            BatchAction.CheckBasis => new(Phase.CheckingBasis, Rounds.Read(Batch.Basis)),
             BatchAction.Prepare => StartPrepare(),
-            BatchAction.Propose => Propose(next.Plan!),
-            BatchAction.Resolve => StartResolve((Resolve)Batch.Step!, State.Held!),
+            BatchAction.Propose when next.Plan is { } plan => Propose(plan),
+            BatchAction.CommitHeld when State.Held is { } held => StartResolve(held, held.Proposal),
+            BatchAction.AbortHeld when State.Held is { } held => StartResolve(held, AbortOf(held.Proposal)),
             BatchAction.Reply => Reply(next.Reply),
-            BatchAction.RespondFromRead => RespondToAll(next.Plan!, Batch.Read),
-            BatchAction.RespondAfterWriteQuorum => RespondToAll(next.Plan!, Rounds.WriteBack()),
-            _ => throw new UnreachableException(),
+            BatchAction.RespondFromRead when next.Plan is { } plan => RespondToAll(plan, Batch.Attempt.Read),
+            BatchAction.RespondAfterWriteQuorum when next.Plan is { } plan => RespondToAll(plan, Rounds.WriteBack()),
+            _ => throw new InvariantViolationException($"The action {next.Action} has a plan or a held proposal."),
         };
     }
 
-    private Phase Await(AcceptorRound round, Phase phase)
-    {
-        _round = round;
-        return phase;
-    }
-
-    private Phase Reply(PlannedResult result)
+    private Stage Reply(PlannedResult result)
     {
         _responder.Respond(result, round: null);
         return EndBatch();
     }
 
-    private Phase RespondToAll(ProposalPlan plan, AcceptorRound? round)
+    private Stage RespondToAll(ProposalPlan plan, AcceptorRound? round)
     {
         foreach (var result in plan.Results)
         {
@@ -376,36 +416,41 @@ internal sealed class KeyProposer
 
     // Reads.
 
-    private Phase StartLoad()
+    private Stage StartLoad()
     {
         var hasAllReceipts = State.Leadership is { } leadership
             && (!leadership.MayLackReceipts
                 || Time.GetElapsedTime(leadership.PreparedAt).TotalMilliseconds > Node.Options.Paxos.ReceiptRetentionMs);
-        var requestIds = hasAllReceipts && !Batch.HasLookedUpReceipts ? Batch.Receipts.RequestIdsToLookUp : [];
-        Batch.HasLookedUpReceipts |= hasAllReceipts;
+        var requestIds = hasAllReceipts ? Batch.BeginLocalReceiptLookup() : [];
         _host.Load(new(_key, requestIds, Batch.DotCount, IncludesRegister: State.Leadership is null));
-        return Phase.Loading;
+        return new(Phase.Loading);
     }
 
-    private Phase? AfterMajority(Func<KeyProposer, Phase> continuation)
+    /// <summary>Handles a read or a write-back that has no majority.</summary>
+    private Stage? WaitOrRetry(AcceptorRound round, RoundState state)
     {
-        var state = Round.PollMajority();
-        Batch.FailureCount += state == RoundState.Failed ? 1 : 0;
-        return state switch
+        if (state == RoundState.Pending)
         {
-            RoundState.Pending => null,
-            RoundState.Reached => continuation(this),
-            _ => RetryWithoutMajority(),
-        };
+            return null;
+        }
+
+        Batch.CountFailure();
+        return RetryWithoutMajority(round);
     }
 
-    private Phase OnRead()
+    private Stage? PollRead(ReadRound read)
     {
+        var state = read.PollMajority();
+        if (state != RoundState.Reached)
+        {
+            return WaitOrRetry(read, state);
+        }
+
         var before = Batch.Record;
-        var joined = Batch.MergeRecordsOf(Round);
-        MergeReceipts();
-        Batch.Read = Round;
-        if (joined.Accepted is not null || BallotRules.MayHaveActiveRival(joined, Round, _host.Ids))
+        var joined = Batch.MergeRecordsOf(read);
+        MergeReceipts(read);
+        Batch.OnRead(read);
+        if (joined.Accepted is not null || BallotRules.MayHaveActiveRival(joined, read, _host.Ids))
         {
             State.OnProposalInProgress();
         }
@@ -419,29 +464,36 @@ internal sealed class KeyProposer
 
         // Proposals start from the local record. Store it before phase 1, so that a node with a full disk preempts no other proposer.
         var mayPropose = hadBallot || State.MayHaveProposalInProgress;
-        return mayPropose && !before.Equals(Batch.Record) ? StartLocalWrite(Batch.Record, Phase.StoringReadRecord) : Phase.Planning;
+        return mayPropose && !before.Equals(Batch.Record)
+            ? new(Phase.StoringReadRecord, Rounds.WriteLocally(Batch.Record))
+            : new(Phase.Planning);
     }
 
-    private Phase OnBasisChecked()
+    private Stage? PollBasisCheck(ReadRound read, ProposalBasis basis)
     {
-        MergeReceipts();
-        var basis = ((PrepareRequest)Round.Request).ProposerRecordSummary!;
-        foreach (var grant in Round.Grants)
+        var state = read.PollMajority();
+        if (state != RoundState.Reached)
+        {
+            return WaitOrRetry(read, state);
+        }
+
+        MergeReceipts(read);
+        foreach (var grant in read.Grants)
         {
             if (basis.HasMissedWritesIn(grant.Versions))
             {
-                return StartLocalWrite(Batch.TakeMissedWritesOf(Round), Phase.StoringMissedWrites);
+                return new(Phase.StoringMissedWrites, Rounds.WriteLocally(Batch.TakeMissedWritesOf(read)));
             }
         }
 
-        Batch.IsBasisConfirmed = true;
-        return Phase.Planning;
+        Batch.OnBasisConfirmed();
+        return new(Phase.Planning);
     }
 
     /// <returns>False if a majority has no receipt of the key at all.</returns>
-    private bool MergeReceipts()
+    private bool MergeReceipts(AcceptorRound round)
     {
-        var mayHaveReceipts = Batch.MergeReceiptsOf(Round);
+        var mayHaveReceipts = Batch.MergeReceiptsOf(round);
         if (!mayHaveReceipts)
         {
             State.OnNoReceiptsFound();
@@ -450,32 +502,29 @@ internal sealed class KeyProposer
         return mayHaveReceipts;
     }
 
-    private Phase OnWrittenBack()
+    private Stage? PollWriteBack(MergeRound write)
     {
-        Batch.Read = Round;
-        Batch.RecordStoredOnMajority = Batch.Record;
-        return Phase.Planning;
+        var state = write.PollMajority();
+        if (state != RoundState.Reached)
+        {
+            return WaitOrRetry(write, state);
+        }
+
+        Batch.OnWrittenBack(write);
+        return new(Phase.Planning);
     }
 
-    private Phase StartLocalWrite(DottedVersionVectorSet record, Phase phase)
-    {
-        _localWrite = Rounds.WriteLocally(record);
-        return phase;
-    }
+    private bool IsStoredLocally(MergeRound write) => write.GrantOf(Node.SelfId) is not null;
 
-    private Phase? AfterLocalWrite(Func<KeyProposer, Phase> continuation)
+    /// <summary>A failed write costs the ballot, because the next proposal would start from an outdated local record.</summary>
+    private Stage? WaitForLocalWrite(MergeRound write)
     {
-        if (_localWrite!.IsOwnResponsePending)
+        if (write.IsOwnResponsePending)
         {
             return null;
         }
 
-        if (_localWrite.GrantOf(Node.SelfId) is not null)
-        {
-            return continuation(this);
-        }
-
-        Batch.FailureCount++;
+        Batch.CountFailure();
         State.GiveUpBallot();
         return Retry();
     }
@@ -483,17 +532,17 @@ internal sealed class KeyProposer
     // Phase 1. A majority promises a new ballot, so an earlier proposer can get nothing more chosen. Any two majorities intersect, so the
     // responses contain every proposal that it did get chosen: either committed, in the record, or still in progress, in the register.
 
-    private Phase StartPrepare()
+    private Stage StartPrepare()
     {
-        if (Batch.Local!.Register is not { } stored)
+        if (Batch.Attempt.Local?.Register is not { } stored)
         {
             // The ballot was lost after the attempt had begun.
             return Retry();
         }
 
-        if (!Batch.HasReadFromMajority && BallotRules.NeedsReadFirst(State, stored))
+        if (!Batch.Attempt.HasReadFromMajority && BallotRules.NeedsReadFirst(State, stored))
         {
-            return Await(Rounds.Read(), Phase.Reading);
+            return new(Phase.Reading, Rounds.Read());
         }
 
         var choice = BallotRules.Choose(State, stored, _host.Ids);
@@ -502,110 +551,105 @@ internal sealed class KeyProposer
             State.OnBallotCreated(choice.Ballot);
         }
 
-        _round = Rounds.Prepare(choice);
-        Batch.Read = null;
-        Batch.IsRecovering = choice.IsRecovering;
-        if (choice.IsRecovering)
-        {
-            Round.SendToAll();
-        }
-
-        return Phase.Preparing;
+        Batch.OnVoteRequested();
+        return new(Phase.Preparing, Rounds.Prepare(choice));
     }
 
-    private Phase? PollPromises()
+    private Stage? PollPromises(PrepareRound prepare)
     {
-        var state = Round.PollMajority();
-        if (state == RoundState.Pending || Round.IsOwnResponsePending)
+        var state = prepare.PollMajority();
+        if (state == RoundState.Pending || prepare.IsOwnResponsePending)
         {
             return null;
         }
 
-        var ballot = ((PrepareRequest)Round.Request).Ballot;
-        var own = Round.ResponseOf(Node.SelfId);
+        var own = prepare.ResponseOf(Node.SelfId);
         var isPromised = state == RoundState.Reached && own is AcceptorResponse { IsGranted: true };
-        State.OnPromiseSeen(Round.HighestPromise);
-        State.FailedPrepare = isPromised ? null : Round.TrackFailures();
+        State.OnPromiseSeen(prepare.HighestPromise);
+        State.FailedPrepare = isPromised ? null : prepare.TrackFailures();
         if (own is PeerFailure { Kind: PeerFailureKind.StoreFull } full)
         {
             // Another replica may be able to propose.
-            Fail(new StoreFullException(full.Detail));
-            return Phase.Idle;
+            return FailBecauseOf(new StoreFullException(full.Detail));
         }
 
         if (!isPromised)
         {
-            var isPreempted = Round.HighestPromise > ballot && State.FailedPrepare is { RuleOutEveryBallot: false };
-            Batch.FailureCount += isPreempted ? 0 : 1;
-            return RetryWithoutMajority();
+            var isPreempted = prepare.HighestPromise > prepare.Ballot && State.FailedPrepare is { RuleOutEveryBallot: false };
+            if (!isPreempted)
+            {
+                Batch.CountFailure();
+            }
+
+            return RetryWithoutMajority(prepare);
         }
 
-        var registers = ImmutableArray.CreateRange(Round.Grants, static grant => grant.Register);
-        if (!Batch.IsRecovering && !ReusedBallot.MayContinue(ballot, registers))
+        var registers = ImmutableArray.CreateRange(prepare.Grants, static grant => grant.Register);
+        if (!prepare.IsRecovering && !ReusedBallot.MayContinue(prepare.Ballot, registers))
         {
             State.OnProposalInProgress();
             return StartPrepare();
         }
 
         // The remaining acceptors may prove that an uncommitted proposal was not chosen, so that it need not be completed.
-        _waitUntil = Batch.Context.Deadline.Min(Deadline.After(MaxWaitForAllPromises, Time));
-        return registers.Any(static register => register.Accepted is not null) ? Phase.AwaitingAllPromises : OnPromised();
+        return registers.Any(static register => register.Accepted is not null)
+            ? new(Phase.AwaitingAllPromises, prepare) { Until = Batch.Context.Deadline.Min(Deadline.After(MaxWaitForAllPromises, Time)) }
+            : OnPromised(prepare);
     }
 
-    private Phase OnPromised()
+    private Stage OnPromised(PrepareRound prepare)
     {
-        var joined = Batch.MergeRecordsOf(Round);
-        var mayHaveReceipts = MergeReceipts();
+        var joined = Batch.MergeRecordsOf(prepare);
+        var mayHaveReceipts = MergeReceipts(prepare);
         if (joined.Accepted is not null)
         {
             // Unless that proposal is completed, the batch must commit a new one, which supersedes it permanently.
             State.OnProposalInProgress();
         }
 
-        Batch.Takeover = new(
-            new(Batch.View.RingEpoch, ((PrepareRequest)Round.Request).Ballot, Time.GetTimestamp())
+        var takeover = new Takeover(
+            new(Batch.View.RingEpoch, prepare.Ballot, Time.GetTimestamp())
             {
-                InheritedReceipts = KnownReceipts.SelectReceiptsNotOnMajority(joined, Round),
+                InheritedReceipts = KnownReceipts.SelectReceiptsNotOnMajority(joined, prepare),
                 MayLackReceipts = mayHaveReceipts,
             },
-            joined.Accepted is null ? null : InProgressProposal.Find(Round.ReplicaSets, Round.RegisterOf));
+            joined.Accepted is null ? null : InProgressProposal.Find(prepare.ReplicaSets, prepare.RegisterOf));
 
-        // Later batches skip phase 1, and start from the local record. They must not miss a write that only a minority stores, because
-        // the majority that accepts their proposal might not notice.
-        var own = (AcceptorResponse)Round.ResponseOf(Node.SelfId)!;
-        return own.Versions.Equals(Batch.Record) ? TakeOver() : StartLocalWrite(Batch.Record, Phase.StoringPromisedRecord);
+        // Later batches skip phase 1, and start from the local record, so that must not lack a write that only a minority stores.
+        return prepare.ResponseOf(Node.SelfId) is AcceptorResponse own && own.Versions.Equals(Batch.Record)
+            ? TakeOver(takeover)
+            : new(Phase.StoringPromisedRecord, Rounds.WriteLocally(Batch.Record)) { Takeover = takeover };
     }
 
     /// <summary>
     /// Adopts the ballot, and proposes again, unchanged, what an earlier proposer may have got chosen. Its conditions are not evaluated
     /// again, and without a basis, acceptors accept it even if the key has been written since.
     /// </summary>
-    private Phase TakeOver()
+    private Stage TakeOver(Takeover takeover)
     {
-        var (leadership, inProgress) = Batch.Takeover;
-        State.OnPrepared(leadership);
-        _plan = null;
-        return inProgress is null ? Phase.Planning : StartAccept(inProgress.NewRecord, inProgress.Receipts, inProgress.Role, basis: null);
+        State.OnPrepared(takeover.Leadership);
+        return takeover.InProgress is { } earlier
+            ? new(Phase.Recovering, StartAccept(earlier.NewRecord, earlier.Receipts, earlier.Role, basis: null))
+            : new(Phase.Planning);
     }
 
     // Phase 2. Once a majority has accepted a proposal, it takes effect even if this node dies, because every later phase 1 finds it.
 
-    private Phase Propose(ProposalPlan plan)
+    private Stage Propose(ProposalPlan plan)
     {
         // Recording a failed condition must not rewrite the value.
         var isUnchanged = !plan.HasSuccessfulWriteResult && plan.NewRecord.Equals(Batch.RecordStoredOnMajority);
         var change = isUnchanged ? DottedVersionVectorSet.Empty : plan.NewRecord;
-        if (change.IsLive && Batch.Local!.IsDiskFull)
+        if (change.IsLive && Batch.Attempt.Local is { IsDiskFull: true })
         {
             // Fail before the outcome becomes unknown, so that another replica can propose.
-            Fail(new StoreFullException(Acceptor.NoSpaceFailure.Detail));
-            return Phase.Idle;
+            return FailBecauseOf(new StoreFullException(Acceptor.NoSpaceFailure.Detail));
         }
 
         var hasLateWrites = _responder.RejectLateWrites(plan);
         if (hasLateWrites)
         {
-            return Phase.Planning;
+            return new(Phase.Planning);
         }
 
         foreach (var result in plan.Results)
@@ -622,32 +666,31 @@ internal sealed class KeyProposer
             }
         }
 
-        if (Batch.Step is EvaluatingStep step)
+        if (Batch.Step is Decide decide)
         {
-            State.Attempts?.Close(step.AttemptId);
+            State.Attempts?.Close(decide.AttemptId);
         }
 
-        _plan = plan;
-        return StartAccept(change, plan.Receipts, plan.Role, Batch.Basis);
+        return new(Phase.Accepting, StartAccept(change, plan.Receipts, plan.Role, Batch.Basis)) { Plan = plan };
     }
 
-    private Phase StartAccept(DottedVersionVectorSet change, ImmutableArray<Receipt> receipts, TransactionRole? role, ProposalBasis? basis)
+    private AcceptRound StartAccept(
+        DottedVersionVectorSet change, ImmutableArray<Receipt> receipts, TransactionRole? role, ProposalBasis? basis)
     {
-        var (_, ballot, _) = State.Leadership!;
+        Invariant.Require(State.Leadership is not null, "A proposal has a prepared ballot.");
         var inherited = State.Leadership.InheritedReceipts;
-        var proposal = new Proposal(_host.Ids.NextProposalId(ballot), change, inherited.IsEmpty ? receipts : [.. inherited.Union(receipts)])
-        {
-            Role = role,
-        };
+        var id = _host.Ids.NextProposalId(State.Leadership.Ballot);
+        var proposal = new Proposal(id, change, inherited.IsEmpty ? receipts : [.. inherited.Union(receipts)]) { Role = role };
         State.OnProposalInProgress();
-        Batch.Read = null;
-        return Await(Rounds.Accept(proposal, basis, predecessor: _commit.Proposal), Phase.Accepting);
+        Batch.OnVoteRequested();
+        return Rounds.Accept(proposal, basis, predecessor: _commit.Proposal);
     }
 
-    private Phase? PollVotes()
+    /// <param name="plan">Null if the proposal is an earlier proposer's.</param>
+    private Stage? PollVotes(AcceptRound accept, ProposalPlan? plan)
     {
         // The predecessor's commit ends first, because it may cost the ballot.
-        var state = Round.PollMajority();
+        var state = accept.PollMajority();
         if (state == RoundState.Pending || _commit.IsPending)
         {
             return null;
@@ -655,72 +698,69 @@ internal sealed class KeyProposer
 
         if (state == RoundState.Reached && State.Leadership is not null)
         {
-            return OnChosen(((AcceptRequest)Round.Request).Proposal);
+            State.OnChosen(accept.Proposal, Batch.Context);
+            return plan is null ? OnRecovered(accept.Proposal) : OnChosen(accept, plan);
         }
 
         // The local store still holds the value, so the operations must keep their memory.
-        return Round.IsOwnResponsePending ? null : OnNotChosen();
+        return accept.IsOwnResponsePending ? null : OnNotChosen(accept);
     }
 
     /// <summary>
-    /// Acceptors also reject a proposal if its proposer missed an unconditional write or delete, and then return their record. Keeping the
-    /// ballot for the retry abandons the proposal. That needs a peer's rejection, because readers trust a proposal that all peers have
-    /// accepted; see <see cref="UncommittedWrite"/>.
+    /// Keeping the ballot for the retry abandons the proposal. That needs a peer's rejection, because readers trust a proposal that all
+    /// peers have accepted; see <see cref="UncommittedWrite"/>.
     /// </summary>
-    private Phase OnNotChosen()
+    private Stage OnNotChosen(AcceptRound accept)
     {
-        State.OnPromiseSeen(Round.HighestPromise);
-        var missed = State.Leadership is null ? DottedVersionVectorSet.Empty : Batch.TakeMissedWritesOf(Round);
-        if (missed.IsEmpty || !Round.IsRejectedByPeer)
+        State.OnPromiseSeen(accept.HighestPromise);
+        var missed = State.Leadership is null ? DottedVersionVectorSet.Empty : Batch.TakeMissedWritesOf(accept);
+        if (missed.IsEmpty || !accept.IsRejectedByPeer)
         {
             State.GiveUpBallot();
         }
 
-        return missed.IsEmpty ? Retry() : StartLocalWrite(missed, Phase.StoringMissedWrites);
+        return missed.IsEmpty ? Retry() : new(Phase.StoringMissedWrites, Rounds.WriteLocally(missed));
     }
 
-    private Phase OnChosen(Proposal proposal)
-    {
-        State.OnChosen(proposal, Batch.Context);
-        if (IsCompletingEarlierProposal)
-        {
-            return proposal.Role is null ? StartCommit(proposal, isDeferred: false) : Phase.Planning;
-        }
+    private Stage OnRecovered(Proposal proposal) =>
+        proposal.Role is null ? new(Phase.CommittingRecovered, _commit.Start(Batch, proposal, isDeferred: false)) : new(Phase.Planning);
 
+    private Stage OnChosen(AcceptRound accept, ProposalPlan plan)
+    {
         if (State.Held is { } held)
         {
             // An intent that was blocked keeps its earlier timeout. Otherwise a dead coordinator's intents would block the key in turn.
-            var mayBeAbandonedAt = held.Role is Intent ? _plan.Results[0].Queued.InquiryDueAt : null;
+            var mayBeAbandonedAt = held.Role is Intent ? plan.Results[0].Queued.InquiryDueAt : null;
             held.InquiryDueAt = mayBeAbandonedAt ?? Deadline.After(HeldProposal.InquiryDelay, Time);
             _queue.ReportProgress();
         }
 
         // Clients whose condition has failed get the new ETag early, and can compete for the next write.
-        foreach (var result in _plan.Results)
+        foreach (var result in plan.Results)
         {
             if (result.IsRejection)
             {
-                _responder.Respond(result, Round);
+                _responder.Respond(result, accept);
             }
         }
 
-        if (!MayRespondBeforeCommit(proposal))
+        if (!MayRespondBeforeCommit(plan))
         {
-            return OnVotesGathered(isMarked: false);
+            return OnVotesGathered(accept, plan, isMarked: false);
         }
 
         // Give the other replicas as long again as the majority took. A longer wait would cost more than the commit.
-        var elapsed = Round.Elapsed;
-        _waitUntil = Deadline.After(elapsed > MinWaitForAllVotes ? elapsed : MinWaitForAllVotes, Time);
-        return Phase.AwaitingAllVotes;
+        var elapsed = accept.Elapsed;
+        var until = Deadline.After(elapsed > MinWaitForAllVotes ? elapsed : MinWaitForAllVotes, Time);
+        return new(Phase.AwaitingAllVotes, accept) { Plan = plan, Until = until };
     }
 
     /// <summary>
     /// Returns whether the proposal can be acknowledged once all replicas have accepted it; see <see cref="PendingWrite"/>.
     /// </summary>
-    private bool MayRespondBeforeCommit(Proposal proposal)
+    private bool MayRespondBeforeCommit(ProposalPlan plan)
     {
-        var isWanted = proposal.Role?.MayBeAcknowledged ?? _plan!.HasSuccessfulWriteResult;
+        var isWanted = plan.Role?.MayBeAcknowledged ?? plan.HasSuccessfulWriteResult;
         var isPossible = !Batch.View.Ring.IsChanging && UncommittedWrite.IsPossibleWith(Batch.AcceptorIds.Length);
         foreach (var nodeId in Batch.AcceptorIds)
         {
@@ -731,73 +771,95 @@ internal sealed class KeyProposer
     }
 
     /// <param name="isMarked">Whether the proposal may be acknowledged before its commit.</param>
-    private Phase OnVotesGathered(bool isMarked)
+    private Stage OnVotesGathered(AcceptRound accept, ProposalPlan plan, bool isMarked)
     {
-        var proposal = ((AcceptRequest)Round.Request).Proposal;
-        if (proposal.Role is not null)
+        if (plan.Role is not null)
         {
-            var result = _plan!.Results[0];
-            _responder.Respond(isMarked ? result with { Step = result.Step! with { NeedsNoCommit = true } } : result, Round);
-
-            // The local store still holds the value, so the step must keep its memory.
-            return Phase.AwaitingOwnVote;
+            _responder.Respond(isMarked ? plan.Results[0].AsMarkedEverywhere() : plan.Results[0], accept);
+            return new(Phase.AwaitingOwnVote, accept);
         }
 
         if (isMarked)
         {
-            _responder.AcknowledgeMarkedWrites(_plan!, Round, Batch.AcceptorIds.Length);
+            _responder.AcknowledgeMarkedWrites(plan, accept, Batch.AcceptorIds.Length);
         }
 
         var isDeferred = isMarked && Batch.Operations.TrueForAll(static queued => queued.IsCompleted && queued.Operation.Memory is null);
-        return StartCommit(proposal, isDeferred);
+        var commit = _commit.Start(Batch, accept.Proposal, isDeferred);
+        return isDeferred ? EndBatch() : new(Phase.Committing, commit) { Plan = plan, Votes = accept };
     }
 
     // Commits.
 
-    private Phase StartResolve(Resolve resolve, HeldProposal held)
+    private void PollCommit() =>
+        _commit.Poll(nextAccept: _stage is (Phase.Accepting or Phase.Recovering, AcceptRound accept) ? accept : null);
+
+    private Stage? PollOwnCommit(CommitRound commit, AcceptRound accept, ProposalPlan plan)
     {
-        // Another proposer may have resolved the proposal long ago, and its value may have been deleted and reaped since.
-        Batch.Context = Batch.Context with { StartedAt = held.ReadAt, RecordSizeBytes = held.RecordSizeBytes };
-        var reply = new StepReply(resolve.IsCommitted ? StepOutcome.Committed : StepOutcome.Aborted);
-        _plan = ProposalPlan.WithResult(PlannedResult.OfStep(Batch.Operations[0], reply), Batch.Record);
-
-        // An abort needs no phase 2, because the anchor has decided the outcome for every proposer. Its later ID tells a replica's
-        // register apart from one that has committed the intent.
-        var chosen = held.Proposal;
-        return StartCommit(
-            resolve.IsCommitted ? chosen : new(_host.Ids.NextProposalId(chosen.Id.Ballot), DottedVersionVectorSet.Empty, chosen.Receipts),
-            isDeferred: false);
-    }
-
-    private Phase StartCommit(Proposal proposal, bool isDeferred)
-    {
-        _awaitedCommit = _commit.Start(Batch, proposal, isDeferred);
-        return isDeferred ? EndBatch() : Phase.Committing;
-    }
-
-    private void PollCommit() => _commit.Poll(nextAccept: _phase == Phase.Accepting ? Round : null);
-
-    private Phase? PollAwaitedCommit()
-    {
-        var proposal = ((CommitRequest)_awaitedCommit!.Request).Proposal;
         if (_commit.IsPending)
         {
-            if (_round is { IsMarkedEverywhere: true } && !IsCompletingEarlierProposal && MayRespondBeforeCommit(proposal))
+            if (accept.IsMarkedEverywhere && MayRespondBeforeCommit(plan))
             {
-                _responder.AcknowledgeMarkedWrites(_plan, Round, Batch.AcceptorIds.Length);
+                _responder.AcknowledgeMarkedWrites(plan, accept, Batch.AcceptorIds.Length);
             }
 
             return null;
         }
 
-        // If the ballot is lost, a rival may hold a resolved intent too. The decision must outlast that copy, or the rival would abort it.
-        var needsBallot = IsCompletingEarlierProposal || Batch.Step is Resolve;
-        Batch.MergeChosen(proposal);
-        if (_awaitedCommit.PollMajority() == RoundState.Failed || (needsBallot && State.Leadership is null))
-        {
-            return Retry();
-        }
+        // A step that resolves an intent needs the ballot; see OnResolveEnded.
+        Batch.MergeChosen(commit.Proposal);
+        var hasFailed = Batch.Step is Resolve ? State.Leadership is null : commit.PollMajority() == RoundState.Failed;
+        return hasFailed ? Retry() : RespondToAll(plan, commit);
+    }
 
-        return IsCompletingEarlierProposal ? Phase.Planning : RespondToAll(_plan, _awaitedCommit);
+    /// <summary>A commit that has failed has also cost the ballot.</summary>
+    private Stage OnRecoveredCommitEnded(CommitRound commit)
+    {
+        Batch.MergeChosen(commit.Proposal);
+        return State.Leadership is null ? Retry() : new(Phase.Planning);
+    }
+
+    /// <summary>
+    /// An abort needs no phase 2, because the anchor has decided the outcome for every proposer. Its later ID tells a replica's register
+    /// apart from one that has committed the intent.
+    /// </summary>
+    private Proposal AbortOf(Proposal intent) =>
+        new(_host.Ids.NextProposalId(intent.Id.Ballot), DottedVersionVectorSet.Empty, intent.Receipts);
+
+    private Stage StartResolve(HeldProposal held, Proposal outcome)
+    {
+        Batch.OnResolving(held);
+        return new(Phase.Resolving, _commit.Start(Batch, outcome, isDeferred: false));
+    }
+
+    /// <summary>
+    /// If the ballot is lost, a rival may hold the resolved intent too. The decision must outlast that copy, or the rival would abort it.
+    /// </summary>
+    private Stage OnResolveEnded(CommitRound commit)
+    {
+        Batch.MergeChosen(commit.Proposal);
+        return State.Leadership is not null && Batch.Step is Resolve resolve
+            ? Reply(PlannedResult.OfStep(Batch.Operations[0], new Resolved(resolve.IsCommitted)))
+            : Retry();
+    }
+
+    /// <summary>The result of phase 1.</summary>
+    /// <param name="InProgress">The proposal to complete first; null for none.</param>
+    private sealed record Takeover(Leadership Leadership, Proposal? InProgress);
+
+    /// <summary>A phase and its fields. Each transition replaces it whole, so no phase can use or retain what another has left.</summary>
+    /// <param name="Round">The round for which the phase waits.</param>
+    private readonly record struct Stage(Phase Phase, AcceptorRound? Round = null)
+    {
+        /// <summary>The end of a wait that is optional, or is a backoff.</summary>
+        internal Deadline Until { get; init; }
+
+        internal Takeover? Takeover { get; init; }
+
+        /// <summary>The plan that the batch has proposed.</summary>
+        internal ProposalPlan? Plan { get; init; }
+
+        /// <summary>The accept that precedes a commit. Its last vote may arrive first, and allow an earlier response.</summary>
+        internal AcceptRound? Votes { get; init; }
     }
 }

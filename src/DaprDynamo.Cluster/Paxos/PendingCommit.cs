@@ -1,4 +1,3 @@
-using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
@@ -11,33 +10,40 @@ internal sealed class PendingCommit(IProposerHost host, ProposerState state)
     /// <summary>A chosen proposal must be committed even if its clients have already timed out.</summary>
     private static readonly TimeSpan MinCommitTimeout = TimeSpan.FromSeconds(5);
 
-    private AcceptorRound? _round;
+    private CommitRound? _round;
 
     internal bool IsPending => _round is not null;
 
     /// <summary>Null unless a commit is pending.</summary>
-    internal Proposal? Proposal => (_round?.Request as CommitRequest)?.Proposal;
+    internal Proposal? Proposal => _round?.Proposal;
 
-    internal AcceptorRound Start(ProposalBatch batch, Proposal proposal, bool isDeferred)
+    internal CommitRound Start(ProposalBatch batch, Proposal proposal, bool isDeferred)
     {
         var context = batch.Context with { Deadline = batch.Context.Deadline.Max(Deadline.After(MinCommitTimeout, host.Node.Time)) };
         var request = new CommitRequest(context.Key, proposal, ReceiverClockReading: default);
         host.RetainView(batch.View);
-        _round = new(host, context, PaxosPhase.Commit, request, batch.AcceptorIds.AsSpan()) { IsDeferred = isDeferred };
-        return _round.SendToAll();
+        _round = new(host, context, request, batch.AcceptorIds.AsSpan()) { IsDeferred = isDeferred };
+        _round.SendToAll();
+        return _round;
     }
 
     /// <summary>Writes need not wait for a deferred commit, because their accept makes each replica commit that proposal first.</summary>
     internal bool MayBeOverlappedBy(ProposalBatch batch) =>
-        _round!.IsDeferred && state.Leadership is not null && batch.AttemptCount == 0
+        _round is { IsDeferred: true } && state.Leadership is not null && batch.AttemptCount == 0
         && batch.Operations.TrueForAll(static queued => queued.Write is not null);
 
     /// <inheritdoc cref="IProposerHost.Expedite"/>
-    internal void Expedite() => host.Expedite(_round!);
+    internal void Expedite()
+    {
+        if (_round is not null)
+        {
+            host.Expedite(_round);
+        }
+    }
 
     /// <summary>Ends the commit if a majority and this node have responded, and applies its outcome to the proposer's state.</summary>
     /// <param name="nextAccept">The accept of the key's next proposal; null unless that is in progress.</param>
-    internal void Poll(AcceptorRound? nextAccept)
+    internal void Poll(AcceptRound? nextAccept)
     {
         if (_round is not null && nextAccept is not null)
         {

@@ -23,6 +23,6 @@ internal readonly record struct PlanContext(DottedVersionVectorSet MergedRecord,
     /// <summary>An unused ID, for an intent. It also stands in for a missing <see cref="PromiseDigest"/>.</summary>
     internal ulong UnusedId { get; init; }
 
-    /// <inheritdoc cref="ProposalBatch.PromiseDigest"/>
+    /// <inheritdoc cref="BatchAttempt.PromiseDigest"/>
     internal ulong? PromiseDigest { get; init; }
 }

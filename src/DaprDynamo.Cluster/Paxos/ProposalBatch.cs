@@ -38,7 +38,7 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
     internal KnownReceipts Receipts { get; } = new();
 
     /// <summary>Whether the receipts of the batch's idempotent requests have been looked up, so that retries can be recognized.</summary>
-    internal bool HasLookedUpReceipts { get; set; }
+    internal bool HasLookedUpReceipts { get; private set; }
 
     internal int AttemptCount { get; private set; }
 
@@ -46,42 +46,18 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
     /// The number of attempts that failed before proposing: a read or write-back reached no majority, phase 1 failed for a reason other
     /// than a higher ballot, or a newer record could not be stored locally.
     /// </summary>
-    internal int FailureCount { get; set; }
+    internal int FailureCount { get; private set; }
 
     /// <summary>A version of the key's record that a majority is known to store; null for none. A proposal can omit that one.</summary>
-    internal DottedVersionVectorSet? RecordStoredOnMajority { get; set; }
+    internal DottedVersionVectorSet? RecordStoredOnMajority { get; private set; }
 
-    /// <summary>The context of the current attempt, to which all further properties belong.</summary>
-    internal RoundContext Context { get; set; } = null!;
+    /// <summary>The current attempt; the default before <see cref="BeginAttempt"/>.</summary>
+    internal BatchAttempt Attempt { get; private set; }
 
-    /// <summary>What the attempt has read from this node's store; null until it has.</summary>
-    internal LocalCopy? Local { get; private set; }
+    internal RoundContext Context => Attempt.Context;
 
-    /// <summary>See <see cref="AcceptRequest.Predecessor"/>; null for none.</summary>
-    internal Proposal? Predecessor { get; private set; }
-
-    /// <summary>The key's record, merged from all replicas that were read.</summary>
-    internal DottedVersionVectorSet Record { get; private set; } = DottedVersionVectorSet.Empty;
-
-    /// <summary>Whether <see cref="Record"/> includes the records of a majority.</summary>
-    internal bool HasReadFromMajority { get; private set; }
-
-    /// <summary>
-    /// Whether a majority has confirmed that <see cref="Record"/> lacks no write or delete, although it may lack a renewal.
-    /// </summary>
-    internal bool IsBasisConfirmed { get; set; }
-
-    /// <summary>The latest read without a ballot, or its write-back; null if there is none, or a vote has followed it.</summary>
-    internal AcceptorRound? Read { get; set; }
-
-    /// <summary>A digest of the promises that a majority has reported; null if none has.</summary>
-    internal ulong? PromiseDigest { get; private set; }
-
-    /// <summary>Whether phase 1 expects an unfinished proposal, and so asks all acceptors.</summary>
-    internal bool IsRecovering { get; set; }
-
-    /// <summary>The result of phase 1: the ballot, and the proposal to complete first, if any.</summary>
-    internal (Leadership Leadership, Proposal? InProgress) Takeover { get; set; }
+    /// <inheritdoc cref="BatchAttempt.Record"/>
+    internal DottedVersionVectorSet Record => Attempt.Record;
 
     internal bool IsRecordOnMajority => Record.Equals(RecordStoredOnMajority);
 
@@ -137,7 +113,8 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
         _removed?.ForEach(static queued => queued.ReleaseMemory());
     }
 
-    /// <summary>Discards what earlier attempts have read, because replicas reject proposals that are based on old data.</summary>
+    internal void CountFailure() => FailureCount++;
+
     internal void BeginAttempt(Proposal? predecessor, Leadership? leadership)
     {
         var deadline = default(Deadline);
@@ -151,13 +128,11 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
         }
 
         AttemptCount++;
-        Context = new(view, operations[0].Operation.Key, node.Time.GetTimestamp(), deadline, traces) { ReadLimitBytes = readLimitBytes };
-        Predecessor = predecessor;
-        Local = null;
-        Read = null;
-        PromiseDigest = null;
-        HasReadFromMajority = false;
-        IsBasisConfirmed = false;
+        var context = new RoundContext(view, operations[0].Operation.Key, node.Time.GetTimestamp(), deadline, traces)
+        {
+            ReadLimitBytes = readLimitBytes,
+        };
+        Attempt = new(context, predecessor);
         Receipts.RequestIdsToLookUp = operations is [var only]
             ? only.ReceiptLookupIds
             : [.. operations.SelectMany(static queued => queued.ReceiptLookupIds).Distinct()];
@@ -166,38 +141,67 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
         Receipts.Add(leadership?.InheritedReceipts ?? []);
     }
 
+    /// <summary>Leaves the lookup of receipts to the local store.</summary>
+    /// <returns>The requests that have not been looked up yet.</returns>
+    internal ImmutableArray<ulong> BeginLocalReceiptLookup()
+    {
+        var requestIds = HasLookedUpReceipts ? [] : Receipts.RequestIdsToLookUp;
+        HasLookedUpReceipts = true;
+        return requestIds;
+    }
+
     internal void OnLoaded(LocalCopy local)
     {
-        Local = local;
-        Record = local.Record.Merge(_reapedTombstone);
+        Attempt = Attempt with { Local = local, Record = local.Record.Merge(_reapedTombstone) };
         Receipts.Add(local.Receipts);
-        if (Predecessor is not null)
+        if (Attempt.Predecessor is { } predecessor)
         {
-            MergeChosen(Predecessor);
+            MergeChosen(predecessor);
         }
 
         if (Record.ValuesSizeBytes > node.Options.Capacity.MaxSmallRecordSizeBytes)
         {
-            Context = Context with { RecordSizeBytes = (int)Record.ValuesSizeBytes };
+            Attempt = Attempt with { Context = Context with { RecordSizeBytes = (int)Record.ValuesSizeBytes } };
         }
     }
+
+    internal void OnRead(ReadRound read) => Attempt = Attempt with { Read = read };
+
+    internal void OnBasisConfirmed() => Attempt = Attempt with { IsBasisConfirmed = true };
+
+    internal void OnWrittenBack(MergeRound writeBack)
+    {
+        Attempt = Attempt with { Read = writeBack };
+        RecordStoredOnMajority = Record;
+    }
+
+    /// <summary>Records the start of a prepare or an accept, after which an earlier read no longer describes the replicas.</summary>
+    internal void OnVoteRequested() => Attempt = Attempt with { Read = null };
+
+    /// <summary>
+    /// Dates the attempt back to when a held proposal was read, so that replicas reject its commit if that is too long ago. Another
+    /// proposer may have resolved the proposal, and its value may have been deleted and reaped since.
+    /// </summary>
+    internal void OnResolving(HeldProposal held) =>
+        Attempt = Attempt with { Context = Context with { StartedAt = held.ReadAt, RecordSizeBytes = held.RecordSizeBytes } };
 
     /// <summary>Adds the records that a majority has returned.</summary>
     /// <returns>The merge of their registers.</returns>
     internal Register MergeRecordsOf(AcceptorRound round)
     {
+        var record = Record;
         var joined = Register.Empty;
         foreach (var grant in round.Grants)
         {
-            Record = Record.Merge(grant.Versions);
+            record = record.Merge(grant.Versions);
             joined = joined.Merge(grant.Register);
         }
 
-        HasReadFromMajority = true;
+        var promiseDigest = record.IsEmpty && operations is [{ Step: Observe }, ..] ? DigestPromisesOf(round, joined) : default(ulong?);
+        Attempt = Attempt with { Record = record, HasReadFromMajority = true, PromiseDigest = promiseDigest };
         RecordStoredOnMajority = Majority.IsReachedBy(round.ReplicaSets, (this, round), HasRecord, quorumSize: 1)
             ? Record
             : RecordStoredOnMajority;
-        PromiseDigest = Record.IsEmpty && operations is [{ Step: Observe }, ..] ? DigestPromisesOf(round, joined) : null;
         return joined;
 
         static bool HasRecord((ProposalBatch Batch, AcceptorRound Round) read, string nodeId) =>
@@ -227,7 +231,7 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
 
     internal void MergeChosen(Proposal proposal)
     {
-        Record = Record.Merge(proposal.NewRecord);
+        Attempt = Attempt with { Record = Record.Merge(proposal.NewRecord) };
         Receipts.Add(proposal.Receipts);
     }
 

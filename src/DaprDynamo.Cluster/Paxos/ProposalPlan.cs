@@ -25,15 +25,26 @@ internal readonly record struct PlannedResult(
     internal bool ShowsFinalRecord { get; init; }
 
     /// <summary>Whether the operation cannot be evaluated, because it depends on the cluster time, which is unknown.</summary>
-    internal bool LacksClusterTime => Status == OperationStatus.NotServing;
+    internal bool LacksClusterTime { get; private init; }
 
     internal bool IsSuccessfulWrite => Status is OperationStatus.Created or OperationStatus.Written or OperationStatus.Deleted;
 
     /// <summary>Whether the result holds as soon as the proposal is chosen, because a failed condition needs no commit.</summary>
-    internal bool IsRejection => Status == OperationStatus.ConditionFailed || Step?.Outcome == StepOutcome.Rejected;
+    internal bool IsRejection => Status == OperationStatus.ConditionFailed || Step is TransactionRejected;
 
     internal static PlannedResult OfStep(QueuedOperation queued, StepReply reply, DottedVersionVectorSet? record = null) =>
         new(queued, OperationStatus.StepExecuted, record ?? DottedVersionVectorSet.Empty) { Step = reply };
+
+    internal static PlannedResult WithoutClusterTime(QueuedOperation queued) =>
+        new(queued, OperationStatus.NotServing, DottedVersionVectorSet.Empty) { LacksClusterTime = true };
+
+    /// <summary>Returns the result of a transaction's proposal that all replicas have accepted and marked.</summary>
+    internal PlannedResult AsMarkedEverywhere() => Step switch
+    {
+        IntentWritten intent => this with { Step = intent with { NeedsNoCommit = true } },
+        Decided => this with { Step = new Decided(NeedsNoCommit: true) },
+        _ => this,
+    };
 }
 
 /// <summary>
@@ -244,7 +255,7 @@ internal sealed class ProposalPlan
         if (Apply([operation]) is not { } effect)
         {
             // Store no receipt, so that a retry can succeed once the time is known.
-            return Failure(queued, OperationStatus.NotServing, RetryKind.FirstAttempt);
+            return PlannedResult.WithoutClusterTime(queued);
         }
 
         // A rejection needs a receipt too. Otherwise a delayed duplicate could succeed after the client was told that the write failed.
@@ -288,26 +299,24 @@ internal sealed class ProposalPlan
     private PlannedResult WithFinalRecord(PlannedResult result)
     {
         var isShownToClient = !result.Queued.IsProposalRecovery && result.Retry is not (RetryKind.KeyReused or RetryKind.Ambiguous);
-        var status = isShownToClient && NeedsClusterTimeForExpiry ? OperationStatus.NotServing : result.Status;
-        return result with { Status = status, Versions = NewRecord };
+        return isShownToClient && NeedsClusterTimeForExpiry
+            ? PlannedResult.WithoutClusterTime(result.Queued)
+            : result with { Versions = NewRecord };
     }
 
     private PlannedResult EvaluateObservation(QueuedOperation queued, Observe step)
     {
         if (NeedsClusterTimeForExpiry)
         {
-            return new(queued, OperationStatus.NotServing, DottedVersionVectorSet.Empty);
+            return PlannedResult.WithoutClusterTime(queued);
         }
 
         var stateId = BaseRecord.IsEmpty ? _context.PromiseDigest ?? _context.UnusedId : RecordDigest.Of(step.Key, BaseRecord);
         var unexpiredHere = _context.Now.WithoutExpired(BaseRecord);
         if (step.Operations.IsEmpty)
         {
-            return PlannedResult.OfStep(queued, new(StepOutcome.Committed, stateId)
-            {
-                Window = WindowOf(step, BaseRecord, _context.Now),
-                SizeBytes = unexpiredHere.ValuesSizeBytes,
-            });
+            var timeMs = _context.Now.IsKnown ? _context.Now.UnixTimeMs : 0;
+            return PlannedResult.OfStep(queued, new Observed(stateId, timeMs, unexpiredHere.ValuesSizeBytes));
         }
 
         // A value is removed only once this node's time has passed its expiry. Later reads take their time from here, and so see every
@@ -317,14 +326,14 @@ internal sealed class ProposalPlan
         var lacksValue = BaseRecord.Siblings.Any(sibling => sibling.IsValueDropped && sibling.ExpiresAtMs > step.ExpiredUpToMs);
         if (unexpired.Siblings.Length < unexpiredHere.Siblings.Length || (lacksValue && step.ExpiredUpToMs != 0))
         {
-            return PlannedResult.OfStep(queued, new(StepOutcome.Aborted));
+            return PlannedResult.OfStep(queued, new AttemptReport(AttemptOutcome.Aborted));
         }
 
         RemoveValuesExpiredAt(now);
         var effect = KeyEffect.Of(step.Operations.AsSpan(), unexpired, dot: default, fillsCounterGaps: false);
         return effect.IsRejected
-            ? PlannedResult.OfStep(queued, new(StepOutcome.Rejected, stateId, effect.RejectedNumber), effect.Record)
-            : PlannedResult.OfStep(queued, new(StepOutcome.Committed, stateId), RecordFor(step, effect.Record));
+            ? PlannedResult.OfStep(queued, new TransactionRejected(effect.RejectedNumber), effect.Record)
+            : PlannedResult.OfStep(queued, new Observed(stateId), RecordFor(step, effect.Record));
     }
 
     private PlannedResult EvaluateStep(QueuedOperation queued, EvaluatingStep step)
@@ -339,7 +348,7 @@ internal sealed class ProposalPlan
         var window = WindowOf(step, _context.Now.WithoutExpired(BaseRecord), _context.Now);
         if (step is Decide decide && decide.Window.Intersect(window).IsEmpty)
         {
-            return PlannedResult.OfStep(queued, new(StepOutcome.Aborted));
+            return PlannedResult.OfStep(queued, new AttemptReport(AttemptOutcome.Aborted));
         }
 
         RemoveValuesExpiredAt(_context.Now);
@@ -348,18 +357,18 @@ internal sealed class ProposalPlan
             : Apply(step.Operations.AsSpan());
         if (applied is not { } effect)
         {
-            return new(queued, OperationStatus.NotServing, DottedVersionVectorSet.Empty);
+            return PlannedResult.WithoutClusterTime(queued);
         }
 
         _hasEvaluatedStep = true;
         var own = effect.ReceiptFor(step.Identity);
         Receipts = step is Decide && own is { } outcome ? [outcome] : [];
         Role = RoleOf(step, effect, own);
-        var reply = Role switch
+        StepReply reply = Role switch
         {
-            _ when effect.IsRejected => new(StepOutcome.Rejected, RejectedNumber: effect.RejectedNumber),
-            Intent intent => new(StepOutcome.Running, intent.Id) { Window = window, NeedsNoCommit = effect.Write is null },
-            _ => new StepReply(StepOutcome.Committed),
+            _ when effect.IsRejected => new TransactionRejected(effect.RejectedNumber),
+            Intent intent => new IntentWritten(intent.Id, window, NeedsNoCommit: effect.Write is null),
+            _ => new Decided(),
         };
         var shown = effect.IsRejected ? effect.Record : RecordFor(step, effect.Record);
 
@@ -375,9 +384,9 @@ internal sealed class ProposalPlan
         }
 
         var number = retry == RetryKind.KeyReused ? 0 : receipt.RejectedOperationNumber;
-        var outcome = retry == RetryKind.KeyReused || number > 0 ? StepOutcome.Rejected : StepOutcome.Replayed;
+        StepReply reply = retry == RetryKind.KeyReused || number > 0 ? new TransactionRejected(number) : new AlreadyApplied();
         var isOwnReceipt = queued.WasProposed && retry == RetryKind.Replay;
-        var result = PlannedResult.OfStep(queued, new(outcome, RejectedNumber: number));
+        var result = PlannedResult.OfStep(queued, reply);
         return result with { Retry = isOwnReceipt ? RetryKind.FirstAttempt : retry };
     }
 

@@ -119,7 +119,7 @@ internal sealed class ProposalQueue(NodeContext node, ProposerState state)
             FailWhere(
                 queued => queued.Step is EvaluatingStep { ReportsWaiting: true }
                     && node.Time.GetElapsedTime(queued.ArrivedAt) >= WaitReportInterval,
-                queued => queued.Reject(OperationResult.NotExecuted(OperationStatus.Overloaded, node.SelfId) with { IsQueued = true }));
+                queued => queued.Reject(OperationResult.NotExecuted(OperationStatus.StillQueued, node.SelfId)));
         }
     }
 

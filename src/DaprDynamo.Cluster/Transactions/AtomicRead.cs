@@ -31,13 +31,13 @@ internal sealed class AtomicRead(NodeContext node, StepClient steps, Transaction
             var results = await steps.SendAllAsync(chunk.Select(static key => new Observe(key.Key, [], ExpiredUpToMs: 0)), run.Deadline);
             foreach (var (key, result) in chunk.Zip(results))
             {
-                if (result.Step is not { } reply)
+                if (result.Step is not Observed reply)
                 {
                     return result;
                 }
 
-                _firstIds[key.Key] = reply.Id;
-                _nowMs = Math.Max(_nowMs, reply.Window.FromMs);
+                _firstIds[key.Key] = reply.StateId;
+                _nowMs = Math.Max(_nowMs, reply.ProposerTimeMs);
                 sizeBytes += key.HasResult ? reply.SizeBytes : 0;
             }
 
@@ -61,10 +61,10 @@ internal sealed class AtomicRead(NodeContext node, StepClient steps, Transaction
             atAnchor ??= results[0];
             foreach (var (key, result) in chunk.Zip(results))
             {
-                if (result.Step?.Outcome == StepOutcome.Rejected)
+                if (result.Step is TransactionRejected rejected)
                 {
                     // A condition that fails at any moment of the request justifies the rejection.
-                    return TransactionRecords.Reject(result);
+                    return TransactionRecords.Reject(result, rejected);
                 }
 
                 var obstacle = result.Step is null ? result : _records.Add(key, result);
@@ -73,7 +73,7 @@ internal sealed class AtomicRead(NodeContext node, StepClient steps, Transaction
                     return new(obstacle);
                 }
 
-                if (!IsUnchanged(key.Key, result.Step!))
+                if (!IsUnchanged(key.Key, result.Step))
                 {
                     return null;
                 }
@@ -89,6 +89,6 @@ internal sealed class AtomicRead(NodeContext node, StepClient steps, Transaction
         return _records.Succeed(atAnchor!);
     }
 
-    private bool IsUnchanged(Key key, StepReply second) =>
-        second.Outcome == StepOutcome.Committed && second.Id == _firstIds.GetValueOrDefault(key, second.Id);
+    private bool IsUnchanged(Key key, StepReply? second) =>
+        second is Observed { StateId: var id } && id == _firstIds.GetValueOrDefault(key, id);
 }

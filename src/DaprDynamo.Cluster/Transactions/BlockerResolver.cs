@@ -41,9 +41,9 @@ internal sealed class BlockerResolver(NodeContext node, Proposer proposer, StepC
             {
                 var question = new AskOutcome(intent.Anchor, intent.AttemptId, intent.Id, inquiry.Challenger);
                 var result = await steps.SendAsync(question, Deadline.After(InquiryTimeout, node.Time));
-                if (result.Step is { Outcome: not StepOutcome.Running and var outcome })
+                if (result.Step is AttemptReport { Outcome: not AttemptOutcome.Running and var outcome })
                 {
-                    await ResolveAsync(new(inquiry.Key, role.AttemptId, intent.Id, IsCommitted: outcome == StepOutcome.Committed));
+                    await ResolveAsync(new(inquiry.Key, role.AttemptId, intent.Id, IsCommitted: outcome == AttemptOutcome.Committed));
                 }
 
                 return;

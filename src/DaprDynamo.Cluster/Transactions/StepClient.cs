@@ -51,7 +51,7 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
             }
 
             TraceRound(all, round, timer);
-            var endedCount = unsent.RemoveAll(index => results[index] is not { Status: OperationStatus.Overloaded, IsQueued: false });
+            var endedCount = unsent.RemoveAll(index => results[index].Status != OperationStatus.Overloaded);
             stalledRounds = endedCount == 0 ? stalledRounds + 1 : 0;
             if (unsent.Count == 0 || stalledRounds == MaxStalledRounds || deadline.Remaining(node.Time) <= BusyRetryDelay)
             {
@@ -103,12 +103,12 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
     {
         var inquiry = new AskOutcome(intent.Anchor, intent.AttemptId, intent.Id, Challenger.Recovery) { IsForRecovery = true };
         var result = await SendAsync(inquiry, deadline);
-        return result.Step?.Outcome switch
+        return (result.Step as AttemptReport)?.Outcome switch
         {
-            StepOutcome.Aborted or StepOutcome.Ended => true,
+            AttemptOutcome.Aborted or AttemptOutcome.Ended => true,
 
             // The anchor's proposer may hold a decision that another one has committed, and learns that only when an operation waits.
-            StepOutcome.Committed => await UnlockAsync(intent.Anchor, deadline),
+            AttemptOutcome.Committed => await UnlockAsync(intent.Anchor, deadline),
             _ => false,
         };
     }
@@ -132,8 +132,8 @@ internal sealed class StepClient(NodeContext node, OperationRouter router, Batch
 
     private static PeerFailureKind? FailureOf(OperationResult result) => result switch
     {
-        { Step.Outcome: StepOutcome.Rejected } => PeerFailureKind.Refused,
-        { Step: not null } or { IsQueued: true } => null,
+        { Step: TransactionRejected } => PeerFailureKind.Refused,
+        { Step: not null } or { Status: OperationStatus.StillQueued } => null,
         { Status: OperationStatus.Overloaded } => PeerFailureKind.Overloaded,
         { Status: OperationStatus.StoreFull } => PeerFailureKind.StoreFull,
         _ => PeerFailureKind.Failed,

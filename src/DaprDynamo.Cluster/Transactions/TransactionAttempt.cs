@@ -59,29 +59,29 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     {
         if (run.Plan.Others.IsEmpty)
         {
-            return await DecideAsync(rejection: null);
+            return await DecideAsync();
         }
 
         var begun = await steps.SendAsync(new BeginAttempt(Anchor.Key), run.Deadline);
-        if (begun.Step is null)
+        if (begun.Step is not AttemptBegun attempt)
         {
             return new(begun);
         }
 
-        _id = begun.Step.Id;
+        _id = attempt.AttemptId;
         _proposerId = begun.Coordinator;
         var obstacle = await WriteIntentsAsync();
         if (obstacle is null)
         {
-            return await DecideAsync(rejection: null);
+            return await DecideAsync();
         }
 
         await AbortAsync();
-        return obstacle.Step?.Outcome switch
+        return obstacle.Step switch
         {
             null => new(obstacle),
-            StepOutcome.Rejected => await DecideAsync(obstacle),
-            StepOutcome.Replayed => await ConfirmAsync(obstacle),
+            TransactionRejected rejected => await StoreRejectionAsync(obstacle, rejected),
+            AlreadyApplied => await ConfirmAsync(obstacle),
             _ => null,
         };
     }
@@ -117,8 +117,8 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         var renewed = await steps.SendAsync(new RenewAttempt(Anchor.Key, _id), run.Deadline);
 
         // After a failover, another proposer responds "aborted" only because it does not know the attempt.
-        var isInconclusive = renewed.Step is not null && renewed.Coordinator != _proposerId;
-        return isInconclusive || renewed.Step?.Outcome == StepOutcome.Running ? null : renewed;
+        var isFromOtherProposer = renewed.Step is not null && renewed.Coordinator != _proposerId;
+        return isFromOtherProposer || renewed.Step is AttemptReport { Outcome: AttemptOutcome.Running } ? null : renewed;
     }
 
     /// <summary>Locks as many keys as one renewal covers. Those that are queued behind other transactions return to the queue.</summary>
@@ -141,7 +141,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         OperationResult? queued = null;
         foreach (var (key, result) in keys.Zip(results))
         {
-            if (result.IsQueued)
+            if (result.Status == OperationStatus.StillQueued)
             {
                 queued = result;
                 unlocked.Enqueue(key);
@@ -158,61 +158,75 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     /// <returns>Why the key prevents the commit; null if it does not.</returns>
     private OperationResult? AddIntent(KeyOperations key, OperationResult result)
     {
-        if (result.Step?.Outcome is not (StepOutcome.Rejected or StepOutcome.Replayed))
+        if (result.Step is not (TransactionRejected or AlreadyApplied))
         {
             _possiblyLockedKeys.Add(key.Key);
         }
 
-        if (result.Step?.Outcome != StepOutcome.Running)
+        if (result.Step is not IntentWritten intent)
         {
             return result;
         }
 
-        _intents.Add(new(key.Key, result.Step.Id));
-        _window = _window.Intersect(result.Step.Window);
-        _hasIntentThatNeedsCommit |= !result.Step.NeedsNoCommit;
+        _intents.Add(new(key.Key, intent.IntentId));
+        _window = _window.Intersect(intent.Window);
+        _hasIntentThatNeedsCommit |= !intent.NeedsNoCommit;
         return _records.Add(key, result);
     }
 
-    /// <param name="rejection">The result of an intent whose condition has failed; null if there is none.</param>
-    private async Task<TransactionResult?> DecideAsync(OperationResult? rejection)
+    private async Task<TransactionResult?> DecideAsync()
     {
-        if (rejection is not null && !run.Plan.HasWrites)
+        var decided = await SendUntilKnownAsync(new(Anchor.Key, _id, run.StartOrder, Anchor.Operations)
         {
-            return TransactionRecords.Reject(rejection);
+            Identity = run.Identity,
+            Intents = [.. _intents],
+            Window = _window,
+            ReportsWaiting = _id != 0,
+            NotAfterMs = run.Transaction.NotAfterMs,
+            MayRespondEarly = run.MayRespondEarly && !_hasIntentThatNeedsCommit,
+        });
+        return decided.Step switch
+        {
+            Decided decision when run.Plan.HasWrites => await FinishWriteAsync(decided, decision),
+            Decided => FinishRead(decided),
+            _ => await EndUndecidedAsync(decided),
+        };
+    }
+
+    /// <summary>A write's rejection needs a receipt at the anchor, or a delayed duplicate of the request could still succeed.</summary>
+    /// <param name="rejection">The result of the intent whose condition has failed.</param>
+    private async Task<TransactionResult?> StoreRejectionAsync(OperationResult rejection, TransactionRejected reply)
+    {
+        if (!run.Plan.HasWrites)
+        {
+            return TransactionRecords.Reject(rejection, reply);
         }
 
-        var step = rejection is null
-            ? new Decide(Anchor.Key, _id, run.StartOrder, Anchor.Operations)
-            {
-                Intents = [.. _intents],
-                Window = _window,
-                ReportsWaiting = _id != 0,
-                NotAfterMs = run.Transaction.NotAfterMs,
-                MayRespondEarly = run.MayRespondEarly && !_hasIntentThatNeedsCommit,
-            }
-            : new Decide(Anchor.Key, AttemptId: 0, run.StartOrder, Operations: []) { RejectedNumber = rejection.Step!.RejectedNumber };
-        var decided = await SendUntilKnownAsync(step with { Identity = run.Identity });
-        if (decided.Step?.Outcome == StepOutcome.Committed)
+        var stored = await SendUntilKnownAsync(new(Anchor.Key, AttemptId: 0, run.StartOrder, Operations: [])
         {
-            return run.Plan.HasWrites ? await FinishWriteAsync(decided) : FinishRead(decided);
-        }
+            Identity = run.Identity,
+            RejectedNumber = reply.OperationNumber,
+        });
 
-        if (decided.Step is null && MayHaveApplied)
+        // Only the intent's result has the record that explains the rejection.
+        return await EndUndecidedAsync(stored.Step == reply ? rejection with { RetryKind = stored.RetryKind } : stored);
+    }
+
+    private async Task<TransactionResult?> EndUndecidedAsync(OperationResult result)
+    {
+        if (result.Step is null && MayHaveApplied)
         {
             // The intents must stay, because the decision may be chosen.
-            return new(decided);
+            return new(result);
         }
 
-        MayHaveApplied |= decided.Step?.Outcome == StepOutcome.Ended;
+        MayHaveApplied |= result.Step is AttemptReport { Outcome: AttemptOutcome.Ended };
         await AbortAsync();
-        return decided.Step?.Outcome switch
+        return result.Step switch
         {
-            null => new(decided),
-            StepOutcome.Replayed => await ConfirmAsync(decided),
-            StepOutcome.Rejected when decided.Step.RejectedNumber == rejection?.Step!.RejectedNumber =>
-                TransactionRecords.Reject(rejection with { RetryKind = decided.RetryKind }),
-            StepOutcome.Rejected => TransactionRecords.Reject(decided),
+            null => new(result),
+            AlreadyApplied => await ConfirmAsync(result),
+            TransactionRejected rejected => TransactionRecords.Reject(result, rejected),
             _ => null,
         };
     }
@@ -222,15 +236,16 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         for (var unknownCount = 0; ;)
         {
             var result = await steps.SendAsync(step, run.Deadline, run.Response);
+            var isQueued = result.Status == OperationStatus.StillQueued;
             var isUnknown = result.Effect == OperationEffect.Unknown;
             MayHaveApplied |= isUnknown;
             unknownCount += isUnknown ? 1 : 0;
-            if (!(isUnknown || result.IsQueued) || unknownCount == MaxDecideRequests || run.Deadline.HasPassed(node.Time))
+            if (!(isUnknown || isQueued) || unknownCount == MaxDecideRequests || run.Deadline.HasPassed(node.Time))
             {
                 return result;
             }
 
-            if (result.IsQueued)
+            if (isQueued)
             {
                 // If the renewal fails, so does the next request.
                 await RenewAsync();
@@ -258,7 +273,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         return isOutdated ? null : _records.Succeed(decided);
     }
 
-    private async Task<TransactionResult> FinishWriteAsync(OperationResult decided)
+    private async Task<TransactionResult> FinishWriteAsync(OperationResult decided, Decided decision)
     {
         MayHaveApplied = true;
         _records.Add(Anchor, decided);
@@ -267,7 +282,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
             node.Transactions.CountMultiKeyWrite();
         }
 
-        var isFinishing = decided.Step!.NeedsNoCommit && TryFinishInBackground();
+        var isFinishing = decision.NeedsNoCommit && TryFinishInBackground();
         if (isFinishing)
         {
             return _records.Succeed(decided);

@@ -148,7 +148,12 @@ internal sealed class TransactionCoordinator(
         var replicaCount = node.Members.Current.PreferenceListOf(plan.Anchor.Key).ReplicaIds.Length;
 
         // A step with an unknown outcome changes nothing, unless it is the decision.
-        var failure = cause with { Effect = OperationEffect.None, ReplicaCount = Math.Max(cause.ReplicaCount, replicaCount) };
+        var failure = cause with
+        {
+            Status = cause.Status == OperationStatus.StillQueued ? OperationStatus.Overloaded : cause.Status,
+            Effect = OperationEffect.None,
+            ReplicaCount = Math.Max(cause.ReplicaCount, replicaCount),
+        };
         return new(failure.After(mayHaveApplied ? OperationEffect.Unknown : OperationEffect.None, replicaCount));
     }
 

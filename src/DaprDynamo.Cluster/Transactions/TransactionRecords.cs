@@ -19,10 +19,10 @@ internal sealed class TransactionRecords(NodeContext node, TransactionRun run)
     internal IEnumerable<DottedVersionVectorSet> Values => _records.Values;
 
     /// <summary>Creates the result of a transaction in which a step has found a failed condition.</summary>
-    internal static TransactionResult Reject(OperationResult step) =>
+    internal static TransactionResult Reject(OperationResult step, TransactionRejected reply) =>
         new(step with { Status = OperationStatus.ConditionFailed, Effect = OperationEffect.None, Step = null })
         {
-            RejectedNumber = step.Step!.RejectedNumber,
+            RejectedNumber = reply.OperationNumber,
         };
 
     /// <returns>A failure if the values do not fit in the response; otherwise null.</returns>

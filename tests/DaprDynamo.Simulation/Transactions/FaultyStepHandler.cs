@@ -17,9 +17,8 @@ internal sealed class FaultyStepHandler(IPeerRequestHandler node, SimulatedDisk 
         if (bug == InjectedBug.AbortsAfterRead && request is CoordinateOperation { Operation: AskOutcome ask }
             && RoleAt(ask.Key)?.AttemptId != ask.AttemptId)
         {
-            var ended =
-                new OperationResult(OperationStatus.StepExecuted, "anchor", OperationEffect.Applied) { Step = new(StepOutcome.Ended) };
-            return new OperationCoordinated(ended);
+            var executed = new OperationResult(OperationStatus.StepExecuted, "anchor", OperationEffect.Applied);
+            return new OperationCoordinated(executed with { Step = new AttemptReport(AttemptOutcome.Ended) });
         }
 
         var altered = request is RequestBundle bundle ? bundle with { Requests = [.. bundle.Requests.Select(Alter)] } : Alter(request);
@@ -43,8 +42,8 @@ internal sealed class FaultyStepHandler(IPeerRequestHandler node, SimulatedDisk 
         {
             Responses = [.. request.PairWith(bundle).Select(static pair => WithoutObservedIds(pair.Request, pair.Response))],
         },
-        (CoordinateOperation { Operation: Observe }, OperationCoordinated { Result: OperationResult { Step: { } reply } result }) =>
-            new OperationCoordinated(result with { Step = reply with { Id = 0 } }),
+        (_, OperationCoordinated { Result: OperationResult { Step: Observed reply } result }) =>
+            new OperationCoordinated(result with { Step = reply with { StateId = 0 } }),
         _ => response,
     };
 

@@ -121,7 +121,7 @@ public sealed class ConsistentBackupTests : IDisposable
         var (pause, before) = PauseAll();
 
         _scenario.Execute(Nodes[0], Write(Outside));
-        _scenario.Lock(Inside, "1", Outside, _scenario.Step(new BeginAttempt(Outside)).Id);
+        _scenario.Lock(Inside, "1", Outside, _scenario.Begin(Outside));
 
         Assert.Equal(before, Nodes.Select(node => _scenario.Send(node, pause)));
         _scenario.Send(Nodes[0], new ResumeWrites(pause.Id));
@@ -132,7 +132,7 @@ public sealed class ConsistentBackupTests : IDisposable
     public void Decision_at_an_anchor_outside_the_prefix_holds_up_the_backup()
     {
         var start = Run(from: null).Position;
-        var attemptId = _scenario.Step(new BeginAttempt(Outside)).Id;
+        var attemptId = _scenario.Begin(Outside);
         var intentId = _scenario.Lock(Inside, "1", Outside, attemptId);
         _scenario.Step(new Decide(Outside, attemptId, StartOrder: 1, [Put(Outside, "1")]) { Intents = [new(Inside, intentId)] });
 

@@ -80,6 +80,6 @@ public sealed class AcceptorLaneTests : IAsyncLifetime
     {
         var request = new PrepareRequest(SomeKey, Ballot.None);
         var context = new RoundContext(_host.Node.Members.Current, SomeKey, StartedAt: 0, Deadline.Never, Traces: []);
-        _lane.Add(new(new(_host, context, PaxosPhase.Commit, request, [B]) { IsDeferred = isDeferred }, request));
+        _lane.Add(new(new ReadRound(_host, context, request, [B]) { IsDeferred = isDeferred }, request));
     }
 }

@@ -43,7 +43,7 @@ public class BulkStrongReadTests
     {
         using var scenario = StartWithValues(nodes: 3);
         var (anchor, locked) = (Keys[0], Keys[1]);
-        var attemptId = scenario.Step(new BeginAttempt(anchor)).Id;
+        var attemptId = scenario.Begin(anchor);
         var intentId = scenario.Lock(locked, "2", anchor, attemptId);
         scenario.Step(new Decide(anchor, attemptId, StartOrder: 1, [Put(anchor, "2")]) { Intents = [new(locked, intentId)] });
 

@@ -278,8 +278,8 @@ public sealed class KeyProposerTests : IAsyncLifetime
         _key.ExpectAtAll("Commit");
         _key.GrantAll();
 
-        Assert.Equal(StepOutcome.Running, ResultOf(older).Step?.Outcome);
-        Assert.Equal((true, OperationEffect.None), (ResultOf(younger).IsQueued, ResultOf(younger).Effect));
+        Assert.IsType<IntentWritten>(ResultOf(older).Step);
+        Assert.Equal((OperationStatus.StillQueued, OperationEffect.None), (ResultOf(younger).Status, ResultOf(younger).Effect));
     }
 
     [Fact]
@@ -297,7 +297,7 @@ public sealed class KeyProposerTests : IAsyncLifetime
             _key.Expect($"Read to {A}", $"Read to {B}");
             _key.Grant(Read, A);
             _key.Respond(Read, B, response => response with { Promised = promised, Register = new() { PromisedBallot = promised } });
-            return ResultOf(observed).Step!.Id;
+            return Assert.IsType<Observed>(ResultOf(observed).Step).StateId;
         }
     }
 

@@ -22,7 +22,7 @@ public sealed class LateWriteTests
         Key[] keys = [.. ManyKeys.Of(3)];
         var coordinator = scenario.ReplicasOf(keys[0])[1];
         scenario.Transact(Put(keys[0], "old"), Put(keys[1], "old"));
-        scenario.Lock(keys[keyCount - 1], "never", keys[2], scenario.Step(new BeginAttempt(keys[2])).Id);
+        scenario.Lock(keys[keyCount - 1], "never", keys[2], scenario.Begin(keys[2]));
         var transaction = new Transaction([.. keys[..keyCount].Select(key => Put(key, "late"))])
         {
             NotAfterMs = coordinator.Engine!.ClusterTimeMs!.Value + 100,

@@ -79,7 +79,7 @@ public sealed class TransactionLimitTests
         var proposer = scenario.AnyNode();
         var keys = ManyKeys.Of(100).Where(key => scenario.ReplicasOf(key)[0] == proposer).Take(5).ToList();
         var (anchor, locked) = (keys[0], keys[1..]);
-        var attemptId = scenario.Step(new BeginAttempt(anchor)).Id;
+        var attemptId = scenario.Begin(anchor);
         locked.ForEach(key => scenario.Lock(key, "abandoned", anchor, attemptId));
 
         var results = scenario.ExecuteAll(
@@ -131,7 +131,7 @@ public sealed class TransactionLimitTests
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var keys = scenario.SpreadKeys(3);
         var (olderAnchor, slowKey) = (Scenario.SomeKey, keys[2]);
-        var olderId = scenario.Step(new BeginAttempt(olderAnchor)).Id;
+        var olderId = scenario.Begin(olderAnchor);
         scenario.Lock(slowKey, "older", olderAnchor, olderId);
         var attemptIds = RecordAttemptIds(scenario);
 

@@ -134,7 +134,7 @@ public sealed class TransactionProgressTests
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var keys = KeysOf(101);
-        var attemptId = scenario.Step(new BeginAttempt(keys[0])).Id;
+        var attemptId = scenario.Begin(keys[0]);
         Array.ForEach(keys[1..], key => scenario.Lock(key, "1", keys[0], attemptId));
         foreach (var node in scenario.Cluster.Nodes)
         {
@@ -187,13 +187,13 @@ public sealed class TransactionProgressTests
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var keys = KeysOf(2);
-        var attemptId = scenario.Step(new BeginAttempt(keys[0])).Id;
+        var attemptId = scenario.Begin(keys[0]);
         var intent = new WriteIntent(keys[1], attemptId, StartOrder: 1, [Put(keys[1], "1")], keys[0]);
 
-        var (first, second) = (scenario.Step(intent), scenario.Step(intent));
+        var (first, second) = (scenario.Lock(intent), scenario.Lock(intent));
 
-        Assert.Equal(first.Id, second.Id);
-        Assert.Equal(StepOutcome.Running, scenario.Step(new RenewAttempt(keys[0], attemptId)).Outcome);
+        Assert.Equal(first, second);
+        Assert.Equal(new AttemptReport(AttemptOutcome.Running), scenario.Step(new RenewAttempt(keys[0], attemptId)));
     }
 
     private static Key[] KeysOf(int count) => [.. ManyKeys.Of(count)];

@@ -58,7 +58,7 @@ public sealed class TransactionRecoveryTests
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var keys = scenario.SpreadKeys(2);
-        var attemptIds = keys.Select(key => scenario.Step(new BeginAttempt(key)).Id).ToList();
+        var attemptIds = keys.Select(key => scenario.Begin(key)).ToList();
         scenario.Lock(keys[1], "1", anchor: keys[0], attemptIds[0]);
         scenario.Lock(keys[0], "2", anchor: keys[1], attemptIds[1]);
         foreach (var node in scenario.Cluster.Nodes)
@@ -78,15 +78,16 @@ public sealed class TransactionRecoveryTests
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var keys = scenario.SpreadKeys(2);
         var (first, second) = (scenario.ReplicasOf(keys[0])[0], scenario.ReplicasOf(keys[0])[1]);
-        var attemptId = scenario.Step(new BeginAttempt(keys[0])).Id;
+        var attemptId = scenario.Begin(keys[0]);
         var intentId = scenario.Lock(keys[1], "1", keys[0], attemptId);
         var heal = scenario.Cluster.Network.Conditions.Block((_, to, _) => to == first.NodeId, isUnreachable: true);
-        Assert.Equal(StepOutcome.Ended, scenario.Step(new AskOutcome(keys[0], attemptId, intentId, Challenger.Recovery), second).Outcome);
+        var ended = new AttemptReport(AttemptOutcome.Ended);
+        Assert.Equal(ended, scenario.Step(new AskOutcome(keys[0], attemptId, intentId, Challenger.Recovery), second));
         heal();
 
         var decided = scenario.Step(new Decide(keys[0], attemptId, 1, [Put(keys[0], "1")]) { Intents = [new(keys[1], intentId)] }, first);
 
-        Assert.Equal(StepOutcome.Ended, decided.Outcome);
+        Assert.Equal(ended, decided);
         Assert.Equal(["", ""], scenario.ReadAll(keys));
     }
 
@@ -119,7 +120,7 @@ public sealed class TransactionRecoveryTests
         // No proposer may recover the write in the meantime, because that would store it on a majority.
         heal = scenario.Cluster.Network.Conditions.Block((_, _, request) =>
             request.Unbundle().Any(part => part is AcceptRequest { Proposal.Role: null }));
-        var attemptId = scenario.Step(new BeginAttempt(keys[0])).Id;
+        var attemptId = scenario.Begin(keys[0]);
         scenario.Lock(keys[1], "aborted", keys[0], attemptId);
         scenario.Step(new Resolve(keys[1], attemptId, IntentId: 0, IsCommitted: false));
         replicas[0].Crash();
@@ -134,7 +135,7 @@ public sealed class TransactionRecoveryTests
         using var scenario = Scenario.Start(Engine, nodes: 3);
         var keys = scenario.SpreadKeys(2);
         scenario.Transact(Put(keys[1], "old"));
-        scenario.Lock(keys[1], "new", keys[0], scenario.Step(new BeginAttempt(keys[0])).Id);
+        scenario.Lock(keys[1], "new", keys[0], scenario.Begin(keys[0]));
         scenario.Cluster.Network.Conditions.Block((_, _, request) => request is CoordinateOperation);
         scenario.Run(TimeSpan.FromMilliseconds(50));
 
@@ -176,8 +177,8 @@ public sealed class TransactionRecoveryTests
         var keys = scenario.SpreadKeys(2);
         scenario.Transact(Put(keys[0], "old"), Put(keys[1], "old"));
         scenario.Run(TimeSpan.FromSeconds(2));
-        var attemptId = scenario.Step(new BeginAttempt(keys[0])).Id;
-        var intentId = scenario.Step(new WriteIntent(keys[1], attemptId, 1, [Put(keys[1], "new")], keys[0]) { MayRespondEarly = true }).Id;
+        var attemptId = scenario.Begin(keys[0]);
+        var intentId = scenario.Lock(new(keys[1], attemptId, 1, [Put(keys[1], "new")], keys[0]) { MayRespondEarly = true });
         if (isDecided)
         {
             var onAnchor = writesAnchor ? Put(keys[0], anchorValue) : Check(keys[0], Condition.AnyValue);
@@ -303,10 +304,10 @@ public sealed class TransactionRecoveryTests
     private static (ulong AttemptId, ulong IntentId) DecideWithoutCommit(
         Scenario scenario, Key[] keys, TransactionOperation? onAnchor = null)
     {
-        var attemptId = scenario.Step(new BeginAttempt(keys[0])).Id;
+        var attemptId = scenario.Begin(keys[0]);
         var intentId = scenario.Lock(keys[1], "1", keys[0], attemptId);
         var decide = new Decide(keys[0], attemptId, 1, [onAnchor ?? Put(keys[0], "1")]) { Intents = [new(keys[1], intentId)] };
-        Assert.Equal(StepOutcome.Committed, scenario.Step(decide).Outcome);
+        Assert.IsType<Decided>(scenario.Step(decide));
         return (attemptId, intentId);
     }
 }

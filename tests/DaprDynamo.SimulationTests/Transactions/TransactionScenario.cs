@@ -42,7 +42,12 @@ internal static class TransactionScenario
     /// <summary>Locks a key with the intent to put a value.</summary>
     /// <returns>The intent's ID.</returns>
     internal static ulong Lock(this Scenario scenario, Key key, string value, Key anchor, ulong attemptId) =>
-        scenario.Step(new WriteIntent(key, attemptId, StartOrder: 1, [Put(key, value)], anchor)).Id;
+        scenario.Lock(new(key, attemptId, StartOrder: 1, [Put(key, value)], anchor));
+
+    internal static ulong Lock(this Scenario scenario, WriteIntent step) => ((IntentWritten)scenario.Step(step)).IntentId;
+
+    /// <returns>The attempt's ID.</returns>
+    internal static ulong Begin(this Scenario scenario, Key anchor) => ((AttemptBegun)scenario.Step(new BeginAttempt(anchor))).AttemptId;
 
     /// <summary>Reads keys atomically, and returns each one's value, or "" if it has none.</summary>
     internal static string[] ReadAll(this Scenario scenario, params Key[] keys)

@@ -164,7 +164,7 @@ internal sealed class MessageGenerator(ulong seed)
         new RecordTooLarge(Small()),
         new OperationCoordinated(new NeedsMemory(Math.Max(1, Small()))),
         new OperationCoordinated(OperationResult.TooLate(NodeId())),
-        new OperationCoordinated(OperationResult.NotExecuted(OperationStatus.Overloaded, NodeId()) with { IsQueued = true }),
+        new OperationCoordinated(OperationResult.NotExecuted(OperationStatus.StillQueued, NodeId())),
         new CountHints(),
         new ReadProblems(),
         new ProblemsRead(Value()),
@@ -189,7 +189,7 @@ internal sealed class MessageGenerator(ulong seed)
         new OperationCoordinated(
             new OperationResult(OperationStatus.StepExecuted, NodeId(), OperationEffect.Applied)
             {
-                Step = new(StepOutcome.Rejected, Number(), Small()) { NeedsNoCommit = true, Window = new(Small(), Small()) },
+                Step = new IntentWritten(Number(), new(Small(), Small()), NeedsNoCommit: true),
             }),
         new Pong(Echo(), new MemberStatus(0, 0, 0, 0, TransferProgress.None) { RingDigest = Number() }),
     ];

@@ -21,7 +21,7 @@ public class KeyResponseWriterTests
     {
         await using var node = await TestNode.StartAsync();
         var writer = node.Host.Services.GetRequiredService<KeyResponseWriter>();
-        foreach (var outcome in Enum.GetValues<OperationStatus>().Except([OperationStatus.StepExecuted]))
+        foreach (var outcome in Enum.GetValues<OperationStatus>().Except([OperationStatus.StepExecuted, OperationStatus.StillQueued]))
         {
             var context = new DefaultHttpContext();
             var result = new OperationResult(outcome, "node-1", OperationResult.EffectOf(outcome));
