@@ -22,6 +22,7 @@ internal static class TransactionStepFields
             {
                 MayRespondEarly = f.Flag(5, m?.MayRespondEarly),
                 ReportsWaiting = f.Flag(6, m?.ReportsWaiting),
+                Replacement = f.LengthDelimitedField(7, m?.Replacement, Replacement),
             })
             ?? Variant(ref f, 8, m as Decide, (ref f, m) =>
                 new(key, f.Fixed64(1, m?.AttemptId), f.Fixed64(2, m?.StartOrder), f.List(3, m?.Operations, OperationOn(key)))
@@ -32,6 +33,7 @@ internal static class TransactionStepFields
                     Window = new(f.Number(7, m?.Window.FromMs), f.Number(8, m?.Window.UntilMs)),
                     NotAfterMs = f.Number(9, m?.NotAfterMs),
                     ReportsWaiting = f.Flag(10, m?.ReportsWaiting),
+                    Replacement = f.LengthDelimitedField(11, m?.Replacement, Replacement),
                 })
             ?? Variant(ref f, 9, m as AskOutcome, (ref f, m) =>
                 new(key, f.Fixed64(1, m?.AttemptId), f.Fixed64(2, m?.IntentId), f.EnumValue(3, m?.Challenger)))
@@ -43,6 +45,8 @@ internal static class TransactionStepFields
             ?? throw new InvalidDataException("Unknown step of a transaction from a peer.");
         return m ?? step with { Quorum = quorum > 0 ? quorum : null, Identity = new(requestId, fingerprint) };
     }
+
+    private static Replacement Replacement(ref FieldCodec f, Replacement? m) => new(f.Fixed64(1, m?.IntentId), f.Number(2, m?.MomentMs));
 
     private static TransactionStep? Variant<T>(ref FieldCodec f, int number, T? m, FieldLayout<T> fields)
         where T : TransactionStep => f.LengthDelimitedField(number, m, fields);

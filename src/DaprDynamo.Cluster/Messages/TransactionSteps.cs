@@ -32,6 +32,13 @@ internal sealed record BeginAttempt(Key Key) : TransactionStep(Key);
 /// <summary>Tells the anchor that a large transaction is making progress.</summary>
 internal sealed record RenewAttempt(Key Key, ulong AttemptId) : TransactionStep(Key);
 
+/// <summary>
+/// Makes a step replace an intent of its own attempt. No other operation runs in between, so the step can judge expiry at an earlier time.
+/// </summary>
+/// <param name="IntentId">The intent, which no decision may list. If it no longer locks the key, the step uses the proposer's time.</param>
+/// <param name="MomentMs">A cluster time at which the attempt held all of its keys, in milliseconds since 1970.</param>
+internal sealed record Replacement(ulong IntentId, long MomentMs);
+
 /// <summary>A step that evaluates the transaction's operations on its key.</summary>
 /// <param name="AttemptId">The attempt; 0 if the step locks nothing.</param>
 /// <param name="StartOrder">See <see cref="Intent.StartOrder"/>.</param>
@@ -47,9 +54,14 @@ internal abstract record EvaluatingStep(Key Key, ulong AttemptId, ulong StartOrd
     /// </summary>
     public bool ReportsWaiting { get; init; }
 
+    /// <summary>Null unless the attempt has locked the key already. It needs <see cref="Core.Membership.Feature.Release6"/>.</summary>
+    public Replacement? Replacement { get; init; }
+
     public override int ValuesSizeBytes => Operations.Sum(static operation => operation.Value.Length);
 
     internal override bool MayReturnValues => !Operations.All(static operation => operation.IsBlindPut);
+
+    internal bool Replaces(TransactionRole? role) => role is Intent held && held.AttemptId == AttemptId && held.Id == Replacement?.IntentId;
 }
 
 /// <summary>Reads a key linearizably without locking it, and evaluates gets and checks.</summary>

@@ -114,6 +114,7 @@ internal readonly struct BatchPlanner(
             (BeginAttempt, _) => Reply(RegisterAttempt()),
             (Resolve resolve, { } held) when resolve.Matches(held.Role) =>
                 new(resolve.IsCommitted ? BatchAction.CommitHeld : BatchAction.AbortHeld),
+            (EvaluatingStep evaluating, { } held) when evaluating.Replaces(held.Role) => new(BatchAction.AbortHeld),
             (Resolve { IsCommitted: false }, _) => Reply(new Resolved(IsCommitted: false)),
             (AskOutcome ask, { Role: Decision decision }) when decision.AttemptId == ask.AttemptId =>
                 Reply(new AttemptReport(decision.Lists(ask.IntentId) ? AttemptOutcome.Committed : AttemptOutcome.Aborted)),
@@ -199,7 +200,7 @@ internal readonly struct BatchPlanner(
         {
             state.Attempts?.Abort(step.AttemptId, Uptime);
         }
-        else if (!result.LacksClusterTime)
+        else if (step is Decide && !result.LacksClusterTime)
         {
             state.Attempts?.Close(step.AttemptId);
         }
@@ -225,6 +226,7 @@ internal readonly struct BatchPlanner(
             MayFillDotCounterGaps = hasNoOpenProposal && batch.Operations.TrueForAll(static queued => queued.ProposedWrites.IsEmpty),
             UnusedId = batch.Operations[0].Step is null ? 0 : host.Ids.Next(),
             PromiseDigest = batch.Attempt.PromiseDigest,
+            HasKeptLock = batch.ReplacedIntentUnder is { } ballot && ballot == state.Leadership?.Ballot,
         });
     }
 

@@ -39,6 +39,9 @@ internal sealed class KeyProposer
     /// </summary>
     private const int MaxFailedAttempts = 3;
 
+    /// <summary>How long a step waits for this node's time to reach another proposer's. Any longer, its attempt would be silent.</summary>
+    private const long MaxWaitForMomentMs = 1_000;
+
     /// <summary>How long phase 1 waits for the remaining acceptors, if their responses can save it a proposal.</summary>
     private static readonly TimeSpan MaxWaitForAllPromises = TimeSpan.FromMilliseconds(100);
 
@@ -134,7 +137,9 @@ internal sealed class KeyProposer
         /// <summary>Waits for a majority and this node to commit the batch's proposal.</summary>
         Committing,
 
-        /// <summary>Waits for a majority and this node to commit or abort the held proposal.</summary>
+        /// <summary>
+        /// Waits for a majority and this node to commit or abort the held proposal. Next: <see cref="Starting"/> if the step replaces it.
+        /// </summary>
         Resolving,
     }
 
@@ -835,12 +840,19 @@ internal sealed class KeyProposer
     /// <summary>
     /// If the ballot is lost, a rival may hold the resolved intent too. The decision must outlast that copy, or the rival would abort it.
     /// </summary>
-    private Stage OnResolveEnded(CommitRound commit)
+    private Stage OnResolveEnded(CommitRound commit) => (State.Leadership, Batch.Step) switch
     {
-        Batch.MergeChosen(commit.Proposal);
-        return State.Leadership is not null && Batch.Step is Resolve resolve
-            ? Reply(PlannedResult.OfStep(Batch.Operations[0], new Resolved(resolve.IsCommitted)))
-            : Retry();
+        (not null, Resolve resolve) => Reply(PlannedResult.OfStep(Batch.Operations[0], new Resolved(resolve.IsCommitted))),
+        (not null, EvaluatingStep { Replacement: { } replacement }) => StartReplacement(replacement, commit.Proposal.Id.Ballot),
+        _ => Retry(),
+    };
+
+    /// <summary>A proposer removes no value that has yet to expire by its own time, so it first waits for the attempt's moment.</summary>
+    private Stage StartReplacement(Replacement replacement, Ballot ballot)
+    {
+        Batch.OnIntentRemoved(ballot);
+        var lagMs = Math.Clamp(replacement.MomentMs + 1 - Node.ClusterTime.Read().UnixTimeMs, 0, MaxWaitForMomentMs);
+        return new(Phase.Starting) { Until = Deadline.After(TimeSpan.FromMilliseconds(lagMs), Time) };
     }
 
     /// <summary>The result of phase 1.</summary>

@@ -51,6 +51,9 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
     /// <summary>A version of the key's record that a majority is known to store; null for none. A proposal can omit that one.</summary>
     internal DottedVersionVectorSet? RecordStoredOnMajority { get; private set; }
 
+    /// <summary>The ballot under which the step has removed the intent that it replaces; null if it has not.</summary>
+    internal Ballot? ReplacedIntentUnder { get; private set; }
+
     /// <summary>The current attempt; the default before <see cref="BeginAttempt"/>.</summary>
     internal BatchAttempt Attempt { get; private set; }
 
@@ -184,6 +187,8 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
     /// </summary>
     internal void OnResolving(HeldProposal held) =>
         Attempt = Attempt with { Context = Context with { StartedAt = held.ReadAt, RecordSizeBytes = held.RecordSizeBytes } };
+
+    internal void OnIntentRemoved(Ballot ballot) => ReplacedIntentUnder = ballot;
 
     /// <summary>Adds the records that a majority has returned.</summary>
     /// <returns>The merge of their registers.</returns>

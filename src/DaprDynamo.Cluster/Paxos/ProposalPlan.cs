@@ -304,6 +304,25 @@ internal sealed class ProposalPlan
             : result with { Versions = NewRecord };
     }
 
+    /// <summary>
+    /// Returns the time by which a step judges expiry. A value is removed only once this node's own time has passed its expiry. Later
+    /// transactions take their moment from here, and so see every other value with that expiry as expired too.
+    /// </summary>
+    /// <param name="momentMs">The transaction's moment; 0 if it has none yet.</param>
+    /// <returns>Null if the key cannot be shown as of that moment: a value has yet to expire here, or its bytes are gone.</returns>
+    private TimeReading? TimeForExpiry(long momentMs)
+    {
+        if (momentMs == 0)
+        {
+            return _context.Now;
+        }
+
+        var moment = new TimeReading(momentMs, IsKnown: true);
+        var isAhead = moment.WithoutExpired(BaseRecord).Siblings.Length < _context.Now.WithoutExpired(BaseRecord).Siblings.Length;
+        var lacksValue = BaseRecord.Siblings.Any(sibling => sibling.IsValueDropped && sibling.ExpiresAtMs > momentMs);
+        return isAhead || lacksValue ? null : moment;
+    }
+
     private PlannedResult EvaluateObservation(QueuedOperation queued, Observe step)
     {
         if (NeedsClusterTimeForExpiry)
@@ -312,25 +331,19 @@ internal sealed class ProposalPlan
         }
 
         var stateId = BaseRecord.IsEmpty ? _context.PromiseDigest ?? _context.UnusedId : RecordDigest.Of(step.Key, BaseRecord);
-        var unexpiredHere = _context.Now.WithoutExpired(BaseRecord);
         if (step.Operations.IsEmpty)
         {
             var timeMs = _context.Now.IsKnown ? _context.Now.UnixTimeMs : 0;
-            return PlannedResult.OfStep(queued, new Observed(stateId, timeMs, unexpiredHere.ValuesSizeBytes));
+            return PlannedResult.OfStep(queued, new Observed(stateId, timeMs, _context.Now.WithoutExpired(BaseRecord).ValuesSizeBytes));
         }
 
-        // A value is removed only once this node's time has passed its expiry. Later reads take their time from here, and so see every
-        // other value with that expiry as expired too.
-        var now = step.ExpiredUpToMs == 0 ? _context.Now : new(step.ExpiredUpToMs, IsKnown: true);
-        var unexpired = now.WithoutExpired(BaseRecord);
-        var lacksValue = BaseRecord.Siblings.Any(sibling => sibling.IsValueDropped && sibling.ExpiresAtMs > step.ExpiredUpToMs);
-        if (unexpired.Siblings.Length < unexpiredHere.Siblings.Length || (lacksValue && step.ExpiredUpToMs != 0))
+        if (TimeForExpiry(step.ExpiredUpToMs) is not { } now)
         {
             return PlannedResult.OfStep(queued, new AttemptReport(AttemptOutcome.Aborted));
         }
 
         RemoveValuesExpiredAt(now);
-        var effect = KeyEffect.Of(step.Operations.AsSpan(), unexpired, dot: default, fillsCounterGaps: false);
+        var effect = KeyEffect.Of(step.Operations.AsSpan(), now.WithoutExpired(BaseRecord), dot: default, fillsCounterGaps: false);
         return effect.IsRejected
             ? PlannedResult.OfStep(queued, new TransactionRejected(effect.RejectedNumber), effect.Record)
             : PlannedResult.OfStep(queued, new Observed(stateId), RecordFor(step, effect.Record));
@@ -345,13 +358,19 @@ internal sealed class ProposalPlan
             return RepeatOutcome(queued, retry, receipt);
         }
 
-        var window = WindowOf(step, _context.Now.WithoutExpired(BaseRecord), _context.Now);
+        var momentMs = _context.HasKeptLock && step.Replacement is { } replacement ? replacement.MomentMs : 0;
+        if (TimeForExpiry(momentMs) is not { } now)
+        {
+            return PlannedResult.OfStep(queued, new AttemptReport(AttemptOutcome.Aborted));
+        }
+
+        var window = WindowOf(step, now.WithoutExpired(BaseRecord), now);
         if (step is Decide decide && decide.Window.Intersect(window).IsEmpty)
         {
             return PlannedResult.OfStep(queued, new AttemptReport(AttemptOutcome.Aborted));
         }
 
-        RemoveValuesExpiredAt(_context.Now);
+        RemoveValuesExpiredAt(now);
         var applied = step is Decide { RejectedNumber: > 0 and var number }
             ? new KeyEffect(NewRecord, Write: null, number)
             : Apply(step.Operations.AsSpan());

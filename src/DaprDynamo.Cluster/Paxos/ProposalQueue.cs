@@ -30,6 +30,7 @@ internal sealed class ProposalQueue(NodeContext node, ProposerState state)
     internal bool MayRunWhileLocked(TransactionStep? step) => step switch
     {
         BeginAttempt or RenewAttempt or AskOutcome or Resolve => true,
+        EvaluatingStep evaluating when evaluating.Replaces(state.Held?.Role) => true,
         Decide { AttemptId: not 0 } decide => state.Attempts?.StateOf(decide.AttemptId) != AttemptState.Running,
 
         // A hedge finds the intent of the first request. If it waited for that intent, it would abort its own attempt.

@@ -1,7 +1,9 @@
+using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Transactions;
@@ -39,20 +41,27 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     /// </summary>
     private static readonly TimeSpan MinTimeToQueueAgain = ProposalQueue.WaitReportInterval * 2;
 
-    private readonly List<IntentReference> _intents = [];
-    private readonly List<Key> _possiblyLockedKeys = [];
+    private readonly Dictionary<Key, IntentWritten> _intents = [];
+    private readonly HashSet<Key> _possiblyLockedKeys = [];
     private readonly TransactionRecords _records = new(node, run);
     private ulong _id;
 
     // The anchor's proposer, which has begun the attempt.
     private string? _proposerId;
-    private EvaluationWindow _window;
-    private bool _hasIntentThatNeedsCommit;
+
+    // The time by which all keys judge expiry; 0 while each uses the time of its proposer.
+    private long _momentMs;
 
     /// <summary>Whether the transaction may have taken effect, although <see cref="RunAsync"/> has not reported success.</summary>
     internal bool MayHaveApplied { get; private set; }
 
     private KeyOperations Anchor => run.Plan.Anchor;
+
+    /// <summary>When the evaluations of all intents hold.</summary>
+    private EvaluationWindow Window => _intents.Values.Aggregate(default(EvaluationWindow), static (all, one) => all.Intersect(one.Window));
+
+    private ImmutableArray<IntentReference> IntentsToCommit =>
+        ImmutableArray.CreateRange(run.Plan.Others, static (key, all) => new IntentReference(key.Key, all[key.Key].IntentId), _intents);
 
     /// <returns>The result or failure; null if the attempt was aborted, and another one may succeed.</returns>
     internal async Task<TransactionResult?> RunAsync()
@@ -70,7 +79,8 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
 
         _id = attempt.AttemptId;
         _proposerId = begun.Coordinator;
-        var obstacle = await WriteIntentsAsync();
+        var obstacle = await WriteIntentsAsync(run.Plan.Others);
+        obstacle ??= MayValueExpireBeforeDecision() ? await EvaluateAtOneMomentAsync() : null;
         if (obstacle is null)
         {
             return await DecideAsync();
@@ -86,11 +96,38 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         };
     }
 
-    /// <returns>The result of the first step that prevents the commit; null if all intents are written.</returns>
-    private async Task<OperationResult?> WriteIntentsAsync()
+    private bool MayValueExpireBeforeDecision()
     {
-        var unlocked = new Queue<KeyOperations>(run.Plan.Others);
-        for (var isFirstRound = true; unlocked.Count > 0; isFirstRound = false)
+        var window = Window;
+        var deadlineMs = window.FromMs + (long)run.Deadline.Remaining(node.Time).TotalMilliseconds;
+        return window.HasEndedAt(deadlineMs) && node.Members.Current.AllMembersSupport(Feature.Release6);
+    }
+
+    /// <summary>
+    /// Locks do not stop values from expiring, and among many keys, another attempt would meet the next expiry. So the attempt locks the
+    /// anchor too, and like an <see cref="AtomicRead"/>, judges expiry by the latest time that a proposer has reported. It replaces the
+    /// intents that rely on a value that has expired by then. The decision replaces the anchor's.
+    /// </summary>
+    /// <inheritdoc cref="WriteIntentsAsync" path="/returns"/>
+    private async Task<OperationResult?> EvaluateAtOneMomentAsync()
+    {
+        var obstacle = await WriteIntentsAsync([new(Anchor.Key, Operations: [])]);
+        if (obstacle is not null)
+        {
+            return obstacle;
+        }
+
+        _momentMs = Window.FromMs;
+        return await WriteIntentsAsync(run.Plan.Others.Where(key => _intents[key.Key].Window.HasEndedAt(_momentMs)));
+    }
+
+    private Replacement? ReplacementFor(Key key) => _intents.TryGetValue(key, out var held) ? new(held.IntentId, _momentMs) : null;
+
+    /// <returns>The result of the first step that prevents the commit; null if all intents are written.</returns>
+    private async Task<OperationResult?> WriteIntentsAsync(IEnumerable<KeyOperations> keys)
+    {
+        var unlocked = new Queue<KeyOperations>(keys);
+        for (var isFirstRound = _intents.Count == 0; unlocked.Count > 0; isFirstRound = false)
         {
             // A late attempt cannot be decided, and would only compete with its client's retry for the locks.
             if (LateWrites.RejectionOf(run.Transaction.NotAfterMs, node) is { IsTooLate: true } late)
@@ -135,6 +172,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
             Identity = run.Identity,
             MayRespondEarly = run.MayRespondEarly,
             ReportsWaiting = true,
+            Replacement = ReplacementFor(key.Key),
         });
         var results = await steps.SendAllAsync(writes, run.Deadline, run.Transaction.MaxReadSizeBytes, run.Response);
         OperationResult? obstacle = null;
@@ -163,14 +201,13 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
             _possiblyLockedKeys.Add(key.Key);
         }
 
-        if (result.Step is not IntentWritten intent)
+        // A delayed duplicate of a replacement can still remove the old intent, so the decision must never list that one.
+        if (result.Step is not IntentWritten intent || intent.IntentId == _intents.GetValueOrDefault(key.Key)?.IntentId)
         {
             return result;
         }
 
-        _intents.Add(new(key.Key, intent.IntentId));
-        _window = _window.Intersect(intent.Window);
-        _hasIntentThatNeedsCommit |= !intent.NeedsNoCommit;
+        _intents[key.Key] = intent;
         return _records.Add(key, result);
     }
 
@@ -179,11 +216,12 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         var decided = await SendUntilKnownAsync(new(Anchor.Key, _id, run.StartOrder, Anchor.Operations)
         {
             Identity = run.Identity,
-            Intents = [.. _intents],
-            Window = _window,
+            Intents = IntentsToCommit,
+            Window = Window,
+            Replacement = ReplacementFor(Anchor.Key),
             ReportsWaiting = _id != 0,
             NotAfterMs = run.Transaction.NotAfterMs,
-            MayRespondEarly = run.MayRespondEarly && !_hasIntentThatNeedsCommit,
+            MayRespondEarly = run.MayRespondEarly && _intents.Values.All(static intent => intent.NeedsNoCommit),
         });
         return decided.Step switch
         {
@@ -253,7 +291,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         }
     }
 
-    private TransactionResult? FinishRead(OperationResult decided)
+    private TransactionResult FinishRead(OperationResult decided)
     {
         if (_id != 0)
         {
@@ -262,15 +300,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         }
 
         var tooLarge = _records.Add(Anchor, decided);
-        if (tooLarge is not null)
-        {
-            return new(tooLarge);
-        }
-
-        // Locks do not stop time. Another key may have been read after a value expired, so read again.
-        var now = node.ClusterTime.Read();
-        var isOutdated = _id != 0 && _records.Values.Any(record => now.HasPassed(record.EarliestExpiresAtMs));
-        return isOutdated ? null : _records.Succeed(decided);
+        return tooLarge is null ? _records.Succeed(decided) : new(tooLarge);
     }
 
     private async Task<TransactionResult> FinishWriteAsync(OperationResult decided, Decided decision)
@@ -288,7 +318,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
             return _records.Succeed(decided);
         }
 
-        var isVisible = _id == 0 || await steps.FinishAsync(Anchor.Key, new(_id, [.. _intents]), run.Deadline);
+        var isVisible = _id == 0 || await steps.FinishAsync(Anchor.Key, new(_id, IntentsToCommit), run.Deadline);
         if (!isVisible)
         {
             return new(new(OperationStatus.QuorumNotReached, decided.Coordinator, OperationEffect.Unknown));
@@ -299,7 +329,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
 
     private bool TryFinishInBackground()
     {
-        var decision = new Decision(_id, [.. _intents]);
+        var decision = new Decision(_id, IntentsToCommit);
         return background.TryStart(() => steps.FinishAsync(Anchor.Key, decision, Deadline.After(CleanupTimeout, node.Time)));
     }
 

@@ -16,8 +16,6 @@ internal sealed class TransactionRecords(NodeContext node, TransactionRun run)
 
     private long _sizeBytes;
 
-    internal IEnumerable<DottedVersionVectorSet> Values => _records.Values;
-
     /// <summary>Creates the result of a transaction in which a step has found a failed condition.</summary>
     internal static TransactionResult Reject(OperationResult step, TransactionRejected reply) =>
         new(step with { Status = OperationStatus.ConditionFailed, Effect = OperationEffect.None, Step = null })
@@ -30,6 +28,7 @@ internal sealed class TransactionRecords(NodeContext node, TransactionRun run)
     {
         if (key.HasResult)
         {
+            _sizeBytes -= _records.GetValueOrDefault(key.Key)?.ValuesSizeBytes ?? 0;
             _records[key.Key] = step.Versions;
             _sizeBytes += step.Versions.ValuesSizeBytes;
         }

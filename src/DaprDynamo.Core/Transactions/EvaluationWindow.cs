@@ -9,7 +9,10 @@ namespace DaprDynamo.Core.Transactions;
 public readonly record struct EvaluationWindow(long FromMs, long UntilMs)
 {
     /// <summary>Whether the window contains no moment.</summary>
-    public bool IsEmpty => UntilMs != 0 && FromMs >= UntilMs;
+    public bool IsEmpty => HasEndedAt(FromMs);
+
+    /// <summary>Returns whether a value that the evaluation relies on has expired at a time, in milliseconds since 1970.</summary>
+    public bool HasEndedAt(long timeMs) => UntilMs != 0 && timeMs >= UntilMs;
 
     /// <summary>Returns the span that lies in both windows.</summary>
     public EvaluationWindow Intersect(EvaluationWindow other) => new(

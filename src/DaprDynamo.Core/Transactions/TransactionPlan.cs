@@ -4,7 +4,7 @@ using DaprDynamo.Core.Ring;
 namespace DaprDynamo.Core.Transactions;
 
 /// <summary>A transaction's operations on one key, in their order.</summary>
-/// <param name="Operations">At least one operation.</param>
+/// <param name="Operations">Empty only to lock the key.</param>
 public sealed record KeyOperations(Key Key, ImmutableArray<TransactionOperation> Operations)
 {
     /// <summary>Whether any operation is a put or a delete.</summary>

@@ -212,6 +212,8 @@ internal sealed class MessageGenerator(ulong seed)
             MayRespondEarly = true,
             ReportsWaiting = true,
         },
+        new WriteIntent(key, Number(), Number(), [], Key()) { Replacement = new(Number(), Small()) },
+        new Decide(key, Number(), Number(), []) { Replacement = new(Number(), Small()) },
         new AskOutcome(key, Number(), Number(), PickOne(Enum.GetValues<Challenger>())),
         new Resolve(key, Number(), Number(), Flag()),
         new ConfirmWrite(key),
