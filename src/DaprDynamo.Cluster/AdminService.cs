@@ -18,7 +18,6 @@ public sealed class AdminService
     private readonly IRecordIndex _index;
     private readonly HintStore _hints;
     private readonly LostRecordLedger _losses;
-    private readonly InvariantViolations _violations;
     private readonly FailureDetector _detector;
     private readonly PeerStatusTable _statuses;
     private readonly RoundTripTable _roundTrips;
@@ -41,7 +40,6 @@ public sealed class AdminService
         _index = local.Records.Index;
         _hints = local.Hints;
         _losses = local.Losses;
-        _violations = local.Violations;
         _detector = peers.Detector;
         _statuses = peers.Statuses;
         _roundTrips = peers.RoundTrips;
@@ -85,7 +83,7 @@ public sealed class AdminService
     public LostRecords LostRecords => _losses.Current;
 
     /// <summary>The violations of internal invariants since the node started; null if there were none.</summary>
-    public ViolationSummary? Violations => _violations.Summary;
+    public ViolationSummary? Violations => _node.Violations.Summary;
 
     /// <summary>Whether a recent write or check has found no space in the store.</summary>
     public bool IsDiskFull => _node.Disk.State == DiskState.Full;

@@ -1,4 +1,3 @@
-using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Records;
 
 namespace DaprDynamo.Cluster;
@@ -13,7 +12,5 @@ namespace DaprDynamo.Cluster;
 /// <param name="Hints">The records that the node holds for unreachable replicas.</param>
 /// <param name="Losses">The records that no replica could restore.</param>
 /// <param name="Pending">The uncommitted proposals, as readers see them.</param>
-/// <param name="Violations">Receives the violations of the invariants that guard this state.</param>
 internal sealed record LocalState(
-    IRecordStore Store, LocalRecords Records, RegisterStore Registers, HintStore Hints, LostRecordLedger Losses, PendingProposals Pending,
-    InvariantViolations Violations);
+    IRecordStore Store, LocalRecords Records, RegisterStore Registers, HintStore Hints, LostRecordLedger Losses, PendingProposals Pending);

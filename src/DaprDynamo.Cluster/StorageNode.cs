@@ -175,7 +175,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var time = ports.Time;
         var violations = new InvariantViolations(time, ports.Logger);
         var epochs = await ActorEpochAllocator.OpenAsync(store, options.Capacity, cancellationToken);
-        var members = await MemberTable.OpenAsync(membership, store, new AsyncPulse(time), ports.Logger, cancellationToken);
+        var members = await MemberTable.OpenAsync(membership, store, new AsyncPulse(time), violations, ports.Logger, cancellationToken);
         if (members.ClusterId is null)
         {
             RequireWayToFindCluster(membership);
@@ -203,13 +203,14 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
             members, options, time, clusterTime, session: (ulong)ports.Random.NextInt64() ^ store.StorageGeneration, disk, ports.Logger)
         {
             Contention = ports.Contention,
+            Violations = violations,
         };
         var retention = new ReceiptRetention(store.Receipts, options.Paxos, time, ports.Logger);
-        var registers = await RegisterStore.OpenAsync(store, records, retention, cancellationToken);
+        var registers = await RegisterStore.OpenAsync(store, records, retention, violations, cancellationToken);
         var hints = new HintStore(store, options.MaxHints, options.Capacity.MaxCorruptHintsDeletedPerRead, records, ports.Logger);
         var losses = await LostRecordLedger.OpenAsync(store, cancellationToken);
         var pending = new PendingProposals(registers, store.Index, node.Space, node.Members.Current.Settings.Quorum.Replicas);
-        var local = new LocalState(store, records, registers, hints, losses, pending, violations);
+        var local = new LocalState(store, records, registers, hints, losses, pending);
         var changeLog = await ChangeLogStore.OpenAsync(node, store, records.ChangeLogRecorder, cancellationToken);
         var engine = new StorageNode(node, local, epochs, changeLog, ports);
         await engine._gossip.RunLocalStartupStepsAsync();

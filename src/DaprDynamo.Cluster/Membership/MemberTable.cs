@@ -1,3 +1,4 @@
+using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
@@ -97,7 +98,8 @@ internal sealed class MemberTable : IMembership
     /// <exception cref="StoreMismatchException">The store belongs to another node, or a permanent setting has changed.</exception>
     /// <exception cref="StoreException">The store cannot be read, or a write failed for a reason other than a full disk.</exception>
     internal static async Task<MemberTable> OpenAsync(
-        MembershipOptions options, IRecordStore store, AsyncPulse changed, ILogger logger, CancellationToken cancellationToken)
+        MembershipOptions options, IRecordStore store, AsyncPulse changed, InvariantViolations violations, ILogger logger,
+        CancellationToken cancellationToken)
     {
         var saved = await SavedMembership.ReadAsync(store, options.NodeId, cancellationToken);
         var isPredefined = saved is null && options.InitialMembers is not null;
@@ -114,7 +116,7 @@ internal sealed class MemberTable : IMembership
         var isRestart = saved is not null && view.MemberIds.Length > 1 && view.MemberIds.Contains(options.NodeId);
         var table = new MemberTable(options, store, logger, changed, clusterId, view, persisted)
         {
-            Recovery = await RecoveryLedger.OpenAsync(store, saved is null ? null : view, options.NodeId, cancellationToken),
+            Recovery = await RecoveryLedger.OpenAsync(store, saved is null ? null : view, options.NodeId, violations, cancellationToken),
             HasPermanentSettings = saved is not { Settings: null },
             _seedCheck = saved?.SeedCheck,
             _persistedSeedCheck = saved?.SeedCheck,

@@ -49,6 +49,8 @@ internal sealed class NodeContext(
 
     internal TransactionStatistics Transactions { get; } = new(time);
 
+    internal required InvariantViolations Violations { get; init; }
+
     internal IContentionObserver? Contention { get; init; }
 
     /// <summary>Logs persistent problems without repeating the message on every retry.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
@@ -17,15 +18,17 @@ internal sealed class RecoveryLedger
 
     private readonly IRecordStore _store;
     private readonly string _selfId;
+    private readonly InvariantViolations _violations;
     private readonly AsyncSerializer _watermarkWrites = new();
     private readonly AsyncSerializer _transferWrites = new();
     private readonly Lock _lock = new();
     private volatile RecoveryState _state;
 
-    private RecoveryLedger(IRecordStore store, string selfId, RecoveryState state)
+    private RecoveryLedger(IRecordStore store, string selfId, InvariantViolations violations, RecoveryState state)
     {
         _store = store;
         _selfId = selfId;
+        _violations = violations;
         _state = state;
     }
 
@@ -39,7 +42,7 @@ internal sealed class RecoveryLedger
 
     /// <param name="savedView">The persisted membership; null if the node has never belonged to a cluster.</param>
     internal static async Task<RecoveryLedger> OpenAsync(
-        IRecordStore store, ClusterView? savedView, string selfId, CancellationToken cancellationToken)
+        IRecordStore store, ClusterView? savedView, string selfId, InvariantViolations violations, CancellationToken cancellationToken)
     {
         var watermarkBytes = await store.ReadMetadataAsync(WatermarksName, cancellationToken);
         var transferBytes = await store.ReadMetadataAsync(TransferName, cancellationToken);
@@ -47,7 +50,7 @@ internal sealed class RecoveryLedger
         var transfer = transferBytes is null ? TransferTask.None : TransferTask.Decode(transferBytes);
         var self = savedView?.Members.GetValueOrDefault(selfId);
         var state = RecoveryState.Start(watermarks, transfer, self, savedView?.MemberIds.Remove(selfId));
-        return new(store, selfId, state) { WasShutDownCleanly = watermarks.IsShutDown || savedView is null };
+        return new(store, selfId, violations, state) { WasShutDownCleanly = watermarks.IsShutDown || savedView is null };
     }
 
     /// <summary>Applies a transition immediately.</summary>
@@ -55,7 +58,7 @@ internal sealed class RecoveryLedger
     {
         lock (_lock)
         {
-            _state = transition(_state);
+            _state = RequireValid(transition(_state));
         }
     }
 
@@ -67,7 +70,8 @@ internal sealed class RecoveryLedger
     /// <exception cref="StoreException">The write failed.</exception>
     internal Task SaveWatermarksAsync(Func<RollbackDetection, RollbackDetection> transition) => _watermarkWrites.RunAsync(async () =>
     {
-        var changed = transition(_state.Rollback).Watermarks;
+        var current = _state;
+        var changed = RequireValid(current with { Rollback = transition(current.Rollback) }).Watermarks;
         await _store.WriteMetadataAsync(WatermarksName, changed.Encode(), CancellationToken.None);
         ApplyEvidence(state => transition(state) with { DurableWatermarks = changed });
         return true;
@@ -95,7 +99,7 @@ internal sealed class RecoveryLedger
     internal Task<TransferTask> SaveTransferAsync(Func<TransferTask, TransferTask> change, bool persist = true) =>
         _transferWrites.RunAsync(async () =>
         {
-            var changed = change(_state.Transfer);
+            var changed = RequireValid(_state with { Transfer = change(_state.Transfer) }).Transfer;
             if (persist && changed != _state.Transfer)
             {
                 await _store.WriteMetadataAsync(TransferName, changed.Encode(), CancellationToken.None);
@@ -121,4 +125,15 @@ internal sealed class RecoveryLedger
             .Distinct(StringComparer.Ordinal)
             .Order(StringComparer.Ordinal),
     ];
+
+    private RecoveryState RequireValid(RecoveryState next)
+    {
+        if (next.FindViolation() is not { } violation)
+        {
+            return next;
+        }
+
+        _violations.Report(violation);
+        throw new StoreInvariantException(violation);
+    }
 }

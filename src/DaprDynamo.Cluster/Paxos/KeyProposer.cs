@@ -154,7 +154,7 @@ internal sealed class KeyProposer
 
     private TimeProvider Time => Node.Time;
 
-    private ProposalBatch Batch => _batch ?? throw new InvariantViolationException("A proposer that is not idle has a batch.");
+    private ProposalBatch Batch => _batch ?? throw new InvariantViolationException("A proposer that is not idle must have a batch.");
 
     private BatchRounds Rounds => new(_host, Batch);
 
@@ -175,10 +175,12 @@ internal sealed class KeyProposer
         _queue.FailOverdue();
         _batch?.FailOverdue();
         PollCommit();
+        CheckInvariants();
         for (var next = Advance(); next is not null; next = Advance())
         {
             _stage = next.Value;
             PollCommit();
+            CheckInvariants();
         }
 
         _responder.PollWriteQuorums();
@@ -200,10 +202,30 @@ internal sealed class KeyProposer
     /// <summary>Fails the current batch because of an error. The key's next batch starts afresh.</summary>
     internal void Fail(Exception error) => _stage = FailBecauseOf(error);
 
+    private void CheckInvariants()
+    {
+        State.CheckInvariants();
+        Invariant.Require(_batch is null == (_stage.Phase == Phase.Idle), "A proposer must have a batch exactly while it is not idle.");
+        Invariant.Require(
+            State.MayHaveProposalInProgress || !(_commit.IsPending || _stage.Round is AcceptRound),
+            "A proposal must count as in progress until its commit has ended.");
+        Invariant.Require(
+            _batch is null || State.Leadership is null || State.Leadership.RingEpoch == _batch.View.RingEpoch,
+            "A ballot must be used only on the ring whose replicas have promised it.");
+    }
+
     private Stage FailBecauseOf(Exception error)
     {
-        var level = error is StoreException ? LogLevel.Warning : LogLevel.Error;
-        Node.Logger.Log(level, error, "Failed to execute linearizable operations on key {KeyHash}", _key.HashText);
+        if (error is InvariantViolationException)
+        {
+            Node.Violations.Report(error.Message);
+        }
+        else
+        {
+            var level = error is StoreException ? LogLevel.Warning : LogLevel.Error;
+            Node.Logger.Log(level, error, "Failed to execute linearizable operations on key {KeyHash}", _key.HashText);
+        }
+
         State.GiveUpBallot();
         return _batch is null ? new(Phase.Idle) : FailBatch(error switch
         {
@@ -241,7 +263,7 @@ internal sealed class KeyProposer
         (Phase.AwaitingOwnVote, AcceptRound accept) => accept.IsOwnResponsePending ? null : EndBatch(),
         (Phase.Committing, CommitRound commit) { Plan: { } plan, Votes: { } accept } => PollOwnCommit(commit, accept, plan),
         (Phase.Resolving, CommitRound commit) => _commit.IsPending ? null : OnResolveEnded(commit),
-        _ => throw new InvariantViolationException($"A proposer in the phase {_stage.Phase} has the fields of that phase."),
+        _ => throw new InvariantViolationException($"A proposer in the phase {_stage.Phase} must have the fields of that phase."),
     };
 
     // Batches and attempts.
@@ -383,6 +405,7 @@ internal sealed class KeyProposer
     {
         Batch.RemoveCompleted();
         var next = new BatchPlanner(_host, State, _queue, Batch, hasPredecessor: _commit.IsPending).Plan();
+        ProposalInvariants.CheckBefore(next, State, Batch);
         return next.Action switch
         {
             BatchAction.End => EndBatch(),
@@ -399,7 +422,7 @@ internal sealed class KeyProposer
             BatchAction.Reply => Reply(next.Reply),
             BatchAction.RespondFromRead when next.Plan is { } plan => RespondToAll(plan, Batch.Attempt.Read),
             BatchAction.RespondAfterWriteQuorum when next.Plan is { } plan => RespondToAll(plan, Rounds.WriteBack()),
-            _ => throw new InvariantViolationException($"The action {next.Action} has a plan or a held proposal."),
+            _ => throw new InvariantViolationException($"The action {next.Action} must have a plan or a held proposal."),
         };
     }
 
@@ -604,6 +627,7 @@ internal sealed class KeyProposer
 
     private Stage OnPromised(PrepareRound prepare)
     {
+        Invariant.Require(prepare.HasQuorum(needed: 1), "A majority must promise a ballot before it is used.");
         var joined = Batch.MergeRecordsOf(prepare);
         var mayHaveReceipts = MergeReceipts(prepare);
         if (joined.Accepted is not null)
@@ -682,7 +706,7 @@ internal sealed class KeyProposer
     private AcceptRound StartAccept(
         DottedVersionVectorSet change, ImmutableArray<Receipt> receipts, TransactionRole? role, ProposalBasis? basis)
     {
-        Invariant.Require(State.Leadership is not null, "A proposal has a prepared ballot.");
+        Invariant.Require(State.Leadership is not null, "A proposal must have a prepared ballot.");
         var inherited = State.Leadership.InheritedReceipts;
         var id = _host.Ids.NextProposalId(State.Leadership.Ballot);
         var proposal = new Proposal(id, change, inherited.IsEmpty ? receipts : [.. inherited.Union(receipts)]) { Role = role };

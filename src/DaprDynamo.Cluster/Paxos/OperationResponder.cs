@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Invariants;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Paxos;
@@ -71,8 +72,9 @@ internal sealed class OperationResponder(NodeContext node)
     /// A write whose quorum exceeds a majority waits for the commit, because smaller reads must find it. So does a read, which may be
     /// resolving a mark.
     /// </summary>
-    internal void AcknowledgeMarkedWrites(ProposalPlan plan, AcceptorRound accept, int replicaCount)
+    internal void AcknowledgeMarkedWrites(ProposalPlan plan, AcceptRound accept, int replicaCount)
     {
+        Invariant.Require(accept.IsMarkedEverywhere, "Every replica must mark a write that is acknowledged before its commit.");
         foreach (var result in plan.Results)
         {
             if (result.IsSuccessfulWrite && result.Queued.Operation.WriteQuorum <= Majority.Of(replicaCount))

@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Invariants;
 using DaprDynamo.Core.Paxos;
 
 namespace DaprDynamo.Cluster.Paxos;
@@ -19,6 +20,7 @@ internal sealed class PendingCommit(IProposerHost host, ProposerState state)
 
     internal CommitRound Start(ProposalBatch batch, Proposal proposal, bool isDeferred)
     {
+        Invariant.Require(!IsPending, "A key's commits must run one at a time.");
         var context = batch.Context with { Deadline = batch.Context.Deadline.Max(Deadline.After(MinCommitTimeout, host.Node.Time)) };
         var request = new CommitRequest(context.Key, proposal, ReceiverClockReading: default);
         host.RetainView(batch.View);

@@ -1,3 +1,4 @@
+using DaprDynamo.Core.Invariants;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Transactions;
 
@@ -46,6 +47,17 @@ internal sealed class ProposerState
 
     /// <summary>The highest promise that any acceptor has reported.</summary>
     internal Ballot HighestSeenBallot { get; private set; }
+
+    /// <exception cref="InvariantViolationException">The state is invalid.</exception>
+    internal void CheckInvariants()
+    {
+        Invariant.Require(Held is null || Leadership is not null, "A held proposal must end with its ballot.");
+        Invariant.Require(Held is null || MayHaveProposalInProgress, "A held proposal must count as in progress.");
+        Invariant.Require(Attempts is null || Leadership is not null, "The attempts at an anchor must end with their ballot.");
+        Invariant.Require(UnusedBallot is null || Leadership is null, "A prepared ballot must not count as unused.");
+        Invariant.Require(
+            Leadership is not { HasCommitted: true, InheritedReceipts.IsEmpty: false }, "Inherited receipts must be committed only once.");
+    }
 
     /// <summary>Gives up the ballot if the ring has changed, because promises hold only for the ring whose replicas gave them.</summary>
     internal void GiveUpBallotIfRingChanged(ulong ringEpoch)

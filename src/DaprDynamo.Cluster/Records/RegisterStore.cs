@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
+using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
@@ -22,14 +23,17 @@ internal sealed class RegisterStore
 
     private readonly IRecordStore _store;
     private readonly LocalRecords _records;
+    private readonly InvariantViolations _violations;
     private readonly AsyncSerializer _droppedBallotSaveLock = new();
     private ulong _highestDroppedBallotNumber;
     private ulong _persistedHighestDroppedBallotNumber;
 
-    private RegisterStore(IRecordStore store, LocalRecords records, ReceiptRetention retention, ulong droppedUpTo)
+    private RegisterStore(
+        IRecordStore store, LocalRecords records, ReceiptRetention retention, InvariantViolations violations, ulong droppedUpTo)
     {
         _store = store;
         _records = records;
+        _violations = violations;
         _highestDroppedBallotNumber = droppedUpTo;
         _persistedHighestDroppedBallotNumber = droppedUpTo;
         Retention = retention;
@@ -51,10 +55,11 @@ internal sealed class RegisterStore
     internal InProgressProposalTable InProgress { get; } = new();
 
     internal static async Task<RegisterStore> OpenAsync(
-        IRecordStore store, LocalRecords records, ReceiptRetention retention, CancellationToken cancellationToken)
+        IRecordStore store, LocalRecords records, ReceiptRetention retention, InvariantViolations violations,
+        CancellationToken cancellationToken)
     {
         var saved = await store.ReadMetadataAsync(MetadataName, cancellationToken);
-        return new(store, records, retention, saved is null ? 0 : BinaryPrimitives.ReadUInt64LittleEndian(saved));
+        return new(store, records, retention, violations, saved is null ? 0 : BinaryPrimitives.ReadUInt64LittleEndian(saved));
     }
 
     /// <summary>
@@ -134,6 +139,12 @@ internal sealed class RegisterStore
         await _records.RunTransactionsAsync(transactions);
         for (var i = 0; i < transactions.Count; i++)
         {
+            if (transactions[i].Violation is { } violation)
+            {
+                _violations.Report(violation);
+                transactions[i].Failure = new StoreInvariantException(violation);
+            }
+
             if (transactions[i] is { Failure: null } durable)
             {
                 InProgress.Update(durable.Key, durable.RegisterAfterUpdate);
@@ -143,10 +154,11 @@ internal sealed class RegisterStore
 
     /// <summary>Updates a key's register but not its record, and completes when the update is durable.</summary>
     /// <param name="change">Runs inside the store's transaction, possibly more than once. Returns its argument to write nothing.</param>
+    /// <param name="isPurge">See <see cref="RegisterTransaction.IsPurge"/>.</param>
     /// <exception cref="StoreCorruptException">The register or the record is corrupt.</exception>
-    internal async ValueTask ChangeAsync(Key key, Func<Register, Register> change)
+    internal async ValueTask ChangeAsync(Key key, Func<Register, Register> change, bool isPurge = false)
     {
-        var transaction = new RegisterOnlyTransaction(this, key, change);
+        var transaction = new RegisterOnlyTransaction(this, key, change) { IsPurge = isPurge };
         await ChangeAllAsync([transaction]);
         if (transaction.Failure is { } failure)
         {

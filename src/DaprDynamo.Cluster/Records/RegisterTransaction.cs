@@ -14,6 +14,12 @@ internal abstract class RegisterTransaction(RegisterStore registers, Key key) : 
 
     internal bool HasChangedRegister { get; private set; }
 
+    /// <summary>The invariant for which the update was left out; null for none.</summary>
+    internal string? Violation { get; private set; }
+
+    /// <summary>Whether the update is the purge of a restored disk, which alone may discard an accepted proposal.</summary>
+    internal bool IsPurge { get; init; }
+
     protected sealed override bool DiscardsValueSilently => _acceptedBeforeUpdate is { } ended
         && ended.Id != RegisterAfterUpdate.Accepted?.Id && !IsEachValueStored(ended);
 
@@ -25,7 +31,11 @@ internal abstract class RegisterTransaction(RegisterStore registers, Key key) : 
     {
         var before = registers.DecodeOrDefault(Key, current.Register);
         _acceptedBeforeUpdate = before.Accepted;
-        (RegisterAfterUpdate, var record) = Decide(before, current.Record);
+        var (after, record) = Decide(before, current.Record);
+
+        // An exception would count as a fault of the disk, and fail the other changes of the group.
+        Violation = ReferenceEquals(before, after) ? null : after.FindViolation(IsPurge ? before with { Accepted = null } : before);
+        (RegisterAfterUpdate, record) = Violation is null ? (after, record) : (before, current.Record);
         HasChangedRegister = !ReferenceEquals(before, RegisterAfterUpdate);
         return registers.WithRegister(Key, current, before, RegisterAfterUpdate) with { Record = record };
     }

@@ -35,3 +35,6 @@ public sealed class StoreMismatchException(string message, Exception? cause = nu
 
 /// <summary>Another process has the data directory open.</summary>
 public sealed class StoreLockedException(string message, Exception? cause = null) : StoreException(message, cause);
+
+/// <summary>A change was not stored, because it violates an invariant. That is a defect of the engine, and not of the disk.</summary>
+internal sealed class StoreInvariantException(string invariant) : StoreException($"An internal invariant was violated: {invariant}");

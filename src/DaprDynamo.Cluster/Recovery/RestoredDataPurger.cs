@@ -159,7 +159,7 @@ internal sealed class RestoredDataPurger(
         {
             await records.RemoveAsync(key, stored => reference.Purge(stored) is null);
             await records.UpdateRecordAsync(key, stored => reference.Purge(stored) ?? stored, MergeCause.Transfer);
-            await registers.ChangeAsync(key, register =>
+            await registers.ChangeAsync(key, isPurge: true, change: register =>
             {
                 var isReaped = register.Accepted is { NewRecord: var proposed } && !reference.Purge(proposed).Equals(proposed);
                 return isReaped ? register with { Accepted = null } : register;

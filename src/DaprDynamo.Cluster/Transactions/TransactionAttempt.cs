@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Invariants;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
@@ -51,6 +52,9 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
 
     // The time by which all keys judge expiry; 0 while each uses the time of its proposer.
     private long _momentMs;
+
+    // From sending the decision until the anchor rules it out.
+    private bool _mayBeDecided;
 
     /// <summary>Whether the transaction may have taken effect, although <see cref="RunAsync"/> has not reported success.</summary>
     internal bool MayHaveApplied { get; private set; }
@@ -213,6 +217,9 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
 
     private async Task<TransactionResult?> DecideAsync()
     {
+        Invariant.Require(
+            _intents.Count == run.Plan.Others.Length + (_intents.ContainsKey(Anchor.Key) ? 1 : 0),
+            "A decision must list an intent for every other key.");
         var decided = await SendUntilKnownAsync(new(Anchor.Key, _id, run.StartOrder, Anchor.Operations)
         {
             Identity = run.Identity,
@@ -277,6 +284,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
             var isQueued = result.Status == OperationStatus.StillQueued;
             var isUnknown = result.Effect == OperationEffect.Unknown;
             MayHaveApplied |= isUnknown;
+            _mayBeDecided = result.Step is null ? MayHaveApplied : result.Step is Decided;
             unknownCount += isUnknown ? 1 : 0;
             if (!(isUnknown || isQueued) || unknownCount == MaxDecideRequests || run.Deadline.HasPassed(node.Time))
             {
@@ -318,7 +326,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
             return _records.Succeed(decided);
         }
 
-        var isVisible = _id == 0 || await steps.FinishAsync(Anchor.Key, new(_id, IntentsToCommit), run.Deadline);
+        var isVisible = _id == 0 || await steps.FinishAsync(Anchor.Key, GetChosenDecision(), run.Deadline);
         if (!isVisible)
         {
             return new(new(OperationStatus.QuorumNotReached, decided.Coordinator, OperationEffect.Unknown));
@@ -327,9 +335,16 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         return run.ExceedsMajority ? await ConfirmAsync(decided) : _records.Succeed(decided);
     }
 
+    private Decision GetChosenDecision()
+    {
+        Invariant.Require(_mayBeDecided, "Intents must be committed only after their decision.");
+        Invariant.Require(!Window.IsEmpty, "The conditions of a committed transaction must hold at one moment.");
+        return new(_id, IntentsToCommit);
+    }
+
     private bool TryFinishInBackground()
     {
-        var decision = new Decision(_id, IntentsToCommit);
+        var decision = GetChosenDecision();
         return background.TryStart(() => steps.FinishAsync(Anchor.Key, decision, Deadline.After(CleanupTimeout, node.Time)));
     }
 
@@ -356,6 +371,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     /// <summary>Removes the intents of an attempt that can no longer be decided. Those that remain are removed when they are met.</summary>
     private async Task AbortAsync()
     {
+        Invariant.Require(!_mayBeDecided, "Intents must stay while their decision may be chosen.");
         List<Resolve> aborts = [.. _possiblyLockedKeys.Select(key => new Resolve(key, _id, IntentId: 0, IsCommitted: false))];
         _possiblyLockedKeys.Clear();
         if (run.Deadline.HasPassed(node.Time))

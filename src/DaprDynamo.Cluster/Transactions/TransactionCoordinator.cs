@@ -5,6 +5,7 @@ using DaprDynamo.Cluster.Operations;
 using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Invariants;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Transactions;
@@ -65,6 +66,13 @@ internal sealed class TransactionCoordinator(
             var outcome = result.Outcome with { Coordinator = node.SelfId };
             trace?.Complete(outcome.IsFinal ? new(outcome.Status, node.SelfId, outcome.Effect) : outcome);
             return result;
+        }
+        catch (InvariantViolationException violation)
+        {
+            // The keys' proposers finish or abort the attempt, as after a crash of this node.
+            node.Violations.Report(violation.Message);
+            trace?.Fail(violation);
+            return new(new(OperationStatus.Failed, node.SelfId, OperationEffect.Unknown));
         }
         catch (Exception failure)
         {

@@ -9,7 +9,7 @@ public static class Invariant
 {
     /// <summary>Checks an invariant.</summary>
     /// <param name="holds">Whether the invariant holds.</param>
-    /// <param name="invariant">A sentence that states it. It must contain no key or value.</param>
+    /// <param name="invariant">A sentence with "must" that states it, without any key or value.</param>
     /// <exception cref="InvariantViolationException">It does not hold.</exception>
     public static void Require([DoesNotReturnIf(false)] bool holds, string invariant)
     {

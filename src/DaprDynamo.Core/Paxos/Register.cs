@@ -43,6 +43,24 @@ public sealed record Register
     public static Register ForKeyWithoutRegister(ulong ballotNumberFloor) =>
         ballotNumberFloor == 0 ? Empty : new() { PromisedBallot = Ballot.HighestWithNumber(ballotNumberFloor) };
 
+    /// <summary>Checks the invariants of this state, and of the change that has led to it.</summary>
+    /// <param name="before">The state that this one replaces on the disk.</param>
+    /// <returns>The first invariant that does not hold; null if all do.</returns>
+    public string? FindViolation(Register before)
+    {
+        ArgumentNullException.ThrowIfNull(before);
+        var newestId = Accepted?.Id ?? LastCommittedProposalId;
+        return this switch
+        {
+            _ when PromisedBallot < before.PromisedBallot => "A register's promise must never fall.",
+            _ when LastCommittedProposalId < before.LastCommittedProposalId => "A register must never undo a commit.",
+            _ when Accepted?.Id <= LastCommittedProposalId => "An accepted proposal must be newer than the committed one.",
+            _ when Accepted?.Id.Ballot > PromisedBallot => "An accepted proposal's ballot must have been promised.",
+            _ when before.Accepted?.Id > newestId => "An accepted proposal must stay until it is committed, or a newer one replaces it.",
+            _ => null,
+        };
+    }
+
     /// <summary>Returns the state that has promised at least this ballot.</summary>
     public Register WithPromise(Ballot ballot) => Promise(ballot) ?? this;
 

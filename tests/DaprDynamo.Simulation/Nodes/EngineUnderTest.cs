@@ -1,6 +1,8 @@
+using System.Runtime.CompilerServices;
 using DaprDynamo.Cluster;
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Paxos;
 
 namespace DaprDynamo.Simulation.Nodes;
 
@@ -24,4 +26,16 @@ internal static class EngineUnderTest
         ArgumentNullException.ThrowIfNull(node);
         return node.Admin.HashTreeRoots;
     }
+
+    internal static IEnumerable<KeyProposer> KeyProposersOf(StorageNode node) =>
+        DriversOf(ProposerOf(node)).SelectMany(static driver => TableOf(driver).All);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_proposer")]
+    private static extern ref Proposer ProposerOf(StorageNode node);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_drivers")]
+    private static extern ref ProposerDriver[] DriversOf(Proposer proposer);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_proposers")]
+    private static extern ref KeyProposerTable TableOf(ProposerDriver driver);
 }

@@ -12,6 +12,7 @@ internal sealed class InvariantMonitors(Simulator simulator, SimulatedCluster cl
     private readonly TransferMonitor _transfers = new(simulator, cluster, options);
     private readonly RefillMonitor _refills = new(simulator, cluster, options);
     private readonly IdleTrafficMonitor _idleTraffic = new(simulator, cluster, options);
+    private readonly IdleMemoryMonitor _idleMemory = new(simulator, cluster, options);
     private readonly LateWriteMonitor _lateWrites = new(simulator, cluster, options, history);
     private readonly MajorityMonitor _majorities = new(simulator, cluster, options, history);
     private readonly RivalProposalMonitor _rivals = new(simulator, cluster, options, history);
@@ -32,7 +33,7 @@ internal sealed class InvariantMonitors(Simulator simulator, SimulatedCluster cl
             .. _transfers.Violations,
             .. _refills.Violations,
             .. _majorities.Violations, .. Registers.Violations, .. Restores.Violations, .. _idleTraffic.Violations,
-            .. _lateWrites.Violations, .. _rivals.Violations, .. DroppedValues.Violations,
+            .. _lateWrites.Violations, .. _rivals.Violations, .. DroppedValues.Violations, .. _idleMemory.Violations,
         ];
 
     internal void Start()
@@ -49,10 +50,15 @@ internal sealed class InvariantMonitors(Simulator simulator, SimulatedCluster cl
         Registers.Start();
         DroppedValues.Start();
         Restores.Start();
+        _idleMemory.Start();
     }
 
     /// <summary>Called once all faults have been healed.</summary>
-    internal void OnFaultsHealed() => Registers.OnFaultsHealed();
+    internal void OnFaultsHealed()
+    {
+        Registers.OnFaultsHealed();
+        _idleMemory.OnFaultsHealed();
+    }
 
     /// <summary>Called once all ring changes are complete.</summary>
     internal void OnRingChangesCompleted()
@@ -66,5 +72,9 @@ internal sealed class InvariantMonitors(Simulator simulator, SimulatedCluster cl
     /// <summary>Called when the quiet period without client requests begins.</summary>
     internal void OnQuietPeriodStarted() => _idleTraffic.Start();
 
-    internal void OnQuietPeriodEnded() => _idleTraffic.End();
+    internal void OnQuietPeriodEnded()
+    {
+        _idleTraffic.End();
+        _idleMemory.OnQuietPeriodEnded();
+    }
 }

@@ -8,6 +8,7 @@ using DaprDynamo.Simulation.Clients;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Time;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace DaprDynamo.Simulation.Runs;
 
@@ -86,7 +87,8 @@ internal sealed class RestoreMonitor(Simulator simulator, SimulatedCluster clust
     }
 
     private static RecoveryState ReadRecoveryState(SimulatedNode node, ClusterView? view) =>
-        RecoveryLedger.OpenAsync(node.Disk.DurableStore, view, node.NodeId, CancellationToken.None).GetAwaiter().GetResult().State;
+        RecoveryLedger.OpenAsync(node.Disk.DurableStore, view, node.NodeId, new(TimeProvider.System, NullLogger.Instance), default)
+            .GetAwaiter().GetResult().State;
 
     private IEnumerable<SimulatedNode> ReplicasOf(Key key) => cluster.Nodes.Where(node => LatestView.IsReplica(node.NodeId, key));
 

@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
@@ -25,9 +26,13 @@ internal static class IdleNode
                 Enumerable.Range(1, memberCount).Select(number => ($"node-{number}", new Uri($"http://node-{number}"), "default"))),
         };
         time ??= TimeProvider.System;
+        var violations = new InvariantViolations(time, NullLogger.Instance);
         var members = await MemberTable.OpenAsync(
-            membership, new MemoryRecordStore(settings.Space), new AsyncPulse(time), NullLogger.Instance, CancellationToken.None);
+            membership, new MemoryRecordStore(settings.Space), new AsyncPulse(time), violations, NullLogger.Instance, default);
         return new NodeContext(
-            members, options ?? new(), time, new ClusterTime(time), session: 1, new DiskHealth(time), NullLogger.Instance);
+            members, options ?? new(), time, new ClusterTime(time), session: 1, new DiskHealth(time), NullLogger.Instance)
+        {
+            Violations = violations,
+        };
     }
 }

@@ -14,7 +14,8 @@ public sealed class RingEpochTests
     [InlineData(true)]
     public async Task Epoch_advances_although_a_restored_member_has_forgotten_a_step(bool isDuringStartupCheck)
     {
-        var options = (await IdleNode.CreateAsync()).Members.Options;
+        var node = await IdleNode.CreateAsync();
+        var options = node.Members.Options;
         await using var store = new MemoryRecordStore(options.Settings.Space);
         var table = await OpenAsync();
         var restored = table.Current.Members["node-2"];
@@ -30,6 +31,6 @@ public sealed class RingEpochTests
         Assert.Equal(epoch + 1, table.Current.RingEpoch);
 
         Task<MemberTable> OpenAsync() =>
-            MemberTable.OpenAsync(options, store, new AsyncPulse(TimeProvider.System), NullLogger.Instance, CancellationToken.None);
+            MemberTable.OpenAsync(options, store, new AsyncPulse(node.Time), node.Violations, NullLogger.Instance, CancellationToken.None);
     }
 }

@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Listing;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Records;
@@ -15,8 +16,9 @@ internal static class KeyListers
     {
         var records = new LocalRecords(store, space, time, new ClusterTime(time), new());
         var retention = new ReceiptRetention(store.Receipts, new(), time, NullLogger.Instance);
-        var registers = await RegisterStore.OpenAsync(store, records, retention, CancellationToken.None);
-        var ledger = await RecoveryLedger.OpenAsync(store, savedView: null, "node-1", CancellationToken.None);
+        var violations = new InvariantViolations(TimeProvider.System, NullLogger.Instance);
+        var registers = await RegisterStore.OpenAsync(store, records, retention, violations, CancellationToken.None);
+        var ledger = await RecoveryLedger.OpenAsync(store, savedView: null, "node-1", violations, CancellationToken.None);
         return new(records, new PendingProposals(registers, store.Index, space, replicaCount: 3), ledger, space, time, limits);
     }
 }

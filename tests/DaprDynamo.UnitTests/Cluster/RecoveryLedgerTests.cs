@@ -1,8 +1,11 @@
 using System.Text;
+using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage;
+using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace DaprDynamo.UnitTests.Cluster;
@@ -10,6 +13,7 @@ namespace DaprDynamo.UnitTests.Cluster;
 /// <summary>Tests the persisted format of the ledger, in which a node tracks the partitions that it must copy.</summary>
 public sealed class RecoveryLedgerTests : IAsyncDisposable
 {
+    private readonly InvariantViolations _violations = new(TimeProvider.System, NullLogger.Instance);
     private readonly MemoryRecordStore _store = new(new PartitionSpace(16));
 
     public ValueTask DisposeAsync() => _store.DisposeAsync();
@@ -35,5 +39,19 @@ public sealed class RecoveryLedgerTests : IAsyncDisposable
         Assert.Equal(before, await _store.ReadMetadataAsync("transfer", default));
     }
 
-    private Task<RecoveryLedger> OpenAsync() => RecoveryLedger.OpenAsync(_store, savedView: null, "node-3", default);
+    [Fact]
+    public async Task State_that_violates_an_invariant_is_reported_and_not_stored()
+    {
+        var ledger = await OpenAsync();
+        var before = ledger.State;
+
+        // A purge without a refill would let the node vote without the writes that it has lost.
+        await Assert.ThrowsAsync<StoreInvariantException>(() => ledger.SaveWatermarksAsync(static state => state.WithPurge(1, [])));
+
+        Assert.Same(before, ledger.State);
+        Assert.Null(await _store.ReadMetadataAsync("disk-marks", default));
+        Assert.Equal(1, _violations.Summary?.Count);
+    }
+
+    private Task<RecoveryLedger> OpenAsync() => RecoveryLedger.OpenAsync(_store, savedView: null, "node-3", _violations, default);
 }

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using DaprDynamo.Cluster;
-using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Core.Versioning;
 
-namespace DaprDynamo.SimulationTests.Cluster;
+namespace DaprDynamo.Simulation.Nodes;
 
 /// <summary>Searches the objects that an engine keeps alive, including the state of its waiting tasks.</summary>
 internal static class RetainedValues
@@ -13,24 +13,30 @@ internal static class RetainedValues
     private static readonly ConcurrentDictionary<Type, FieldInfo[]> SearchedFields = new();
 
     /// <summary>Returns the path to each byte array that contains a value. The simulated disk and network are not searched.</summary>
-    internal static IEnumerable<string> Find(StorageNode engine, byte[] value)
+    internal static IEnumerable<string> Find(StorageNode engine, byte[] value) => Walk(engine, isSkipped: static _ => false)
+        .Where(found => found.Item is byte[] bytes && bytes.AsSpan().IndexOf(value) >= 0)
+        .Select(static found => found.Path);
+
+    /// <summary>Returns each record with a value that an object keeps alive, and the path to it.</summary>
+    internal static IEnumerable<(object Record, string Path)> FindRecords(object root, Func<object, bool> isSkipped) =>
+        Walk(root, isSkipped)
+            .Where(static found => found.Item is DottedVersionVectorSet { ValuesSizeBytes: > 0 })
+            .Select(static found => (found.Item, found.Path));
+
+    private static IEnumerable<Reference> Walk(object root, Func<object, bool> isSkipped)
     {
-        var seen = new HashSet<object>(ReferenceEqualityComparer.Instance) { engine };
-        var queue = new Queue<(object Item, string Path)>([(engine, "")]);
+        var seen = new HashSet<object>(ReferenceEqualityComparer.Instance) { root };
+        var queue = new Queue<Reference>([new(root, Name: "", Parent: null)]);
         while (queue.Count > 0)
         {
-            var (item, path) = queue.Dequeue();
-            if (item is byte[] bytes && bytes.AsSpan().IndexOf(value) >= 0)
+            var parent = queue.Dequeue();
+            yield return parent;
+            foreach (var (child, name) in ChildrenOf(parent.Item))
             {
-                yield return path;
-            }
-
-            foreach (var (child, name) in ChildrenOf(item))
-            {
-                var isNew = child is not null && seen.Add(child);
+                var isNew = child is not null && !isSkipped(child) && seen.Add(child);
                 if (isNew)
                 {
-                    queue.Enqueue((child!, path + name));
+                    queue.Enqueue(new(child!, name, parent));
                 }
             }
         }
@@ -48,9 +54,14 @@ internal static class RetainedValues
         }
 
         return SearchedFields.GetOrAdd(item.GetType(), static type => IsSearched(type) ? [.. FieldsOf(type)] : [])
-            .Select(field => (field.GetValue(item), $".{field.Name}"));
+            .Select(field => (field.GetValue(item), field.Name));
     }
 
     private static IEnumerable<FieldInfo> FieldsOf(Type? type) =>
         type is null ? [] : type.GetFields(OwnFields).Where(static field => IsSearched(field.FieldType)).Concat(FieldsOf(type.BaseType));
+
+    private sealed record Reference(object Item, string Name, Reference? Parent)
+    {
+        internal string Path => Parent is null ? "" : $"{Parent.Path}.{Name}";
+    }
 }
