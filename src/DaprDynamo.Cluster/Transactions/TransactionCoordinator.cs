@@ -38,6 +38,8 @@ internal sealed class TransactionCoordinator(
 
     private const int StartOrderRandomBits = 20;
 
+    private readonly TransactionTurns _turns = new(node);
+
     internal async Task<TransactionResult> ExecuteAsync(Transaction transaction, MemoryLease? response, Deadline deadline)
     {
         var plan = TransactionPlan.Of(transaction.Operations);
@@ -50,6 +52,9 @@ internal sealed class TransactionCoordinator(
             return written;
         }
 
+        // The start order follows the turn, or each new turn would abort the transactions that other nodes are running.
+        var trace = BeginTrace(plan);
+        using var turn = await _turns.TakeAsync(plan, deadline);
         var quorum = node.Members.Current.Settings.Quorum;
         var exceedsMajority = quorum.EffectiveQuorum(transaction.Quorum, quorum.WriteQuorum) > Majority.Of(quorum.Replicas);
         var run = new TransactionRun(transaction, plan, identity, CreateStartOrder(), response, deadline)
@@ -57,7 +62,6 @@ internal sealed class TransactionCoordinator(
             ExceedsMajority = exceedsMajority,
             MayRespondEarly = plan.HasWrites && !exceedsMajority && plan.Others.Length < MaxKeysForEarlyResponse && IsClusterHealthy(),
         };
-        var trace = BeginTrace(plan);
         try
         {
             var result = await RunAttemptsAsync(run, trace is { Calls.IsRecording: true } ? steps.TracedIn(trace.Calls) : steps);

@@ -35,6 +35,25 @@ public sealed class ContentionTests
 
     [Fact]
     [Trait("Tier", "Second")]
+    public void Sixty_four_clients_on_five_keys_all_succeed_and_undo_little_work()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var random = new Random(1);
+        var clients = Enumerable.Range(0, 64)
+            .Select(client => scenario.RepeatTransaction(
+                scenario.Cluster.Nodes[client % 3], () => HotKeys.OrderBy(_ => random.Next()).Take(3).Select(key => Put(key, "1"))))
+            .ToList();
+
+        var changes = scenario.CountRegisterChanges(() => scenario.Run(ClientTimeout));
+
+        // Without an abort, each of three replicas of three keys accepts and commits.
+        var results = clients.SelectMany(ofClient => ofClient).ToList();
+        Assert.All(clients, ofClient => Assert.Equal([OperationStatus.Written], ofClient.Select(result => result.Status).Distinct()));
+        Assert.InRange((double)changes / results.Count / (3 * 3 * 2), 0.9, 2);
+    }
+
+    [Fact]
+    [Trait("Tier", "Second")]
     public void Transactions_that_check_the_same_key_never_have_an_unknown_outcome()
     {
         var results = RunClients(300, client => [Check(HotKeys[0], Condition.AnyValue), Put(Key.FromText($"own/{client}"), "1")]);
