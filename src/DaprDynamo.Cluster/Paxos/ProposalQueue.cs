@@ -30,6 +30,7 @@ internal sealed class ProposalQueue(NodeContext node, ProposerState state)
     internal bool MayRunWhileLocked(TransactionStep? step) => step switch
     {
         BeginAttempt or RenewAttempt or AskOutcome or Resolve => true,
+        EvaluatingStep evaluating when evaluating.Replaces(state.Held?.Role) => true,
         Decide { AttemptId: not 0 } decide => state.Attempts?.StateOf(decide.AttemptId) != AttemptState.Running,
 
         // A hedge finds the intent of the first request. If it waited for that intent, it would abort its own attempt.
@@ -119,7 +120,7 @@ internal sealed class ProposalQueue(NodeContext node, ProposerState state)
             FailWhere(
                 queued => queued.Step is EvaluatingStep { ReportsWaiting: true }
                     && node.Time.GetElapsedTime(queued.ArrivedAt) >= WaitReportInterval,
-                queued => queued.Reject(OperationResult.NotExecuted(OperationStatus.Overloaded, node.SelfId) with { IsQueued = true }));
+                queued => queued.Reject(OperationResult.NotExecuted(OperationStatus.StillQueued, node.SelfId)));
         }
     }
 

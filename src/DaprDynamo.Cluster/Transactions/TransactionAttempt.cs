@@ -1,7 +1,10 @@
+using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Invariants;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Transactions;
@@ -37,60 +40,98 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     /// A queued attempt that holds no lock gives up when less time remains. Under overload, the oldest transactions would otherwise take
     /// every lock just before their deadlines, and none would finish.
     /// </summary>
-    private static readonly TimeSpan MinTimeToQueueAgain = ProposalQueue.WaitReportInterval * 2;
+    internal static readonly TimeSpan MinTimeToQueueAgain = ProposalQueue.WaitReportInterval * 2;
 
-    private readonly List<IntentReference> _intents = [];
-    private readonly List<Key> _possiblyLockedKeys = [];
+    private readonly Dictionary<Key, IntentWritten> _intents = [];
+    private readonly HashSet<Key> _possiblyLockedKeys = [];
     private readonly TransactionRecords _records = new(node, run);
     private ulong _id;
 
     // The anchor's proposer, which has begun the attempt.
     private string? _proposerId;
-    private EvaluationWindow _window;
-    private bool _hasIntentThatNeedsCommit;
+
+    // The time by which all keys judge expiry; 0 while each uses the time of its proposer.
+    private long _momentMs;
+
+    // From sending the decision until the anchor rules it out.
+    private bool _mayBeDecided;
 
     /// <summary>Whether the transaction may have taken effect, although <see cref="RunAsync"/> has not reported success.</summary>
     internal bool MayHaveApplied { get; private set; }
 
     private KeyOperations Anchor => run.Plan.Anchor;
 
+    /// <summary>When the evaluations of all intents hold.</summary>
+    private EvaluationWindow Window => _intents.Values.Aggregate(default(EvaluationWindow), static (all, one) => all.Intersect(one.Window));
+
+    private ImmutableArray<IntentReference> IntentsToCommit =>
+        ImmutableArray.CreateRange(run.Plan.Others, static (key, all) => new IntentReference(key.Key, all[key.Key].IntentId), _intents);
+
     /// <returns>The result or failure; null if the attempt was aborted, and another one may succeed.</returns>
     internal async Task<TransactionResult?> RunAsync()
     {
         if (run.Plan.Others.IsEmpty)
         {
-            return await DecideAsync(rejection: null);
+            return await DecideAsync();
         }
 
         var begun = await steps.SendAsync(new BeginAttempt(Anchor.Key), run.Deadline);
-        if (begun.Step is null)
+        if (begun.Step is not AttemptBegun attempt)
         {
             return new(begun);
         }
 
-        _id = begun.Step.Id;
+        _id = attempt.AttemptId;
         _proposerId = begun.Coordinator;
-        var obstacle = await WriteIntentsAsync();
+        var obstacle = await WriteIntentsAsync(run.Plan.Others);
+        obstacle ??= MayValueExpireBeforeDecision() ? await EvaluateAtOneMomentAsync() : null;
         if (obstacle is null)
         {
-            return await DecideAsync(rejection: null);
+            return await DecideAsync();
         }
 
         await AbortAsync();
-        return obstacle.Step?.Outcome switch
+        return obstacle.Step switch
         {
             null => new(obstacle),
-            StepOutcome.Rejected => await DecideAsync(obstacle),
-            StepOutcome.Replayed => await ConfirmAsync(obstacle),
+            TransactionRejected rejected => await StoreRejectionAsync(obstacle, rejected),
+            AlreadyApplied => await ConfirmAsync(obstacle),
             _ => null,
         };
     }
 
-    /// <returns>The result of the first step that prevents the commit; null if all intents are written.</returns>
-    private async Task<OperationResult?> WriteIntentsAsync()
+    private bool MayValueExpireBeforeDecision()
     {
-        var unlocked = new Queue<KeyOperations>(run.Plan.Others);
-        for (var isFirstRound = true; unlocked.Count > 0; isFirstRound = false)
+        var window = Window;
+        var deadlineMs = window.FromMs + (long)run.Deadline.Remaining(node.Time).TotalMilliseconds;
+        return window.HasEndedAt(deadlineMs) && node.Members.Current.AllMembersSupport(Feature.Release6);
+    }
+
+    /// <summary>
+    /// Locks do not stop values from expiring, and among many keys, another attempt would meet the next expiry. So the attempt locks the
+    /// anchor too, and like an <see cref="AtomicRead"/>, judges expiry by the latest time that a proposer has reported. It replaces the
+    /// intents that rely on a value that has expired by then. The decision replaces the anchor's.
+    /// </summary>
+    /// <inheritdoc cref="WriteIntentsAsync" path="/returns"/>
+    private async Task<OperationResult?> EvaluateAtOneMomentAsync()
+    {
+        var obstacle = await WriteIntentsAsync([new(Anchor.Key, Operations: [])]);
+        if (obstacle is not null)
+        {
+            return obstacle;
+        }
+
+        _momentMs = Window.FromMs;
+        return await WriteIntentsAsync(run.Plan.Others.Where(key => _intents[key.Key].Window.HasEndedAt(_momentMs)));
+    }
+
+    private Replacement? ReplacementFor(Key key) => _intents.TryGetValue(key, out var held) ? new(held.IntentId, _momentMs) : null;
+
+    /// <returns>The result of the first step that prevents the commit; null if all intents are written.</returns>
+    private async Task<OperationResult?> WriteIntentsAsync(IEnumerable<KeyOperations> keys)
+    {
+        var unlocked = new Queue<KeyOperations>(keys);
+        for (var isFirstRound = _intents.Count == 0; unlocked.Count > 0; isFirstRound = false)
         {
             // A late attempt cannot be decided, and would only compete with its client's retry for the locks.
             if (LateWrites.RejectionOf(run.Transaction.NotAfterMs, node) is { IsTooLate: true } late)
@@ -117,8 +158,8 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         var renewed = await steps.SendAsync(new RenewAttempt(Anchor.Key, _id), run.Deadline);
 
         // After a failover, another proposer responds "aborted" only because it does not know the attempt.
-        var isInconclusive = renewed.Step is not null && renewed.Coordinator != _proposerId;
-        return isInconclusive || renewed.Step?.Outcome == StepOutcome.Running ? null : renewed;
+        var isFromOtherProposer = renewed.Step is not null && renewed.Coordinator != _proposerId;
+        return isFromOtherProposer || renewed.Step is AttemptReport { Outcome: AttemptOutcome.Running } ? null : renewed;
     }
 
     /// <summary>Locks as many keys as one renewal covers. Those that are queued behind other transactions return to the queue.</summary>
@@ -135,13 +176,14 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
             Identity = run.Identity,
             MayRespondEarly = run.MayRespondEarly,
             ReportsWaiting = true,
+            Replacement = ReplacementFor(key.Key),
         });
         var results = await steps.SendAllAsync(writes, run.Deadline, run.Transaction.MaxReadSizeBytes, run.Response);
         OperationResult? obstacle = null;
         OperationResult? queued = null;
         foreach (var (key, result) in keys.Zip(results))
         {
-            if (result.IsQueued)
+            if (result.Status == OperationStatus.StillQueued)
             {
                 queued = result;
                 unlocked.Enqueue(key);
@@ -158,61 +200,78 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     /// <returns>Why the key prevents the commit; null if it does not.</returns>
     private OperationResult? AddIntent(KeyOperations key, OperationResult result)
     {
-        if (result.Step?.Outcome is not (StepOutcome.Rejected or StepOutcome.Replayed))
+        if (result.Step is not (TransactionRejected or AlreadyApplied))
         {
             _possiblyLockedKeys.Add(key.Key);
         }
 
-        if (result.Step?.Outcome != StepOutcome.Running)
+        // A delayed duplicate of a replacement can still remove the old intent, so the decision must never list that one.
+        if (result.Step is not IntentWritten intent || intent.IntentId == _intents.GetValueOrDefault(key.Key)?.IntentId)
         {
             return result;
         }
 
-        _intents.Add(new(key.Key, result.Step.Id));
-        _window = _window.Intersect(result.Step.Window);
-        _hasIntentThatNeedsCommit |= !result.Step.NeedsNoCommit;
+        _intents[key.Key] = intent;
         return _records.Add(key, result);
     }
 
-    /// <param name="rejection">The result of an intent whose condition has failed; null if there is none.</param>
-    private async Task<TransactionResult?> DecideAsync(OperationResult? rejection)
+    private async Task<TransactionResult?> DecideAsync()
     {
-        if (rejection is not null && !run.Plan.HasWrites)
+        Invariant.Require(
+            _intents.Count == run.Plan.Others.Length + (_intents.ContainsKey(Anchor.Key) ? 1 : 0),
+            "A decision must list an intent for every other key.");
+        var decided = await SendUntilKnownAsync(new(Anchor.Key, _id, run.StartOrder, Anchor.Operations)
         {
-            return TransactionRecords.Reject(rejection);
+            Identity = run.Identity,
+            Intents = IntentsToCommit,
+            Window = Window,
+            Replacement = ReplacementFor(Anchor.Key),
+            ReportsWaiting = _id != 0,
+            NotAfterMs = run.Transaction.NotAfterMs,
+            MayRespondEarly = run.MayRespondEarly && _intents.Values.All(static intent => intent.NeedsNoCommit),
+        });
+        return decided.Step switch
+        {
+            Decided decision when run.Plan.HasWrites => await FinishWriteAsync(decided, decision),
+            Decided => FinishRead(decided),
+            _ => await EndUndecidedAsync(decided),
+        };
+    }
+
+    /// <summary>A write's rejection needs a receipt at the anchor, or a delayed duplicate of the request could still succeed.</summary>
+    /// <param name="rejection">The result of the intent whose condition has failed.</param>
+    private async Task<TransactionResult?> StoreRejectionAsync(OperationResult rejection, TransactionRejected reply)
+    {
+        if (!run.Plan.HasWrites)
+        {
+            return TransactionRecords.Reject(rejection, reply);
         }
 
-        var step = rejection is null
-            ? new Decide(Anchor.Key, _id, run.StartOrder, Anchor.Operations)
-            {
-                Intents = [.. _intents],
-                Window = _window,
-                ReportsWaiting = _id != 0,
-                NotAfterMs = run.Transaction.NotAfterMs,
-                MayRespondEarly = run.MayRespondEarly && !_hasIntentThatNeedsCommit,
-            }
-            : new Decide(Anchor.Key, AttemptId: 0, run.StartOrder, Operations: []) { RejectedNumber = rejection.Step!.RejectedNumber };
-        var decided = await SendUntilKnownAsync(step with { Identity = run.Identity });
-        if (decided.Step?.Outcome == StepOutcome.Committed)
+        var stored = await SendUntilKnownAsync(new(Anchor.Key, AttemptId: 0, run.StartOrder, Operations: [])
         {
-            return run.Plan.HasWrites ? await FinishWriteAsync(decided) : FinishRead(decided);
-        }
+            Identity = run.Identity,
+            RejectedNumber = reply.OperationNumber,
+        });
 
-        if (decided.Step is null && MayHaveApplied)
+        // Only the intent's result has the record that explains the rejection.
+        return await EndUndecidedAsync(stored.Step == reply ? rejection with { RetryKind = stored.RetryKind } : stored);
+    }
+
+    private async Task<TransactionResult?> EndUndecidedAsync(OperationResult result)
+    {
+        if (result.Step is null && MayHaveApplied)
         {
             // The intents must stay, because the decision may be chosen.
-            return new(decided);
+            return new(result);
         }
 
-        MayHaveApplied |= decided.Step?.Outcome == StepOutcome.Ended;
+        MayHaveApplied |= result.Step is AttemptReport { Outcome: AttemptOutcome.Ended };
         await AbortAsync();
-        return decided.Step?.Outcome switch
+        return result.Step switch
         {
-            null => new(decided),
-            StepOutcome.Replayed => await ConfirmAsync(decided),
-            StepOutcome.Rejected when decided.Step.RejectedNumber == rejection?.Step!.RejectedNumber =>
-                TransactionRecords.Reject(rejection with { RetryKind = decided.RetryKind }),
-            StepOutcome.Rejected => TransactionRecords.Reject(decided),
+            null => new(result),
+            AlreadyApplied => await ConfirmAsync(result),
+            TransactionRejected rejected => TransactionRecords.Reject(result, rejected),
             _ => null,
         };
     }
@@ -222,15 +281,17 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         for (var unknownCount = 0; ;)
         {
             var result = await steps.SendAsync(step, run.Deadline, run.Response);
+            var isQueued = result.Status == OperationStatus.StillQueued;
             var isUnknown = result.Effect == OperationEffect.Unknown;
             MayHaveApplied |= isUnknown;
+            _mayBeDecided = result.Step is null ? MayHaveApplied : result.Step is Decided;
             unknownCount += isUnknown ? 1 : 0;
-            if (!(isUnknown || result.IsQueued) || unknownCount == MaxDecideRequests || run.Deadline.HasPassed(node.Time))
+            if (!(isUnknown || isQueued) || unknownCount == MaxDecideRequests || run.Deadline.HasPassed(node.Time))
             {
                 return result;
             }
 
-            if (result.IsQueued)
+            if (isQueued)
             {
                 // If the renewal fails, so does the next request.
                 await RenewAsync();
@@ -238,7 +299,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         }
     }
 
-    private TransactionResult? FinishRead(OperationResult decided)
+    private TransactionResult FinishRead(OperationResult decided)
     {
         if (_id != 0)
         {
@@ -247,18 +308,10 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         }
 
         var tooLarge = _records.Add(Anchor, decided);
-        if (tooLarge is not null)
-        {
-            return new(tooLarge);
-        }
-
-        // Locks do not stop time. Another key may have been read after a value expired, so read again.
-        var now = node.ClusterTime.Read();
-        var isOutdated = _id != 0 && _records.Values.Any(record => now.HasPassed(record.EarliestExpiresAtMs));
-        return isOutdated ? null : _records.Succeed(decided);
+        return tooLarge is null ? _records.Succeed(decided) : new(tooLarge);
     }
 
-    private async Task<TransactionResult> FinishWriteAsync(OperationResult decided)
+    private async Task<TransactionResult> FinishWriteAsync(OperationResult decided, Decided decision)
     {
         MayHaveApplied = true;
         _records.Add(Anchor, decided);
@@ -267,13 +320,13 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
             node.Transactions.CountMultiKeyWrite();
         }
 
-        var isFinishing = decided.Step!.NeedsNoCommit && TryFinishInBackground();
+        var isFinishing = decision.NeedsNoCommit && TryFinishInBackground();
         if (isFinishing)
         {
             return _records.Succeed(decided);
         }
 
-        var isVisible = _id == 0 || await steps.FinishAsync(Anchor.Key, new(_id, [.. _intents]), run.Deadline);
+        var isVisible = _id == 0 || await steps.FinishAsync(Anchor.Key, GetChosenDecision(), run.Deadline);
         if (!isVisible)
         {
             return new(new(OperationStatus.QuorumNotReached, decided.Coordinator, OperationEffect.Unknown));
@@ -282,9 +335,16 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         return run.ExceedsMajority ? await ConfirmAsync(decided) : _records.Succeed(decided);
     }
 
+    private Decision GetChosenDecision()
+    {
+        Invariant.Require(_mayBeDecided, "Intents must be committed only after their decision.");
+        Invariant.Require(!Window.IsEmpty, "The conditions of a committed transaction must hold at one moment.");
+        return new(_id, IntentsToCommit);
+    }
+
     private bool TryFinishInBackground()
     {
-        var decision = new Decision(_id, [.. _intents]);
+        var decision = GetChosenDecision();
         return background.TryStart(() => steps.FinishAsync(Anchor.Key, decision, Deadline.After(CleanupTimeout, node.Time)));
     }
 
@@ -311,6 +371,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     /// <summary>Removes the intents of an attempt that can no longer be decided. Those that remain are removed when they are met.</summary>
     private async Task AbortAsync()
     {
+        Invariant.Require(!_mayBeDecided, "Intents must stay while their decision may be chosen.");
         List<Resolve> aborts = [.. _possiblyLockedKeys.Select(key => new Resolve(key, _id, IntentId: 0, IsCommitted: false))];
         _possiblyLockedKeys.Clear();
         if (run.Deadline.HasPassed(node.Time))

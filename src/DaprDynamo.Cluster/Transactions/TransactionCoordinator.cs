@@ -5,6 +5,7 @@ using DaprDynamo.Cluster.Operations;
 using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Invariants;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Transactions;
@@ -37,6 +38,8 @@ internal sealed class TransactionCoordinator(
 
     private const int StartOrderRandomBits = 20;
 
+    private readonly TransactionTurns _turns = new(node);
+
     internal async Task<TransactionResult> ExecuteAsync(Transaction transaction, MemoryLease? response, Deadline deadline)
     {
         var plan = TransactionPlan.Of(transaction.Operations);
@@ -49,6 +52,9 @@ internal sealed class TransactionCoordinator(
             return written;
         }
 
+        // The start order follows the turn, or each new turn would abort the transactions that other nodes are running.
+        var trace = BeginTrace(plan);
+        using var turn = await _turns.TakeAsync(plan, deadline);
         var quorum = node.Members.Current.Settings.Quorum;
         var exceedsMajority = quorum.EffectiveQuorum(transaction.Quorum, quorum.WriteQuorum) > Majority.Of(quorum.Replicas);
         var run = new TransactionRun(transaction, plan, identity, CreateStartOrder(), response, deadline)
@@ -56,7 +62,6 @@ internal sealed class TransactionCoordinator(
             ExceedsMajority = exceedsMajority,
             MayRespondEarly = plan.HasWrites && !exceedsMajority && plan.Others.Length < MaxKeysForEarlyResponse && IsClusterHealthy(),
         };
-        var trace = BeginTrace(plan);
         try
         {
             var result = await RunAttemptsAsync(run, trace is { Calls.IsRecording: true } ? steps.TracedIn(trace.Calls) : steps);
@@ -65,6 +70,13 @@ internal sealed class TransactionCoordinator(
             var outcome = result.Outcome with { Coordinator = node.SelfId };
             trace?.Complete(outcome.IsFinal ? new(outcome.Status, node.SelfId, outcome.Effect) : outcome);
             return result;
+        }
+        catch (InvariantViolationException violation)
+        {
+            // The keys' proposers finish or abort the attempt, as after a crash of this node.
+            node.Violations.Report(violation.Message);
+            trace?.Fail(violation);
+            return new(new(OperationStatus.Failed, node.SelfId, OperationEffect.Unknown));
         }
         catch (Exception failure)
         {
@@ -148,7 +160,12 @@ internal sealed class TransactionCoordinator(
         var replicaCount = node.Members.Current.PreferenceListOf(plan.Anchor.Key).ReplicaIds.Length;
 
         // A step with an unknown outcome changes nothing, unless it is the decision.
-        var failure = cause with { Effect = OperationEffect.None, ReplicaCount = Math.Max(cause.ReplicaCount, replicaCount) };
+        var failure = cause with
+        {
+            Status = cause.Status == OperationStatus.StillQueued ? OperationStatus.Overloaded : cause.Status,
+            Effect = OperationEffect.None,
+            ReplicaCount = Math.Max(cause.ReplicaCount, replicaCount),
+        };
         return new(failure.After(mayHaveApplied ? OperationEffect.Unknown : OperationEffect.None, replicaCount));
     }
 
