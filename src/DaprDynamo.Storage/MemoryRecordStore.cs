@@ -35,7 +35,7 @@ public sealed partial class MemoryRecordStore : IRecordStore
     /// <param name="generation">The store's generation, at least 1; null for a random one.</param>
     /// <param name="maxSizeBytes">
     /// The size limit for keys and values, in bytes; at least 1. A change that would exceed it fails with <see cref="StoreFullException"/>.
-    /// Its last part is reserved for deletes. A change that frees space always succeeds.
+    /// Deletes may exceed it by a small reserve. A change that frees space always succeeds.
     /// </param>
     /// <exception cref="ArgumentOutOfRangeException">The generation or the size is out of range.</exception>
     public MemoryRecordStore(PartitionSpace space, ulong? generation = null, long maxSizeBytes = DefaultMaxSizeBytes)
@@ -244,7 +244,8 @@ public sealed partial class MemoryRecordStore : IRecordStore
     private static long SizeBytesOf(Key key, StoredRegister? register) =>
         register is null ? 0 : RecordOverheadSizeBytes + key.Utf8.Length + register.Bytes.Length;
 
-    private long FreeBytesFor(SpaceUse use) => _maxSizeBytes - _sizeBytes - SpaceReserve.FreeBytesRequiredAfter(use, _maxSizeBytes);
+    private long FreeBytesFor(SpaceUse use) => _maxSizeBytes - _sizeBytes
+        + SpaceReserve.FreeBytesRequiredAfter(SpaceUse.Value, _maxSizeBytes) - SpaceReserve.FreeBytesRequiredAfter(use, _maxSizeBytes);
 
     private void AdjustSizeWithinLimit(long byBytes, SpaceUse use = SpaceUse.Deletion)
     {
