@@ -22,7 +22,12 @@ internal sealed class HappyEyeballs(
 
     internal static Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>> ConnectCallback { get; } =
         static async (context, cancellationToken) =>
-            new NetworkStream(await Default.ConnectAsync(context.DnsEndPoint, cancellationToken).ConfigureAwait(false), ownsSocket: true);
+        {
+            var socket = await Default.ConnectAsync(context.DnsEndPoint, cancellationToken).ConfigureAwait(false);
+            return context.InitialRequestMessage.RequestUri?.Scheme == Uri.UriSchemeHttps
+                ? await HandshakeLimiter.Default.OpenAsync(context.DnsEndPoint, socket, cancellationToken).ConfigureAwait(false)
+                : new NetworkStream(socket, ownsSocket: true);
+        };
 
     /// <returns>The first socket that connects. All others are closed.</returns>
     /// <exception cref="SocketException">The name does not resolve, or all addresses failed.</exception>
