@@ -117,6 +117,11 @@ internal static class SimulationCommand
         }
 
         var result = SimulationRun.Execute(options, withTrace ? new RunTrace(Console.Out) : null);
+        foreach (var line in result.Coverage.DescribeVerdicts())
+        {
+            Console.WriteLine(line);
+        }
+
         foreach (var violation in result.Violations)
         {
             Console.WriteLine($"VIOLATION {violation}");

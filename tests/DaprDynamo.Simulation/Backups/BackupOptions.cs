@@ -9,7 +9,7 @@ namespace DaprDynamo.Simulation.Backups;
 /// <param name="Prefix">The prefix of the keys; empty for all keys.</param>
 internal sealed record BackupOptions(TimeSpan IntervalMean, int PageLimit, TimeSpan PageDelayMean, string Prefix = "")
 {
-    private const double RunShare = 0.6;
+    private const double RunShare = 0.4;
 
     /// <summary>How long the scan runs between two catch-ups.</summary>
     internal TimeSpan CatchUpInterval { get; init; } = TimeSpan.FromMilliseconds(50);

@@ -29,6 +29,9 @@ internal sealed class BackupsAreConsistent(Simulator simulator, SimulatedCluster
 
     internal IReadOnlyList<TakenBackup> Backups => _tool.Backups;
 
+    /// <inheritdoc cref="IMonitor.Excuse"/>
+    internal string? Excuse => Backups.Any(static backup => backup.NotConsistentReason is null) ? null : "no consistent backup";
+
     internal void Start()
     {
         _tool.Start();

@@ -53,9 +53,14 @@ internal sealed class BatchReport(IAnsiConsole console)
         WriteLine($"listings: {coverage.Lists:N0} checked");
         WriteLine($"copy counts: {coverage.WritesChecked:N0} writes checked in {coverage.RunsWithCopyChecks:N0} runs");
         WriteLine($"disk polls during ring changes: {coverage.PollsDuringChanges:N0}");
-        var concurrentChecks = coverage.RunsWithChangeChecks;
-        WriteLine($"runs with ring changes: {coverage.RunsWithChanges:N0} checked for reads, {concurrentChecks:N0} for concurrent changes");
+        WriteLine($"runs with ring changes: {coverage.RunsWithChanges:N0} checked for reads");
         WriteLine($"mirrors: {coverage.MirrorEvents:N0} events checked, {coverage.MirrorGaps:N0} gaps");
+        WriteLine($"runs that reached each check:");
+        foreach (var line in coverage.DescribeVerdicts())
+        {
+            WriteLine($"  {line}");
+        }
+
         WriteLine($"{tally.SeedCount / elapsed.TotalSeconds:N1} seeds per second, {elapsed.TotalSeconds:N1} s");
         WriteLine($"digest {tally.Digest:x16}");
         WriteLine($"{tally.FailureCount} failures");

@@ -24,6 +24,9 @@ internal static class AllCheckers
         new StreamsHaveNoGaps(),
     ];
 
+    internal static IEnumerable<CheckVerdict> VerdictsOf(CheckedRun run) =>
+        Checkers.Select(checker => new CheckVerdict(checker.GetType().Name, checker.ExcuseFor(run)));
+
     internal static IEnumerable<string> Check(CheckedRun run) =>
         Checkers.SelectMany(checker => checker.Check(run).Select(violation => $"{checker.GetType().Name}: {violation}"));
 }

@@ -6,6 +6,8 @@ namespace DaprDynamo.Simulation.Checkers;
 /// </summary>
 internal sealed class ChosenWritesAreFinal : IChecker
 {
+    public string? ExcuseFor(CheckedRun run) => run.Registers.ChosenValues.Any() ? null : "no chosen writes";
+
     public IEnumerable<string> Check(CheckedRun run)
     {
         foreach (var choices in run.Registers.ChosenValues.GroupBy(chosen => chosen.Text))

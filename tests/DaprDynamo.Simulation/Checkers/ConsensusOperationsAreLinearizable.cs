@@ -16,6 +16,9 @@ namespace DaprDynamo.Simulation.Checkers;
 /// </summary>
 internal sealed class ConsensusOperationsAreLinearizable : IChecker
 {
+    public string? ExcuseFor(CheckedRun run) =>
+        run.History.Any(static entry => entry.Operation.IsLinearizable) ? null : Excuses.NoLinearizableOperations;
+
     public IEnumerable<string> Check(CheckedRun run) =>
         run.History.Where(entry => entry.Operation.IsLinearizable).GroupBy(entry => entry.Key).SelectMany(key => CheckKey(run, key));
 

@@ -8,6 +8,8 @@ internal sealed class DeletedDataStaysDeleted : IChecker
 {
     internal const string Auditor = "auditor";
 
+    public string? ExcuseFor(CheckedRun run) => run.History.Any(static entry => entry.IsAcknowledgedDelete) ? null : Excuses.NoDeletes;
+
     public IEnumerable<string> Check(CheckedRun run)
     {
         foreach (var entry in run.History.Where(entry => entry.IsAcknowledgedDelete))

@@ -15,6 +15,13 @@ internal sealed class EventKindsAreRight : IChecker
     /// <summary>The maximum time between a change to a key and the last watch event that reports it.</summary>
     private static readonly TimeSpan MaxEventDelay = TimeSpan.FromSeconds(4);
 
+    public string? ExcuseFor(CheckedRun run) => run switch
+    {
+        { Mirrors.Events.Count: 0 } => Excuses.NoMirrors,
+        { MirrorGuarantee: not MirrorGuarantee.Healthy } => Excuses.OtherFaults,
+        _ => null,
+    };
+
     public IEnumerable<string> Check(CheckedRun run) =>
         from received in run.MirrorGuarantee == MirrorGuarantee.Healthy ? run.Mirrors.Events : []
         where received.SteadyFor > MaxEventDelay

@@ -12,6 +12,8 @@ namespace DaprDynamo.Simulation.Checkers;
 /// </summary>
 internal sealed class EventsAreReal : IChecker
 {
+    public string? ExcuseFor(CheckedRun run) => run.Mirrors.Events.Count > 0 ? null : Excuses.NoMirrors;
+
     public IEnumerable<string> Check(CheckedRun run)
     {
         foreach (var received in run.Mirrors.Events)

@@ -3,6 +3,8 @@ namespace DaprDynamo.Simulation.Checkers;
 /// <summary>Checks that all hints have been delivered once the cluster has converged.</summary>
 internal sealed class HintsAreDrained : IChecker
 {
+    public string? ExcuseFor(CheckedRun run) => run.Snapshots.Count > 0 ? null : Excuses.NotConverged;
+
     public IEnumerable<string> Check(CheckedRun run) => run.Snapshots.SelectMany(Check);
 
     internal static IEnumerable<string> Check(ClusterSnapshot snapshot) =>

@@ -11,6 +11,8 @@ namespace DaprDynamo.Simulation.Checkers;
 /// </summary>
 internal sealed class IfMatchIsHonored : IChecker
 {
+    public string? ExcuseFor(CheckedRun run) => run.History.Any(static entry => entry.IfMatch is not null) ? null : "no If-Match";
+
     public IEnumerable<string> Check(CheckedRun run) =>
         from key in run.History.GroupBy(entry => entry.Key)
         from entry in key

@@ -14,14 +14,19 @@ internal sealed class LeasesAreExclusive : IChecker
     /// <summary>How long before the end of the TTL a client gives up its lease.</summary>
     private static readonly TimeSpan LeaseMargin = TimeSpan.FromSeconds(2);
 
+    public string? ExcuseFor(CheckedRun run) => run.History.Any(IsGrant) ? null : "no leases";
+
     public IEnumerable<string> Check(CheckedRun run) =>
         from key in run.History.GroupBy(entry => entry.Key)
         from grant in key
-        where grant.IsAcknowledgedRenewal || grant is { LeaseTtl: not null, IsAcknowledgedWrite: true, Result.Versions.IsLive: true }
+        where IsGrant(grant)
         from rival in key
         where rival.Number != grant.Number && HasFoundNoValue(rival) && IsWithinLease(run, rival, grant)
         where !key.Any(other => other.InvokedAt < rival.CompletedAt && MayHaveRemoved(run, other, grant))
         select $"key '{key.Key}': {rival} found no value before the expiry set by {grant}.";
+
+    private static bool IsGrant(HistoryEntry entry) =>
+        entry.IsAcknowledgedRenewal || entry is { LeaseTtl: not null, IsAcknowledgedWrite: true, Result.Versions.IsLive: true };
 
     private static bool IsAcquisition(HistoryEntry entry) => entry.Operation is WriteKey { IsLinearizable: true, Verb: Verb.Create };
 

@@ -11,6 +11,14 @@ namespace DaprDynamo.Simulation.Checkers;
 /// </summary>
 internal sealed class ListingsAreComplete : IChecker
 {
+    public string? ExcuseFor(CheckedRun run) => run switch
+    {
+        { Listings.Count: 0 } => "no listings",
+        _ when ReadsSeeAcknowledgedWrites.ExcuseForMissedWrites(run) is { } excuse => excuse,
+        _ when !RequiredKeys(run).Any() => "no key that had to be listed",
+        _ => null,
+    };
+
     public IEnumerable<string> Check(CheckedRun run)
     {
         foreach (var list in run.Listings)

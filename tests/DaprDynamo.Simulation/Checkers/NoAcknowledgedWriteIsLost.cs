@@ -6,6 +6,8 @@ namespace DaprDynamo.Simulation.Checkers;
 /// </summary>
 internal sealed class NoAcknowledgedWriteIsLost : IChecker
 {
+    public string? ExcuseFor(CheckedRun run) => run.History.Any(static entry => entry.IsAcknowledgedWrite) ? null : Excuses.NoWrites;
+
     public IEnumerable<string> Check(CheckedRun run) =>
         from snapshot in run.Snapshots
         from history in run.Writes.Keys

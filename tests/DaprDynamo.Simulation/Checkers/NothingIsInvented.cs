@@ -11,6 +11,8 @@ namespace DaprDynamo.Simulation.Checkers;
 /// </summary>
 internal sealed class NothingIsInvented : IChecker
 {
+    public string? ExcuseFor(CheckedRun run) => run.Writes.ObservedSiblings.Count > 0 ? null : Excuses.NoWrites;
+
     public IEnumerable<string> Check(CheckedRun run) => CheckValues(run).Concat(CheckContexts(run));
 
     private static IEnumerable<string> CheckValues(CheckedRun run)

@@ -15,6 +15,9 @@ namespace DaprDynamo.Simulation.Checkers;
 /// </summary>
 internal sealed class ReadsSeeAcknowledgedWrites : IChecker
 {
+    public string? ExcuseFor(CheckedRun run) =>
+        ExcuseForMissedWrites(run) ?? (RequiredWrites(run).Any() ? null : "no intersecting quorums");
+
     public IEnumerable<string> Check(CheckedRun run)
     {
         var observedDots = run.Writes.ObservedSiblings.GroupBy(seen => seen.Key)
@@ -38,8 +41,14 @@ internal sealed class ReadsSeeAcknowledgedWrites : IChecker
     /// Returns whether reads in this run may miss acknowledged writes: a disk was lost, or a member that was partitioned or paused may have
     /// missed a ring change and used a stale ring view.
     /// </summary>
-    internal static bool MayReadsMissWrites(CheckedRun run) =>
-        (run.DisksReplaced > 0 && !run.LostOnlyRemovedMembersDisk) || (run.RingChangeCount > 0 && run.MayIsolateNodes);
+    internal static bool MayReadsMissWrites(CheckedRun run) => ExcuseForMissedWrites(run) is not null;
+
+    internal static string? ExcuseForMissedWrites(CheckedRun run) => run switch
+    {
+        { DisksReplaced: > 0, LostOnlyRemovedMembersDisk: false } => Excuses.DataLoss,
+        { RingChangeCount: > 0, MayIsolateNodes: true } => Excuses.Isolation,
+        _ => null,
+    };
 
     /// <summary>Whether a write's quorum intersects every read quorum of the default size.</summary>
     internal static bool IntersectsReadQuorums(QuorumSettings quorum, HistoryEntry write) =>

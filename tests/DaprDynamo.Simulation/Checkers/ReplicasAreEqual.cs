@@ -10,6 +10,8 @@ namespace DaprDynamo.Simulation.Checkers;
 /// </summary>
 internal sealed class ReplicasAreEqual : IChecker
 {
+    public string? ExcuseFor(CheckedRun run) => run.Snapshots.Count > 0 ? null : Excuses.NotConverged;
+
     public IEnumerable<string> Check(CheckedRun run) => run.Snapshots.SelectMany(snapshot => Check(run, snapshot));
 
     internal static IEnumerable<string> Check(CheckedRun run, ClusterSnapshot snapshot)

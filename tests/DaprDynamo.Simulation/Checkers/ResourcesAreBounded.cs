@@ -6,6 +6,8 @@ namespace DaprDynamo.Simulation.Checkers;
 /// </summary>
 internal sealed class ResourcesAreBounded : IChecker
 {
+    public string? ExcuseFor(CheckedRun run) => run.IdleNodes.Count > 0 ? null : Excuses.NotConverged;
+
     public IEnumerable<string> Check(CheckedRun run) => CheckContexts(run).Concat(CheckPendingWork(run));
 
     private static IEnumerable<string> CheckContexts(CheckedRun run)

@@ -11,6 +11,8 @@ namespace DaprDynamo.Simulation.Checkers;
 /// </summary>
 internal sealed class SiblingsAreMaximal : IChecker
 {
+    public string? ExcuseFor(CheckedRun run) => run.Writes.ObservedSiblings.Count > 0 ? null : Excuses.NoWrites;
+
     public IEnumerable<string> Check(CheckedRun run)
     {
         foreach (var entry in run.History.Where(entry => entry.IsSuccessfulRead))

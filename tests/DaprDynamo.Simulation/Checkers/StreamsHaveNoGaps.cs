@@ -11,6 +11,13 @@ internal sealed class StreamsHaveNoGaps : IChecker
 {
     private static readonly TimeSpan PositionLifetime = TimeSpan.FromMinutes(10);
 
+    public string? ExcuseFor(CheckedRun run) => run switch
+    {
+        { Mirrors.Events.Count: 0 } => Excuses.NoMirrors,
+        { MirrorGuarantee: < MirrorGuarantee.NoGaps } => Excuses.OtherFaults,
+        _ => null,
+    };
+
     public IEnumerable<string> Check(CheckedRun run) =>
         from gap in run.MirrorGuarantee >= MirrorGuarantee.NoGaps ? run.Mirrors.Gaps : []
         where gap.PositionAge <= PositionLifetime

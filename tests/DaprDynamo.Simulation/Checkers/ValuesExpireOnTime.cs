@@ -13,6 +13,8 @@ internal sealed class ValuesExpireOnTime : IChecker
     /// <summary>The maximum difference between the nodes' estimates of the cluster time.</summary>
     internal const long ClockToleranceMs = 1_500;
 
+    public string? ExcuseFor(CheckedRun run) => run.History.Any(static entry => entry.SetsExpiry) ? null : Excuses.NoExpiry;
+
     public IEnumerable<string> Check(CheckedRun run) =>
         run.History.Any(static entry => entry.SetsExpiry) ? CheckReads(run).Concat(CheckResurrections(run)) : [];
 

@@ -1,5 +1,6 @@
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Checkers;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Runs;
@@ -12,7 +13,7 @@ namespace DaprDynamo.Simulation.Mirrors;
 /// from the store for only a few seconds without an event. That is checked throughout a run without faults, and otherwise once the replicas
 /// have converged. At the end of the run, no key may differ.
 /// </summary>
-internal sealed class MirrorMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions run, SeedStreams streams)
+internal sealed class MirrorMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions run, SeedStreams streams) : IMonitor
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
@@ -41,7 +42,9 @@ internal sealed class MirrorMonitor(Simulator simulator, SimulatedCluster cluste
 
     internal StoredStates States { get; } = new();
 
-    internal IReadOnlyList<string> Violations => _violations;
+    public IReadOnlyList<string> Violations => _violations;
+
+    public string? Excuse => run.Mirrors is null ? Excuses.NoMirrors : null;
 
     internal void Start()
     {

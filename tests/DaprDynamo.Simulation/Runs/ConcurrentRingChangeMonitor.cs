@@ -1,25 +1,30 @@
 using System.Globalization;
+using DaprDynamo.Simulation.Checkers;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Time;
 
 namespace DaprDynamo.Simulation.Runs;
 
 /// <summary>Checks that no node ever sees two concurrent ring changes, in runs without network partitions or process pauses.</summary>
-internal sealed class ConcurrentRingChangeMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options)
+internal sealed class ConcurrentRingChangeMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options) : IMonitor
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly List<string> _violations = [];
     private bool _isOver;
 
-    internal IReadOnlyList<string> Violations => _violations;
+    public IReadOnlyList<string> Violations => _violations;
 
-    internal bool IsApplicable =>
-        options.Changes.Kinds.Count > 0 && options.LongPartition is null && !options.Faults.MayIsolateNodes;
+    public string? Excuse => options switch
+    {
+        { Changes.Kinds.Count: 0 } => Excuses.NoRingChanges,
+        { LongPartition: not null } or { Faults.MayIsolateNodes: true } => Excuses.Isolation,
+        _ => null,
+    };
 
     internal void Start()
     {
-        if (IsApplicable)
+        if (Excuse is null)
         {
             simulator.Schedule(PollInterval, null, Poll);
         }

@@ -22,7 +22,7 @@ namespace DaprDynamo.Simulation.Runs;
 /// the owner already had the record, only a surplus copy is lost. An accepted proposal counts as a copy of a linearizable write.
 /// </para>
 /// </summary>
-internal sealed class CopyCountMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options, History history)
+internal sealed class CopyCountMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options, History history) : IMonitor
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
@@ -31,7 +31,14 @@ internal sealed class CopyCountMonitor(Simulator simulator, SimulatedCluster clu
     private readonly List<string> _violations = [];
     private bool _isOver;
 
-    internal IReadOnlyList<string> Violations => _violations;
+    public IReadOnlyList<string> Violations => _violations;
+
+    public string? Excuse => options switch
+    {
+        { Changes.Kinds.Count: 0 } => Excuses.NoRingChanges,
+        _ when _peakReplicas.Count == 0 => "no write that had to keep its copies",
+        _ => null,
+    };
 
     /// <summary>The number of writes whose copies were counted while a ring change was in progress and no node had crashed yet.</summary>
     internal int WritesChecked { get; private set; }

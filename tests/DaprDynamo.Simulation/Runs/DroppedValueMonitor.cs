@@ -1,6 +1,7 @@
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Checkers;
 using DaprDynamo.Simulation.Faults;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Time;
@@ -11,12 +12,22 @@ namespace DaprDynamo.Simulation.Runs;
 /// Checks that no disk stores a value without its bytes before it has expired, which includes every renewed copy. It remembers the bytes,
 /// so that the checkers can still tell which write a dropped value belongs to.
 /// </summary>
-internal sealed class DroppedValueMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options)
+internal sealed class DroppedValueMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options) : IMonitor
 {
     private readonly Dictionary<(Key Key, Dot Dot), ReadOnlyMemory<byte>> _values = [];
     private readonly List<string> _violations = [];
 
-    internal IReadOnlyList<string> Violations => _violations;
+    public IReadOnlyList<string> Violations => _violations;
+
+    public string? Excuse => options switch
+    {
+        _ when !IsTimeRight => Excuses.WrongClocks,
+        { Clients.Expiry: null } => Excuses.NoExpiry,
+        _ => null,
+    };
+
+    // If the clocks of a majority jump ahead, values do expire early.
+    private bool IsTimeRight => !options.Faults.Kinds.Contains(FaultKind.ClockJump);
 
     internal void Start()
     {
@@ -51,15 +62,13 @@ internal sealed class DroppedValueMonitor(Simulator simulator, SimulatedCluster 
 
     private void Check(SimulatedNode node, Key key, DottedVersionVectorSet record)
     {
-        // If the clocks of a majority jump ahead, values do expire early.
-        var isTimeRight = !options.Faults.Kinds.Contains(FaultKind.ClockJump);
         foreach (var sibling in record.Siblings)
         {
             if (!sibling.IsValueDropped)
             {
                 _values.TryAdd((key, sibling.Dot), sibling.Value);
             }
-            else if (isTimeRight && sibling.ExpiresAtMs > SimulatedClock.UnixMsAt(simulator.Now) && _violations.Count == 0)
+            else if (IsTimeRight && sibling.ExpiresAtMs > SimulatedClock.UnixMsAt(simulator.Now) && _violations.Count == 0)
             {
                 _violations.Add($"{nameof(DroppedValueMonitor)}: key '{key}': {node.NodeId} has dropped {sibling.Dot} before its expiry.");
             }

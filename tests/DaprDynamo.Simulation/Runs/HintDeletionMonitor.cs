@@ -2,6 +2,7 @@ using System.Globalization;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Checkers;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Faults;
 using DaprDynamo.Simulation.Nodes;
@@ -14,7 +15,7 @@ namespace DaprDynamo.Simulation.Runs;
 /// of the run other replicas have usually repaired the owner. In runs in which hints can exceed their maximum age, enough other
 /// replicas may store the writes instead. It applies to runs in which nothing removes records from disks.
 /// </summary>
-internal sealed class HintDeletionMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options)
+internal sealed class HintDeletionMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options) : IMonitor
 {
     private const long MinHintAgeMs = 60 * 60 * 1000;
 
@@ -23,12 +24,20 @@ internal sealed class HintDeletionMonitor(Simulator simulator, SimulatedCluster 
 
     private readonly List<string> _violations = [];
 
-    internal IReadOnlyList<string> Violations => _violations;
+    public IReadOnlyList<string> Violations => _violations;
+
+    public string? Excuse => options switch
+    {
+        { Clients.MayRemoveRecords: true } => Excuses.Deletes,
+        { Changes.Kinds.Count: > 0 } => Excuses.RingChanges,
+        { Restore: not null } => Excuses.DataLoss,
+        _ when options.Faults.Kinds.Intersect(ExemptingFaults).Any() => Excuses.DataLoss,
+        _ => null,
+    };
 
     internal void Start()
     {
-        if (!options.Clients.MayRemoveRecords && options.Changes.Kinds.Count == 0 && !options.Faults.Kinds.Intersect(ExemptingFaults).Any()
-            && options.Restore is null)
+        if (Excuse is null)
         {
             foreach (var node in cluster.Nodes)
             {

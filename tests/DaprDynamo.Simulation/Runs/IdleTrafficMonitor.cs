@@ -2,6 +2,7 @@ using System.Globalization;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Simulation.Checkers;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Progress;
 using DaprDynamo.Simulation.Time;
@@ -11,7 +12,7 @@ namespace DaprDynamo.Simulation.Runs;
 /// <summary>
 /// Checks that an idle cluster sends little traffic: heartbeats, periodic anti-entropy, and a few requests per tombstone.
 /// </summary>
-internal sealed class IdleTrafficMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options)
+internal sealed class IdleTrafficMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options) : IMonitor
 {
     // The number of requests of one type that a node may send to one peer on top of the steady rate. It is three times the largest burst
     // that was observed from correct nodes.
@@ -24,7 +25,9 @@ internal sealed class IdleTrafficMonitor(Simulator simulator, SimulatedCluster c
     private readonly List<string> _violations = [];
     private TimeSpan _beganAt;
 
-    internal IReadOnlyList<string> Violations => _violations;
+    public IReadOnlyList<string> Violations => _violations;
+
+    public string? Excuse => _beganAt == default ? Excuses.NotConverged : null;
 
     /// <summary>
     /// The number of extra requests that an idle node may send because watching clients are still reading old change log entries. It is

@@ -26,14 +26,11 @@ internal sealed class InvariantMonitors(Simulator simulator, SimulatedCluster cl
 
     internal ConcurrentRingChangeMonitor ConcurrentRingChanges { get; } = new(simulator, cluster, options);
 
-    internal IEnumerable<string> Violations =>
-        [
-            .. CopyCounts.Violations, .. ConcurrentRingChanges.Violations, .. _hints.Violations, .. _records.Violations,
-            .. _transfers.Violations,
-            .. _refills.Violations,
-            .. _majorities.Violations, .. Registers.Violations, .. Restores.Violations, .. _idleTraffic.Violations,
-            .. _lateWrites.Violations, .. _rivals.Violations, .. DroppedValues.Violations,
-        ];
+    internal IEnumerable<IMonitor> All =>
+    [
+        CopyCounts, ConcurrentRingChanges, _hints, _records, _transfers, _refills, _majorities, Registers, Restores, _idleTraffic,
+        _lateWrites, _rivals, DroppedValues,
+    ];
 
     internal void Start()
     {

@@ -14,7 +14,7 @@ namespace DaprDynamo.Simulation.Runs;
 /// It checks during the ring change, because the key's next write or repair would hide the gap. It applies to linearizable writes and
 /// strict majority quorums, in runs in which no record or disk is removed.
 /// </summary>
-internal sealed class LateWriteMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options, History history)
+internal sealed class LateWriteMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options, History history) : IMonitor
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
@@ -22,11 +22,18 @@ internal sealed class LateWriteMonitor(Simulator simulator, SimulatedCluster clu
     private readonly List<string> _violations = [];
     private bool _isOver;
 
-    internal IReadOnlyList<string> Violations => _violations;
+    public IReadOnlyList<string> Violations => _violations;
+
+    public string? Excuse => options switch
+    {
+        { Changes.Kinds.Count: 0 } => Excuses.NoRingChanges,
+        { Clients.MayRemoveRecords: true } => Excuses.Deletes,
+        _ => null,
+    };
 
     internal void Start()
     {
-        if (options.Changes.Kinds.Count > 0 && !options.Clients.MayRemoveRecords)
+        if (Excuse is null)
         {
             cluster.Network.OnResponseSending += OnResponse;
             simulator.Schedule(PollInterval, null, Poll);

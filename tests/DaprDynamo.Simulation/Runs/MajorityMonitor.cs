@@ -14,7 +14,7 @@ namespace DaprDynamo.Simulation.Runs;
 /// write but claim a complete copy of its ring partition must not form a majority. It applies to runs that lose at most one disk, and have
 /// no corruption or disk rollback.
 /// </summary>
-internal sealed class MajorityMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options, History history)
+internal sealed class MajorityMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options, History history) : IMonitor
 {
     private const int MinOwners = 3;
 
@@ -25,13 +25,19 @@ internal sealed class MajorityMonitor(Simulator simulator, SimulatedCluster clus
     private readonly List<string> _violations = [];
     private bool _isOver;
 
-    internal IReadOnlyList<string> Violations => _violations;
+    public IReadOnlyList<string> Violations => _violations;
+
+    public string? Excuse => options switch
+    {
+        { Quorum.Replicas: < MinOwners } => "fewer than three replicas",
+        { Restore: not null } or { LongPartition.RemovesOneMember: true } => Excuses.DataLoss,
+        _ when options.Faults.Kinds.Intersect(ExemptingFaults).Any() => Excuses.DataLoss,
+        _ => null,
+    };
 
     internal void Start()
     {
-        if (options.Quorum.Replicas >= MinOwners && !options.Faults.Kinds.Intersect(ExemptingFaults).Any()
-            && options.Restore is null
-            && options.LongPartition is not { RemovesOneMember: true })
+        if (Excuse is null)
         {
             simulator.Schedule(PollInterval, null, Poll);
         }

@@ -17,7 +17,7 @@ namespace DaprDynamo.Simulation.Runs;
 /// uncommitted proposal without a client's request, provided that a majority of the replicas has a complete copy of the key's ring
 /// partition.
 /// </summary>
-internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options)
+internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options) : IMonitor
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan MaxUncommittedTime = TimeSpan.FromSeconds(10);
@@ -31,11 +31,13 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
 
     internal RegisterLog Log { get; } = new();
 
-    internal IReadOnlyList<string> Violations => _violations;
+    public IReadOnlyList<string> Violations => _violations;
+
+    public string? Excuse => options.Clients.Linearizable is null ? Excuses.NoLinearizableOperations : null;
 
     internal void Start()
     {
-        if (options.Clients.Linearizable is null)
+        if (Excuse is not null)
         {
             return;
         }

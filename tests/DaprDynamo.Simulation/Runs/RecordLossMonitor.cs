@@ -2,6 +2,7 @@ using System.Globalization;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Backups;
+using DaprDynamo.Simulation.Checkers;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Faults;
 using DaprDynamo.Simulation.Nodes;
@@ -16,7 +17,7 @@ namespace DaprDynamo.Simulation.Runs;
 /// that the other replicas held when it became corrupt. It checks at each drop and repair, because by the end of the run other replicas
 /// have usually restored the missing writes. It applies to runs without deletes or lost disks.
 /// </summary>
-internal sealed class RecordLossMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options)
+internal sealed class RecordLossMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options) : IMonitor
 {
     private static readonly FaultKind[] ExemptingFaults = [FaultKind.DiskLost, FaultKind.OlderCopy, FaultKind.RunningCopy];
     private static readonly FaultKind[] LongOutages =
@@ -28,14 +29,20 @@ internal sealed class RecordLossMonitor(Simulator simulator, SimulatedCluster cl
     private readonly Dictionary<(string NodeId, Key Key), DottedVersionVectorSet> _expectedAfterRepair = [];
     private readonly List<string> _violations = [];
 
-    internal IReadOnlyList<string> Violations => _violations;
+    public IReadOnlyList<string> Violations => _violations;
+
+    public string? Excuse => options switch
+    {
+        { Clients.MayRemoveRecords: true } => Excuses.Deletes,
+        { Restore: not null } or { LongPartition.RemovesOneMember: true } => Excuses.DataLoss,
+        _ when options.Faults.Kinds.Intersect(ExemptingFaults).Any() => Excuses.DataLoss,
+        _ when options.Changes.Kinds.Any(kind => kind is OperatorAction.Remove or OperatorAction.Replace) => Excuses.DataLoss,
+        _ => null,
+    };
 
     internal void Start()
     {
-        if (options.Clients.MayRemoveRecords
-            || options.Faults.Kinds.Intersect(ExemptingFaults).Any()
-            || options.Restore is not null || options.LongPartition is { RemovesOneMember: true }
-            || options.Changes.Kinds.Any(kind => kind is OperatorAction.Remove or OperatorAction.Replace))
+        if (Excuse is not null)
         {
             return;
         }

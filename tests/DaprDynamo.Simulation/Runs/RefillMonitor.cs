@@ -2,6 +2,7 @@ using System.Globalization;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Checkers;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Faults;
 using DaprDynamo.Simulation.Nodes;
@@ -13,17 +14,25 @@ namespace DaprDynamo.Simulation.Runs;
 /// Checks that a node that lost its disk serves a key again only when it has everything that its peers held when the transfer began. It
 /// applies to runs without deletes, ring changes or other node faults.
 /// </summary>
-internal sealed class RefillMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options)
+internal sealed class RefillMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options) : IMonitor
 {
     private readonly Dictionary<(string NodeId, int Partition), Dictionary<Key, DottedVersionVectorSet>> _expectedVersions = [];
     private readonly List<string> _violations = [];
 
-    internal IReadOnlyList<string> Violations => _violations;
+    public IReadOnlyList<string> Violations => _violations;
+
+    public string? Excuse => options switch
+    {
+        _ when !options.Faults.Kinds.Contains(FaultKind.DiskLost) => "no lost disk",
+        { Faults.Kinds.Count: > 1 } or { LongPartition: not null } => Excuses.OtherFaults,
+        { Changes.Kinds.Count: > 0 } => Excuses.RingChanges,
+        { Clients.MayRemoveRecords: true } => Excuses.Deletes,
+        _ => null,
+    };
 
     internal void Start()
     {
-        if (options.Faults.Kinds is [FaultKind.DiskLost] && options.Changes.Kinds.Count == 0 && options.LongPartition is null
-            && !options.Clients.MayRemoveRecords)
+        if (Excuse is null)
         {
             cluster.Network.OnResponseSending += OnResponse;
         }

@@ -15,12 +15,14 @@ namespace DaprDynamo.Simulation.Runs;
 /// Records what a restore leaves on the disks, and checks that a value whose tombstone was reaped never spreads from a restored node to a
 /// replica that was not restored.
 /// </summary>
-internal sealed class RestoreMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options, History history)
+internal sealed class RestoreMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options, History history) : IMonitor
 {
     private readonly Dictionary<Key, VersionVector> _reaped = [];
     private readonly List<string> _violations = [];
 
-    internal IReadOnlyList<string> Violations => _violations;
+    public IReadOnlyList<string> Violations => _violations;
+
+    public string? Excuse => State is null ? "no restore" : null;
 
     /// <summary>The state after the restore; null until then.</summary>
     internal RestoredState? State { get; private set; }

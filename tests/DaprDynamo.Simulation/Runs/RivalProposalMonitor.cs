@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Simulation.Checkers;
 using DaprDynamo.Simulation.Clients;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Faults;
@@ -15,7 +16,7 @@ namespace DaprDynamo.Simulation.Runs;
 /// Checks that a strong read settles the proposals of other nodes: one that a replica had accepted before the read began is committed or
 /// superseded when it ends. It applies to runs with only network faults and crashes.
 /// </summary>
-internal sealed class RivalProposalMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options, History history)
+internal sealed class RivalProposalMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options, History history) : IMonitor
 {
     private static readonly FaultKind[] CoveredFaults = [FaultKind.Crash, FaultKind.CutSomeLines, FaultKind.CutBothWays, FaultKind.Pause];
 
@@ -23,7 +24,18 @@ internal sealed class RivalProposalMonitor(Simulator simulator, SimulatedCluster
     private readonly Dictionary<(Key Key, ProposalId Id), TimeSpan> _settledAt = [];
     private readonly Dictionary<Ballot, string> _proposerIds = [];
 
-    internal IEnumerable<string> Violations =>
+    public IReadOnlyList<string> Violations => [.. OpenProposals];
+
+    public string? Excuse => options switch
+    {
+        { Clients.Linearizable: null } => Excuses.NoLinearizableOperations,
+        { Changes.Kinds.Count: > 0 } => Excuses.RingChanges,
+        not { LongPartition: null, Restore: null, Focus: null } => Excuses.OtherFaults,
+        _ when options.Faults.Kinds.Except(CoveredFaults).Any() => Excuses.OtherFaults,
+        _ => null,
+    };
+
+    private IEnumerable<string> OpenProposals =>
         from read in history.Entries
         where read is { IsSuccessfulRead: true, Operation.IsLinearizable: true }
         from accepted in _acceptedAt
@@ -34,8 +46,7 @@ internal sealed class RivalProposalMonitor(Simulator simulator, SimulatedCluster
 
     internal void Start()
     {
-        if (options is not { Clients.Linearizable: not null, Changes.Kinds.Count: 0, LongPartition: null, Restore: null, Focus: null }
-            || options.Faults.Kinds.Except(CoveredFaults).Any())
+        if (Excuse is not null)
         {
             return;
         }

@@ -90,6 +90,8 @@ internal sealed partial class SimulationRun
         ];
     }
 
+    private IEnumerable<IMonitor> Monitors => _monitors.All.Append(_mirrors);
+
     private static List<Key> KeysOf(RunOptions options)
     {
         var keys = Enumerable.Range(1, int.MaxValue).Select(number => Key.FromText($"key-{number}"));
@@ -123,8 +125,7 @@ internal sealed partial class SimulationRun
             node.CollectStatistics();
         }
 
-        _violations.AddRange(_monitors.Violations);
-        _violations.AddRange(_mirrors.Violations);
+        _violations.AddRange(Monitors.SelectMany(monitor => monitor.Violations));
         _violations.AddRange(_progress.Violations);
         var toCheck = ToCheckedRun();
         if (!_simulator.HasFailed)
@@ -155,10 +156,18 @@ internal sealed partial class SimulationRun
             RingChangeCounts = _operator.Counts,
             FaultPairs = _stepFaults.Pairs,
             Coverage = _simulator.HasFailed
-                ? CheckCoverage.None
-                : CheckCoverage.Of(toCheck, _monitors.CopyCounts, _monitors.ConcurrentRingChanges),
+                ? CheckCoverage.None.With(VerdictsOf(toCheck).Select(verdict => verdict with { Excuse = Excuses.Aborted }))
+                : CheckCoverage.Of(toCheck, _monitors.CopyCounts).With(VerdictsOf(toCheck)),
         };
     }
+
+    private IEnumerable<CheckVerdict> VerdictsOf(CheckedRun run) =>
+    [
+        .. AllCheckers.VerdictsOf(run),
+        .. Monitors.Select(monitor => new CheckVerdict(monitor.GetType().Name, monitor.Excuse)),
+        .. TransactionMonitor.CheckNames.Select(name => new CheckVerdict(name, _transactions is null ? Excuses.NoTransactions : null)),
+        new(nameof(BackupsAreConsistent), _backups is null ? "no backups" : _backups.Excuse),
+    ];
 
     private string DescribeMembership() =>
         _cluster.IsRingStable && _operator.IsDone ? "" : string.Join(" ", _cluster.Nodes.Where(node => node.IsUp).Select(DescribeView));

@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Checkers;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Faults;
 using DaprDynamo.Simulation.Nodes;
@@ -14,17 +15,25 @@ namespace DaprDynamo.Simulation.Runs;
 /// Checks that a new owner that reports its transfer as complete has everything that the old owners held when the transfer began. It
 /// applies to runs in which members join and leave, and none is unreachable for long.
 /// </summary>
-internal sealed class TransferMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options)
+internal sealed class TransferMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options) : IMonitor
 {
     private readonly Dictionary<(ulong Epoch, int Partition), List<KeyValuePair<Key, DottedVersionVectorSet>>> _toCopy = [];
     private readonly HashSet<(ulong Epoch, string NodeId)> _checked = [];
     private readonly List<string> _violations = [];
 
-    internal IReadOnlyList<string> Violations => _violations;
+    public IReadOnlyList<string> Violations => _violations;
+
+    public string? Excuse => options switch
+    {
+        { Changes.Kinds.Count: 0 } => Excuses.NoRingChanges,
+        { Aim: not RunAim.Copies } => Excuses.OtherFaults,
+        _ when options.Faults.Kinds.Contains(FaultKind.LossyNetwork) => Excuses.OtherFaults,
+        _ => null,
+    };
 
     internal void Start()
     {
-        if (options.Aim == RunAim.Copies && !options.Faults.Kinds.Contains(FaultKind.LossyNetwork))
+        if (Excuse is null)
         {
             cluster.Network.OnResponseSending += OnResponse;
         }

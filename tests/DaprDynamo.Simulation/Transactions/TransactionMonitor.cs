@@ -15,6 +15,9 @@ namespace DaprDynamo.Simulation.Transactions;
 /// </summary>
 internal sealed class TransactionMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options, Random random)
 {
+    internal static readonly string[] CheckNames =
+        [nameof(TransactionsAreAtomic), nameof(TransactionsAreSerializable), nameof(TransactionMonitor)];
+
     private readonly Dictionary<(Key, Dot), StoredValue> _stored = [];
 
     internal IReadOnlyList<Key> Keys { get; } = [.. Account.KeysOf(options.Transactions!), .. Account.GroupKeys];

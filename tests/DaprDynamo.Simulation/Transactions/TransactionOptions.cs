@@ -9,7 +9,7 @@ namespace DaprDynamo.Simulation.Transactions;
 /// <param name="Timeout">The timeout of a request.</param>
 internal sealed record TransactionOptions(int Clients, int Accounts, TimeSpan ThinkTimeMean, TimeSpan Timeout)
 {
-    private const double RunShare = 0.3;
+    private const double RunShare = 0.5;
 
     /// <summary>The number of requests of all clients together, without retries.</summary>
     internal int Requests { get; init; } = 150;
