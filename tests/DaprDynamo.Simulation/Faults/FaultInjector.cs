@@ -30,6 +30,7 @@ internal sealed class FaultInjector(
     private static readonly TimeSpan MaxStall = TimeSpan.FromSeconds(9);
 
     private bool _isStopped;
+    private bool _failsRequestsByType = true;
     private SimulatedNode? _skewedNode;
     private TimeSpan _nextPauseAllowedAt;
 
@@ -55,6 +56,16 @@ internal sealed class FaultInjector(
 
     /// <summary>Stops injecting faults, and keeps those in progress from ending, except for the restarts that are scheduled.</summary>
     internal void Stop() => _isStopped = true;
+
+    /// <summary>
+    /// Ends the faults that let a link deliver one round of Paxos and lose the next, against which a retry is the only remedy. Cuts,
+    /// one-way blocks and blocked heartbeats remain.
+    /// </summary>
+    internal void EndPartialMessageLoss()
+    {
+        _failsRequestsByType = false;
+        cluster.Network.Conditions.EndRandomFaults();
+    }
 
     /// <summary>Stops injecting faults, restores the network, and heals only the given nodes.</summary>
     internal void Heal(IEnumerable<SimulatedNode> nodes)
@@ -211,7 +222,7 @@ internal sealed class FaultInjector(
             {
                 FaultKind.RequestsFail => from == nodeId,
                 FaultKind.GossipFails => (from == nodeId || to == nodeId) && request is Ping or SyncMembers,
-                _ => (from == nodeId || to == nodeId) && IsFailing(request.GetType()),
+                _ => _failsRequestsByType && (from == nodeId || to == nodeId) && IsFailing(request.GetType()),
             },
             isUnreachable: kind == FaultKind.GossipFails || random.Chance(0.5));
 

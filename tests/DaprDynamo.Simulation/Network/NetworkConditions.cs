@@ -5,6 +5,10 @@ namespace DaprDynamo.Simulation.Network;
 /// <summary>The network faults that are currently active.</summary>
 internal sealed class NetworkConditions
 {
+    /// <summary>The size above which <see cref="LoseLargeMessages"/> drops a message.</summary>
+    internal const int MaxSmallMessageSizeBytes = 16 * 1024;
+
+    private readonly List<Func<string, string, bool>> _linksThatLoseLargeMessages = [];
     private readonly List<(IReadOnlySet<string> From, IReadOnlySet<string> To)> _cuts = [];
     private readonly List<(Func<string, string, PeerRequest, bool> Matches, bool IsUnreachable)> _blocks = [];
     private IReadOnlySet<string>? _isolated;
@@ -62,6 +66,23 @@ internal sealed class NetworkConditions
     internal bool IsUnreachable(string from, string to, PeerRequest request) => NodeWithoutOutboundLinks == from
         || (_blocks.Count > 0 && _blocks.Exists(block => block.IsUnreachable && block.Matches(from, to, request)));
 
+    /// <summary>Drops large requests and responses, as a proxy with a size limit does, while heartbeats pass.</summary>
+    /// <param name="matches">Receives a message's sender and receiver.</param>
+    internal void LoseLargeMessages(Func<string, string, bool> matches) => _linksThatLoseLargeMessages.Add(matches);
+
+    internal bool LosesLargeMessages(string from, string to)
+    {
+        foreach (var matches in _linksThatLoseLargeMessages)
+        {
+            if (matches(from, to))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>Returns the extra latency of messages from or to a node.</summary>
     internal TimeSpan ExtraLatencyOf(string nodeId) => _extraLatencyByNode.GetValueOrDefault(nodeId);
 
@@ -71,10 +92,9 @@ internal sealed class NetworkConditions
         return () => _extraLatencyByNode.Remove(nodeId);
     }
 
-    /// <summary>Ends the faults that affect only some of a link's messages. Cuts remain.</summary>
-    internal void MakeLinksUniform()
+    /// <summary>Ends the faults that hit messages at random. Cuts and blocks remain.</summary>
+    internal void EndRandomFaults()
     {
-        _blocks.Clear();
         IsUnreliable = false;
         HasStragglers = false;
         ExtraLossProbability = 0;
@@ -83,6 +103,7 @@ internal sealed class NetworkConditions
     internal void Heal()
     {
         _cuts.Clear();
+        _linksThatLoseLargeMessages.Clear();
         _blocks.Clear();
         _isolated = null;
         _extraLatencyByNode.Clear();

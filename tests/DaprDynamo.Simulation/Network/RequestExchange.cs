@@ -62,7 +62,7 @@ internal sealed class RequestExchange(
 
     private void Transmit(TimeSpan delay, bool isDuplicate)
     {
-        if (network.ShouldDrop(from, to))
+        if (IsRequestTooLarge() || network.ShouldDrop(from, to))
         {
             network.Trace("lost", from, to, _requestTypeName);
             return;
@@ -71,6 +71,12 @@ internal sealed class RequestExchange(
         network.MessagesInFlight++;
         simulator.Schedule(delay, null, () => DeliverRequest(isDuplicate));
     }
+
+    private bool IsRequestTooLarge() =>
+        network.Conditions.LosesLargeMessages(from, to) && request.Encode().SizeBytes > NetworkConditions.MaxSmallMessageSizeBytes;
+
+    private bool IsTooLarge(PeerResponse response) =>
+        network.Conditions.LosesLargeMessages(to, from) && response.Encode().SizeBytes > NetworkConditions.MaxSmallMessageSizeBytes;
 
     private void DeliverRequest(bool isDuplicate)
     {
@@ -117,7 +123,7 @@ internal sealed class RequestExchange(
             }
         }
 
-        if (response is not null && !network.ShouldDrop(to, from))
+        if (response is not null && !IsTooLarge(response) && !network.ShouldDrop(to, from))
         {
             network.MessagesInFlight++;
             simulator.Schedule(network.PickDelay(to, from), null, () => DeliverResponse(response));

@@ -10,6 +10,8 @@ internal enum LastingFault
     CutOff,
     CannotSend,
     CannotReceive,
+    CannotSendLargeMessages,
+    CannotReceiveLargeMessages,
     DiskFull,
     DiskInReserve,
     DiskSlow,
@@ -41,6 +43,12 @@ internal static class LastingFaults
                 break;
             case LastingFault.CannotReceive:
                 cluster.Network.Conditions.Block((_, to, _) => to == node.NodeId, isUnreachable: true);
+                break;
+            case LastingFault.CannotSendLargeMessages:
+                cluster.Network.Conditions.LoseLargeMessages((from, _) => from == node.NodeId);
+                break;
+            case LastingFault.CannotReceiveLargeMessages:
+                cluster.Network.Conditions.LoseLargeMessages((_, to) => to == node.NodeId);
                 break;
             case LastingFault.DiskFull or LastingFault.DiskInReserve:
                 node.Disk.IsFull = true;

@@ -26,6 +26,7 @@ internal enum ProbeKind
     TransactionOnAnchor,
     TransactionOnOtherKey,
     ConditionalTransaction,
+    TransactionWithChecks,
     AtomicRead,
     List,
     Watch,
@@ -34,22 +35,38 @@ internal enum ProbeKind
 /// <summary>One client request, which its client repeats until it gets a definite response.</summary>
 /// <param name="Kind">The request.</param>
 /// <param name="Key">Its key.</param>
-/// <param name="RequestId">Makes the retries of a linearizable write idempotent.</param>
+/// <param name="RequestId">Makes the retries of a linearizable write idempotent; 0 if each is a new write.</param>
 internal sealed record Probe(ProbeKind Kind, Key Key, ulong RequestId)
 {
-    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
+    internal static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>The TTL of an overwrite; null for none.</summary>
+    /// <summary>Depends on the key's value, but holds both before and after that expires.</summary>
+    private static readonly Condition HasOtherTag = Condition.None with { IfNoneMatchTags = [default] };
+
+    /// <summary>The TTL of an overwrite, or of a batch's first key; null for none.</summary>
     internal TimeSpan? TimeToLive { get; init; }
+
+    /// <summary>The time between the expiries of a batch's keys.</summary>
+    internal long ExpiryIntervalMs { get; init; }
+
+    /// <summary>Several request timeouts, so that one slow attempt is no violation, but a request that keeps failing is.</summary>
+    internal TimeSpan RetryTime { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>The requests that other clients repeat until the probe ends.</summary>
+    internal ImmutableArray<Probe> Rivals { get; init; } = [];
 
     /// <summary>The further keys of a batch or a transaction.</summary>
     internal ImmutableArray<Key> OtherKeys { get; init; } = [];
 
-    private ReadOnlyMemory<byte> Value => BitConverter.GetBytes(RequestId);
+    internal ReadOnlyMemory<byte> Value { get; init; } = BitConverter.GetBytes(RequestId);
 
-    private RequestIdentity Identity => new(RequestId, Fingerprint: 1);
+    internal bool SetsExpiry => Kind == ProbeKind.Renewal || TimeToLive is not null;
 
-    public override string ToString() => $"{Kind} of '{Key}'";
+    internal bool IsLinearizable => Kind is >= ProbeKind.StrongRead and not ProbeKind.List;
+
+    private RequestIdentity Identity => RequestId == 0 ? default : new(RequestId, Fingerprint: 1);
+
+    public override string ToString() => $"{Kind} of '{Key}' ({OtherKeys.Length} more keys, {Value.Length} bytes, {Rivals.Length} rivals)";
 
     /// <summary>Sends the request once, with a majority as its quorum.</summary>
     /// <returns>Why it failed; null if the response was definite.</returns>
@@ -60,13 +77,12 @@ internal sealed record Probe(ProbeKind Kind, Key Key, ulong RequestId)
         var quorum = new[] { view.Ring.OldRing, view.Ring.NewRing }
             .Min(ring => Majority.Of(ring.PreferenceListOf(view.Settings.Space.PartitionOf(Key)).ReplicaIds.Length));
         var deadline = Deadline.After(RequestTimeout, clock);
-        var needsTime = Kind == ProbeKind.Renewal || TimeToLive is not null;
-        if (needsTime && node.ClusterTimeMs is null)
+        if (SetsExpiry && node.ClusterTimeMs is null)
         {
             return "no cluster time";
         }
 
-        var expiresAtMs = needsTime ? node.ClusterTimeMs!.Value + (long)(TimeToLive ?? TimeSpan.FromSeconds(1)).TotalMilliseconds : 0;
+        var expiresAtMs = SetsExpiry ? node.ClusterTimeMs!.Value + (long)(TimeToLive ?? TimeSpan.FromSeconds(1)).TotalMilliseconds : 0;
         return Kind switch
         {
             ProbeKind.QuorumRead => await ExecuteAsync(new ReadKey(Key, quorum)),
@@ -83,10 +99,13 @@ internal sealed record Probe(ProbeKind Kind, Key Key, ulong RequestId)
             ProbeKind.TransactionOnOtherKey => await TransactAsync([.. OtherKeys.Select(PutOf), PutOf(Key)]),
             ProbeKind.ConditionalTransaction =>
                 await TransactAsync([new(Key, TransactionVerb.Check, Condition.NoValue), .. OtherKeys.Select(PutOf)]),
+            ProbeKind.TransactionWithChecks => await TransactAsync([PutOf(Key), .. OtherKeys.Select(CheckOf)]),
             ProbeKind.AtomicRead => await TransactAsync([GetOf(Key), .. OtherKeys.Select(GetOf)]),
             ProbeKind.List => await ListAsync(),
             _ => await WatchAsync(),
         };
+
+        long ExpiryOf(int index) => expiresAtMs + (index * ExpiryIntervalMs);
 
         WriteKey WriteOf(Key key, Condition expected) =>
             WriteKey.Linearizable(key, quorum, Value, expected) with { IdempotencyIdentity = Identity };
@@ -96,7 +115,8 @@ internal sealed record Probe(ProbeKind Kind, Key Key, ulong RequestId)
 
         async Task<string?> ExecuteBatchAsync()
         {
-            List<KeyOperation> writes = [.. OtherKeys.Add(Key).Select(key => WriteOf(key, Condition.None))];
+            var writes = OtherKeys.Add(Key)
+                .Select(KeyOperation (key, index) => WriteOf(key, Condition.None) with { ExpiresAtMs = ExpiryOf(index) }).ToList();
             var results = await node.Keys.ExecuteAllAsync(writes, long.MaxValue, deadline, CancellationToken.None);
             return results.Select(FailureOf).FirstOrDefault(static failure => failure is not null);
         }
@@ -140,6 +160,8 @@ internal sealed record Probe(ProbeKind Kind, Key Key, ulong RequestId)
             : $"{result.Status} at {result.Coordinator}";
 
     private static TransactionOperation GetOf(Key key) => new(key, TransactionVerb.Get, Condition.None);
+
+    private static TransactionOperation CheckOf(Key key) => new(key, TransactionVerb.Check, HasOtherTag);
 
     private TransactionOperation PutOf(Key key) => new(key, TransactionVerb.Put, Condition.None) { Value = Value };
 

@@ -7,10 +7,11 @@ namespace DaprDynamo.Simulation.Progress;
 /// <summary>Sends probes one after the other, and retries each as a client would, until it succeeds or its time is up.</summary>
 internal sealed class ProbeClient(Simulator simulator, long maxEvents)
 {
-    /// <summary>Several request timeouts, so that one slow attempt is no violation, but a request that keeps failing is.</summary>
-    private static readonly TimeSpan MaxTimeToSucceed = TimeSpan.FromSeconds(30);
-
+    private static readonly TimeSpan MaxWaitTime = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan RivalThinkTime = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
+
+    private int _activeRivalCount;
 
     /// <summary>The probes so far, each with the time at which it was first sent.</summary>
     internal List<(Probe Probe, TimeSpan SentAt)> Sent { get; } = [];
@@ -25,22 +26,44 @@ internal sealed class ProbeClient(Simulator simulator, long maxEvents)
     }
 
     /// <summary>Runs the simulation until the probe has succeeded at a node.</summary>
+    /// <param name="pickNode">Returns the node for a rival.</param>
     /// <returns>Why it has not; null if it has.</returns>
-    internal string? Run(Probe probe, SimulatedNode node)
+    internal string? Run(Probe probe, SimulatedNode node, Func<SimulatedNode> pickNode)
     {
         Sent.Add((probe, simulator.Now));
         var failures = new List<string>();
         Task<bool>? running = null;
+        var isOver = false;
+        foreach (var rival in probe.Rivals)
+        {
+            var rivalNode = pickNode();
+            simulator.Schedule(TimeSpan.Zero, rivalNode.Process, () => _ = RepeatAsync(rival, rivalNode, () => isOver));
+        }
+
         simulator.Schedule(TimeSpan.Zero, node.Process, () => running = RetryAsync(probe, node, failures));
-        simulator.RunUntil(() => running is { IsCompleted: true }, MaxTimeToSucceed * 2, maxEvents);
+        simulator.RunUntil(() => running is { IsCompleted: true }, MaxWaitTime, maxEvents);
+        isOver = true;
+        simulator.RunUntil(() => _activeRivalCount == 0, Probe.RequestTimeout + RetryDelay, maxEvents);
         return running is { IsCompletedSuccessfully: true, Result: true } ? null : string.Create(
             CultureInfo.InvariantCulture,
             $"{probe} did not succeed at {node.NodeId} by {simulator.Now.TotalSeconds:F3} s: {string.Join(", ", failures.Distinct())}.");
     }
 
+    private async Task RepeatAsync(Probe rival, SimulatedNode node, Func<bool> isOver)
+    {
+        _activeRivalCount++;
+        while (!isOver())
+        {
+            await AttemptAsync(rival, node);
+            await Task.Delay(RivalThinkTime, node.Clock!);
+        }
+
+        _activeRivalCount--;
+    }
+
     private async Task<bool> RetryAsync(Probe probe, SimulatedNode node, List<string> failures)
     {
-        var endsAt = simulator.Now + MaxTimeToSucceed;
+        var endsAt = simulator.Now + probe.RetryTime;
         while (simulator.Now < endsAt)
         {
             var failure = await AttemptAsync(probe, node);

@@ -1,6 +1,8 @@
+using System.Collections.Immutable;
+using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Records;
-using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Simulation.Checkers;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Faults;
 using DaprDynamo.Simulation.Nodes;
@@ -12,9 +14,10 @@ namespace DaprDynamo.Simulation.Progress;
 /// <summary>
 /// Checks that requests succeed, which the other checkers do not: they accept any failure. As in TigerBeetle's liveness mode, it heals a
 /// core that holds a majority of each key's replicas, and leaves the other nodes faulty. Healing all nodes would hide a request that waits
-/// for a faulty one. Every kind of request must then succeed, on every kind of key.
+/// for a faulty one. Every kind of request must then succeed, on every kind of key, with large values, and while other
+/// clients write its keys.
 /// <para>
-/// Before that, it interrupts a transaction by stopping any number of nodes. The others must wait without writing to their disks.
+/// Before that, it interrupts a transaction by stopping or blocking any number of nodes. All must then leave their disks idle.
 /// </para>
 /// </summary>
 internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluster, FaultInjector faults, RunOptions options, Random random)
@@ -24,6 +27,10 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
     private const string KeyPrefix = "probe-";
     private const int ProbesPerPhase = 12;
     private const int MaxIdlePeriods = 4;
+    private const int ExpiringKeyCount = 200;
+
+    /// <summary>Shorter than a transaction's attempt in many runs, and long enough for the expiries to outlast a request.</summary>
+    private const int ExpiryIntervalMs = 28;
 
     /// <summary>Allows for a node's disk probes, watermarks and leftover repairs. One retry loop exceeds it many times over.</summary>
     private const int MaxIdleChangesPerNode = 30;
@@ -32,11 +39,19 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
     private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan MaxWaitTime = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan ShortTimeToLive = TimeSpan.FromMilliseconds(1);
+    private static readonly TimeSpan TimeToFirstExpiry = TimeSpan.FromSeconds(1);
+
+    /// <summary>Needs a memory reservation, and is lost on a link that loses large messages.</summary>
+    private static readonly byte[] LargeValue = new byte[new CapacityLimits().MaxSmallRecordSizeBytes + 1];
 
     private readonly ProbeClient _client = new(simulator, options.MaxEvents);
     private readonly List<string> _violations = [];
     private readonly List<Key> _keys = [];
-    private readonly Dictionary<SimulatedNode, LastingFault> _faulty = [];
+    private readonly HealthyCore _core = new(cluster);
+    private readonly List<CheckVerdict> _verdicts = [];
+
+    // One entry for each probe of the current phase, which is null if the probe was judged.
+    private readonly List<string?> _excuses = [];
     private ulong _probeCount;
 
     private enum KeyKind
@@ -45,9 +60,14 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
         Absent,
         Expired,
         Deleted,
+        Large,
+        Busy,
     }
 
     internal IReadOnlyList<string> Violations => _violations;
+
+    /// <summary>The verdicts of the phases that the run has reached, and of their probes.</summary>
+    internal IReadOnlyList<CheckVerdict> Verdicts => _verdicts;
 
     /// <summary>The keys that the check has made up so far.</summary>
     internal IEnumerable<Key> Keys => _keys;
@@ -61,11 +81,6 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
         .Where(static sent => sent.Probe.Kind is ProbeKind.Delete or ProbeKind.LinearizableDelete)
         .Select(static sent => (sent.Probe.Key, sent.SentAt));
 
-    private List<SimulatedNode> Core => [.. cluster.Nodes.Except(_faulty.Keys)];
-
-    // Wrong clocks may leave the cluster time unknown, and requests that depend on it must then fail.
-    private bool AreClocksRight => cluster.Nodes.All(static node => node.WallClock.Skew == TimeSpan.Zero);
-
     internal static bool IsProbeKey(Key key) => key.ToString().StartsWith(KeyPrefix, StringComparison.Ordinal);
 
     /// <summary>Ends the fault phase. The caller must heal all nodes afterwards.</summary>
@@ -75,24 +90,19 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
         var interrupted = InterruptTransaction();
         CheckDisksAreIdle();
         ChooseFaultyNodes();
-        faults.Heal(Core);
+        faults.Heal(_core.Nodes);
         ApplyFaults();
-        if (!WaitUntilCoreServes())
-        {
-            return;
-        }
-
-        // The workload's values may have a TTL. A corrupt copy is not part of a healthy majority.
-        var servable = AreClocksRight ? usedKeys.Where(key => !Core.Exists(node => node.Disk.HasCorruptCopyOf(key))) : [];
-        var leftovers = interrupted.Concat(servable).OrderBy(_ => random.Next()).Take(ProbesPerPhase / 2).ToList();
+        WaitUntilCoreServes();
+        var leftovers = interrupted.Concat(usedKeys).OrderBy(_ => random.Next()).Take(ProbesPerPhase / 2).ToList();
         RunAll(leftovers.Select(key => CreateProbe(random.Pick([ProbeKind.QuorumRead, ProbeKind.AtomicRead]), key)));
         RunAll(Enumerable.Range(0, ProbesPerPhase).SelectMany(_ => PrepareAndProbe(random.Pick(Enum.GetValues<KeyKind>()))));
+        EndPhase("after faults");
     }
 
     /// <summary>Uses keys that have just been reaped. Reaping needs all members, so the cluster is healthy before and after.</summary>
     internal void RunAfterReaping()
     {
-        _faulty.Clear();
+        _core.Faulty.Clear();
         cluster.Network.Conditions.HasStragglers = false;
         var keys = Enumerable.Range(0, ProbesPerPhase).Select(_ => NewKey()).ToList();
         RunAll(keys.SelectMany(key => Prepare(key, random.Pick([KeyKind.Expired, KeyKind.Deleted]))));
@@ -104,10 +114,35 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
         }
 
         RunAll(keys.Select(key => CreateProbe(PickKind(), key)));
+        EndPhase("after reaping");
         faults.HealAll();
         Poll(() => cluster.AllUp);
 
         bool IsStoredNowhere(Key key) => cluster.Nodes.All(node => StoredPages.RecordOf(node.Disk.DurableStore, key) is null);
+    }
+
+    /// <summary>
+    /// Reads and checks many keys that expire one after another, together with a key that another client keeps changing. A transaction
+    /// that starts over at each expiry would starve. The cluster is healthy, so the probes get the time of only one request.
+    /// </summary>
+    internal void RunOnExpiringKeys()
+    {
+        _core.Faulty.Clear();
+        cluster.Network.Conditions.HasStragglers = false;
+        WaitUntilCoreServes();
+        ImmutableArray<Key> keys = [.. Enumerable.Range(0, ExpiringKeyCount).Select(_ => NewKey())];
+        var write = CreateProbe(ProbeKind.Batch, NewKey()) with { OtherKeys = keys };
+        RunAll([write with { TimeToLive = TimeToFirstExpiry, ExpiryIntervalMs = ExpiryIntervalMs }]);
+        simulator.RunFor(TimeToFirstExpiry, options.MaxEvents);
+        var busyKey = NewKey();
+        var kinds = new[] { ProbeKind.AtomicRead, ProbeKind.TransactionWithChecks }.OrderBy(_ => random.Next());
+        RunAll(kinds.Select(kind => CreateProbe(kind, busyKey) with
+        {
+            OtherKeys = keys,
+            Rivals = [new(ProbeKind.Overwrite, busyKey, RequestId: 0)],
+            RetryTime = Probe.RequestTimeout / 2,
+        }));
+        EndPhase("on expiring keys");
     }
 
     private List<Key> InterruptTransaction()
@@ -126,8 +161,9 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
         simulator.RunFor(random.Between(TimeSpan.Zero, roundTime * 6), options.MaxEvents);
         foreach (var node in cluster.Nodes.Where(_ => random.Chance(0.35)))
         {
-            simulator.Trace.Write(simulator.NowTicks, "progress", $"{node.NodeId} stops");
-            node.Crash();
+            var fault = random.Pick([LastingFault.Down, LastingFault.Down, LastingFault.CannotSend, LastingFault.CannotReceive]);
+            simulator.Trace.Write(simulator.NowTicks, "progress", $"{node.NodeId} is interrupted: {fault}");
+            fault.Apply(node, cluster);
         }
 
         return keys;
@@ -135,8 +171,7 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
 
     private void CheckDisksAreIdle()
     {
-        // Lost, late and rejected messages cause retries, which are progress rather than waiting.
-        cluster.Network.Conditions.MakeLinksUniform();
+        faults.EndPartialMessageLoss();
         simulator.RunFor(SettleTime, options.MaxEvents);
         var maxChanges = MaxIdleChangesPerNode * cluster.Nodes.Count;
 
@@ -171,17 +206,17 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
     {
         foreach (var node in cluster.Nodes.OrderBy(_ => random.Next()).OrderBy(static node => node.IsUp).ToList())
         {
-            _faulty[node] = random.Pick(Enum.GetValues<LastingFault>());
-            if (!HasMajorities(static (_, _) => true))
+            _core.Faulty[node] = random.Pick(Enum.GetValues<LastingFault>());
+            if (!_core.HasAllMajorities)
             {
-                _faulty.Remove(node);
+                _core.Faulty.Remove(node);
             }
         }
     }
 
     private void ApplyFaults()
     {
-        foreach (var (node, fault) in _faulty)
+        foreach (var (node, fault) in _core.Faulty)
         {
             simulator.Trace.Write(simulator.NowTicks, "progress", $"{node.NodeId} stays faulty: {fault}");
             if (fault != LastingFault.Down)
@@ -193,44 +228,33 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
         }
     }
 
-    private bool WaitUntilCoreServes()
+    private void WaitUntilCoreServes()
     {
-        var isServing = Poll(IsCoreHealthy);
-
-        // A node that has lost data, or has yet to receive it, may need a faulty node to become a healthy replica.
-        var mayLackData = cluster.IsDiskDestroyed || options.Restore is not null || options.Changes.Kinds.Count > 0;
-        if (!isServing && !mayLackData)
+        Poll(() => _core.HasRecovered);
+        if (_core.FindStuckNodes().FirstOrDefault() is { } stuck)
         {
-            Report("the healed nodes did not begin to serve.");
+            Report($"the healed {stuck.NodeId} did not begin to serve. {stuck.Engine?.NotServingReason}");
         }
-
-        return isServing;
-    }
-
-    private bool IsCoreHealthy() =>
-        HasMajorities(static (node, partition) => IsServing(node) && node.Engine!.Admin.HasCompleteCopy(partition));
-
-    private static bool IsServing(SimulatedNode node) => node.Engine is { NotServingReason: null };
-
-    /// <summary>Returns whether the healthy core nodes are a majority of the members, and of each partition's replicas.</summary>
-    private bool HasMajorities(Func<SimulatedNode, int, bool> isHealthy)
-    {
-        var core = Core.ToDictionary(static node => node.NodeId, StringComparer.Ordinal);
-
-        // A ring change continues for the core if only a faulty node knows that it was aborted.
-        var rings = core.Values.Select(static node => node.Engine?.Membership.Current.Ring).OfType<RingTransition>()
-            .Where(static ring => ring.IsChanging)
-            .Append(cluster.View.Ring);
-        return Majority.IsReachedBy([cluster.View.MemberIds], core.ContainsKey) && rings.All(ring =>
-            Enumerable.Range(0, options.Partitions).All(partition => Majority.IsReachedBy(
-                [ring.OldRing.PreferenceListOf(partition).ReplicaIds, ring.NewRing.PreferenceListOf(partition).ReplicaIds],
-                nodeId => core.TryGetValue(nodeId, out var node) && isHealthy(node, partition))));
     }
 
     private IEnumerable<Probe> PrepareAndProbe(KeyKind kind)
     {
         var key = NewKey();
-        return [.. Prepare(key, kind), CreateProbe(PickKind(), key)];
+        var preparation = Prepare(key, kind);
+        var probe = CreateProbe(PickKind(), key);
+        return preparation.Append(kind switch
+        {
+            KeyKind.Large => probe with { Value = LargeValue },
+            KeyKind.Busy => probe with { Rivals = [CreateRivalOf(probe), CreateRivalOf(probe)] },
+            _ => probe,
+        });
+    }
+
+    private Probe CreateRivalOf(Probe probe)
+    {
+        var kind = random.Pick([ProbeKind.Overwrite, ProbeKind.TransactionOnAnchor, ProbeKind.TransactionOnOtherKey]);
+        var rival = CreateProbe(kind, probe.Key) with { RequestId = 0 };
+        return probe.OtherKeys.IsEmpty ? rival : rival with { OtherKeys = probe.OtherKeys };
     }
 
     private IEnumerable<Probe> Prepare(Key key, KeyKind kind)
@@ -238,15 +262,15 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
         var write = CreateProbe(random.Pick([ProbeKind.Put, ProbeKind.Overwrite, ProbeKind.TransactionOnAnchor]), key);
         return kind switch
         {
-            KeyKind.Live => [write],
+            KeyKind.Live or KeyKind.Busy => [write],
+            KeyKind.Large => [write with { Value = LargeValue }],
             KeyKind.Absent => [],
-            KeyKind.Expired when AreClocksRight => [CreateProbe(ProbeKind.Overwrite, key) with { TimeToLive = ShortTimeToLive }],
+            KeyKind.Expired when _core.MustKnowTime => [CreateProbe(ProbeKind.Overwrite, key) with { TimeToLive = ShortTimeToLive }],
             _ => [write, CreateProbe(random.Pick([ProbeKind.Delete, ProbeKind.LinearizableDelete]), key)],
         };
     }
 
-    private ProbeKind PickKind() =>
-        random.Pick([.. Enum.GetValues<ProbeKind>().Where(kind => kind != ProbeKind.Renewal || AreClocksRight)]);
+    private ProbeKind PickKind() => random.Pick(Enum.GetValues<ProbeKind>());
 
     private Key NewKey()
     {
@@ -263,22 +287,48 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
 
     private void RunAll(IEnumerable<Probe> probes)
     {
-        foreach (var probe in probes)
+        foreach (var probe in probes.TakeWhile(_ => _violations.Count == 0 && !simulator.HasFailed))
         {
-            var serving = Core.FindAll(IsServing);
-            if (_violations.Count > 0 || simulator.HasFailed || serving.Count == 0)
-            {
-                return;
-            }
-
-            // A ring change that was running may have moved a majority to the faulty nodes, or taken the node out of the cluster.
-            var node = random.Pick(serving);
-            var failure = _client.Run(probe, node);
-            if (failure is not null && IsCoreHealthy() && IsServing(node))
-            {
-                Report(failure);
-            }
+            var excuse = _core.ExcuseFor(probe) ?? Run(probe);
+            _excuses.Add(excuse);
         }
+    }
+
+    /// <returns>Why the probe's failure is no violation; null if the probe was judged.</returns>
+    private string? Run(Probe probe)
+    {
+        var serving = _core.Nodes.FindAll(HealthyCore.IsServing);
+        if (serving.Count == 0)
+        {
+            Report($"no healed node serves {probe}.");
+            return null;
+        }
+
+        var node = random.Pick(serving);
+        var failure = _client.Run(probe, node, () => random.Pick(serving));
+        if (failure is null)
+        {
+            return null;
+        }
+
+        // A ring change that was running may have moved a majority to the faulty nodes, or taken the node out of the cluster.
+        var excuse = cluster.View.MemberIds.Contains(node.NodeId) ? _core.ExcuseFor(probe) : "the node has left";
+        if (excuse is null)
+        {
+            Report(failure);
+        }
+
+        return excuse;
+    }
+
+    /// <summary>Counts a phase as judged unless most of its probes were excused.</summary>
+    private void EndPhase(string name)
+    {
+        var excused = _excuses.OfType<string>().ToList();
+        var mainExcuse = excused.Count * 2 > _excuses.Count ? excused.CountBy(excuse => excuse).MaxBy(count => count.Value).Key : null;
+        _verdicts.Add(new($"{nameof(ProgressCheck)} {name}", mainExcuse));
+        _verdicts.AddRange(_excuses.Select(static excuse => new CheckVerdict($"{nameof(ProgressCheck)}, single probes", excuse)));
+        _excuses.Clear();
     }
 
     private bool Poll(Func<bool> condition)
@@ -292,6 +342,9 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
         return condition();
     }
 
-    private void Report(string violation) => _violations.Add(
-        $"{nameof(ProgressCheck)}: {violation} Faulty: [{string.Join(", ", _faulty.Select(pair => $"{pair.Key.NodeId} {pair.Value}"))}].");
+    private void Report(string violation)
+    {
+        var faulty = string.Join(", ", _core.Faulty.Select(pair => $"{pair.Key.NodeId} {pair.Value}"));
+        _violations.Add($"{nameof(ProgressCheck)}: {violation} Faulty: [{faulty}].");
+    }
 }

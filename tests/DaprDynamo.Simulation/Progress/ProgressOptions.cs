@@ -1,3 +1,4 @@
+using DaprDynamo.Simulation.Faults;
 using DaprDynamo.Simulation.Mirrors;
 using DaprDynamo.Simulation.Runs;
 
@@ -10,16 +11,29 @@ internal sealed record ProgressOptions(bool AfterFaults, bool AfterReaping)
 {
     internal static readonly ProgressOptions None = new(AfterFaults: false, AfterReaping: false);
 
+    /// <summary>Whether the run ends with transactions on many keys that expire one after another.</summary>
+    public bool OnExpiringKeys { get; init; }
+
     internal static RunOptions AddTo(RunOptions run)
     {
         var random = new SeedStreams(run.Seed).Open("progress options");
 
         // The stricter guarantees of mirrors hold only under the faults that their runs select.
         var mayAddFaults = run.Mirrors is null or { Guarantee: MirrorGuarantee.Convergence };
+        var mayExpire = !run.Faults.Kinds.Contains(FaultKind.ClockJump);
+        var progress = new ProgressOptions(AfterFaults: random.Chance(0.5) && mayAddFaults, AfterReaping: random.Chance(0.3));
         return run with
         {
-            Progress = new(AfterFaults: random.Chance(0.5) && mayAddFaults, AfterReaping: random.Chance(0.3)),
             Disks = run.Disks with { HasReserve = random.Chance(0.5) },
+            Progress = progress with { OnExpiringKeys = random.Chance(0.2) && mayExpire && AllowsLargeTransactions(run) },
         };
     }
+
+    /// <summary>A node that handles only a few keys at a time needs longer for hundreds of them than a request may take.</summary>
+    private static bool AllowsLargeTransactions(RunOptions run) => run is
+    {
+        Engine.Capacity: { ConcurrentBatchOperations: >= 100, MaxSmallRecordSizeBytes: >= 100, MaxBundleResponseSizeBytes: >= 100 },
+        Engine.Capacity.MaxForwardedResultsSizeBytes: >= 100_000,
+        Disks.MaxChanges: >= 100,
+    };
 }

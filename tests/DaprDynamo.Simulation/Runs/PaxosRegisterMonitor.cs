@@ -9,6 +9,7 @@ using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Time;
+using DaprDynamo.Simulation.Transactions;
 
 namespace DaprDynamo.Simulation.Runs;
 
@@ -216,9 +217,8 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
         }
     }
 
-    // A transaction's proposal also waits for its other keys, which may be in any partition.
-    private bool CanRecover(Proposal proposal, int partition) =>
-        proposal.Role is null ? HasCompleteMajority(partition) : Enumerable.Range(0, options.Partitions).All(HasCompleteMajority);
+    private bool CanRecover(Proposal proposal, int partition) => TransactionKeys.AwaitedBy(proposal, cluster)
+        .Select(cluster.Settings.Space.PartitionOf).Append(partition).Distinct().All(HasCompleteMajority);
 
     private bool HasCompleteMajority(int partition) => Majority.IsReachedBy(
         [cluster.View.ReadPlacement.PreferenceListOf(partition).ReplicaIds],

@@ -14,7 +14,7 @@ internal sealed partial class SimulationRun
         Func<bool>[] phases =
         [
             Start, RunWorkload, () => Converge("after healing"), RunQuietPeriod, () => Converge("after the quiet period"),
-            () => _monitors.Registers.RunAudit(AuditTransactions), WaitUntilIdle, CheckProgressAfterReaping, Stop,
+            () => _monitors.Registers.RunAudit(AuditTransactions), WaitUntilIdle, CheckProgressAtRest, Stop,
         ];
         foreach (var phase in phases)
         {
@@ -236,9 +236,14 @@ internal sealed partial class SimulationRun
         return !_simulator.HasFailed;
     }
 
-    private bool CheckProgressAfterReaping()
+    private bool CheckProgressAtRest()
     {
         _monitors.Registers.End();
+        if (_options.Progress.OnExpiringKeys)
+        {
+            _progress.RunOnExpiringKeys();
+        }
+
         if (_options.Progress.AfterReaping)
         {
             _progress.RunAfterReaping();

@@ -167,6 +167,7 @@ internal sealed partial class SimulationRun
         .. Monitors.Select(monitor => new CheckVerdict(monitor.GetType().Name, monitor.Excuse)),
         .. TransactionMonitor.CheckNames.Select(name => new CheckVerdict(name, _transactions is null ? Excuses.NoTransactions : null)),
         new(nameof(BackupsAreConsistent), _backups is null ? "no backups" : _backups.Excuse),
+        .. _progress.Verdicts,
     ];
 
     private string DescribeMembership() =>
