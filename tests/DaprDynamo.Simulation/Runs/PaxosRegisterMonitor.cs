@@ -28,7 +28,7 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
     private readonly Dictionary<(Key Key, ProposalId Id), Proposal> _proposals = [];
     private readonly Dictionary<(Key Key, ProposalId Id), HashSet<string>> _peerVotes = [];
     private readonly List<string> _violations = [];
-    private bool _hasClientRequests;
+    private bool _isOver;
 
     internal RegisterLog Log { get; } = new();
 
@@ -61,17 +61,8 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
         }
     }
 
-    /// <summary>Runs the audit. If it has to lock its keys, their proposals count as open only from its response on.</summary>
-    internal bool RunAudit(Func<bool> audit)
-    {
-        _hasClientRequests = true;
-        var result = audit();
-        _hasClientRequests = false;
-        return result;
-    }
-
     /// <summary>Ends the check for open proposals before the last phases, whose requests and faults may leave one open.</summary>
-    internal void End() => _hasClientRequests = true;
+    internal void End() => _isOver = true;
 
     private void Watch(SimulatedNode node)
     {
@@ -176,7 +167,12 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
 
     private void Poll()
     {
-        if (_hasClientRequests || !cluster.IsRingStable || !cluster.Nodes.All(node => node.Engine!.NotServingReason is null))
+        if (_isOver)
+        {
+            return;
+        }
+
+        if (!cluster.IsRingStable || !cluster.Nodes.All(node => node.Engine!.NotServingReason is null))
         {
             _uncommittedProposals.Clear();
         }

@@ -14,7 +14,7 @@ internal sealed partial class SimulationRun
         Func<bool>[] phases =
         [
             Start, RunWorkload, () => Converge("after healing"), RunQuietPeriod, () => Converge("after the quiet period"),
-            () => _monitors.Registers.RunAudit(AuditTransactions), WaitUntilIdle, CheckProgressAtRest, Stop,
+            AuditTransactions, WaitUntilIdle, CheckProgressAtRest, Stop,
         ];
         foreach (var phase in phases)
         {
