@@ -33,7 +33,8 @@ internal sealed class PeerRequestHandler(
     DiskWatermarkUpdater watermarks,
     RingMaintenance ring,
     ReplicaMaintenance maintenance,
-    ReadinessMonitor readiness) : IPeerRequestHandler
+    ReadinessMonitor readiness,
+    LargeMessageCheck largeMessages) : IPeerRequestHandler
 {
     /// <inheritdoc/>
     public Task<PeerResponse> HandleAsync(PeerRequest request, Deadline deadline, CancellationToken cancellationToken) => request switch
@@ -117,9 +118,11 @@ internal sealed class PeerRequestHandler(
     private Pong RespondToHeartbeat(Ping ping)
     {
         gossip.RemovedMembers.ObserveHeartbeat(ping.SenderId);
+        largeMessages.RequestTest(ping.LostSizeBytes);
         var health = readiness.CreateHealthReportFor(ping.SenderId);
         var bulletin = reports.Reporter?.ReadBulletin();
-        return watermarks.ExchangeWatermarks(ping, ring.HeartbeatResponse with { Health = health, Bulletin = bulletin });
+        var pong = ring.HeartbeatResponse with { Health = health, Bulletin = bulletin, PaddingSizeBytes = ping.PaddingSizeBytes };
+        return watermarks.ExchangeWatermarks(ping, pong);
     }
 
     private async Task<PeerResponse> DispatchAsync(

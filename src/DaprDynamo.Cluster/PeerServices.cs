@@ -13,7 +13,7 @@ namespace DaprDynamo.Cluster;
 /// <param name="RoundTrips">The round-trip times of recent heartbeats.</param>
 internal sealed record PeerServices(
     ReplicaClient Client, FailureDetector Detector, PeerStatusTable Statuses, RoundTripTable RoundTrips, BrokenLinkDetector Links,
-    ReportExchange Reports)
+    LargeMessageCheck LargeMessages, ReportExchange Reports)
 {
     internal static PeerServices Create(NodeContext node, LocalReplica local, IReplicaTransport transport)
     {
@@ -23,8 +23,10 @@ internal sealed record PeerServices(
             TimeSpan.FromMilliseconds(node.Options.MinHedgeDelayMs),
             TimeSpan.FromMilliseconds(node.Options.MaxHedgeDelayMs));
         var statuses = new PeerStatusTable(node.Time);
-        var client = new ReplicaClient(node, local, transport, detector, statuses);
+        var largeMessages = new LargeMessageCheck(node, transport, detector, statuses);
+        var links = new BrokenLinkDetector(node, detector, statuses, largeMessages);
+        var client = new ReplicaClient(node, local, transport, detector, statuses, largeMessages);
         var reports = new ReportExchange(node, client, detector, statuses);
-        return new PeerServices(client, detector, statuses, new RoundTripTable(node.Time), new(node, detector, statuses), reports);
+        return new PeerServices(client, detector, statuses, new RoundTripTable(node.Time), links, largeMessages, reports);
     }
 }

@@ -103,9 +103,10 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var gate = new RingEpochGate(node.Members, ringEpochs);
         _peerRequestHandler = new PeerRequestHandler(
             gate, router, new BundleResponder(node, replicas, memory), peers.Reports, localReplica, memory, acceptor, pauses,
-            lister, hintCounter, Watches.ChangeLogServer, _gossip, sync, recovery.Watermarks, ring, maintenance, _health.Readiness);
+            lister, hintCounter, Watches.ChangeLogServer, _gossip, sync, recovery.Watermarks, ring, maintenance, _health.Readiness,
+            peers.LargeMessages);
         var proposalRecovery = new ProposalRecovery(node, local.Registers, local.Pending, _proposer, peers.Detector, steps);
-        var heartbeats = new HeartbeatSender(node, replicas, peers.Detector, peers.RoundTrips, forHeartbeats);
+        var heartbeats = new HeartbeatSender(node, replicas, peers.Detector, peers.RoundTrips, peers.LargeMessages, forHeartbeats);
 
         // These loops use the stored records, or rely on the stored membership.
         Func<CancellationToken, Task>[] afterCheck =

@@ -23,7 +23,7 @@ public sealed record NodeHealth(DiskState Disk, bool IsReady, bool IsCatchingUp,
     /// <summary>Whether the disk is so slow that other replicas should propose for the node's keys.</summary>
     public bool IsDiskSlow { get; init; }
 
-    /// <summary>Whether the node cannot reach a member that others can, so that other replicas should propose for its keys.</summary>
+    /// <summary>Whether the node loses large messages or cannot reach a member that others can, so that it should not propose.</summary>
     public bool HasBrokenLink { get; init; }
 
     /// <summary>Whether the disk is stalled or failing, so that other replicas should coordinate the node's keys.</summary>

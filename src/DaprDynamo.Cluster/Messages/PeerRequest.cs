@@ -109,8 +109,12 @@ public abstract record PeerRequest
                 ExpiryFields(ref f, new(
                     QuorumOperationFields(ref f, m?.Operation), new(f.Fixed64(6, m?.Id.Session), f.Number(7, m?.Id.Number)),
                     f.PeerClockReading(8, m?.ReceiverClockReading))))
-            ?? VariantField(ref f, 6, m as Ping, (ref f, m) =>
-                new() { Remembered = f.LengthDelimitedField(1, m?.Remembered, CoreTypeCodecs.Remembered) })
+            ?? VariantField(ref f, 6, m as Ping, (ref f, m) => new()
+            {
+                Remembered = f.LengthDelimitedField(1, m?.Remembered, CoreTypeCodecs.Remembered),
+                PaddingSizeBytes = f.Padding(2, m?.PaddingSizeBytes),
+                LostSizeBytes = f.Number(3, m?.LostSizeBytes),
+            })
             ?? VariantField(ref f, 7, m as StoreHint, (ref f, m) =>
                 new(
                     f.NodeId(1, m?.OwnerId),

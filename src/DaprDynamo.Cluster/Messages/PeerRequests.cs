@@ -65,6 +65,12 @@ public sealed record Ping() : PeerRequest(RequestPriority.Heartbeat, allowsNonMe
 
     /// <summary>What the sender remembers of the receiver's disk; null if the sender has not started as a member.</summary>
     internal RememberedWatermarks? Remembered { get; init; }
+
+    /// <summary>The number of filler bytes, which test whether large messages pass. The response has as many.</summary>
+    internal int PaddingSizeBytes { get; init; }
+
+    /// <summary>The size of a message to or from the receiver that may be lost, so that the receiver tests it; 0 for none.</summary>
+    internal int LostSizeBytes { get; init; }
 }
 
 /// <summary>Anti-entropy, step 1: compares the Merkle tree roots of some partitions with the receiver's.</summary>

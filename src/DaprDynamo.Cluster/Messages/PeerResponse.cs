@@ -151,7 +151,8 @@ public abstract record PeerResponse
         };
         var ringDigest = f.Fixed64(41, m?.Status.RingDigest);
         var bulletin = f.LengthDelimitedField(42, m?.Bulletin, BulletinFields);
-        return m ?? pong with { Status = pong.Status with { RingDigest = ringDigest }, Bulletin = bulletin };
+        var padding = f.Padding(43, m?.PaddingSizeBytes);
+        return m ?? pong with { Status = pong.Status with { RingDigest = ringDigest }, Bulletin = bulletin, PaddingSizeBytes = padding };
     }
 
     private static NodeBulletin BulletinFields(ref FieldCodec f, NodeBulletin? m) => new(

@@ -175,6 +175,9 @@ internal sealed record Pong(ClockEcho Clock, MemberStatus Status) : PeerResponse
     /// <summary>Null while the responder's host is starting or stopping.</summary>
     public NodeBulletin? Bulletin { get; init; }
 
+    /// <summary>Echoes <see cref="Ping.PaddingSizeBytes"/>.</summary>
+    public int PaddingSizeBytes { get; init; }
+
     /// <summary>The responder's release: 0 before 0.5.0, 1 for 0.5.0, and one more for each later release.</summary>
     public int ReleaseNumber { get; init; }
 

@@ -81,21 +81,19 @@ internal sealed class CoordinatorSelector(NodeContext node, FailureDetector dete
     private ReplicaLatency WithWriteLatency(string nodeId) => new(nodeId, detector.GetWriteLatencyMs(nodeId));
 
     /// <summary>
-    /// Returns the key's other replicas in the order in which they are asked to coordinate a write: healthy ones first, then suspected
-    /// ones, then those with a full or faulty disk. With sloppy quorums, suspected replicas are left out.
+    /// Returns the key's other replicas in the order in which they are asked to coordinate a write: healthy ones first, then those with
+    /// a broken link, then suspected ones, then those with a full or faulty disk. With sloppy quorums, suspected replicas are left out.
     /// </summary>
     internal IEnumerable<string> RankCoordinators(RunningOperation operation) =>
         ReplicaOrder.MoveSlowToEnd([.. operation.PreferenceList.ReplicaIds.Where(nodeId => nodeId != node.SelfId).Select(WithWriteLatency)])
             .Where(nodeId => !node.Options.SloppyQuorum || !detector.IsSuspect(nodeId))
             .OrderBy(RankOf);
 
-    private int RankOf(string nodeId)
+    private int RankOf(string nodeId) => ConditionOf(nodeId) switch
     {
-        if (ConditionOf(nodeId) >= ReplicaCondition.Full)
-        {
-            return 2;
-        }
-
-        return detector.IsSuspect(nodeId) ? 1 : 0;
-    }
+        >= ReplicaCondition.Full => 3,
+        _ when detector.IsSuspect(nodeId) => 2,
+        ReplicaCondition.BrokenLink => 1,
+        _ => 0,
+    };
 }

@@ -5,9 +5,10 @@ namespace DaprDynamo.Cluster.Peers;
 
 /// <summary>
 /// Finds out whether this node cannot reach a member that its other peers can. Such a node should not be a proposer: the member would not
-/// forward to it, and the two would preempt each other. Thread-safe.
+/// forward to it, and the two would preempt each other. Neither should a node that fails the <see cref="LargeMessageCheck"/>. Thread-safe.
 /// </summary>
-internal sealed class BrokenLinkDetector(NodeContext node, FailureDetector detector, PeerStatusTable statuses)
+internal sealed class BrokenLinkDetector(
+    NodeContext node, FailureDetector detector, PeerStatusTable statuses, LargeMessageCheck largeMessages)
 {
     private readonly Lock _lock = new();
     private long? _disagreesSince;
@@ -27,7 +28,8 @@ internal sealed class BrokenLinkDetector(NodeContext node, FailureDetector detec
         lock (_lock)
         {
             _disagreesSince = disagrees ? _disagreesSince ?? node.Time.GetTimestamp() : null;
-            HasBrokenLink = _disagreesSince is { } since && node.Time.GetElapsedTime(since) >= MinDisagreement;
+            var missesMember = _disagreesSince is { } since && node.Time.GetElapsedTime(since) >= MinDisagreement;
+            HasBrokenLink = missesMember || largeMessages.HasFailed;
             return HasBrokenLink;
         }
 

@@ -11,7 +11,8 @@ namespace DaprDynamo.Cluster.Peers;
 /// busy peer from a dead one.
 /// </summary>
 internal sealed class HeartbeatSender(
-    NodeContext node, ReplicaClient replicas, FailureDetector detector, RoundTripTable roundTrips, Random random)
+    NodeContext node, ReplicaClient replicas, FailureDetector detector, RoundTripTable roundTrips, LargeMessageCheck largeMessages,
+    Random random)
 {
     /// <summary>How long the node keeps waiting for a late heartbeat response, as a multiple of the heartbeat timeout.</summary>
     private const int LateResponseTimeoutMultiplier = 5;
@@ -39,6 +40,7 @@ internal sealed class HeartbeatSender(
             var view = node.Members.Current;
             node.UpdateClusterTime();
             ReportClockProblems(view);
+            largeMessages.StartTestIfDue(view, stopping);
             foreach (var nodeId in view.MemberIds)
             {
                 if (nodeId != node.SelfId && !_peersWithHeartbeatInFlight.ContainsKey(nodeId))

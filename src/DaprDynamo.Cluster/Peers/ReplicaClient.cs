@@ -13,7 +13,8 @@ namespace DaprDynamo.Cluster.Peers;
 
 /// <summary>Sends requests to replicas, calling the local one directly, and reports each peer's response to the failure detector.</summary>
 internal sealed class ReplicaClient(
-    NodeContext node, LocalReplica local, IReplicaTransport transport, FailureDetector detector, PeerStatusTable statuses)
+    NodeContext node, LocalReplica local, IReplicaTransport transport, FailureDetector detector, PeerStatusTable statuses,
+    LargeMessageCheck largeMessages)
 {
     /// <summary>The delay before a request to an overloaded replica is retried.</summary>
     internal static readonly TimeSpan OverloadRetryDelay = TimeSpan.FromMilliseconds(100);
@@ -43,7 +44,7 @@ internal sealed class ReplicaClient(
         _staleViewDetected.WaitAsync(timeout, cancellationToken);
 
     /// <summary>Creates a bundler through which concurrent operations share their messages.</summary>
-    internal RequestBundler NewBundler() => new(node, detector, transport);
+    internal RequestBundler NewBundler() => new(node, detector, largeMessages, transport);
 
     internal Task<PeerResponse> ReadAsync(
         ClusterView view, string nodeId, Key key, Deadline deadline, CancellationToken cancellationToken) => nodeId == node.SelfId
@@ -257,6 +258,7 @@ internal sealed class ReplicaClient(
             response = await transport.SendAsync(target, sent, deadline, cancellationToken);
             response = response is Pong heartbeat ? CheckRelease(target, isCompatible, heartbeat) : response;
             detector.Observe(nodeId, response, started, isPaxosRead: request is PrepareRequest prepare && prepare.Ballot == Ballot.None);
+            largeMessages.Observe(nodeId, sent, response);
         }
 
         if (response is Pong pong)

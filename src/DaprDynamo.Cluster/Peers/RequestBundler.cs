@@ -16,7 +16,8 @@ namespace DaprDynamo.Cluster.Peers;
 /// </summary>
 /// <param name="detector">Receives the result of each message.</param>
 /// <param name="transport">Sends the messages.</param>
-internal sealed class RequestBundler(NodeContext node, FailureDetector detector, IReplicaTransport transport)
+internal sealed class RequestBundler(
+    NodeContext node, FailureDetector detector, LargeMessageCheck largeMessages, IReplicaTransport transport)
 {
     /// <summary>
     /// The longest time that a request is buffered for bundling, even if a <see cref="BeginBuffering"/> scope is still open.
@@ -237,6 +238,7 @@ internal sealed class RequestBundler(NodeContext node, FailureDetector detector,
         }
 
         detector.Observe(target.NodeId, result, started);
+        largeMessages.Observe(target.NodeId, request, result);
         return result;
     }
 

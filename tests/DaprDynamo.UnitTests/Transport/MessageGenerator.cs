@@ -192,6 +192,8 @@ internal sealed class MessageGenerator(ulong seed)
                 Step = new(StepOutcome.Rejected, Number(), Small()) { NeedsNoCommit = true, Window = new(Small(), Small()) },
             }),
         new Pong(Echo(), new MemberStatus(0, 0, 0, 0, TransferProgress.None) { RingDigest = Number() }),
+        new Ping { PaddingSizeBytes = 100, LostSizeBytes = Small() },
+        new Pong(Echo(), new MemberStatus(0, 0, 0, 0, TransferProgress.None)) { PaddingSizeBytes = 100 },
     ];
 
     /// <summary>Generates a page of transferred records that is large enough to be compressed.</summary>

@@ -99,6 +99,9 @@ internal ref struct FieldCodec(FieldWriter writer, FieldReader reader, bool isRe
     internal ReadOnlyMemory<byte> Bytes(int number, ReadOnlyMemory<byte>? bytes) =>
         LengthDelimitedField(number, bytes.GetValueOrDefault(), CoreTypeCodecs.Bytes, isPresent: bytes is { IsEmpty: false });
 
+    /// <summary>Encodes or decodes filler bytes, of which only the count matters.</summary>
+    internal int Padding(int number, int? sizeBytes) => Bytes(number, sizeBytes > 0 ? new byte[sizeBytes.Value] : null).Length;
+
     internal Key Key(int number, Key? key) => OptionalKey(number, key) ?? throw CreateMissingFieldException("key");
 
     internal Key? OptionalKey(int number, Key? key) => LengthDelimitedField(number, key, CoreTypeCodecs.Key);
