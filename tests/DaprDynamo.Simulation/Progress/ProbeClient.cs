@@ -11,8 +11,6 @@ internal sealed class ProbeClient(Simulator simulator, long maxEvents)
     private static readonly TimeSpan RivalThinkTime = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
-    private int _activeRivalCount;
-
     /// <summary>The probes so far, each with the time at which it was first sent.</summary>
     internal List<(Probe Probe, TimeSpan SentAt)> Sent { get; } = [];
 
@@ -34,16 +32,17 @@ internal sealed class ProbeClient(Simulator simulator, long maxEvents)
         var failures = new List<string>();
         Task<bool>? running = null;
         var isOver = false;
+        List<Task> rivals = [];
         foreach (var rival in probe.Rivals)
         {
             var rivalNode = pickNode();
-            simulator.Schedule(TimeSpan.Zero, rivalNode.Process, () => _ = RepeatAsync(rival, rivalNode, () => isOver));
+            simulator.Schedule(TimeSpan.Zero, rivalNode.Process, () => rivals.Add(RepeatAsync(rival, rivalNode, () => isOver)));
         }
 
         simulator.Schedule(TimeSpan.Zero, node.Process, () => running = RetryAsync(probe, node, failures));
         simulator.RunUntil(() => running is { IsCompleted: true }, MaxWaitTime, maxEvents);
         isOver = true;
-        simulator.RunUntil(() => _activeRivalCount == 0, Probe.RequestTimeout + RetryDelay, maxEvents);
+        simulator.RunUntil(() => rivals.TrueForAll(static rival => rival.IsCompleted), Probe.RequestTimeout + RetryDelay, maxEvents);
         return running is { IsCompletedSuccessfully: true, Result: true } ? null : string.Create(
             CultureInfo.InvariantCulture,
             $"{probe} did not succeed at {node.NodeId} by {simulator.Now.TotalSeconds:F3} s: {string.Join(", ", failures.Distinct())}.");
@@ -51,14 +50,11 @@ internal sealed class ProbeClient(Simulator simulator, long maxEvents)
 
     private async Task RepeatAsync(Probe rival, SimulatedNode node, Func<bool> isOver)
     {
-        _activeRivalCount++;
         while (!isOver())
         {
             await AttemptAsync(rival, node);
             await Task.Delay(RivalThinkTime, node.Clock!);
         }
-
-        _activeRivalCount--;
     }
 
     private async Task<bool> RetryAsync(Probe probe, SimulatedNode node, List<string> failures)

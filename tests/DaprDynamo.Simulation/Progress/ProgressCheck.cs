@@ -230,12 +230,23 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
 
     private void WaitUntilCoreServes()
     {
-        Poll(() => _core.HasRecovered);
+        Poll(() => _core.HasRecovered || HasTooManyFaultyNodes());
+        while (HasTooManyFaultyNodes())
+        {
+            _core.Faulty.Remove(_core.Faulty.Keys.Last());
+            faults.Heal(_core.Nodes);
+            ApplyFaults();
+            Poll(() => _core.HasRecovered || HasTooManyFaultyNodes());
+        }
+
         if (_core.FindStuckNodes().FirstOrDefault() is { } stuck)
         {
             Report($"the healed {stuck.NodeId} did not begin to serve. {stuck.Engine?.NotServingReason}");
         }
     }
+
+    /// <summary>The healed nodes may reveal or continue a ring change that moves a majority to the faulty ones.</summary>
+    private bool HasTooManyFaultyNodes() => _core.Faulty.Count > 0 && !_core.HasAllMajorities;
 
     private IEnumerable<Probe> PrepareAndProbe(KeyKind kind)
     {
