@@ -34,8 +34,12 @@ internal static class RunOptionsGenerator
             : run;
 
     /// <summary>Generates the options of a general run, which may have every optional feature.</summary>
-    private static RunOptions General(long seed) => MirrorWorkloadGenerator.Of(
-        CapacityGenerator.Of(RenewalWorkloadGenerator.Of(ListingWorkloadGenerator.Of(BatchWorkloadGenerator.Of(WithoutListings(seed))))));
+    private static RunOptions General(long seed) => ScrubRarelyWithoutCorruption(MirrorWorkloadGenerator.Of(
+        CapacityGenerator.Of(RenewalWorkloadGenerator.Of(ListingWorkloadGenerator.Of(BatchWorkloadGenerator.Of(WithoutListings(seed)))))));
+
+    /// <summary>A scrub in every second takes a tenth of a run's CPU time, and finds nothing on intact disks.</summary>
+    private static RunOptions ScrubRarelyWithoutCorruption(RunOptions run) =>
+        run.Faults.Kinds.Contains(FaultKind.BitRot) ? run : run with { Engine = run.Engine with { ScrubIntervalMs = 20_000 } };
 
     /// <summary>
     /// Generates a run's options, which may include linearizable operations and TTLs, but no key listings, batches or watching clients
