@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
@@ -17,15 +18,17 @@ internal sealed class RecoveryLedger
 
     private readonly IRecordStore _store;
     private readonly string _selfId;
+    private readonly InvariantViolations _violations;
     private readonly AsyncSerializer _watermarkWrites = new();
     private readonly AsyncSerializer _transferWrites = new();
     private readonly Lock _lock = new();
     private volatile RecoveryState _state;
 
-    private RecoveryLedger(IRecordStore store, string selfId, RecoveryState state)
+    private RecoveryLedger(IRecordStore store, string selfId, InvariantViolations violations, RecoveryState state)
     {
         _store = store;
         _selfId = selfId;
+        _violations = violations;
         _state = state;
     }
 
@@ -39,38 +42,43 @@ internal sealed class RecoveryLedger
 
     /// <param name="savedView">The persisted membership; null if the node has never belonged to a cluster.</param>
     internal static async Task<RecoveryLedger> OpenAsync(
-        IRecordStore store, ClusterView? savedView, string selfId, CancellationToken cancellationToken)
+        IRecordStore store, ClusterView? savedView, string selfId, InvariantViolations violations, CancellationToken cancellationToken)
     {
         var watermarkBytes = await store.ReadMetadataAsync(WatermarksName, cancellationToken);
         var transferBytes = await store.ReadMetadataAsync(TransferName, cancellationToken);
-        var watermarks = watermarkBytes is null ? SavedWatermarks.Empty : SavedWatermarks.Decode(watermarkBytes);
+        var watermarks = watermarkBytes is null ? DiskWatermarks.Empty : DiskWatermarks.Decode(watermarkBytes);
         var transfer = transferBytes is null ? TransferTask.None : TransferTask.Decode(transferBytes);
         var self = savedView?.Members.GetValueOrDefault(selfId);
         var state = RecoveryState.Start(watermarks, transfer, self, savedView?.MemberIds.Remove(selfId));
-        return new(store, selfId, state) { WasShutDownCleanly = watermarks.IsShutDown || savedView is null };
+        return new(store, selfId, violations, state) { WasShutDownCleanly = watermarks.IsShutDown || savedView is null };
     }
 
-    /// <summary>Applies a transition immediately. What it changes in the watermarks is persisted by their next write.</summary>
+    /// <summary>Applies a transition immediately.</summary>
     internal void Apply(Func<RecoveryState, RecoveryState> transition)
     {
         lock (_lock)
         {
-            _state = transition(_state);
+            _state = RequireValid(transition(_state));
         }
     }
 
+    /// <summary>Applies a transition immediately. What it changes in the watermarks is persisted by their next write.</summary>
+    internal void ApplyEvidence(Func<RollbackDetection, RollbackDetection> transition) =>
+        Apply(state => state with { Rollback = transition(state.Rollback) });
+
     /// <summary>Persists the watermarks after a transition. It then runs again, because heartbeats may have arrived in between.</summary>
     /// <exception cref="StoreException">The write failed.</exception>
-    internal Task SaveWatermarksAsync(Func<RecoveryState, RecoveryState> transition) => _watermarkWrites.RunAsync(async () =>
+    internal Task SaveWatermarksAsync(Func<RollbackDetection, RollbackDetection> transition) => _watermarkWrites.RunAsync(async () =>
     {
-        var changed = transition(_state).Watermarks;
+        var current = _state;
+        var changed = RequireValid(current with { Rollback = transition(current.Rollback) }).Watermarks;
         await _store.WriteMetadataAsync(WatermarksName, changed.Encode(), CancellationToken.None);
-        Apply(state => transition(state) with { DurableWatermarks = changed });
+        ApplyEvidence(state => transition(state) with { DurableWatermarks = changed });
         return true;
     });
 
     /// <summary>Like <see cref="SaveWatermarksAsync"/>, but changes nothing if the disk rejects the write.</summary>
-    internal async Task TrySaveWatermarksAsync(Func<RecoveryState, RecoveryState> transition)
+    internal async Task TrySaveWatermarksAsync(Func<RollbackDetection, RollbackDetection> transition)
     {
         try
         {
@@ -83,8 +91,7 @@ internal sealed class RecoveryLedger
     }
 
     /// <summary>Persists what has been applied since the last write, unless the disk rejects it.</summary>
-    internal Task TryFlushAsync() =>
-        _state.Watermarks == _state.DurableWatermarks ? Task.CompletedTask : TrySaveWatermarksAsync(static state => state);
+    internal Task TryFlushAsync() => _state.Rollback.HasUnsavedChanges ? TrySaveWatermarksAsync(static state => state) : Task.CompletedTask;
 
     /// <param name="persist">False if repeating the work after a restart is cheaper than the write.</param>
     /// <returns>The task that the node must work on now.</returns>
@@ -92,7 +99,7 @@ internal sealed class RecoveryLedger
     internal Task<TransferTask> SaveTransferAsync(Func<TransferTask, TransferTask> change, bool persist = true) =>
         _transferWrites.RunAsync(async () =>
         {
-            var changed = change(_state.Transfer);
+            var changed = RequireValid(_state with { Transfer = change(_state.Transfer) }).Transfer;
             if (persist && changed != _state.Transfer)
             {
                 await _store.WriteMetadataAsync(TransferName, changed.Encode(), CancellationToken.None);
@@ -118,4 +125,15 @@ internal sealed class RecoveryLedger
             .Distinct(StringComparer.Ordinal)
             .Order(StringComparer.Ordinal),
     ];
+
+    private RecoveryState RequireValid(RecoveryState next)
+    {
+        if (next.FindViolation() is not { } violation)
+        {
+            return next;
+        }
+
+        _violations.Report(violation);
+        throw new StoreInvariantException(violation);
+    }
 }

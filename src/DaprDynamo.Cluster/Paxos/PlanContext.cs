@@ -23,6 +23,9 @@ internal readonly record struct PlanContext(DottedVersionVectorSet MergedRecord,
     /// <summary>An unused ID, for an intent. It also stands in for a missing <see cref="PromiseDigest"/>.</summary>
     internal ulong UnusedId { get; init; }
 
-    /// <inheritdoc cref="ProposalBatch.PromiseDigest"/>
+    /// <inheritdoc cref="BatchAttempt.PromiseDigest"/>
     internal ulong? PromiseDigest { get; init; }
+
+    /// <summary>Whether no other operation has run since the intent that a step's <see cref="Messages.Replacement"/> names.</summary>
+    internal bool HasKeptLock { get; init; }
 }

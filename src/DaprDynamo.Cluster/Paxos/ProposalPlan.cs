@@ -25,15 +25,26 @@ internal readonly record struct PlannedResult(
     internal bool ShowsFinalRecord { get; init; }
 
     /// <summary>Whether the operation cannot be evaluated, because it depends on the cluster time, which is unknown.</summary>
-    internal bool LacksClusterTime => Status == OperationStatus.NotServing;
+    internal bool LacksClusterTime { get; private init; }
 
     internal bool IsSuccessfulWrite => Status is OperationStatus.Created or OperationStatus.Written or OperationStatus.Deleted;
 
     /// <summary>Whether the result holds as soon as the proposal is chosen, because a failed condition needs no commit.</summary>
-    internal bool IsRejection => Status == OperationStatus.ConditionFailed || Step?.Outcome == StepOutcome.Rejected;
+    internal bool IsRejection => Status == OperationStatus.ConditionFailed || Step is TransactionRejected;
 
     internal static PlannedResult OfStep(QueuedOperation queued, StepReply reply, DottedVersionVectorSet? record = null) =>
         new(queued, OperationStatus.StepExecuted, record ?? DottedVersionVectorSet.Empty) { Step = reply };
+
+    internal static PlannedResult WithoutClusterTime(QueuedOperation queued) =>
+        new(queued, OperationStatus.NotServing, DottedVersionVectorSet.Empty) { LacksClusterTime = true };
+
+    /// <summary>Returns the result of a transaction's proposal that all replicas have accepted and marked.</summary>
+    internal PlannedResult AsMarkedEverywhere() => Step switch
+    {
+        IntentWritten intent => this with { Step = intent with { NeedsNoCommit = true } },
+        Decided => this with { Step = new Decided(NeedsNoCommit: true) },
+        _ => this,
+    };
 }
 
 /// <summary>
@@ -244,7 +255,7 @@ internal sealed class ProposalPlan
         if (Apply([operation]) is not { } effect)
         {
             // Store no receipt, so that a retry can succeed once the time is known.
-            return Failure(queued, OperationStatus.NotServing, RetryKind.FirstAttempt);
+            return PlannedResult.WithoutClusterTime(queued);
         }
 
         // A rejection needs a receipt too. Otherwise a delayed duplicate could succeed after the client was told that the write failed.
@@ -288,43 +299,54 @@ internal sealed class ProposalPlan
     private PlannedResult WithFinalRecord(PlannedResult result)
     {
         var isShownToClient = !result.Queued.IsProposalRecovery && result.Retry is not (RetryKind.KeyReused or RetryKind.Ambiguous);
-        var status = isShownToClient && NeedsClusterTimeForExpiry ? OperationStatus.NotServing : result.Status;
-        return result with { Status = status, Versions = NewRecord };
+        return isShownToClient && NeedsClusterTimeForExpiry
+            ? PlannedResult.WithoutClusterTime(result.Queued)
+            : result with { Versions = NewRecord };
+    }
+
+    /// <summary>
+    /// Returns the time by which a step judges expiry. A value is removed only once this node's own time has passed its expiry. Later
+    /// transactions take their moment from here, and so see every other value with that expiry as expired too.
+    /// </summary>
+    /// <param name="momentMs">The transaction's moment; 0 if it has none yet.</param>
+    /// <returns>Null if the key cannot be shown as of that moment: a value has yet to expire here, or its bytes are gone.</returns>
+    private TimeReading? TimeForExpiry(long momentMs)
+    {
+        if (momentMs == 0)
+        {
+            return _context.Now;
+        }
+
+        var moment = new TimeReading(momentMs, IsKnown: true);
+        var isAhead = moment.WithoutExpired(BaseRecord).Siblings.Length < _context.Now.WithoutExpired(BaseRecord).Siblings.Length;
+        var lacksValue = BaseRecord.Siblings.Any(sibling => sibling.IsValueDropped && sibling.ExpiresAtMs > momentMs);
+        return isAhead || lacksValue ? null : moment;
     }
 
     private PlannedResult EvaluateObservation(QueuedOperation queued, Observe step)
     {
         if (NeedsClusterTimeForExpiry)
         {
-            return new(queued, OperationStatus.NotServing, DottedVersionVectorSet.Empty);
+            return PlannedResult.WithoutClusterTime(queued);
         }
 
         var stateId = BaseRecord.IsEmpty ? _context.PromiseDigest ?? _context.UnusedId : RecordDigest.Of(step.Key, BaseRecord);
-        var unexpiredHere = _context.Now.WithoutExpired(BaseRecord);
         if (step.Operations.IsEmpty)
         {
-            return PlannedResult.OfStep(queued, new(StepOutcome.Committed, stateId)
-            {
-                Window = WindowOf(step, BaseRecord, _context.Now),
-                SizeBytes = unexpiredHere.ValuesSizeBytes,
-            });
+            var timeMs = _context.Now.IsKnown ? _context.Now.UnixTimeMs : 0;
+            return PlannedResult.OfStep(queued, new Observed(stateId, timeMs, _context.Now.WithoutExpired(BaseRecord).ValuesSizeBytes));
         }
 
-        // A value is removed only once this node's time has passed its expiry. Later reads take their time from here, and so see every
-        // other value with that expiry as expired too.
-        var now = step.ExpiredUpToMs == 0 ? _context.Now : new(step.ExpiredUpToMs, IsKnown: true);
-        var unexpired = now.WithoutExpired(BaseRecord);
-        var lacksValue = BaseRecord.Siblings.Any(sibling => sibling.IsValueDropped && sibling.ExpiresAtMs > step.ExpiredUpToMs);
-        if (unexpired.Siblings.Length < unexpiredHere.Siblings.Length || (lacksValue && step.ExpiredUpToMs != 0))
+        if (TimeForExpiry(step.ExpiredUpToMs) is not { } now)
         {
-            return PlannedResult.OfStep(queued, new(StepOutcome.Aborted));
+            return PlannedResult.OfStep(queued, new AttemptReport(AttemptOutcome.Aborted));
         }
 
         RemoveValuesExpiredAt(now);
-        var effect = KeyEffect.Of(step.Operations.AsSpan(), unexpired, dot: default, fillsCounterGaps: false);
+        var effect = KeyEffect.Of(step.Operations.AsSpan(), now.WithoutExpired(BaseRecord), dot: default, fillsCounterGaps: false);
         return effect.IsRejected
-            ? PlannedResult.OfStep(queued, new(StepOutcome.Rejected, stateId, effect.RejectedNumber), effect.Record)
-            : PlannedResult.OfStep(queued, new(StepOutcome.Committed, stateId), RecordFor(step, effect.Record));
+            ? PlannedResult.OfStep(queued, new TransactionRejected(effect.RejectedNumber), effect.Record)
+            : PlannedResult.OfStep(queued, new Observed(stateId), RecordFor(step, effect.Record));
     }
 
     private PlannedResult EvaluateStep(QueuedOperation queued, EvaluatingStep step)
@@ -336,30 +358,36 @@ internal sealed class ProposalPlan
             return RepeatOutcome(queued, retry, receipt);
         }
 
-        var window = WindowOf(step, _context.Now.WithoutExpired(BaseRecord), _context.Now);
-        if (step is Decide decide && decide.Window.Intersect(window).IsEmpty)
+        var momentMs = _context.HasKeptLock && step.Replacement is { } replacement ? replacement.MomentMs : 0;
+        if (TimeForExpiry(momentMs) is not { } now)
         {
-            return PlannedResult.OfStep(queued, new(StepOutcome.Aborted));
+            return PlannedResult.OfStep(queued, new AttemptReport(AttemptOutcome.Aborted));
         }
 
-        RemoveValuesExpiredAt(_context.Now);
+        var window = WindowOf(step, now.WithoutExpired(BaseRecord), now);
+        if (step is Decide decide && decide.Window.Intersect(window).IsEmpty)
+        {
+            return PlannedResult.OfStep(queued, new AttemptReport(AttemptOutcome.Aborted));
+        }
+
+        RemoveValuesExpiredAt(now);
         var applied = step is Decide { RejectedNumber: > 0 and var number }
             ? new KeyEffect(NewRecord, Write: null, number)
             : Apply(step.Operations.AsSpan());
         if (applied is not { } effect)
         {
-            return new(queued, OperationStatus.NotServing, DottedVersionVectorSet.Empty);
+            return PlannedResult.WithoutClusterTime(queued);
         }
 
         _hasEvaluatedStep = true;
         var own = effect.ReceiptFor(step.Identity);
         Receipts = step is Decide && own is { } outcome ? [outcome] : [];
         Role = RoleOf(step, effect, own);
-        var reply = Role switch
+        StepReply reply = Role switch
         {
-            _ when effect.IsRejected => new(StepOutcome.Rejected, RejectedNumber: effect.RejectedNumber),
-            Intent intent => new(StepOutcome.Running, intent.Id) { Window = window, NeedsNoCommit = effect.Write is null },
-            _ => new StepReply(StepOutcome.Committed),
+            _ when effect.IsRejected => new TransactionRejected(effect.RejectedNumber),
+            Intent intent => new IntentWritten(intent.Id, window, NeedsNoCommit: effect.Write is null),
+            _ => new Decided(),
         };
         var shown = effect.IsRejected ? effect.Record : RecordFor(step, effect.Record);
 
@@ -375,9 +403,9 @@ internal sealed class ProposalPlan
         }
 
         var number = retry == RetryKind.KeyReused ? 0 : receipt.RejectedOperationNumber;
-        var outcome = retry == RetryKind.KeyReused || number > 0 ? StepOutcome.Rejected : StepOutcome.Replayed;
+        StepReply reply = retry == RetryKind.KeyReused || number > 0 ? new TransactionRejected(number) : new AlreadyApplied();
         var isOwnReceipt = queued.WasProposed && retry == RetryKind.Replay;
-        var result = PlannedResult.OfStep(queued, new(outcome, RejectedNumber: number));
+        var result = PlannedResult.OfStep(queued, reply);
         return result with { Retry = isOwnReceipt ? RetryKind.FirstAttempt : retry };
     }
 

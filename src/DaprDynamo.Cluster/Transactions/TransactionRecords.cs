@@ -16,13 +16,11 @@ internal sealed class TransactionRecords(NodeContext node, TransactionRun run)
 
     private long _sizeBytes;
 
-    internal IEnumerable<DottedVersionVectorSet> Values => _records.Values;
-
     /// <summary>Creates the result of a transaction in which a step has found a failed condition.</summary>
-    internal static TransactionResult Reject(OperationResult step) =>
+    internal static TransactionResult Reject(OperationResult step, TransactionRejected reply) =>
         new(step with { Status = OperationStatus.ConditionFailed, Effect = OperationEffect.None, Step = null })
         {
-            RejectedNumber = step.Step!.RejectedNumber,
+            RejectedNumber = reply.OperationNumber,
         };
 
     /// <returns>A failure if the values do not fit in the response; otherwise null.</returns>
@@ -30,6 +28,7 @@ internal sealed class TransactionRecords(NodeContext node, TransactionRun run)
     {
         if (key.HasResult)
         {
+            _sizeBytes -= _records.GetValueOrDefault(key.Key)?.ValuesSizeBytes ?? 0;
             _records[key.Key] = step.Versions;
             _sizeBytes += step.Versions.ValuesSizeBytes;
         }

@@ -8,6 +8,7 @@ using DaprDynamo.Simulation.Clients;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Time;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace DaprDynamo.Simulation.Runs;
 
@@ -84,11 +85,12 @@ internal sealed class RestoreMonitor(Simulator simulator, SimulatedCluster clust
         var copy = ReadRecoveryState(restored, viewInCopy);
         return new(
             ReadRecoveryState(replica, view: null).Watermarks.RememberedOf(restored.NodeId),
-            copy.Watermarks.Unconfirmed.GetValueOrDefault(replica.NodeId) ?? copy.ThisStart);
+            copy.Watermarks.StandingOf(replica.NodeId).StartInDoubt ?? copy.Rollback.ThisStart);
     }
 
     private static RecoveryState ReadRecoveryState(SimulatedNode node, ClusterView? view) =>
-        RecoveryLedger.OpenAsync(node.Disk.DurableStore, view, node.NodeId, CancellationToken.None).GetAwaiter().GetResult().State;
+        RecoveryLedger.OpenAsync(node.Disk.DurableStore, view, node.NodeId, new(TimeProvider.System, NullLogger.Instance), default)
+            .GetAwaiter().GetResult().State;
 
     private IEnumerable<SimulatedNode> ReplicasOf(Key key) => cluster.Nodes.Where(node => LatestView.IsReplica(node.NodeId, key));
 
