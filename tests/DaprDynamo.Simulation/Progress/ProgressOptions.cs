@@ -29,11 +29,12 @@ internal sealed record ProgressOptions(bool AfterFaults, bool AfterReaping)
         };
     }
 
-    /// <summary>A node that handles only a few keys at a time needs longer for hundreds of them than a request may take.</summary>
+    /// <summary>A node that handles only a few keys at a time rejects hundreds of them, or exceeds the timeout.</summary>
     private static bool AllowsLargeTransactions(RunOptions run) => run is
     {
         Engine.Capacity: { ConcurrentBatchOperations: >= 100, MaxSmallRecordSizeBytes: >= 100, MaxBundleResponseSizeBytes: >= 100 },
         Engine.Capacity.MaxForwardedResultsSizeBytes: >= 100_000,
+        Engine.MaxBackgroundTasks: >= 1_000,
         Disks.MaxChanges: >= 100,
     };
 }
