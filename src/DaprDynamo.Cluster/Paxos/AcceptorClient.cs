@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Paxos;
 
 namespace DaprDynamo.Cluster.Paxos;
 
@@ -20,7 +21,8 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
             return null;
         }
 
-        var echo = request is ExpiringRequest ? replicas.ClockReadingFor(nodeId, context.StartedAt) : default(ClockEcho);
+        var needsClock = request is ExpiringRequest || AsksPeerForPromise(request, nodeId);
+        var echo = needsClock ? replicas.ClockReadingFor(nodeId, context.StartedAt) : default(ClockEcho);
         return echo is null ? null : Address(context, request, nodeId, echo.Value, mayOmitProposal: true);
     }
 
@@ -48,6 +50,15 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
                 context.View, nodeId, merge.Key, merge.Versions, merge.Cause, context.StartedAt, context.Deadline);
         }
 
+        // An accept needs a reading of the peer's clock. Without one, each promise would only preempt the proposers that can finish.
+        var noClock = AsksPeerForPromise(request, nodeId)
+            ? await replicas.EnsurePeerClockKnownAsync(context.View, nodeId, context.Deadline, CancellationToken.None)
+            : null;
+        if (noClock is not null)
+        {
+            return noClock;
+        }
+
         var isLarge = SizeBytesOf(context, request) > node.Options.Capacity.MaxSmallRecordSizeBytes;
         var sent = Address(context, request, nodeId, node.Clock.ReadingAt(context.StartedAt), mayOmitProposal: isLarge);
         var response = await SendAsync(context, sent, nodeId);
@@ -63,6 +74,9 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
         CommitRequest commit => commit.Proposal.SizeBytes,
         _ => context.ReadLimitBytes,
     });
+
+    private bool AsksPeerForPromise(PeerRequest request, string nodeId) =>
+        nodeId != node.SelfId && request is PrepareRequest prepare && prepare.Ballot != Ballot.None;
 
     private Task<PeerResponse> SendAsync(RoundContext context, PeerRequest request, string nodeId) =>
         request is ExpiringRequest expiring && nodeId != node.SelfId
