@@ -10,7 +10,7 @@ namespace DaprDynamo.Simulation.Runs;
 /// Checks that retained memory is within the node's plan, which reserves memory for a record only while an operation uses it. During the
 /// faults, no idle proposer may hold one, apart from a transaction's lock. At rest, nothing in the engine may.
 /// </summary>
-internal sealed class IdleMemoryMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options)
+internal sealed class IdleMemoryMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options) : IMonitor
 {
     private const int SamplesAtRest = 4;
     private static readonly TimeSpan SampleInterval = TimeSpan.FromMilliseconds(3_100);
@@ -18,7 +18,9 @@ internal sealed class IdleMemoryMonitor(Simulator simulator, SimulatedCluster cl
     private readonly List<string> _violations = [];
     private bool _isSampling = true;
 
-    internal IEnumerable<string> Violations => _violations.Take(1);
+    public IReadOnlyList<string> Violations => [.. _violations.Take(1)];
+
+    public string? Excuse => null;
 
     internal void Start() => SampleProposers();
 

@@ -9,6 +9,7 @@ using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Time;
+using DaprDynamo.Simulation.Transactions;
 
 namespace DaprDynamo.Simulation.Runs;
 
@@ -17,7 +18,7 @@ namespace DaprDynamo.Simulation.Runs;
 /// uncommitted proposal without a client's request, provided that a majority of the replicas has a complete copy of the key's ring
 /// partition.
 /// </summary>
-internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options)
+internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options) : IMonitor
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan MaxUncommittedTime = TimeSpan.FromSeconds(10);
@@ -27,15 +28,17 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
     private readonly Dictionary<(Key Key, ProposalId Id), Proposal> _proposals = [];
     private readonly Dictionary<(Key Key, ProposalId Id), HashSet<string>> _peerVotes = [];
     private readonly List<string> _violations = [];
-    private bool _hasClientRequests;
+    private bool _isOver;
 
     internal RegisterLog Log { get; } = new();
 
-    internal IReadOnlyList<string> Violations => _violations;
+    public IReadOnlyList<string> Violations => _violations;
+
+    public string? Excuse => options.Clients.Linearizable is null ? Excuses.NoLinearizableOperations : null;
 
     internal void Start()
     {
-        if (options.Clients.Linearizable is null)
+        if (Excuse is not null)
         {
             return;
         }
@@ -58,17 +61,8 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
         }
     }
 
-    /// <summary>Runs the audit. If it has to lock its keys, their proposals count as open only from its response on.</summary>
-    internal bool RunAudit(Func<bool> audit)
-    {
-        _hasClientRequests = true;
-        var result = audit();
-        _hasClientRequests = false;
-        return result;
-    }
-
     /// <summary>Ends the check for open proposals before the last phases, whose requests and faults may leave one open.</summary>
-    internal void End() => _hasClientRequests = true;
+    internal void End() => _isOver = true;
 
     private void Watch(SimulatedNode node)
     {
@@ -173,7 +167,12 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
 
     private void Poll()
     {
-        if (_hasClientRequests || !cluster.IsRingStable || !cluster.Nodes.All(node => node.Engine!.NotServingReason is null))
+        if (_isOver)
+        {
+            return;
+        }
+
+        if (!cluster.IsRingStable || !cluster.Nodes.All(node => node.Engine!.NotServingReason is null))
         {
             _uncommittedProposals.Clear();
         }
@@ -214,9 +213,8 @@ internal sealed class PaxosRegisterMonitor(Simulator simulator, SimulatedCluster
         }
     }
 
-    // A transaction's proposal also waits for its other keys, which may be in any partition.
-    private bool CanRecover(Proposal proposal, int partition) =>
-        proposal.Role is null ? HasCompleteMajority(partition) : Enumerable.Range(0, options.Partitions).All(HasCompleteMajority);
+    private bool CanRecover(Proposal proposal, int partition) => TransactionKeys.AwaitedBy(proposal, cluster)
+        .Select(cluster.Settings.Space.PartitionOf).Append(partition).Distinct().All(HasCompleteMajority);
 
     private bool HasCompleteMajority(int partition) => Majority.IsReachedBy(
         [cluster.View.ReadPlacement.PreferenceListOf(partition).ReplicaIds],

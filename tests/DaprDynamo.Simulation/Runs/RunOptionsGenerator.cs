@@ -27,15 +27,21 @@ internal static class RunOptionsGenerator
         TransactionOptions.AddTo(
             FaultPairGenerator.FocusOf(seed) is { } focus ? FaultPairGenerator.Of(seed, focus) : General(seed), isForced: false)))));
 
-    /// <summary>Keeps some runs on the previous release's messages and stored formats.</summary>
+    /// <summary>
+    /// Keeps some runs on the previous release's messages and stored formats. With those, a transaction starts over at each expiry.
+    /// </summary>
     private static RunOptions MayHoldUpgrade(RunOptions run) =>
         new SeedStreams(run.Seed).Open("held upgrade").Chance(0.1)
-            ? run with { InitialFeature = Feature.Release6Held }
+            ? run with { InitialFeature = Feature.Release6Held, Progress = run.Progress with { OnExpiringKeys = false } }
             : run;
 
     /// <summary>Generates the options of a general run, which may have every optional feature.</summary>
-    private static RunOptions General(long seed) => MirrorWorkloadGenerator.Of(
-        CapacityGenerator.Of(RenewalWorkloadGenerator.Of(ListingWorkloadGenerator.Of(BatchWorkloadGenerator.Of(WithoutListings(seed))))));
+    private static RunOptions General(long seed) => ScrubRarelyWithoutCorruption(MirrorWorkloadGenerator.Of(
+        CapacityGenerator.Of(RenewalWorkloadGenerator.Of(ListingWorkloadGenerator.Of(BatchWorkloadGenerator.Of(WithoutListings(seed)))))));
+
+    /// <summary>A scrub in every second takes a tenth of a run's CPU time, and finds nothing on intact disks.</summary>
+    private static RunOptions ScrubRarelyWithoutCorruption(RunOptions run) =>
+        run.Faults.Kinds.Contains(FaultKind.BitRot) ? run : run with { Engine = run.Engine with { ScrubIntervalMs = 20_000 } };
 
     /// <summary>
     /// Generates a run's options, which may include linearizable operations and TTLs, but no key listings, batches or watching clients
