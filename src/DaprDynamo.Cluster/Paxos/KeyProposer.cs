@@ -107,7 +107,7 @@ internal sealed class KeyProposer
         /// <summary>Briefly waits for the other promises. Next: <see cref="StoringPromisedRecord"/> or one of its successors.</summary>
         AwaitingAllPromises,
 
-        /// <summary>Waits until this node stores what phase 1 has found. Next: <see cref="Recovering"/> or <see cref="Planning"/>.</summary>
+        /// <summary>Waits for this node to store what phase 1 found. Next: <see cref="Recovering"/> or <see cref="Planning"/>.</summary>
         StoringPromisedRecord,
 
         /// <summary>

@@ -16,7 +16,7 @@ internal sealed class TransactionGenerator(TransactionOptions options, bool mayE
     internal TransactionEntry Next(int number, TimeSpan now)
     {
         var some = _accounts.OrderBy(_ => random.Next()).Take(random.Next(2, 5)).ToList();
-        return random.NextDouble() switch
+        var entry = random.NextDouble() switch
         {
             < 0.35 => Write(number, now, some[..2], toCheck: some[2..]),
             < 0.45 => Write(number, now, some[..1], toCheck: some[1..]),
@@ -26,6 +26,8 @@ internal sealed class TransactionGenerator(TransactionOptions options, bool mayE
             < 0.9 => WriteGroup(number, now),
             _ => Read(number, now, Account.GroupKeys),
         };
+        var mayAddCheck = mayExpire && !entry.IsOrdinary && _accounts.Contains(entry.Transaction.Operations[0].Key);
+        return mayAddCheck && random.Chance(0.4) ? WithCheckOfGroupKey(entry) : entry;
     }
 
     internal TransactionEntry ReadAll(int number, TimeSpan now) => Read(number, now, [.. _accounts, .. Account.GroupKeys]);
@@ -46,6 +48,13 @@ internal sealed class TransactionGenerator(TransactionOptions options, bool mayE
 
     private static TransactionEntry Read(int number, TimeSpan now, IEnumerable<Key> keys) =>
         new(number, new([.. keys.Select(key => new TransactionOperation(key, TransactionVerb.Get, Condition.None))]), now);
+
+    /// <summary>The check always holds, but its value may be about to expire, so that the attempt must replace intents.</summary>
+    private TransactionEntry WithCheckOfGroupKey(TransactionEntry entry)
+    {
+        var check = new TransactionOperation(random.Pick(Account.GroupKeys), TransactionVerb.Check, Condition.None);
+        return entry with { Transaction = entry.Transaction with { Operations = entry.Transaction.Operations.Add(check) } };
+    }
 
     private Account KnownAccount(Key key) => _known.GetValueOrDefault(key).Account ?? Account.Empty;
 

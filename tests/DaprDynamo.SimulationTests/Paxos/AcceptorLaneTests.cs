@@ -1,5 +1,4 @@
 using DaprDynamo.Cluster.Configuration;
-using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Scheduling;
