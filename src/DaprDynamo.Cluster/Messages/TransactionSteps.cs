@@ -54,7 +54,7 @@ internal abstract record EvaluatingStep(Key Key, ulong AttemptId, ulong StartOrd
     /// </summary>
     public bool ReportsWaiting { get; init; }
 
-    /// <summary>Null unless the attempt has locked the key already. It needs <see cref="Core.Membership.Feature.Release6"/>.</summary>
+    /// <summary>Null unless the attempt has locked the key already.</summary>
     public Replacement? Replacement { get; init; }
 
     public override int ValuesSizeBytes => Operations.Sum(static operation => operation.Value.Length);

@@ -104,7 +104,9 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     {
         var window = Window;
         var deadlineMs = window.FromMs + (long)run.Deadline.Remaining(node.Time).TotalMilliseconds;
-        return window.HasEndedAt(deadlineMs) && node.Members.Current.AllMembersSupport(Feature.Release6);
+
+        // Release 0.5.0 can read all that a replacement sends and stores, but aborts its attempt.
+        return window.HasEndedAt(deadlineMs) && node.Members.Current.AllMembersSupport(Feature.Release6Held);
     }
 
     /// <summary>

@@ -27,12 +27,10 @@ internal static class RunOptionsGenerator
         TransactionOptions.AddTo(
             FaultPairGenerator.FocusOf(seed) is { } focus ? FaultPairGenerator.Of(seed, focus) : General(seed), isForced: false)))));
 
-    /// <summary>
-    /// Keeps some runs on the previous release's messages and stored formats. With those, a transaction starts over at each expiry.
-    /// </summary>
+    /// <summary>Keeps some runs on the previous release's messages and stored formats.</summary>
     private static RunOptions MayHoldUpgrade(RunOptions run) =>
         new SeedStreams(run.Seed).Open("held upgrade").Chance(0.1)
-            ? run with { InitialFeature = Feature.Release6Held, Progress = run.Progress with { OnExpiringKeys = false } }
+            ? run with { InitialFeature = Feature.Release6Held }
             : run;
 
     /// <summary>Generates the options of a general run, which may have every optional feature.</summary>
