@@ -40,7 +40,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     /// A queued attempt that holds no lock gives up when less time remains. Under overload, the oldest transactions would otherwise take
     /// every lock just before their deadlines, and none would finish.
     /// </summary>
-    internal static readonly TimeSpan MinTimeToQueueAgain = ProposalQueue.WaitReportInterval * 2;
+    private static readonly TimeSpan MinTimeToQueueAgain = ProposalQueue.WaitReportInterval * 2;
 
     private readonly Dictionary<Key, IntentWritten> _intents = [];
     private readonly HashSet<Key> _possiblyLockedKeys = [];

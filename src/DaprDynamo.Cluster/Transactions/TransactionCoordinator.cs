@@ -52,9 +52,17 @@ internal sealed class TransactionCoordinator(
             return written;
         }
 
-        // The start order follows the turn, or each new turn would abort the transactions that other nodes are running.
         var trace = BeginTrace(plan);
-        using var turn = await _turns.TakeAsync(plan, deadline);
+        using var turn = _turns.Enqueue(plan);
+        var isInTime = await _turns.WaitAsync(turn, deadline);
+        if (!isInTime)
+        {
+            var rejection = Fail(OperationResult.NotExecuted(OperationStatus.Overloaded, node.SelfId), mayHaveApplied: false, plan);
+            trace?.Complete(rejection.Outcome);
+            return rejection;
+        }
+
+        // The start order follows the turn, or each new turn would abort the transactions that other nodes are running.
         var quorum = node.Members.Current.Settings.Quorum;
         var exceedsMajority = quorum.EffectiveQuorum(transaction.Quorum, quorum.WriteQuorum) > Majority.Of(quorum.Replicas);
         var run = new TransactionRun(transaction, plan, identity, CreateStartOrder(), response, deadline)

@@ -16,48 +16,29 @@ internal sealed class TransactionTurns(NodeContext node)
     /// <summary>A larger transaction takes no turn, because others can use most of its keys for much of its time.</summary>
     private const int MaxKeys = 32;
 
-    /// <summary>A transaction that takes longer may be stuck on a key that those behind it do not need.</summary>
+    /// <summary>The part of its time that a transaction may wait. With less left, it would risk an unknown outcome.</summary>
+    private const double MaxWaitFraction = 0.8;
+
+    /// <summary>A turn ends after this long, because its transaction may be stuck on a key that others do not need.</summary>
     private static readonly TimeSpan MaxTurnTime = ProposalQueue.WaitReportInterval;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<Key, List<Turn>> _turnsByKey = [];
-    private long _lastNumber;
 
-    /// <summary>Waits for the earlier transactions on the keys that get an intent, for as long as those keep ending.</summary>
+    /// <summary>Queues a transaction behind the earlier ones on the keys that get an intent.</summary>
     /// <returns>The turn, to dispose of when the transaction ends; null if it needs none.</returns>
-    internal async ValueTask<IDisposable?> TakeAsync(TransactionPlan plan, Deadline deadline)
+    internal Turn? Enqueue(TransactionPlan plan)
     {
         if (!plan.HasWrites || plan.Others.Length is 0 or >= MaxKeys)
         {
             return null;
         }
 
-        var (own, earlier) = Enqueue(plan);
-        foreach (var other in earlier)
-        {
-            if (deadline.Remaining(node.Time) < MaxTurnTime + TransactionAttempt.MinTimeToQueueAgain)
-            {
-                break;
-            }
-
-            await ResponseSignal.WaitForAsync(other.Task, Deadline.After(MaxTurnTime, node.Time), node.TimeoutTimer);
-            if (!other.Task.IsCompleted)
-            {
-                break;
-            }
-        }
-
-        return own;
-    }
-
-    private (Turn Own, Turn[] Earlier) Enqueue(TransactionPlan plan)
-    {
         lock (_lock)
         {
             var rivals = plan.Others.SelectMany(key => _turnsByKey.GetValueOrDefault(key.Key) ?? []);
-            Turn[] earlier = [.. rivals.Distinct().OrderBy(static turn => turn.Number)];
-            _lastNumber++;
-            var own = new Turn(this, [.. plan.Keys.Select(static key => key.Key)], _lastNumber);
+            Task[] earlier = [.. rivals.Distinct().Select(static turn => turn.Task)];
+            var own = new Turn(this, [.. plan.Keys.Select(static key => key.Key)], WhenAllEndedAsync(earlier));
             foreach (var key in plan.Keys)
             {
                 ref var turns = ref CollectionsMarshal.GetValueRefOrAddDefault(_turnsByKey, key.Key, out _);
@@ -71,7 +52,31 @@ internal sealed class TransactionTurns(NodeContext node)
                 }
             }
 
-            return (own, earlier);
+            return own;
+        }
+    }
+
+    /// <summary>Waits for the earlier turns, and then starts this one.</summary>
+    /// <returns>False if the queue is too long for the deadline. Going ahead would then only slow down the others.</returns>
+    internal async ValueTask<bool> WaitAsync(Turn? turn, Deadline deadline)
+    {
+        if (turn is null)
+        {
+            return true;
+        }
+
+        var waitUntil = Deadline.After(deadline.Remaining(node.Time) * MaxWaitFraction, node.Time);
+        await ResponseSignal.WaitForAsync(turn.EarlierTurns, waitUntil, node.TimeoutTimer);
+        node.TimeoutTimer.CompleteAt(Deadline.After(MaxTurnTime, node.Time), turn);
+        return turn.EarlierTurns.IsCompleted;
+    }
+
+    /// <summary><see cref="Task.WhenAll(Task[])"/> would continue on the thread pool, which the simulator forbids.</summary>
+    private static async Task WhenAllEndedAsync(Task[] turns)
+    {
+        foreach (var turn in turns)
+        {
+            await turn;
         }
     }
 
@@ -90,15 +95,15 @@ internal sealed class TransactionTurns(NodeContext node)
         }
     }
 
-    private sealed class Turn(TransactionTurns owner, Key[] keys, long number)
+    internal sealed class Turn(TransactionTurns owner, Key[] keys, Task earlierTurns)
         : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), IDisposable
     {
-        internal long Number => number;
+        internal Task EarlierTurns => earlierTurns;
 
         public void Dispose()
         {
             owner.Remove(this, keys);
-            SetResult();
+            TrySetResult();
         }
     }
 }

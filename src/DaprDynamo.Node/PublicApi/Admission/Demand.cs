@@ -18,6 +18,9 @@ internal readonly struct Demand
     /// <summary>Writes of one key share a proposal, but its transactions run sequentially, so more of them would only compete.</summary>
     private const int KeyLoadOfTransaction = 16;
 
+    /// <summary>Small transactions that write take turns in the engine, whose queue is fair across keys.</summary>
+    private const int KeyLoadOfTransactionWithTurn = 2;
+
     /// <summary>Keeps the values that one key has in flight well below the size limit of a link between nodes.</summary>
     private const int ValueSizeBytesPerKeyLoad = 32 * 1024;
 
@@ -81,6 +84,8 @@ internal readonly struct Demand
     {
         // One popular key must not hold up a batch, unless the key's proposer would do so anyway.
         Kind.Batch when !IsSmall || !operation.IsLinearizable => 0,
+        Kind.Transaction when _size > 1 && IsSmall && !operation.IsRead =>
+            KeyLoadOfTransactionWithTurn + (operation.ValuesSizeBytes / ValueSizeBytesPerKeyLoad),
         Kind.Transaction when _size > 1 => KeyLoadOfTransaction + (operation.ValuesSizeBytes / ValueSizeBytesPerKeyLoad),
         _ => 1 + (operation.ValuesSizeBytes / ValueSizeBytesPerKeyLoad),
     };
