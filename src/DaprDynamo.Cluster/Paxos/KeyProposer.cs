@@ -220,8 +220,9 @@ internal sealed class KeyProposer
         {
             Node.Violations.Report(error.Message);
         }
-        else
+        else if (error is not StoreFullException)
         {
+            // The store and the request's result already report a full disk, which fails every write.
             var level = error is StoreException ? LogLevel.Warning : LogLevel.Error;
             Node.Logger.Log(level, error, "Failed to execute linearizable operations on key {KeyHash}", _key.HashText);
         }
@@ -566,6 +567,13 @@ internal sealed class KeyProposer
         {
             // The ballot was lost after the attempt had begun.
             return Retry();
+        }
+
+        // The promises of writes that cannot fit would use up the space for deletes. A key that has had a proposal may have their receipts.
+        var needsSpace = Batch.Attempt.Local.IsDiskFull && stored.Accepted is null && stored.LastCommittedProposalId == ProposalId.None;
+        if (needsSpace && Batch.Operations.TrueForAll(queued => queued.StoresValueOver(Batch.Record)))
+        {
+            return FailBecauseOf(new StoreFullException(Acceptor.NoSpaceFailure.Detail));
         }
 
         if (!Batch.Attempt.HasReadFromMajority && BallotRules.NeedsReadFirst(State, stored))

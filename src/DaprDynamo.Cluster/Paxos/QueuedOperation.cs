@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Replication;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Transactions;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Paxos;
@@ -82,6 +83,14 @@ internal sealed class QueuedOperation : TaskCompletionSource<AttemptResult>
     internal Deadline? InquiryDueAt { get; set; }
 
     internal bool IsCompleted => Task.IsCompleted;
+
+    /// <summary>Returns whether the operation is one put whose condition a record meets.</summary>
+    internal bool StoresValueOver(DottedVersionVectorSet record) => Operation.Operation switch
+    {
+        WriteKey { Value: not null } write => write.Expected.IsMetBy(record),
+        EvaluatingStep { Operations: [{ Verb: TransactionVerb.Put } put] } => put.Expected.IsMetBy(record),
+        _ => false,
+    };
 
     /// <summary>Records that a proposal with this operation is about to be sent. From now on, a failure means an unknown outcome.</summary>
     /// <param name="write">The proposed write; null for a step, or if the operation only extends a TTL.</param>

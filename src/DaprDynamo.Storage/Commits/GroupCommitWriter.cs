@@ -22,6 +22,8 @@ internal sealed class GroupCommitWriter<TSession>(
 {
     private const int SlowCommitThresholdMs = 1000;
 
+    private static readonly TimeSpan FullDiskLogInterval = TimeSpan.FromMinutes(1);
+
     private readonly Channel<IPendingChange<TSession>> _queue = Channel.CreateBounded<IPendingChange<TSession>>(
         new BoundedChannelOptions(options.WriteQueueCapacity)
         {
@@ -36,6 +38,7 @@ internal sealed class GroupCommitWriter<TSession>(
     private readonly List<IPendingChange<TSession>> _batch = new(options.MaxCommitChanges);
     private readonly TaskCompletionSource _writerThreadExited = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _commitCount;
+    private long? _fullDiskLoggedAt;
     private bool _areWritesFailing;
     private volatile bool _isClosing;
 
@@ -275,12 +278,17 @@ internal sealed class GroupCommitWriter<TSession>(
         session.RunMaintenance(failure);
     }
 
-    // Logs a write failure, unless the previous commit also failed. A full disk would otherwise log thousands of identical errors.
+    // Logs a write failure, unless the previous commit also failed. On a full disk, small commits keep succeeding between the failed ones,
+    // which would log thousands of identical errors.
     private void LogFailure(Exception failure)
     {
-        if (!_areWritesFailing)
+        var isDiskFull = failure is StoreFullException;
+        var isRepeated = isDiskFull && _fullDiskLoggedAt is { } loggedAt && time.GetElapsedTime(loggedAt) < FullDiskLogInterval;
+        if (!_areWritesFailing && !isRepeated)
         {
             _areWritesFailing = true;
+            _fullDiskLoggedAt = isDiskFull ? time.GetTimestamp() : _fullDiskLoggedAt;
+
             // Log a StoreException without its stack trace, because its message already explains the cause.
             logger.LogError(failure is StoreException ? null : failure, "Writes are failing: {Reason}", failure.Message);
         }

@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Scenarios;
+using DaprDynamo.SimulationTests.Transactions;
 using Xunit;
 
 namespace DaprDynamo.SimulationTests.Scenarios;
@@ -28,6 +29,22 @@ public class FullDiskTests
 
         full.Disk.IsFull = false;
         Assert.Equal(["passed on"], Scenario.ValuesOf(scenario.Get(full).Versions));
+    }
+
+    [Fact]
+    public void Rejected_overwrite_asks_for_no_promise_that_would_use_the_reserve()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var node = scenario.PreferenceList[0];
+        scenario.Put(node, "before", VersionVector.Empty);
+        scenario.Cluster.Nodes.ToList().ForEach(each => each.Disk.IsFull = true);
+        Assert.Equal(OperationStatus.StoreFull, scenario.Put(node, "rejected", VersionVector.Empty).Status);
+        var prepareCount = 0;
+        scenario.Cluster.Network.OnRequestSending = (_, _, request) => prepareCount += request is PrepareRequest ? 1 : 0;
+
+        var result = scenario.Transact(TransactionScenario.Put(Scenario.SomeKey, "after"));
+
+        Assert.Equal((OperationStatus.StoreFull, 0), (result.Outcome.Status, prepareCount));
     }
 
     [Fact]
