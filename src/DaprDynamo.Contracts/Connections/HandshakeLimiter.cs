@@ -11,15 +11,15 @@ internal sealed class HandshakeLimiter
 {
     internal const int MaxPerServer = 8;
 
-    private readonly Dictionary<DnsEndPoint, (SemaphoreSlim Permits, int UserCount)> _servers = [];
+    private readonly Dictionary<EndPoint, (SemaphoreSlim Permits, int UserCount)> _servers = [];
 
     internal static HandshakeLimiter Default { get; } = new();
 
     /// <summary>Waits for a permit, which the stream returns when the server first responds, or when it is closed.</summary>
-    /// <param name="server">The server.</param>
+    /// <param name="server">The server's address. With a name, one frozen server could hold up the others that have it.</param>
     /// <param name="socket">The connection to it. It is closed with the stream, or if the wait is cancelled.</param>
     /// <param name="cancellationToken">The connect timeout.</param>
-    internal async Task<Stream> OpenAsync(DnsEndPoint server, Socket socket, CancellationToken cancellationToken)
+    internal async Task<Stream> OpenAsync(EndPoint server, Socket socket, CancellationToken cancellationToken)
     {
         var stream = new HandshakeStream(socket);
         var permits = ChangeUserCount(server, by: 1);
@@ -38,7 +38,7 @@ internal sealed class HandshakeLimiter
         return stream;
     }
 
-    private SemaphoreSlim ChangeUserCount(DnsEndPoint server, int by)
+    private SemaphoreSlim ChangeUserCount(EndPoint server, int by)
     {
         lock (_servers)
         {

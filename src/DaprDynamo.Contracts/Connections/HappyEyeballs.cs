@@ -25,7 +25,7 @@ internal sealed class HappyEyeballs(
         {
             var socket = await Default.ConnectAsync(context.DnsEndPoint, cancellationToken).ConfigureAwait(false);
             return context.InitialRequestMessage.RequestUri?.Scheme == Uri.UriSchemeHttps
-                ? await HandshakeLimiter.Default.OpenAsync(context.DnsEndPoint, socket, cancellationToken).ConfigureAwait(false)
+                ? await HandshakeLimiter.Default.OpenAsync(socket.RemoteEndPoint!, socket, cancellationToken).ConfigureAwait(false)
                 : new NetworkStream(socket, ownsSocket: true);
         };
 

@@ -42,6 +42,6 @@ public sealed class HandshakeLimiterTests : IDisposable
         _clients.Add(new(SocketType.Stream, ProtocolType.Tcp));
         _clients[^1].Connect(_listener.LocalEndpoint);
         _accepted.Add(_listener.AcceptSocket());
-        return _limiter.OpenAsync(new(host, 443), _clients[^1], cancellationToken);
+        return _limiter.OpenAsync(new DnsEndPoint(host, 443), _clients[^1], cancellationToken);
     }
 }
