@@ -8,7 +8,8 @@ namespace DaprDynamo.Cluster.Peers;
 /// <summary>
 /// Finds out with padded pings whether this node loses large messages, as behind a proxy with a size limit. Such a node passes heartbeats,
 /// but must not be a proposer. A timeout alone proves nothing, because a lock or a slow disk causes one too, and it does not show which end
-/// is at fault. So after a large request has timed out, both ends test themselves against several peers. Thread-safe.
+/// is at fault. So after a large request has timed out, both ends test themselves against several peers. A lost
+/// packet also stalls the heartbeats on its link, so the <see cref="FailureDetector"/> handles a wrong MTU. Thread-safe.
 /// </summary>
 internal sealed class LargeMessageCheck(NodeContext node, IReplicaTransport transport, FailureDetector detector, PeerStatusTable statuses)
 {
@@ -113,10 +114,10 @@ internal sealed class LargeMessageCheck(NodeContext node, IReplicaTransport tran
         var ping = new Ping { PaddingSizeBytes = sizeBytes };
         var areLost = await Task.WhenAll(peerIds.Select(peerId => IsLostAsync(view.Members[peerId], ping, stopping)));
 
-        // The test says nothing if the heartbeats have failed too.
+        // The test says nothing if the heartbeats have failed too. With one peer, it cannot tell which end is at fault.
         var hasPassed = areLost.Contains(false);
-        var passesHeartbeats = peerIds.Exists(peerId => statuses.HasRespondedSince(peerId, startedAt));
-        RecordResult(hasFailed: !hasPassed && (passesHeartbeats || HasFailed), sizeBytes);
+        var isConclusive = peerIds.Count > 1 && peerIds.Exists(peerId => statuses.HasRespondedSince(peerId, startedAt));
+        RecordResult(hasFailed: !hasPassed && (isConclusive || HasFailed), sizeBytes);
     }
 
     private void RecordResult(bool hasFailed, int sizeBytes)
@@ -128,7 +129,7 @@ internal sealed class LargeMessageCheck(NodeContext node, IReplicaTransport tran
             node.Alerts.Warn(
                 AlertName,
                 $"{node.SelfId} exchanges heartbeats with its peers, but messages of {sizeBytes} bytes are lost or take seconds. Other "
-                + "replicas coordinate its keys. Check the network's MTU and bandwidth, and the size limits of proxies and sidecars.");
+                + "replicas coordinate its keys. Check the network's bandwidth, and the size limits of proxies and sidecars.");
         }
         else
         {
