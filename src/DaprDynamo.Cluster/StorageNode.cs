@@ -131,7 +131,6 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
             new("transaction-lock-resolver", resolver.RunAsync),
             new("seed-monitor", _gossip.Seeds.RunAsync),
         ];
-        Loops = new BackgroundLoops(node.Time, node.Logger);
     }
 
     /// <summary>Reads, writes and lists keys.</summary>
@@ -147,7 +146,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     public AdminService Admin { get; }
 
     /// <summary>The engine's background loops, which the host samples and reports.</summary>
-    public BackgroundLoops Loops { get; }
+    public BackgroundLoops Loops => _node.Loops;
 
     /// <summary>This node's view of the cluster's members. It is empty until the node has found a cluster.</summary>
     public IMembership Membership => _node.Members;

@@ -55,7 +55,7 @@ internal sealed class ExchangeScheduler(
             foreach (var peerId in peers.Where(IsExchangeDue))
             {
                 var startedAt = node.Time.GetTimestamp();
-                var differed = await ExchangeAsync(view, peerId, stopping);
+                var differed = await ExchangeAsync(view, peerId, loop, stopping);
                 var endedAt = node.Time.GetTimestamp();
                 var interval = MsToTimestampTicks(node.Options.ExchangeIntervalMs * (differed ? 0.1 : 0.8 + (0.4 * random.NextDouble())));
 
@@ -65,7 +65,11 @@ internal sealed class ExchangeScheduler(
                 _scheduleByPeer[peerId] = new(endedAt, EarliestAt: endedAt + pause, DueAt: endedAt + interval);
             }
 
-            loop.CompletePass();
+            if (peers.Count == 0)
+            {
+                loop.CompletePass();
+            }
+
             var pollInterval = TimeSpan.FromMilliseconds(Math.Min(1000, node.Options.ExchangeIntervalMs / 10.0));
             await loop.IdleAsync(_expediteSignal.WaitAsync(pollInterval, stopping));
         }
@@ -125,7 +129,7 @@ internal sealed class ExchangeScheduler(
     private bool IsExpedited(string peerId) => _expediteRequestedAtByPeer.TryGetValue(peerId, out var expeditedAt)
         && (!_scheduleByPeer.TryGetValue(peerId, out var last) || expeditedAt > last.EndedAt);
 
-    private async Task<bool> ExchangeAsync(ClusterView view, string peerId, CancellationToken stopping)
+    private async Task<bool> ExchangeAsync(ClusterView view, string peerId, BackgroundLoop loop, CancellationToken stopping)
     {
         try
         {
@@ -135,6 +139,7 @@ internal sealed class ExchangeScheduler(
             };
             var report = await exchange.RunAsync(stopping);
             _latestReports[peerId] = report;
+            loop.CompletePass();
             node.Alerts.Resolve($"exchange with {peerId}");
             node.Statistics.CountAntiEntropyExchange(report.Compared, report.Different);
             if (report.Repaired > 0)
@@ -150,6 +155,7 @@ internal sealed class ExchangeScheduler(
         catch (StoreException failure)
         {
             node.Alerts.Warn($"exchange with {peerId}", $"Anti-entropy exchange with {peerId} failed; retrying. {failure.Message}");
+            loop.FailPass();
             return false;
         }
     }

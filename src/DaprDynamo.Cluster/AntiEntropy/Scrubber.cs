@@ -28,8 +28,7 @@ internal sealed class Scrubber(NodeContext node, IRecordStore store, LocalRecord
     internal async Task RunAsync(BackgroundLoop loop, CancellationToken stopping)
     {
         await LoadPositionAsync(stopping);
-        await ScrubAsync(_stepCount, node.Options.Capacity.StartupScrubSizeBytes, stopping);
-        loop.CompletePass();
+        await ScrubAsync(_stepCount, node.Options.Capacity.StartupScrubSizeBytes, loop, stopping);
         var stepInterval = TimeSpan.FromMilliseconds(node.Options.ScrubIntervalMs) / _stepCount;
         var nextStep = Deadline.After(stepInterval, node.Time);
         while (true)
@@ -38,8 +37,7 @@ internal sealed class Scrubber(NodeContext node, IRecordStore store, LocalRecord
             if (nextStep.HasPassed(node.Time))
             {
                 nextStep = Deadline.After(stepInterval, node.Time);
-                await ScrubAsync(steps: 1, long.MaxValue, stopping);
-                loop.CompletePass();
+                await ScrubAsync(steps: 1, long.MaxValue, loop, stopping);
             }
         }
     }
@@ -57,7 +55,7 @@ internal sealed class Scrubber(NodeContext node, IRecordStore store, LocalRecord
     }
 
     /// <summary>Continues the pass until it has finished a number of steps, or has read a number of bytes.</summary>
-    private async Task ScrubAsync(int steps, long maxSizeBytes, CancellationToken stopping)
+    private async Task ScrubAsync(int steps, long maxSizeBytes, BackgroundLoop loop, CancellationToken stopping)
     {
         for (var sizeBytes = 0L; steps > 0 && sizeBytes < maxSizeBytes;)
         {
@@ -66,6 +64,7 @@ internal sealed class Scrubber(NodeContext node, IRecordStore store, LocalRecord
             try
             {
                 page = await VerifyPageAsync(_position, stopping);
+                loop.CompletePass();
             }
             catch (StoreBusyException)
             {
@@ -77,6 +76,7 @@ internal sealed class Scrubber(NodeContext node, IRecordStore store, LocalRecord
                 // Go on to the next step, or one unreadable page would keep the rest of the store unchecked.
                 node.Alerts.Warn("scrub", $"Failed to check part of the stored data for corruption. {failure.Message}");
                 _position = _position with { HasFailedStep = true };
+                loop.FailPass();
                 page = default;
             }
 

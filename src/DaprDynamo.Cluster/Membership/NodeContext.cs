@@ -49,6 +49,8 @@ internal sealed class NodeContext(
 
     internal TransactionStatistics Transactions { get; } = new(time);
 
+    internal BackgroundLoops Loops { get; } = new(time, logger);
+
     internal required InvariantViolations Violations { get; init; }
 
     internal IContentionObserver? Contention { get; init; }

@@ -29,7 +29,10 @@ namespace DaprDynamo.Cluster.Paxos;
 internal sealed class Proposer(ProposerServices services, Random random)
 {
     private readonly ProposerDriver[] _drivers =
-        [.. Enumerable.Range(0, services.Node.Options.ProposerDriverCount).Select(_ => new ProposerDriver(services, new(random.Next())))];
+    [
+        .. Enumerable.Range(1, services.Node.Options.ProposerDriverCount)
+            .Select(number => new ProposerDriver(services, number, new(random.Next()))),
+    ];
 
     /// <summary>The inquiries about transactions that block operations. Answer each with <see cref="EndInquiry"/>.</summary>
     internal ChannelReader<Inquiry> Inquiries => services.Inquiries.Reader;

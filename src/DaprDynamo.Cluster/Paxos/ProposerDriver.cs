@@ -47,14 +47,14 @@ internal sealed class ProposerDriver : IProposerHost
     private Deadline _timerDueAt = Deadline.Never;
     private Deadline _sweepAt = Deadline.Never;
 
-    internal ProposerDriver(ProposerServices services, Random random)
+    internal ProposerDriver(ProposerServices services, int number, Random random)
     {
         _services = services;
         Random = random;
         _proposers = new(this, Node.Options.Paxos.MaxIdleQueues / Node.Options.ProposerDriverCount);
         _timer = Node.Time.CreateTimer(
             static self => ((ProposerDriver)self!).Post(TimerFired.Instance), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        _ = RunAsync();
+        _ = RunAsync(Node.Loops.Add($"proposer-{number}"));
     }
 
     public NodeContext Node => _services.Node;
@@ -148,21 +148,25 @@ internal sealed class ProposerDriver : IProposerHost
     private void Post(object message) => _inbox.Writer.TryWrite(message);
 
     /// <summary>Never ends. It waits only for the inbox, and so is collected with the node.</summary>
-    private async Task RunAsync()
+    private async Task RunAsync(BackgroundLoop loop)
     {
         while (await _inbox.Reader.WaitToReadAsync())
         {
+            loop.SetWorking(true);
             try
             {
                 RunPass();
+                loop.CompletePass();
             }
             catch (Exception error)
             {
                 // Only this loop enforces deadlines, so its end would leave all requests for its keys hanging.
                 Node.Logger.LogError(error, "Failed to process Paxos events; retrying");
+                loop.FailPass();
                 SetTimer(Deadline.After(FailureDetector.PollInterval, Node.Time));
             }
 
+            loop.SetWorking(false);
             if (_inbox.Reader.TryPeek(out _))
             {
                 // Let queued requests arrive first, so that they share the next pass.

@@ -27,7 +27,7 @@ internal sealed class DroppedBallotFollower(NodeContext node, RegisterStore regi
             }
             catch (StoreException)
             {
-                // The disk monitor reports a fault, and the next round tries again.
+                loop.FailPass();
             }
 
             await loop.DelayAsync(TimeSpan.FromMilliseconds(node.Options.HeartbeatIntervalMs), stopping);

@@ -43,9 +43,13 @@ internal sealed class ExpiredValueDropper(NodeContext node, LocalRecords records
 
                 loop.CompletePass();
             }
+            catch (StoreBusyException)
+            {
+                // The store is overloaded, or is building its index. The next sweep finds the same values.
+            }
             catch (StoreException)
             {
-                // The next sweep finds the same values. The disk monitor reports a fault, and the store reports the build of its index.
+                loop.FailPass();
             }
         }
     }

@@ -70,7 +70,8 @@ public sealed class BackgroundLoops(TimeProvider time, ILogger logger)
 
     public IReadOnlyList<LoopStatus> Read() => [.. _loops.Select(static loop => loop.Read())];
 
-    private BackgroundLoop Add(string name)
+    /// <summary>Tracks a loop that runs by itself, and reports its own state.</summary>
+    internal BackgroundLoop Add(string name)
     {
         var loop = new BackgroundLoop(name, time);
         _loops.Enqueue(loop);

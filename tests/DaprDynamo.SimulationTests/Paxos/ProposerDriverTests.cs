@@ -15,7 +15,7 @@ public sealed class ProposerDriverTests
         // A driver without keys performs no I/O.
         ProposerServices services = new(
             node, RingEpochs: null!, Acceptors: null!, Replicas: null!, Detector: null!, Loader: null!, new ProposerIds(session: 1));
-        var driver = new ProposerDriver(services, new Random(1));
+        var driver = new ProposerDriver(services, number: 1, new Random(1));
         clock.FailsNextRead = true;
 
         await driver.WhenIdleAsync().WithTimeoutAsync();
