@@ -37,7 +37,7 @@ public sealed class BackgroundLoop(string name, TimeProvider time)
     public IdleWait IdleAsync(Task wait)
     {
         SetWorking(false);
-        return new(this, wait);
+        return new(this, wait.GetAwaiter());
     }
 
     /// <summary>Waits for an item of work, for any length of time.</summary>
@@ -121,20 +121,20 @@ public sealed class BackgroundLoop(string name, TimeProvider time)
     }
 
     /// <summary>Awaits a task, and then marks its loop as working. An async method would allocate in every pass of an idle node.</summary>
-    public readonly struct IdleWait(BackgroundLoop loop, Task wait) : ICriticalNotifyCompletion
+    public readonly struct IdleWait(BackgroundLoop loop, TaskAwaiter wait) : ICriticalNotifyCompletion
     {
         public bool IsCompleted => wait.IsCompleted;
 
         public IdleWait GetAwaiter() => this;
 
-        public void OnCompleted(Action continuation) => wait.GetAwaiter().OnCompleted(continuation);
+        public void OnCompleted(Action continuation) => wait.OnCompleted(continuation);
 
-        public void UnsafeOnCompleted(Action continuation) => wait.GetAwaiter().UnsafeOnCompleted(continuation);
+        public void UnsafeOnCompleted(Action continuation) => wait.UnsafeOnCompleted(continuation);
 
         public void GetResult()
         {
             loop.SetWorking(true);
-            wait.GetAwaiter().GetResult();
+            wait.GetResult();
         }
     }
 }
