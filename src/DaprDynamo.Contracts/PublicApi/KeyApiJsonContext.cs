@@ -18,6 +18,7 @@ namespace DaprDynamo.Contracts.PublicApi;
 [JsonSerializable(typeof(KeyBatchRequest))]
 [JsonSerializable(typeof(KeyStateResponse))]
 [JsonSerializable(typeof(KeyWriteResponse))]
+[JsonSerializable(typeof(KeyPatchResponse))]
 [JsonSerializable(typeof(KeyNamePageResponse))]
 [JsonSerializable(typeof(KeyEntryPageResponse))]
 [JsonSerializable(typeof(PrefixDeleteResponse))]

@@ -56,8 +56,8 @@ public sealed record KeyBatchRequest
 }
 
 /// <summary>
-/// One operation of a batch. Set one of <c>get</c>, <c>create</c>, <c>put</c>, <c>delete</c> and <c>check</c> to the key. The other
-/// properties work like the options of a single-key request.
+/// One operation of a batch. Set one of <c>get</c>, <c>create</c>, <c>put</c>, <c>patch</c>, <c>delete</c> and <c>check</c> to the key.
+/// The other properties work like the options of a single-key request.
 /// </summary>
 /// <remarks>Nodes reject a null key, clock or condition, so null properties are omitted whatever the serializer's options.</remarks>
 public sealed record BatchOperationRequest
@@ -123,4 +123,26 @@ public sealed record BatchOperationRequest
     /// <summary>The number of nodes that must respond, 1 or more.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? Quorum { get; init; }
+
+    /// <summary>The key whose value to change in place. Also set either <c>jsonPatch</c> or <c>mergePatch</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Patch { get; init; }
+
+    /// <summary>A JSON Patch (RFC 6902): an array of operations, which may include <c>increment</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public RawJson JsonPatch { get; init; }
+
+    /// <summary>A JSON Merge Patch (RFC 7396).</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public RawJson MergePatch { get; init; }
+
+    /// <summary>True to let a patch create a missing key, like the parameter <c>create</c> of a single patch.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? CreateIfMissing { get; init; }
+
+    /// <summary>A time to live that applies only if the patch creates the key: seconds, or an RFC 3339 time.</summary>
+    [JsonPropertyName(PatchApi.InitialTimeToLiveParameter)]
+    [JsonConverter(typeof(NumberOrStringConverter))]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? InitialTimeToLive { get; init; }
 }

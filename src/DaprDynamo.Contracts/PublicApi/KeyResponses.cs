@@ -35,6 +35,13 @@ public sealed record KeyWriteResponse : KeyStateResponse
     public required string Message { get; init; }
 }
 
+/// <summary>The key after a patch. <c>value</c> is absent if the patch was retried, and the key has changed since it was applied.</summary>
+public sealed record KeyPatchResponse : KeyStateResponse
+{
+    /// <summary>The exact number that each increment has produced, in order.</summary>
+    public required IReadOnlyList<RawJson> Incremented { get; init; }
+}
+
 /// <summary>A key and its values, in a list that was requested with <c>values=true</c>.</summary>
 public sealed record KeyEntryResponse : KeyStateResponse
 {

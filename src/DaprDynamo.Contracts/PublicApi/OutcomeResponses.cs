@@ -27,6 +27,13 @@ public abstract record KeyOutcomeResponse : KeyStateResponse
 
     /// <summary>If a read was denied: a prefix that the caller may read. Absent if there is none, and from nodes before 0.5.0.</summary>
     public string? ReadablePrefix { get; init; }
+
+    /// <summary>If a patch could not be applied: why, such as <c>test-failed</c> or <c>below-min</c>.</summary>
+    /// <remarks>See <see cref="PatchFailureReasons"/>.</remarks>
+    public string? Reason { get; init; }
+
+    /// <summary>If one operation of a JSON Patch could not be applied: its position in the patch, from 0.</summary>
+    public int? PatchOperation { get; init; }
 }
 
 /// <summary>Problem details (RFC 9457). A 409 or 412 response also includes the key's current values, clock and ETag.</summary>
@@ -59,6 +66,9 @@ public sealed record BatchOperationResponse : KeyOutcomeResponse
 
     /// <summary>The number of seconds until the key's last value expires. Absent if any of the values never expires.</summary>
     public long? ExpiresIn { get; init; }
+
+    /// <summary>After a patch: the exact number that each increment has produced, in order. The result has no <c>value</c>.</summary>
+    public IReadOnlyList<RawJson>? Incremented { get; init; }
 }
 
 /// <summary>The response to a batch.</summary>

@@ -59,6 +59,12 @@ public static class ProblemTypes
     /// </summary>
     public const string ConditionFailed = Prefix + "condition-failed";
 
+    /// <summary>400: the patch is malformed, or has too many operations or digits.</summary>
+    public const string BadPatch = Prefix + "bad-patch";
+
+    /// <summary>409: the patch cannot be applied to the key's value; see <see cref="PatchFailureReasons"/>. Nothing was changed.</summary>
+    public const string PatchFailed = Prefix + "patch-failed";
+
     /// <summary>
     /// 410: a watch cannot resume, because the nodes no longer retain all changes since the event ID. List the keys again.
     /// </summary>
