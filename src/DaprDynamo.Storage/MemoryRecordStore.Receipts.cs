@@ -16,7 +16,10 @@ public sealed partial class MemoryRecordStore
     public IReceiptStore Receipts => field ??= new ReceiptStore(this);
 
     private long AddedSizeBytesOf(IReadOnlyList<StoredReceipt> receipts) =>
-        ReceiptSizeBytes * receipts.Count(receipt => !_receipts.Contains(receipt.Key));
+        receipts.Sum(receipt => _receipts.Contains(receipt.Key) ? 0 : SizeBytesOf(receipt));
+
+    private static long SizeBytesOf(StoredReceipt stored) =>
+        ReceiptSizeBytes + (sizeof(char) * (stored.Receipt.Patch?.Incremented.Length ?? 0));
 
     private bool AddReceipts(IReadOnlyList<StoredReceipt> receipts)
     {
@@ -31,7 +34,7 @@ public sealed partial class MemoryRecordStore
         foreach (var expired in page.Where(receipt => receipt.StoredAtMs < retained.FromMs || receipt.StoredAtMs > retained.ToMs))
         {
             _receipts.Remove(expired.Key);
-            AdjustSizeWithinLimit(-ReceiptSizeBytes);
+            AdjustSizeWithinLimit(-SizeBytesOf(expired));
         }
 
         return page.Count < limit ? null : page[^1].Key;

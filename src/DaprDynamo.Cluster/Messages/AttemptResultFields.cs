@@ -31,6 +31,7 @@ internal static class AttemptResultFields
         var step = f.LengthDelimitedField(12, m?.Step, EncodedReply.Fields);
         var isTooLate = f.Flag(13, m?.IsTooLate);
         var isQueued = f.Flag(14, m?.Status == OperationStatus.StillQueued);
+        var patch = f.LengthDelimitedField(15, m?.Patch, PatchFields.Outcome);
         if (attempt is not null || sizeBytesToReserve > 0)
         {
             return attempt ?? new NeedsMemory(sizeBytesToReserve);
@@ -50,6 +51,7 @@ internal static class AttemptResultFields
             IsClusterTimeUnknown = isClusterTimeUnknown,
             Step = step,
             IsTooLate = isTooLate,
+            Patch = patch,
         };
     }
 }

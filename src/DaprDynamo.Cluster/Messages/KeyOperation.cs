@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
+using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Transactions;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Messages;
@@ -31,12 +33,13 @@ public abstract record KeyOperation(Key Key, int? Quorum)
             : 0;
 
     /// <summary>Whether the client's response can contain stored values. A put without a condition never returns any.</summary>
-    internal virtual bool MayReturnValues => this is not WriteKey { Value: not null, Expected.IsAlwaysMet: true };
+    internal virtual bool MayReturnValues => this is not WriteKey { Value: not null, Patch: null, Expected.IsAlwaysMet: true };
 
     /// <summary>The kind of operation.</summary>
     public Verb Verb => this switch
     {
         WriteKey { Value: null } => Verb.Delete,
+        WriteKey { Patch: not null } => Verb.Patch,
         WriteKey { Expected.Requirement: ValueRequirement.Absent } => Verb.Create,
         WriteKey => Verb.Put,
         _ => Verb.Get,
@@ -64,7 +67,7 @@ public sealed record ReadKey(Key Key, int? Quorum) : KeyOperation(Key, Quorum)
 
 /// <summary>Replaces or deletes the values that the client has seen.</summary>
 /// <param name="Quorum">How many replicas must respond; see <see cref="KeyOperation"/>.</param>
-/// <param name="Value">JSON text in UTF-8; null to delete.</param>
+/// <param name="Value">The value, or the document of a patch, as JSON text in UTF-8; null to delete.</param>
 /// <param name="Seen">The client's causal context; null to use the context of the read that checks the condition.</param>
 /// <param name="Expected">
 /// The condition that the key must meet. The check is atomic only for linearizable writes: two concurrent quorum writes on different
@@ -79,11 +82,14 @@ public sealed record WriteKey(Key Key, int? Quorum, ReadOnlyMemory<byte>? Value,
     /// <summary>When the value expires, in milliseconds since 1970; 0 for never.</summary>
     public long ExpiresAtMs { get; init; }
 
-    /// <summary>Whether the new value inherits the expiry of the values that it replaces. The key must then have a value.</summary>
+    /// <summary>Whether the new value inherits the expiry of the values that it replaces. A put then needs an old value.</summary>
     public bool KeepsExpiry { get; init; }
 
     /// <summary>The values that a linearizable write stores in addition to <see cref="Value"/>, as its siblings.</summary>
     public ImmutableArray<FurtherSibling> FurtherSiblings { get; init; } = [];
+
+    /// <summary>Computes the value of a linearizable write from the current one; null for any other write.</summary>
+    public Patch? Patch { get; init; }
 
     /// <summary>Writes the key's first value.</summary>
     public static WriteKey Create(Key key, int? quorum, ReadOnlyMemory<byte> value) =>
@@ -101,6 +107,25 @@ public sealed record WriteKey(Key Key, int? Quorum, ReadOnlyMemory<byte>? Value,
     /// <summary>Creates a linearizable write, which replaces or deletes all of the key's values if the condition is met.</summary>
     public static WriteKey Linearizable(Key key, int? quorum, ReadOnlyMemory<byte>? value, Condition expected) =>
         new(key, quorum, value, Seen: null, expected) { IsLinearizable = true };
+
+    /// <summary>Makes this write a patch that keeps the key's expiry.</summary>
+    public WriteKey WithPatch(Patch patch)
+    {
+        ArgumentNullException.ThrowIfNull(patch);
+        return this with { IsLinearizable = true, Value = patch.Json, Patch = patch, KeepsExpiry = true };
+    }
+
+    /// <summary>Returns the operation that has the same effect in a transaction, apart from <see cref="FurtherSiblings"/>.</summary>
+    public TransactionOperation ToTransactionOperation()
+    {
+        var verb = Verb switch
+        {
+            Verb.Delete => TransactionVerb.Delete,
+            Verb.Patch => TransactionVerb.Patch,
+            _ => TransactionVerb.Put,
+        };
+        return new(Key, verb, Expected) { Value = Value ?? default, Patch = Patch, ExpiresAtMs = ExpiresAtMs, KeepsExpiry = KeepsExpiry };
+    }
 }
 
 /// <summary>One of the additional values of a write that stores several siblings.</summary>
@@ -122,4 +147,7 @@ public enum Verb
 
     /// <summary>A delete.</summary>
     Delete = 4,
+
+    /// <summary>A write that computes its value from the current one.</summary>
+    Patch = 5,
 }

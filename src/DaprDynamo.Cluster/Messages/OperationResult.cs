@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -49,6 +50,7 @@ public enum OperationStatus
 
     /// <summary>
     /// The condition of a linearizable operation was not met. Nothing was changed, and the result has the key's current values.
+    /// A patch that cannot be applied has this status too, with its <see cref="OperationResult.Patch"/> instead of values.
     /// </summary>
     ConditionFailed = 13,
 
@@ -120,6 +122,12 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator,
     /// nodes.
     /// </summary>
     public bool AreValuesOmitted { get; init; }
+
+    /// <summary>
+    /// The outcome of a patch, or of a step's patches; null for none. If an earlier attempt has applied the patch, and the key has changed
+    /// since, the value in <see cref="Versions"/> can be empty.
+    /// </summary>
+    public PatchOutcome? Patch { get; init; }
 
     /// <summary>The outcome if the status is <see cref="OperationStatus.StepExecuted"/>; otherwise null.</summary>
     internal StepReply? Step { get; init; }

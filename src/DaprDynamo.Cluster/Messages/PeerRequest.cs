@@ -315,6 +315,7 @@ public abstract record PeerRequest
             FurtherSiblings = f.List<FurtherSibling>(
                 13, m?.FurtherSiblings, (ref f, m) => new(f.Bytes(1, m.Value), f.Number(2, m.ExpiresAtMs))),
             NotAfterMs = f.Number(14, m?.NotAfterMs),
+            Patch = PatchFields.Of(ref f, 15, m?.Patch, value),
         };
     }
 

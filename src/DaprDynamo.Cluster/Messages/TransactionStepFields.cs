@@ -34,6 +34,7 @@ internal static class TransactionStepFields
                     NotAfterMs = f.Number(9, m?.NotAfterMs),
                     ReportsWaiting = f.Flag(10, m?.ReportsWaiting),
                     Replacement = f.LengthDelimitedField(11, m?.Replacement, Replacement),
+                    RejectedPatch = f.LengthDelimitedField(12, m?.RejectedPatch, PatchFields.Outcome),
                 })
             ?? Variant(ref f, 9, m as AskOutcome, (ref f, m) =>
                 new(key, f.Fixed64(1, m?.AttemptId), f.Fixed64(2, m?.IntentId), f.EnumValue(3, m?.Challenger)))
@@ -61,6 +62,7 @@ internal static class TransactionStepFields
             ExpiresAtMs = f.Number(6, m?.ExpiresAtMs),
             KeepsExpiry = f.Flag(7, m?.KeepsExpiry),
             Number = f.Number(8, m?.Number),
+            Patch = PatchFields.Of(ref f, 9, m?.Patch, value),
         };
     };
 }

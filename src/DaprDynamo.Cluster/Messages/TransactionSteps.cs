@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Transactions;
@@ -86,8 +87,11 @@ internal sealed record Decide(Key Key, ulong AttemptId, ulong StartOrder, Immuta
 {
     public ImmutableArray<IntentReference> Intents { get; init; } = [];
 
-    /// <summary>The number of an operation on another key whose condition has failed; 0 for none.</summary>
+    /// <summary>The number of an operation on another key that has failed; 0 for none.</summary>
     public int RejectedNumber { get; init; }
+
+    /// <summary>The failure of that operation's patch; null if its condition has failed instead.</summary>
+    public PatchOutcome? RejectedPatch { get; init; }
 
     /// <summary>When the evaluations of all intents hold.</summary>
     public EvaluationWindow Window { get; init; }

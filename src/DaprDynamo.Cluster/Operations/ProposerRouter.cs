@@ -14,6 +14,11 @@ internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selec
 {
     internal async Task<AttemptResult> RouteAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
+        if (operation.Operation is WriteKey { Patch: not null } && !operation.View.SupportsPatches)
+        {
+            return OperationResult.NotExecuted(OperationStatus.NotSupportedYet, node.SelfId);
+        }
+
         // The proposer checks this again. Rejecting the write here saves forwarding it.
         if (LateWrites.RejectionOf(operation.Operation.NotAfterMs, node) is { IsTooLate: true } rejection)
         {

@@ -2,7 +2,6 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Transactions;
-using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Paxos;
 
@@ -171,14 +170,23 @@ internal readonly struct BatchPlanner(
         return step switch
         {
             Decide decide when held is { Role: Decision } && held.Role.AttemptId == decide.AttemptId =>
-                Reply(new Decided(), ProposalPlan.RecordFor(decide, batch.Record.Merge(held.Proposal.NewRecord))),
-            WriteIntent write when held is { Role: Intent intent } && intent.AttemptId == write.AttemptId => Reply(
-                new IntentWritten(intent.Id, ProposalPlan.WindowOf(write, batch.Record, host.Node.ClusterTime.Read())),
-                ProposalPlan.RecordFor(write, batch.Record.Merge(held.Proposal.NewRecord))),
+                RepeatReply(decide, held.Proposal, new Decided()),
+            WriteIntent write when held is { Role: Intent intent } && intent.AttemptId == write.AttemptId => RepeatReply(
+                write,
+                held.Proposal,
+                new IntentWritten(intent.Id, ProposalPlan.WindowOf(write, batch.Record, host.Node.ClusterTime.Read()))),
             Resolve => SupersedeEarlierProposals(queued, new Resolved(IsCommitted: true)),
             EvaluatingStep evaluating when !queue.MayRunWhileLocked(step) => EvaluateStep(evaluating),
             _ => SupersedeEarlierProposals(queued, new AttemptReport(AttemptOutcome.Ended)),
         };
+    }
+
+    /// <summary>Replies to a duplicate of the step that has locked the key.</summary>
+    private NextAction RepeatReply(EvaluatingStep step, Proposal held, StepReply reply)
+    {
+        var result = PlannedResult.OfStep(batch.Operations[0], reply, ProposalPlan.RecordFor(step, batch.Record.Merge(held.NewRecord)));
+        var receipt = held.ReceiptsToCommit.LastOrDefault(receipt => receipt.RequestId == step.Identity.Id);
+        return new(BatchAction.Reply, Reply: result with { Patch = receipt.Patch });
     }
 
     /// <summary>Makes sure that recovery completes no earlier proposal. Another transaction's held proposal already does.</summary>
@@ -191,7 +199,7 @@ internal readonly struct BatchPlanner(
     {
         var plan = Evaluate();
         var result = plan.Results[0];
-        if (!result.LacksClusterTime && plan.NeedsProposal)
+        if (result.IsEvaluated && plan.NeedsProposal)
         {
             return Propose(plan);
         }
@@ -200,7 +208,7 @@ internal readonly struct BatchPlanner(
         {
             state.Attempts?.Abort(step.AttemptId, Uptime);
         }
-        else if (step is Decide && !result.LacksClusterTime)
+        else if (step is Decide && result.IsEvaluated)
         {
             state.Attempts?.Close(step.AttemptId);
         }
@@ -211,8 +219,8 @@ internal readonly struct BatchPlanner(
     private NextAction Confirm(QueuedOperation queued, TransactionStep step)
     {
         var (retry, receipt) = step.Identity.ClassifyRetry(batch.Receipts.Find);
-        var version = KeyEffect.VersionOf(retry == RetryKind.Replay ? receipt : default, batch.Record);
-        var result = PlannedResult.OfStep(queued, new WriteConfirmed(), version);
+        var own = retry == RetryKind.Replay ? receipt : default;
+        var result = PlannedResult.OfStep(queued, new WriteConfirmed(), KeyEffect.VersionOf(own, batch.Record)) with { Patch = own.Patch };
         return RespondFromRead(ProposalPlan.WithResult(result, batch.Record), needsWriteQuorum: true);
     }
 
@@ -239,6 +247,5 @@ internal readonly struct BatchPlanner(
         _ => null,
     };
 
-    private NextAction Reply(StepReply reply, DottedVersionVectorSet? record = null) =>
-        new(BatchAction.Reply, Reply: PlannedResult.OfStep(batch.Operations[0], reply, record));
+    private NextAction Reply(StepReply reply) => new(BatchAction.Reply, Reply: PlannedResult.OfStep(batch.Operations[0], reply));
 }

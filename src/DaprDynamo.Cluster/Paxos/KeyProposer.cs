@@ -563,15 +563,15 @@ internal sealed class KeyProposer
 
     private Stage StartPrepare()
     {
-        if (Batch.Attempt.Local?.Register is not { } stored)
+        if (Batch.Attempt.Local is not { Register: { } stored } local)
         {
             // The ballot was lost after the attempt had begun.
             return Retry();
         }
 
         // The promises of writes that cannot fit would use up the space for deletes. A key that has had a proposal may have their receipts.
-        var needsSpace = Batch.Attempt.Local.IsDiskFull && stored.Accepted is null && stored.LastCommittedProposalId == ProposalId.None;
-        if (needsSpace && Batch.Operations.TrueForAll(queued => queued.StoresValueOver(Batch.Record)))
+        var needsSpace = local.IsDiskFull && stored.Accepted is null && stored.LastCommittedProposalId == ProposalId.None;
+        if (needsSpace && Batch.Operations.TrueForAll(queued => queued.StoresValueOver(Batch.Record, local.Actor)))
         {
             return FailBecauseOf(new StoreFullException(Acceptor.NoSpaceFailure.Detail));
         }
@@ -693,7 +693,7 @@ internal sealed class KeyProposer
         {
             if (result.TakesEffect)
             {
-                result.Queued.MarkProposed(result.Write);
+                result.Queued.MarkProposed(result.Write, result.Versions);
             }
 
             if (result is { Status: OperationStatus.ConditionFailed, Retry: RetryKind.FirstAttempt })

@@ -29,6 +29,12 @@ internal sealed class OperationResponder(NodeContext node)
             return;
         }
 
+        if (planned.RequiredSizeBytes > 0)
+        {
+            queued.TrySetResult(new NeedsMemory(planned.RequiredSizeBytes));
+            return;
+        }
+
         var result = queued.CreateResult(planned.Status) with
         {
             Versions = planned.Versions,
@@ -36,6 +42,7 @@ internal sealed class OperationResponder(NodeContext node)
             Responders = queued.Step is null ? round!.GrantingNodeIds : [],
             RetryKind = planned.Retry,
             Step = planned.Step,
+            Patch = planned.Patch,
         };
         if ((result.HasWritten || queued.Step is ConfirmWrite) && !round!.HasQuorum(result.RequiredResponses))
         {

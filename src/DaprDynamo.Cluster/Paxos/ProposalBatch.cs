@@ -5,7 +5,6 @@ using System.Text;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
-using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
@@ -126,7 +125,7 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
         foreach (var queued in operations)
         {
             deadline = deadline.Max(queued.Operation.Deadline);
-            readLimitBytes = Math.Max(readLimitBytes, ReadLimitBytesOf(queued));
+            readLimitBytes = Math.Max(readLimitBytes, queued.MaxRecordSizeBytes);
             traces = queued.Operation.Trace?.Calls is { IsRecording: true } calls ? traces.Add(calls) : traces;
         }
 
@@ -262,8 +261,4 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
             : AcceptorIds.Select(nodeId => $"{nodeId} {round.GrantOf(nodeId)?.Promised}");
         return BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join(',', fields))));
     }
-
-    private int ReadLimitBytesOf(QueuedOperation queued) => queued.IgnoresRecordSize || queued.WasProposed
-        ? int.MaxValue
-        : RecordMemory.LimitFor(queued.Operation.RecordSizeBytes, node.Options.Capacity);
 }

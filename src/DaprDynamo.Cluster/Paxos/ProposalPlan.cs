@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Merkle;
+using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Transactions;
 using DaprDynamo.Core.Versioning;
@@ -14,6 +15,9 @@ internal readonly record struct PlannedResult(
     QueuedOperation Queued, OperationStatus Status, DottedVersionVectorSet Versions, RetryKind Retry = RetryKind.FirstAttempt)
 {
     internal StepReply? Step { get; init; }
+
+    /// <inheritdoc cref="OperationResult.Patch"/>
+    internal PatchOutcome? Patch { get; init; }
 
     /// <summary>Whether the proposal makes the operation take effect, so that a failure from then on has an unknown outcome.</summary>
     internal bool TakesEffect { get; init; }
@@ -27,6 +31,12 @@ internal readonly record struct PlannedResult(
     /// <summary>Whether the operation cannot be evaluated, because it depends on the cluster time, which is unknown.</summary>
     internal bool LacksClusterTime { get; private init; }
 
+    /// <summary>The size of a patch's result that exceeds the operation's memory, so that it must start again; otherwise 0.</summary>
+    internal int RequiredSizeBytes { get; private init; }
+
+    /// <summary>Whether the operation has an outcome. Otherwise it gets no receipt, so that a retry can succeed.</summary>
+    internal bool IsEvaluated => !LacksClusterTime && RequiredSizeBytes == 0;
+
     internal bool IsSuccessfulWrite => Status is OperationStatus.Created or OperationStatus.Written or OperationStatus.Deleted;
 
     /// <summary>Whether the result holds as soon as the proposal is chosen, because a failed condition needs no commit.</summary>
@@ -37,6 +47,9 @@ internal readonly record struct PlannedResult(
 
     internal static PlannedResult WithoutClusterTime(QueuedOperation queued) =>
         new(queued, OperationStatus.NotServing, DottedVersionVectorSet.Empty) { LacksClusterTime = true };
+
+    internal static PlannedResult WithoutMemory(QueuedOperation queued, long sizeBytes) =>
+        new(queued, OperationStatus.Overloaded, DottedVersionVectorSet.Empty) { RequiredSizeBytes = (int)sizeBytes };
 
     /// <summary>Returns the result of a transaction's proposal that all replicas have accepted and marked.</summary>
     internal PlannedResult AsMarkedEverywhere() => Step switch
@@ -202,20 +215,25 @@ internal sealed class ProposalPlan
         NewRecord = unexpired;
     }
 
-    /// <summary>Applies operations to <see cref="NewRecord"/>, unless one of their conditions fails.</summary>
-    /// <returns>Null if that depends on whether a value has expired, and the cluster time is unknown.</returns>
-    private KeyEffect? Apply(ReadOnlySpan<TransactionOperation> operations)
+    /// <summary>Applies operations to <see cref="NewRecord"/>, unless one of their conditions or patches fails.</summary>
+    /// <returns>Either the effect, or the result of operations that cannot be evaluated now.</returns>
+    private (KeyEffect Effect, PlannedResult? Obstacle) Apply(QueuedOperation queued, ReadOnlySpan<TransactionOperation> operations)
     {
         if (NeedsClusterTimeForExpiry && operations is [{ IsBlindPut: false }, ..])
         {
-            return null;
+            return (default, PlannedResult.WithoutClusterTime(queued));
         }
 
         var dot = new Dot(_context.Actor, Math.Max(_context.LastDotCounter, NewRecord.Context.HighestCounterOf(_context.Actor)) + 1);
         var effect = KeyEffect.Of(operations, NewRecord, dot, _context.MayFillDotCounterGaps);
+        if (effect.Patch is { IsFailure: false } && effect.Record.ValuesSizeBytes > queued.MaxRecordSizeBytes)
+        {
+            return (default, PlannedResult.WithoutMemory(queued, effect.Record.ValuesSizeBytes));
+        }
+
         NewRecord = effect.Record;
         HasWrites |= effect.Write is not null;
-        return effect;
+        return (effect, null);
     }
 
     private PlannedResult EvaluateWrite(QueuedOperation queued, WriteKey write)
@@ -232,7 +250,9 @@ internal sealed class ProposalPlan
         var (retry, receipt) = write.IdempotencyIdentity.ClassifyRetry(FindReceipt);
         return retry switch
         {
-            RetryKind.Replay when receipt.Write is { } dot => RepeatSuccess(queued, write, new(dot, receipt.ExpiresAtMs), retry),
+            RetryKind.Replay when receipt.Write is { } dot =>
+                RepeatSuccess(queued, write, new(dot, receipt.ExpiresAtMs, receipt.Patch), retry),
+            RetryKind.Replay when receipt.Patch is { } failure => FailureOfPatch(queued, failure, retry),
 
             // The receipt is from this operation's own earlier attempt. The key's newer state might not explain the rejection.
             RetryKind.Replay when queued.RejectedAgainst is { } shown => new(queued, StatusOfRejection(write), shown),
@@ -245,35 +265,38 @@ internal sealed class ProposalPlan
 
     private PlannedResult ApplyNewWrite(QueuedOperation queued, WriteKey write)
     {
-        var verb = write.Value is null ? TransactionVerb.Delete : TransactionVerb.Put;
-        var operation = new TransactionOperation(write.Key, verb, write.Expected)
+        var (effect, obstacle) = Apply(queued, [write.ToTransactionOperation()]);
+        if (obstacle is not null)
         {
-            Value = write.Value.GetValueOrDefault(),
-            ExpiresAtMs = write.ExpiresAtMs,
-            KeepsExpiry = write.KeepsExpiry,
-        };
-        if (Apply([operation]) is not { } effect)
-        {
-            // Store no receipt, so that a retry can succeed once the time is known.
-            return PlannedResult.WithoutClusterTime(queued);
+            return obstacle.Value;
         }
 
         // A rejection needs a receipt too. Otherwise a delayed duplicate could succeed after the client was told that the write failed.
-        Receipts = Receipts.AddRange(write.IdempotencyIdentity.ReceiptsFor(effect.Write, effect.ExpiresAtMs));
+        Receipts = Receipts.AddRange(write.IdempotencyIdentity.ReceiptsFor(effect.Write, effect.ExpiresAtMs, effect.Patch));
         if (effect.Write is not { } dot)
         {
-            return Failure(queued, StatusOfRejection(write), RetryKind.FirstAttempt);
+            return effect.Patch is { } failure
+                ? FailureOfPatch(queued, failure, RetryKind.FirstAttempt)
+                : Failure(queued, StatusOfRejection(write), RetryKind.FirstAttempt);
         }
 
-        var written = new ProposedWrite(dot, effect.ExpiresAtMs);
+        var written = new ProposedWrite(dot, effect.ExpiresAtMs, effect.Patch);
         _hasWriteThatKeepsExpiry |= write.KeepsExpiry && written.ExpiresAtMs != 0;
         NewRecord = write.FurtherSiblings.IsEmpty ? NewRecord : RecordAfter(write, written, NewRecord.Context);
-        return new(queued, StatusOfSuccess(write), NewRecord) { TakesEffect = true, Write = written };
+        return new(queued, StatusOfSuccess(write), NewRecord) { TakesEffect = true, Write = written, Patch = written.Patch };
     }
 
     /// <summary>Shows the value as it was written, even if it has since expired, been replaced or had its TTL extended.</summary>
-    private PlannedResult RepeatSuccess(QueuedOperation queued, WriteKey write, ProposedWrite written, RetryKind retry) =>
-        new(queued, StatusOfSuccess(write), RecordAfter(write, written, NewRecord.ContextForWriter(written.Dot)), retry);
+    private PlannedResult RepeatSuccess(QueuedOperation queued, WriteKey write, ProposedWrite written, RetryKind retry)
+    {
+        var put = write.Patch is null ? write : write with { Value = FindPatchedValue(queued, written.Dot) };
+        var record = RecordAfter(put, written, NewRecord.ContextForWriter(written.Dot));
+        return new(queued, StatusOfSuccess(write), record, retry) { Patch = written.Patch };
+    }
+
+    /// <returns>Empty if the value has been replaced. A receipt is too small to hold it.</returns>
+    private ReadOnlyMemory<byte> FindPatchedValue(QueuedOperation queued, Dot dot) =>
+        (queued.LastPatchedRecord?.Siblings ?? []).Concat(NewRecord.Siblings).FirstOrDefault(sibling => sibling.Dot == dot).Value;
 
     private PlannedResult ExtendExpiry(QueuedOperation queued, ReadKey read)
     {
@@ -295,6 +318,9 @@ internal sealed class ProposalPlan
 
     private static PlannedResult Failure(QueuedOperation queued, OperationStatus status, RetryKind retry) =>
         new(queued, status, DottedVersionVectorSet.Empty, retry) { ShowsFinalRecord = true };
+
+    private static PlannedResult FailureOfPatch(QueuedOperation queued, PatchOutcome failure, RetryKind retry) =>
+        new(queued, OperationStatus.ConditionFailed, DottedVersionVectorSet.Empty, retry) { Patch = failure };
 
     private PlannedResult WithFinalRecord(PlannedResult result)
     {
@@ -371,12 +397,12 @@ internal sealed class ProposalPlan
         }
 
         RemoveValuesExpiredAt(now);
-        var applied = step is Decide { RejectedNumber: > 0 and var number }
-            ? new KeyEffect(NewRecord, Write: null, number)
-            : Apply(step.Operations.AsSpan());
-        if (applied is not { } effect)
+        var (effect, obstacle) = step is Decide { RejectedNumber: > 0 } rejection
+            ? (new KeyEffect(NewRecord, Write: null, rejection.RejectedNumber) { Patch = rejection.RejectedPatch }, null)
+            : Apply(queued, step.Operations.AsSpan());
+        if (obstacle is not null)
         {
-            return PlannedResult.WithoutClusterTime(queued);
+            return obstacle.Value;
         }
 
         _hasEvaluatedStep = true;
@@ -390,9 +416,10 @@ internal sealed class ProposalPlan
             _ => new Decided(),
         };
         var shown = effect.IsRejected ? effect.Record : RecordFor(step, effect.Record);
+        var result = PlannedResult.OfStep(queued, reply, step.Operations.IsEmpty ? null : shown);
 
         // An intent has no effect by itself, so its failure never leaves the outcome unknown.
-        return PlannedResult.OfStep(queued, reply, step.Operations.IsEmpty ? null : shown) with { TakesEffect = step is Decide };
+        return result with { TakesEffect = step is Decide, Patch = effect.Patch };
     }
 
     private static PlannedResult RepeatOutcome(QueuedOperation queued, RetryKind retry, Receipt receipt)
@@ -406,7 +433,7 @@ internal sealed class ProposalPlan
         StepReply reply = retry == RetryKind.KeyReused || number > 0 ? new TransactionRejected(number) : new AlreadyApplied();
         var isOwnReceipt = queued.WasProposed && retry == RetryKind.Replay;
         var result = PlannedResult.OfStep(queued, reply);
-        return result with { Retry = isOwnReceipt ? RetryKind.FirstAttempt : retry };
+        return result with { Retry = isOwnReceipt ? RetryKind.FirstAttempt : retry, Patch = number > 0 ? receipt.Patch : null };
     }
 
     private TransactionRole? RoleOf(EvaluatingStep step, KeyEffect effect, Receipt? receipt) => step switch

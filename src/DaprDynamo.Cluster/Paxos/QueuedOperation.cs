@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Replication;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Transactions;
 using DaprDynamo.Core.Versioning;
 
@@ -19,7 +21,7 @@ internal sealed class QueuedOperation : TaskCompletionSource<AttemptResult>
     /// <summary>The time that an operation needs to finish, or to report through a forwarding node that it had no effect.</summary>
     private static readonly TimeSpan MaxWaitMargin = TimeSpan.FromMilliseconds(100);
 
-    private readonly string _proposerId;
+    private readonly NodeContext _node;
     private MemoryLease? _memory;
     private long _lentSizeBytes;
 
@@ -34,7 +36,7 @@ internal sealed class QueuedOperation : TaskCompletionSource<AttemptResult>
         var maxMargin = (long)(MaxWaitMargin.TotalSeconds * node.Time.TimestampFrequency);
         var margin = Math.Clamp((operation.Deadline.Timestamp - ArrivedAt) / WaitMarginDivisor, 0, maxMargin);
         WaitsUntil = new(operation.Deadline.Timestamp - margin);
-        _proposerId = node.SelfId;
+        _node = node;
 
         // An operation that times out may still be part of a proposal, so its memory must outlast its caller.
         _memory = operation.Memory;
@@ -59,16 +61,25 @@ internal sealed class QueuedOperation : TaskCompletionSource<AttemptResult>
 
     internal ImmutableArray<ulong> ReceiptLookupIds { get; }
 
-    /// <summary>Whether the operation runs without reserved memory, because those that hold the memory may be waiting for it.</summary>
-    internal bool IgnoresRecordSize => IsProposalRecovery || Step is { IsExemptFromMemoryLimit: true };
+    /// <summary>
+    /// The largest record that the operation may read or compute. One that was proposed cannot start again with more memory. Others run
+    /// without a reservation, because those that hold the memory may be waiting for them.
+    /// </summary>
+    internal int MaxRecordSizeBytes => WasProposed || IsProposalRecovery || Step is { IsExemptFromMemoryLimit: true }
+        ? int.MaxValue
+        : RecordMemory.LimitFor(Operation.RecordSizeBytes, _node.Options.Capacity);
 
-    /// <summary>Whether the operation is a read or a write with a condition.</summary>
-    internal bool HasCondition => (Write?.Expected ?? (Operation.Operation as ReadKey)?.RenewalCondition) is { IsAlwaysMet: false };
+    /// <summary>Whether the operation is a read or a write with a condition. A patch implies one: that the key has no other value.</summary>
+    internal bool HasCondition => Operation.Operation
+        is WriteKey { Expected.IsAlwaysMet: false } or WriteKey { Patch: not null } or ReadKey { RenewalCondition.IsAlwaysMet: false };
 
     /// <summary>
     /// The dot (unique write ID) and expiry that each Paxos attempt assigned to this write. At most one of these attempts is ever chosen.
     /// </summary>
     internal ImmutableArray<ProposedWrite> ProposedWrites { get; private set; } = [];
+
+    /// <summary>The result of this patch in its latest proposal, which a later write of that proposal may replace; else null.</summary>
+    internal DottedVersionVectorSet? LastPatchedRecord { get; private set; }
 
     /// <summary>Whether the operation was part of a proposal, so that it may take effect even if it is reported as failed.</summary>
     internal bool WasProposed { get; private set; }
@@ -84,27 +95,29 @@ internal sealed class QueuedOperation : TaskCompletionSource<AttemptResult>
 
     internal bool IsCompleted => Task.IsCompleted;
 
-    /// <summary>Returns whether the operation is one put whose condition a record meets.</summary>
-    internal bool StoresValueOver(DottedVersionVectorSet record) => Operation.Operation switch
+    /// <summary>Returns whether the operation would store a value if the key had a given record.</summary>
+    internal bool StoresValueOver(DottedVersionVectorSet record, Actor actor)
     {
-        WriteKey { Value: not null } write => write.Expected.IsMetBy(record),
-        EvaluatingStep { Operations: [{ Verb: TransactionVerb.Put } put] } => put.Expected.IsMetBy(record),
-        _ => false,
-    };
+        var operations = Write is { } write ? [write.ToTransactionOperation()] : (Step as EvaluatingStep)?.Operations ?? [];
+        var dot = new Dot(actor, record.Context.HighestCounterOf(actor) + 1);
+        return KeyEffect.Of(operations.AsSpan(), record, dot, fillsCounterGaps: false) is { Write: not null, Record.IsLive: true };
+    }
 
     /// <summary>Records that a proposal with this operation is about to be sent. From now on, a failure means an unknown outcome.</summary>
     /// <param name="write">The proposed write; null for a step, or if the operation only extends a TTL.</param>
-    internal void MarkProposed(ProposedWrite? write)
+    /// <param name="record">The record after that write.</param>
+    internal void MarkProposed(ProposedWrite? write, DottedVersionVectorSet? record = null)
     {
         WasProposed = true;
         ProposedWrites = write is null ? ProposedWrites : ProposedWrites.Add(write.Value);
+        LastPatchedRecord = write?.Patch is null ? null : record;
     }
 
     internal OperationResult CreateResult(OperationStatus status) =>
-        Operation.CreateResult(status, _proposerId, OperationResult.EffectOf(status));
+        Operation.CreateResult(status, _node.SelfId, OperationResult.EffectOf(status));
 
     /// <summary>Completes the operation with a failure, which is an unknown outcome if the operation was ever proposed.</summary>
-    internal void Fail(OperationStatus status) => Reject(Operation.CreateResult(status, _proposerId, OperationEffect.None));
+    internal void Fail(OperationStatus status) => Reject(Operation.CreateResult(status, _node.SelfId, OperationEffect.None));
 
     /// <inheritdoc cref="Fail"/>
     internal void Reject(OperationResult rejection) =>
@@ -135,6 +148,6 @@ internal sealed class QueuedOperation : TaskCompletionSource<AttemptResult>
     }
 }
 
-/// <summary>The dot and the expiry that one proposal assigned to a write.</summary>
+/// <summary>The result that one proposal has given a write.</summary>
 /// <param name="ExpiresAtMs">Its expiry, in milliseconds since 1970; 0 for none.</param>
-internal readonly record struct ProposedWrite(Dot Dot, long ExpiresAtMs);
+internal readonly record struct ProposedWrite(Dot Dot, long ExpiresAtMs, PatchOutcome? Patch);

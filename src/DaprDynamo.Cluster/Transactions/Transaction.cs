@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Transactions;
@@ -34,7 +35,7 @@ public sealed record TransactionResult(OperationResult Outcome)
     /// <summary>Whether all operations took effect.</summary>
     public bool IsSuccess => Outcome.Status is OperationStatus.Written or OperationStatus.Found;
 
-    /// <summary>The position, from 1, of an operation whose condition has failed; 0 for none.</summary>
+    /// <summary>The position, from 1, of an operation whose condition or patch has failed; 0 for none.</summary>
     public int RejectedNumber { get; init; }
 
     /// <summary>
@@ -42,4 +43,7 @@ public sealed record TransactionResult(OperationResult Outcome)
     /// if its receipt has expired.
     /// </summary>
     public ImmutableDictionary<Key, DottedVersionVectorSet> Records { get; init; } = [];
+
+    /// <summary>The outcome of each key's patches. After a retry, it is missing if its receipt has expired.</summary>
+    public ImmutableDictionary<Key, PatchOutcome> Patches { get; init; } = [];
 }

@@ -11,7 +11,7 @@ using DaprDynamo.Core.Transactions;
 
 namespace DaprDynamo.Cluster.Transactions;
 
-/// <summary>What all attempts of a transaction share.</summary>
+/// <summary>The state that all attempts of a transaction share.</summary>
 /// <param name="Transaction">The client's request.</param>
 /// <param name="Plan">Its operations by key.</param>
 /// <param name="Identity">The identity of its receipts; the default if it has no writes.</param>
@@ -253,10 +253,12 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         {
             Identity = run.Identity,
             RejectedNumber = reply.OperationNumber,
+            RejectedPatch = rejection.Patch,
         });
 
         // Only the intent's result has the record that explains the rejection.
-        return await EndUndecidedAsync(stored.Step == reply ? rejection with { RetryKind = stored.RetryKind } : stored);
+        var isSameRejection = stored.Step == reply && stored.Patch == rejection.Patch;
+        return await EndUndecidedAsync(isSameRejection ? rejection with { RetryKind = stored.RetryKind } : stored);
     }
 
     private async Task<TransactionResult?> EndUndecidedAsync(OperationResult result)

@@ -44,12 +44,19 @@ internal sealed class TransactionCoordinator(
     {
         var plan = TransactionPlan.Of(transaction.Operations);
         var identity = plan.HasWrites ? IdentityOf(transaction) : default;
-        if (transaction.Operations is [{ Verb: TransactionVerb.Put } put])
+        if (transaction.Operations is [{ Verb: TransactionVerb.Put or TransactionVerb.Patch } only])
         {
-            var write = SinglePut.ToWrite(put, transaction.Quorum, identity) with { NotAfterMs = transaction.NotAfterMs };
-            var written = SinglePut.ToResult(put, await router.ExecuteAsync(write, response, deadline, CancellationToken.None));
+            var write = SingleWrite.ToWrite(only, transaction.Quorum, identity) with { NotAfterMs = transaction.NotAfterMs };
+            var written = SingleWrite.ToResult(only, await router.ExecuteAsync(write, response, deadline, CancellationToken.None));
             CountIfAborted(written, mayHaveApplied: written.Outcome.Effect != OperationEffect.None);
             return written;
+        }
+
+        var view = node.Members.Current;
+        if (!view.SupportsPatches && transaction.Operations.Any(static operation => operation.Patch is not null))
+        {
+            var status = router.MayServe(view) ? OperationStatus.NotSupportedYet : OperationStatus.NotServing;
+            return new(OperationResult.NotExecuted(status, node.SelfId));
         }
 
         var trace = BeginTrace(plan);

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Operations;
+using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Transactions;
 using DaprDynamo.Core.Versioning;
@@ -14,6 +15,7 @@ internal sealed class TransactionRecords(NodeContext node, TransactionRun run)
     private readonly ImmutableDictionary<Key, DottedVersionVectorSet>.Builder _records =
         ImmutableDictionary.CreateBuilder<Key, DottedVersionVectorSet>();
 
+    private ImmutableDictionary<Key, PatchOutcome> _patches = [];
     private long _sizeBytes;
 
     /// <summary>Creates the result of a transaction in which a step has found a failed condition.</summary>
@@ -26,6 +28,8 @@ internal sealed class TransactionRecords(NodeContext node, TransactionRun run)
     /// <returns>A failure if the values do not fit in the response; otherwise null.</returns>
     internal OperationResult? Add(KeyOperations key, OperationResult step)
     {
+        // The results of an aborted intent must not outlast a confirmation that has found no receipt.
+        _patches = step.Patch is { } patch ? _patches.SetItem(key.Key, patch) : _patches.Remove(key.Key);
         if (key.HasResult)
         {
             _sizeBytes -= _records.GetValueOrDefault(key.Key)?.ValuesSizeBytes ?? 0;
@@ -62,6 +66,6 @@ internal sealed class TransactionRecords(NodeContext node, TransactionRun run)
             Versions = DottedVersionVectorSet.Empty,
             Step = null,
         };
-        return new(outcome) { Records = _records.ToImmutable() };
+        return new(outcome) { Records = _records.ToImmutable(), Patches = _patches };
     }
 }

@@ -7,7 +7,7 @@ public static class RequestVerbs
     public const string Get = "get";
 
     private static readonly (string Method, string Verb)[] VerbsByHttpMethod =
-        [("GET", Get), ("POST", "create"), ("PUT", "put"), ("DELETE", "delete")];
+        [("GET", Get), ("POST", "create"), ("PUT", "put"), ("DELETE", "delete"), ("PATCH", "patch")];
 
     /// <summary>All verbs, in display order.</summary>
     public static IReadOnlyList<string> All { get; } = [.. VerbsByHttpMethod.Select(static known => known.Verb)];

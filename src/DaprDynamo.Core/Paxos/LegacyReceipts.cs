@@ -52,5 +52,5 @@ internal static class LegacyReceipts
         return [.. receipts];
     }
 
-    private static bool IsLegacy(Receipt receipt) => receipt.RequestFingerprint == 0 && !receipt.IsOutcomeUnknown;
+    private static bool IsLegacy(Receipt receipt) => receipt is { RequestFingerprint: 0, IsOutcomeUnknown: false, Patch: null };
 }

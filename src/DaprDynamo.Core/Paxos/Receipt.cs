@@ -1,3 +1,4 @@
+using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Core.Paxos;
@@ -31,6 +32,9 @@ public readonly record struct Receipt(ulong RequestId, Dot? Write)
     /// changing this key has neither a number nor a <see cref="Write"/>.
     /// </summary>
     public int RejectedOperationNumber { get; init; }
+
+    /// <summary>The outcome of the request's patches of this key, or of the patch that made its transaction fail; otherwise null.</summary>
+    public PatchOutcome? Patch { get; init; }
 
     /// <summary>Creates a receipt that records that a request was executed, but not its outcome.</summary>
     public static Receipt WithUnknownOutcome(ulong requestId) => new(requestId, Write: null) { IsOutcomeUnknown = true };

@@ -2,14 +2,16 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using System.Text;
+using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Core.Paxos;
 
 /// <summary>
 /// Serializes receipts, to store them on disk and to send them to peers. Layout: request ID (8 bytes), request fingerprint (4 bytes), kind
-/// of outcome (1 byte), and for a successful write its dot and expiry, or for a rejected transaction the operation's number. The caller
-/// adds a checksum.
+/// of outcome (1 byte), and for a successful write its dot and expiry, or for a rejected transaction the operation's number. If the kind
+/// has its highest bit set, the outcome of a patch comes before these. The caller adds a checksum.
 /// </summary>
 public static class ReceiptCodec
 {
@@ -17,6 +19,7 @@ public static class ReceiptCodec
     private const byte WrittenOutcome = 1;
     private const byte UnknownOutcome = 2;
     private const byte TransactionRejectedOutcome = 3;
+    private const byte PatchFlag = 0x80;
     private const int HeaderSizeBytes = 13;
 
     [ThreadStatic]
@@ -80,7 +83,16 @@ public static class ReceiptCodec
             _ => ConditionFailedOutcome,
         };
         var hasNumber = header[12] == TransactionRejectedOutcome;
+        header[12] |= receipt.Patch is null ? default : PatchFlag;
         to.Advance(HeaderSizeBytes);
+        if (receipt.Patch is { } patch)
+        {
+            Varint.Write(to, (ulong)patch.Failure);
+            Varint.Write(to, (ulong)patch.OperationNumber);
+            Varint.Write(to, (ulong)patch.Incremented.Length);
+            Encoding.ASCII.GetBytes(patch.Incremented, to);
+        }
+
         if (hasNumber)
         {
             Varint.Write(to, (ulong)receipt.RejectedOperationNumber);
@@ -100,15 +112,16 @@ public static class ReceiptCodec
         var receipt = new Receipt(BinaryPrimitives.ReadUInt64LittleEndian(header), Write: null)
         {
             RequestFingerprint = BinaryPrimitives.ReadUInt32LittleEndian(header[8..]),
+            Patch = (header[12] & PatchFlag) == 0 ? null : ReadPatchOutcome(from, ref offset),
         };
-        switch (header[12])
+        switch (header[12] & ~PatchFlag)
         {
             case ConditionFailedOutcome:
                 return receipt;
             case UnknownOutcome:
                 return receipt with { IsOutcomeUnknown = true };
             case TransactionRejectedOutcome:
-                return receipt with { RejectedOperationNumber = (int)Math.Min(Varint.Read(from, ref offset), int.MaxValue) };
+                return receipt with { RejectedOperationNumber = ReadInt32(from, ref offset) };
             case WrittenOutcome:
                 var dot = VersionVectorCodec.ReadDot(from, ref offset);
                 return receipt with { Write = dot, ExpiresAtMs = (long)Varint.Read(from, ref offset) };
@@ -116,6 +129,18 @@ public static class ReceiptCodec
                 throw new ArgumentException("Unknown kind of receipt.");
         }
     }
+
+    private static PatchOutcome ReadPatchOutcome(ReadOnlySpan<byte> from, ref int offset)
+    {
+        var failure = (PatchFailure)ReadInt32(from, ref offset);
+        var operationNumber = ReadInt32(from, ref offset);
+        var sizeBytes = ReadInt32(from, ref offset);
+        var incremented = Encoding.ASCII.GetString(from.Slice(offset, sizeBytes));
+        offset += sizeBytes;
+        return new(failure, operationNumber, incremented);
+    }
+
+    private static int ReadInt32(ReadOnlySpan<byte> from, ref int offset) => (int)Math.Min(Varint.Read(from, ref offset), int.MaxValue);
 
     /// <summary>
     /// Reads the number of entries in a list, and checks it against the remaining bytes, so that corrupt input cannot cause a huge

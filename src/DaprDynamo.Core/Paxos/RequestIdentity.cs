@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Core.Paxos;
@@ -102,9 +103,9 @@ public readonly record struct RequestIdentity(ulong Id, uint Fingerprint)
     /// </summary>
     /// <param name="write">The dot of the write; null if its condition failed.</param>
     /// <param name="expiresAtMs">The expiry that the write set, in Unix milliseconds; 0 for none.</param>
-    public ImmutableArray<Receipt> ReceiptsFor(Dot? write, long expiresAtMs)
+    public ImmutableArray<Receipt> ReceiptsFor(Dot? write, long expiresAtMs, PatchOutcome? patch = null)
     {
-        var own = new Receipt(Id, write) { RequestFingerprint = Fingerprint, ExpiresAtMs = expiresAtMs };
+        var own = new Receipt(Id, write) { RequestFingerprint = Fingerprint, ExpiresAtMs = expiresAtMs, Patch = patch };
         ImmutableArray<Receipt> receipts = IsIdempotent ? [own] : [];
         return IdenticalOperationsGroupId == 0 ? receipts : receipts.Add(DuplicateGroupReceipt);
     }

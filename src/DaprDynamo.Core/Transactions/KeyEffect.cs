@@ -1,17 +1,21 @@
+using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Core.Transactions;
 
 /// <summary>
-/// What a write, or a transaction's operations, do to one key. Only the final state is ever visible, so all of them share one dot.
+/// The effect of a write, or of a transaction's operations, on one key. Only the final state is ever visible, so they share one dot.
 /// </summary>
 /// <param name="Record">The key's record after the operations; unchanged after a rejection.</param>
 /// <param name="Write">The dot of the change; null if there is none.</param>
-/// <param name="RejectedNumber">The number of the first operation whose condition is not met; 0 for none.</param>
+/// <param name="RejectedNumber">The number of the first operation whose condition or patch has failed; 0 for none.</param>
 public readonly record struct KeyEffect(DottedVersionVectorSet Record, Dot? Write, int RejectedNumber)
 {
-    /// <summary>Whether a condition was not met.</summary>
+    /// <summary>The outcome of the patches; null if there is none, or if a condition was not met.</summary>
+    public PatchOutcome? Patch { get; init; }
+
+    /// <summary>Whether a condition or a patch has failed.</summary>
     public bool IsRejected => RejectedNumber > 0;
 
     /// <summary>The expiry of the written value, in milliseconds since 1970; 0 if it has none, or nothing was written.</summary>
@@ -26,6 +30,8 @@ public readonly record struct KeyEffect(DottedVersionVectorSet Record, Dot? Writ
     {
         ArgumentNullException.ThrowIfNull(current);
         var record = current;
+        PatchBudget? budget = null;
+        PatchOutcome? patched = null;
         foreach (var operation in operations)
         {
             if (!operation.Expected.IsMetBy(record))
@@ -33,17 +39,29 @@ public readonly record struct KeyEffect(DottedVersionVectorSet Record, Dot? Writ
                 return new(current, Write: null, operation.Number);
             }
 
-            var expiresAtMs = operation.KeepsExpiry ? record.ExpiresAtMs : operation.ExpiresAtMs;
+            var value = operation.Value;
+            if (operation.Patch is { } patch)
+            {
+                budget ??= CreateBudget(operations, current);
+                (var outcome, value) = Apply(patch, record, budget);
+                if (outcome.IsFailure)
+                {
+                    return new(current, Write: null, operation.Number) { Patch = outcome };
+                }
+
+                patched = patched?.FollowedBy(outcome) ?? outcome;
+            }
+
             record = operation.Verb switch
             {
-                TransactionVerb.Put =>
-                    DottedVersionVectorSet.FromParts(Context(), [new(dot, operation.Value) { ExpiresAtMs = expiresAtMs }]),
+                TransactionVerb.Put or TransactionVerb.Patch =>
+                    DottedVersionVectorSet.FromParts(Context(), [new(dot, value) { ExpiresAtMs = ExpiryAfter(operation, record) }]),
                 TransactionVerb.Delete when record.IsLive => DottedVersionVectorSet.FromParts(Context(), []),
                 _ => record,
             };
         }
 
-        return new(record, ReferenceEquals(record, current) ? null : dot, RejectedNumber: 0);
+        return new(record, ReferenceEquals(record, current) ? null : dot, RejectedNumber: 0) { Patch = patched };
 
         VersionVector Context() =>
             current.Context.Merge(VersionVector.FromRanges([new(dot.Actor, fillsCounterGaps ? 1 : dot.Counter, dot.Counter)]));
@@ -70,5 +88,27 @@ public readonly record struct KeyEffect(DottedVersionVectorSet Record, Dot? Writ
         RequestFingerprint = identity.Fingerprint,
         ExpiresAtMs = ExpiresAtMs,
         RejectedOperationNumber = RejectedNumber,
+        Patch = Patch,
     };
+
+    private static long ExpiryAfter(TransactionOperation write, DottedVersionVectorSet before) => write switch
+    {
+        { Patch.InitialExpiresAtMs: not 0 and var initialMs } when !before.IsLive => initialMs,
+        { KeepsExpiry: true } => before.ExpiresAtMs,
+        _ => write.ExpiresAtMs,
+    };
+
+    private static (PatchOutcome, ReadOnlyMemory<byte>) Apply(Patch patch, DottedVersionVectorSet record, PatchBudget budget) =>
+        record.Values.Count() > 1 ? (new(PatchFailure.Siblings), default) : patch.ApplyTo(record.Values.FirstOrDefault(), budget);
+
+    private static PatchBudget CreateBudget(ReadOnlySpan<TransactionOperation> operations, DottedVersionVectorSet current)
+    {
+        var sizeBytes = current.ValuesSizeBytes;
+        foreach (var operation in operations)
+        {
+            sizeBytes += operation.Value.Length;
+        }
+
+        return new(sizeBytes);
+    }
 }

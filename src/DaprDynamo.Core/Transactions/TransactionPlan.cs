@@ -7,12 +7,12 @@ namespace DaprDynamo.Core.Transactions;
 /// <param name="Operations">Empty only to lock the key.</param>
 public sealed record KeyOperations(Key Key, ImmutableArray<TransactionOperation> Operations)
 {
-    /// <summary>Whether any operation is a put or a delete.</summary>
+    /// <summary>Whether any operation is a write.</summary>
     public bool HasWrites => Operations.Any(static operation => operation.IsWrite);
 
     /// <summary>Whether the client receives the key's record: the values that it has asked for, or the version that it has put.</summary>
     public bool HasResult => HasWrites
-        ? Operations.Last(static operation => operation.IsWrite).Verb == TransactionVerb.Put
+        ? Operations.Last(static operation => operation.IsWrite).Verb != TransactionVerb.Delete
         : Operations.Any(static operation => operation.Verb == TransactionVerb.Get);
 }
 
@@ -24,7 +24,7 @@ public sealed record TransactionPlan(KeyOperations Anchor, ImmutableArray<KeyOpe
     /// <summary>All keys, the anchor first.</summary>
     public IEnumerable<KeyOperations> Keys => Others.Prepend(Anchor);
 
-    /// <summary>Whether any operation is a put or a delete.</summary>
+    /// <summary>Whether any operation is a write.</summary>
     public bool HasWrites => Keys.Any(static key => key.HasWrites);
 
     /// <summary>

@@ -19,6 +19,9 @@ public sealed record ApiOperation(HttpMethod Method, string Path, string Id, str
     /// <summary>The schema of the request body, one of <see cref="ApiSchemas"/>; null if the operation takes no body.</summary>
     public string? Body { get; init; }
 
+    /// <summary>The content type of <see cref="Body"/>.</summary>
+    public string BodyMediaType { get; init; } = "application/json";
+
     /// <summary>Another kind of body that the operation takes, selected by its content type; null if there is none.</summary>
     public (string MediaType, string Schema)? AlternativeBody { get; init; }
 

@@ -23,6 +23,15 @@ public static class ApiSchemas
     /// <summary>The body of a put that sets several siblings.</summary>
     public const string SiblingsRequestBody = "Siblings";
 
+    /// <summary>The body of a JSON Patch.</summary>
+    public const string JsonPatch = "JsonPatch";
+
+    /// <summary>The body of a merge patch.</summary>
+    public const string MergePatch = "MergePatch";
+
+    /// <summary>The result of a patch.</summary>
+    public const string PatchResult = "Patched";
+
     /// <summary>One page of a list.</summary>
     public const string KeyPage = "KeyPage";
 

@@ -8,10 +8,11 @@ internal static class BatchApiDescription
     internal static ApiOperation Operation { get; } = new(HttpMethod.Post, "/v1", "sendBatch", "Keys", "Execute a batch or a transaction")
     {
         Description = $"""
-            Each operation names its key in `get`, `create`, `put`, `delete` or `check`. Its options work as in a single request:
+            Each operation names its key in `get`, `create`, `put`, `patch`, `delete` or `check`. Its options work as in a single request:
             {DescribeOptionsOfVerb("get", KeyEndpoint.BatchGet)}
             {DescribeOptionsOfVerb("create", KeyEndpoint.BatchCreate)}
             {DescribeOptionsOfVerb("put", KeyEndpoint.BatchPut)}
+            {DescribeOptionsOfVerb("patch", KeyEndpoint.BatchPatch)}
             {DescribeOptionsOfVerb("delete", KeyEndpoint.BatchDelete)}
             {DescribeOptionsOfVerb("check", KeyEndpoint.BatchCheck)}
 
@@ -37,8 +38,9 @@ internal static class BatchApiDescription
         [
             new(200, "The result of each operation", ApiSchemas.BatchResults),
             new(400, "The batch is invalid, has more than 1,000 operations, or has a misplaced option; nothing was changed"),
+            new(404, "A transaction patches a key that has no value; nothing was changed"),
             new(408, "The body did not arrive in time"),
-            new(409, "A transaction creates a key that has a value; nothing was changed"),
+            new(409, "A transaction creates a key that has a value, or one of its patches cannot be applied; nothing was changed"),
             new(412, "A condition of a transaction was not met; nothing was changed"),
             new(413, "The body exceeds 4 MiB, or a transaction exceeds its limits; nothing was changed"),
             new(415, "The body is not JSON"),

@@ -194,6 +194,28 @@ public static class KeyApiDescription
                 KeyNotFoundResponse, ConditionFailed, IdempotencyKeyReusedResponse, DiskFull, .. SingleKeyErrors,
             ],
         },
+        new(HttpMethod.Patch, Path, "patchKey", Tag, "Change or increment a value in place")
+        {
+            Description = """
+                A patch is one linearizable write: all of it applies, or none. `increment` adds `value` to a number, exactly and with up to
+                38 digits, and a missing member counts as 0. Send an `Idempotency-Key`, so that a retry cannot apply the patch twice.
+                """,
+            Parameters = [.. OptionParameters.Of(KeyEndpoint.Patch)],
+            Body = ApiSchemas.JsonPatch,
+            BodyMediaType = PatchApi.JsonPatchMediaType,
+            AlternativeBody = (PatchApi.MergePatchMediaType, ApiSchemas.MergePatch),
+            Responses =
+            [
+                new(200, "The patch was applied", ApiSchemas.PatchResult, HasETag: true),
+                KeyNotFoundResponse,
+                new(408, "The body did not arrive in time"),
+                new(409, "The patch cannot be applied to the key's value; `reason` and `patchOperation` say why. Nothing was changed"),
+                ConditionFailed,
+                new(413, "The patch, its result or its work exceeds a limit. Nothing was changed"),
+                new(415, "The body is neither a JSON Patch nor a merge patch"),
+                IdempotencyKeyReusedResponse, DiskFull, .. SingleKeyErrors,
+            ],
+        },
         .. KeyRangeOperations,
         BatchApiDescription.Operation,
     ];

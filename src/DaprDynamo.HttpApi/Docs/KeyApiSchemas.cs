@@ -28,6 +28,8 @@ internal static class KeyApiSchemas
             "type", "title", "status", "detail", "traceId"),
         new(ApiSchemas.Values, typeof(KeyStateResponse), $$"""{{{ExampleKeyStateJson}}}""", "value", "clock"),
         new(ApiSchemas.WriteResult, typeof(KeyWriteResponse), $$"""{"message":"Written.",{{ExampleClockJson}},{{ExampleETagJson}}}"""),
+        new(ApiSchemas.PatchResult, typeof(KeyPatchResponse),
+            $$"""{"value":[{"count":42}],{{ExampleClockJson}},"incremented":[42],{{ExampleETagJson}}}""", "clock", "etag"),
         new(ApiSchemas.CreateRequestBody, typeof(KeyCreateRequest), $$"""{"value":{{ExampleValueJson}}}"""),
         new(ApiSchemas.PutRequestBody, typeof(KeyPutRequest), $$"""{"value":{{ExampleValueJson}},{{ExampleClockJson}}}"""),
         new(ApiSchemas.SiblingsRequestBody, typeof(KeySiblingsRequest), """{"siblings":[{"value":1},{"value":2,"ttl":600}]}"""),

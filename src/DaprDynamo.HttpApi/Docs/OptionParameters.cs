@@ -51,7 +51,7 @@ internal static class OptionParameters
         KeyApi.OverwriteParameter when endpoint == KeyEndpoint.Batch =>
             "The `overwrite` of every `put` that has neither its own nor a `clock`",
         KeyApi.TimeToLiveParameter when endpoint == KeyEndpoint.Batch =>
-            "The `ttl` of every `create` and `put` that does not set its own. 'keep' applies only to puts. Gets are unaffected",
+            "The `ttl` of every `create`, `put` and `patch` that does not set its own. Creates ignore 'keep'. Gets are unaffected",
         KeyApi.QuorumParameter when (endpoint & KeyEndpoint.SingleKey) == 0 =>
             "Number of replicas that must respond for each partition and key, 1 or more. A value above the number of replicas means "
             + "all replicas. Not valid on a watch",
@@ -69,6 +69,10 @@ internal static class OptionParameters
             + "To take the seconds from the stored value, send a JSON Pointer (RFC 6901) such as '/seconds'",
         KeyApi.TimeToLiveParameter when endpoint == KeyEndpoint.Put =>
             $"{TtlOnWriteDescription}. With 'keep', the new value keeps the expiry of the old value",
+        KeyApi.TimeToLiveParameter when endpoint == KeyEndpoint.Patch =>
+            "Seconds until the value expires, or the time at which it expires (RFC 3339). If omitted, the value keeps its expiry",
+        PatchApi.CreateParameter => "'true' to start from nothing if the key has no value",
+        PatchApi.InitialTimeToLiveParameter => "Like 'ttl', but it applies only if the patch creates the key. It needs 'create=true'",
         KeyApi.TimeToLiveParameter => TtlOnWriteDescription,
         KeyApi.WaitParameter =>
             "Maximum time to wait for a change, from 1 to 50 seconds. With 'If-None-Match', the request waits until the key's ETag "
@@ -84,16 +88,16 @@ internal static class OptionParameters
             "With '*', the request succeeds only if the key has no value. "
             + "With one or more ETags, it succeeds only if the key's current ETag is not among them",
         KeyApi.IdempotencyKeyHeader when endpoint == KeyEndpoint.Batch =>
-            "1 to 255 visible ASCII characters. The header applies to every conditional write or overwrite in the batch that has no "
-            + "`idempotencyKey` of its own. "
+            "1 to 255 visible ASCII characters. The header applies to every conditional write, overwrite or patch in the batch that "
+            + "has no `idempotencyKey` of its own. "
             + "Writes with the same idempotency key and content are executed at most once, even if they are in different batches",
         KeyApi.IdempotencyKeyHeader =>
-            "1 to 255 visible ASCII characters. Makes a conditional write or an overwrite safe to retry. "
+            "1 to 255 visible ASCII characters. Makes a conditional write, an overwrite or a patch safe to retry. "
             + "If you resend the write within ten minutes with the same idempotency key and content, it is executed at most once. "
             + "The retry returns the outcome of the first attempt. Other writes ignore this header",
         KeyApi.NotAfterHeader =>
-            "The cluster time, in milliseconds since 1970, from which a conditional write, an overwrite or a transaction gets 503 "
-            + "(`too-late`) instead of being started. Not valid on other writes. To learn the cluster time, send "
+            "The cluster time, in milliseconds since 1970, from which a conditional write, an overwrite, a patch or a transaction "
+            + "gets 503 (`too-late`) instead of being started. Not valid on other writes. To learn the cluster time, send "
             + $"`{KeyApi.ClusterTimeHeader}: {KeyApi.ClusterTimeQuery}` with any request, and read that header of the response",
         KeyApi.PrefixParameter => "Only keys that start with this prefix (up to 1,024 bytes of UTF-8)",
         KeyApi.AfterParameter => "Only keys after this one. Use 'next' from the previous response",

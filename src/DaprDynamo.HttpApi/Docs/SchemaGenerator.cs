@@ -25,6 +25,7 @@ internal sealed class SchemaGenerator(OpenApiDocument document, OpenApiDocumentT
             document.AddComponent(record.Name, CreateObjectSchema(record, documented));
         }
 
+        PatchSchemas.AddTo(document);
         document.AddComponent(ApiSchemas.WatchEvent, new OpenApiSchema
         {
             Description = "One server-sent event. Its `data` field is JSON text, shown here as parsed. Ignore events with other names.",

@@ -6,7 +6,7 @@ namespace DaprDynamo.HttpApi.Guard;
 
 /// <summary>A write or TTL renewal that one operation of a batch requests.</summary>
 /// <param name="Effect">A renewal or a write.</param>
-/// <param name="Verb"><c>renew</c>, <c>create</c>, <c>put</c> or <c>delete</c>.</param>
+/// <param name="Verb"><c>renew</c>, <c>create</c>, <c>put</c>, <c>patch</c> or <c>delete</c>.</param>
 public sealed record BatchChange(RequestEffect Effect, string Verb, string Key);
 
 /// <summary>
@@ -22,7 +22,7 @@ public sealed record BatchEffects(RequestEffect Effect, IReadOnlyList<BatchChang
     private const string CheckVerbName = "check";
 
     private static readonly BatchEffects Invalid = new(RequestEffect.Write, []);
-    private static readonly string[] WriteVerbs = ["create", "put", "delete"];
+    private static readonly string[] WriteVerbs = ["create", "put", "patch", "delete"];
 
     /// <summary>
     /// The properties that a get in a batch may have and still count as a pure read. The list is deliberately not derived from

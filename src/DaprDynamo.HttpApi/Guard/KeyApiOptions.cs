@@ -24,6 +24,15 @@ public static class KeyApiOptions
     /// <summary>The name of the JSON property that makes a batch a transaction.</summary>
     public const string Atomic = "atomic";
 
+    /// <summary>The name of the JSON property that holds a batch operation's JSON Patch.</summary>
+    public const string JsonPatch = "jsonPatch";
+
+    /// <summary>The name of the JSON property that holds a batch operation's merge patch.</summary>
+    public const string MergePatch = "mergePatch";
+
+    /// <summary>The name of the parameter <c>create</c> in a batch operation, where <c>create</c> is a verb.</summary>
+    public const string CreateIfMissing = "createIfMissing";
+
     /// <summary>All options. Generated clients take their arguments in this order, so add new options at the end.</summary>
     public static IReadOnlyList<KeyApiOption> All { get; } =
     [
@@ -45,7 +54,8 @@ public static class KeyApiOptions
         new(KeyApi.OverwriteParameter) { EndpointsAcceptingInQuery = Put | Batch, EndpointsAcceptingInJson = BatchPut, IsFlag = true },
         new(KeyApi.TimeToLiveParameter)
         {
-            EndpointsAcceptingInQuery = Get | Create | Put | Batch, EndpointsAcceptingInJson = BatchGet | BatchCreate | BatchPut,
+            EndpointsAcceptingInQuery = Get | Create | Put | Patch | Batch,
+            EndpointsAcceptingInJson = BatchGet | BatchCreate | BatchPut | BatchPatch,
         },
         new(KeyApi.WaitParameter) { EndpointsAcceptingInQuery = Get },
 
@@ -58,8 +68,8 @@ public static class KeyApiOptions
         },
         new(IfMatch)
         {
-            HeaderName = HeaderNames.IfMatch, EndpointsAcceptingInHeader = Get | Put | Delete,
-            EndpointsAcceptingInJson = BatchGet | BatchPut | BatchDelete | BatchCheck,
+            HeaderName = HeaderNames.IfMatch, EndpointsAcceptingInHeader = Get | Put | Patch | Delete,
+            EndpointsAcceptingInJson = BatchGet | BatchPut | BatchPatch | BatchDelete | BatchCheck,
         },
 
         // Lists and watches ignore If-None-Match instead of rejecting it, because browsers and caches add it to any GET. They have no ETag,
@@ -75,8 +85,8 @@ public static class KeyApiOptions
         new(KeyApi.IdempotencyKeyProperty)
         {
             HeaderName = KeyApi.IdempotencyKeyHeader,
-            EndpointsAcceptingInHeader = Create | Put | Delete | Batch,
-            EndpointsAcceptingInJson = BatchCreate | BatchPut | BatchDelete,
+            EndpointsAcceptingInHeader = Create | Put | Patch | Delete | Batch,
+            EndpointsAcceptingInJson = BatchCreate | BatchPut | BatchPatch | BatchDelete,
             EndpointsIgnoringInHeader = Get | List | Watch | DeletePrefix,
         },
 
@@ -108,10 +118,18 @@ public static class KeyApiOptions
         LaterListOption(KeyApi.DelimiterParameter),
 
         // The option has no shorter name, because released nodes ignore a property such as 'notAfter', which may be the caller's own data.
-        new(KeyApi.NotAfterHeader) { HeaderName = KeyApi.NotAfterHeader, EndpointsAcceptingInHeader = Create | Put | Delete | Batch },
+        new(KeyApi.NotAfterHeader)
+        {
+            HeaderName = KeyApi.NotAfterHeader, EndpointsAcceptingInHeader = Create | Put | Patch | Delete | Batch,
+        },
         ExpiryOfResponses("expiresAt"),
         ExpiryOfResponses("expiresIn"),
         LaterListOption(KeyApi.SizesParameter) with { IsFlag = true },
+        PatchOption(JsonPatch) with { EndpointsAcceptingInJson = BatchPatch },
+        PatchOption(MergePatch) with { EndpointsAcceptingInJson = BatchPatch },
+        PatchOption(PatchApi.CreateParameter) with { EndpointsAcceptingInQuery = Patch, IsFlag = true },
+        PatchOption(CreateIfMissing) with { EndpointsAcceptingInJson = BatchPatch, IsFlag = true },
+        PatchOption(PatchApi.InitialTimeToLiveParameter) with { EndpointsAcceptingInQuery = Patch, EndpointsAcceptingInJson = BatchPatch },
     ];
 
     // Declared after All, because static initializers run in the order of the source.
@@ -144,6 +162,14 @@ public static class KeyApiOptions
         EndpointsIgnoringInQuery = SingleKey | Batch,
         EndpointsIgnoringInJson = SingleKey | List | Watch | DeletePrefix,
         SharesNameWithUnrelatedHeader = true,
+    };
+
+    /// <summary>Declares an option of patches. Endpoints that ignored its name in earlier releases must still do so.</summary>
+    private static KeyApiOption PatchOption(string name) => new(name)
+    {
+        EndpointsIgnoringInQuery = Get | Create | Put | Delete | List | Batch,
+        EndpointsIgnoringInHeader = Get | Create | Put | Delete | List | Watch | DeletePrefix | Batch,
+        EndpointsIgnoringInJson = Get | Create | Put | Delete | List | Watch | DeletePrefix,
     };
 
     private static IEnumerable<string> SpellingsOf(KeyApiOption option)

@@ -46,9 +46,15 @@ public enum KeyEndpoint
     /// <summary>A <c>check</c> in a transaction.</summary>
     BatchCheck = 1 << 12,
 
+    /// <summary><c>PATCH /v1/{key}</c>.</summary>
+    Patch = 1 << 13,
+
+    /// <summary>A <c>patch</c> in a batch.</summary>
+    BatchPatch = 1 << 14,
+
     /// <summary>All endpoints at <c>/v1/{key}</c>.</summary>
-    SingleKey = Get | Create | Put | Delete,
+    SingleKey = Get | Create | Put | Patch | Delete,
 
     /// <summary>All verbs of a batch that is not atomic.</summary>
-    BatchOperation = BatchGet | BatchCreate | BatchPut | BatchDelete,
+    BatchOperation = BatchGet | BatchCreate | BatchPut | BatchPatch | BatchDelete,
 }

@@ -27,6 +27,9 @@ public static class KeyOperationNames
     /// <summary>A write that replaces all values of a key.</summary>
     public const string Overwrite = "overwrite";
 
+    /// <summary>A <c>PATCH</c> of one key, with or without a condition.</summary>
+    public const string Patch = "patch";
+
     /// <summary>One page of a listing.</summary>
     public const string List = "list";
 

@@ -44,7 +44,8 @@ public sealed record RequestDescription
         };
 
         // On a batch, 'overwrite' applies only to some of the writes.
-        _isLinearizableWrite = headers.IsConditional || (HttpMethods.IsPut(method) && Query.Overwrite == QueryChoice.Chosen);
+        _isLinearizableWrite =
+            headers.IsConditional || HttpMethods.IsPatch(method) || (HttpMethods.IsPut(method) && Query.Overwrite == QueryChoice.Chosen);
         _hasIdempotencyKey = headers.HasIdempotencyKey;
         IsBatch = HttpMethods.IsPost(method) && isSurelyCollection;
         IsStream = _isSafeMethod && Accepts(headers.Accept, StreamMediaType);
@@ -168,6 +169,7 @@ public sealed record RequestDescription
             (true, "GET") => Query.StrongConsistency == QueryChoice.Chosen ? KeyOperationNames.StrongGet : KeyOperationNames.Get,
             (true, "POST" or "PUT" or "DELETE") when isConditional => KeyOperationNames.ConditionalWrite,
             (true, "PUT") => Query.Overwrite == QueryChoice.Chosen ? KeyOperationNames.Overwrite : KeyOperationNames.Put,
+            (true, "PATCH") => KeyOperationNames.Patch,
             (true, "POST") => KeyOperationNames.Create,
             (true, "DELETE") => KeyOperationNames.Delete,
             (false, "GET") => IsStream ? KeyOperationNames.Watch : KeyOperationNames.List,

@@ -35,7 +35,7 @@ internal sealed class KeyEndpoints(
     internal void Map(IEndpointRouteBuilder routes, PublicAccess access) => routes
         .MapMethods(
             KeyApi.PathPrefix + "{key}",
-            [HttpMethods.Get, HttpMethods.Post, HttpMethods.Put, HttpMethods.Delete],
+            [HttpMethods.Get, HttpMethods.Post, HttpMethods.Put, HttpMethods.Patch, HttpMethods.Delete],
             access.Guard(HandleAsync))
         .DisableHttpMetrics();
 

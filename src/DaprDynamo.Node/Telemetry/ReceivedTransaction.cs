@@ -44,6 +44,7 @@ internal sealed class ReceivedTransaction
         ofKey.LastOrDefault(static operation => operation.Verb != TransactionVerb.Check)?.Verb switch
         {
             TransactionVerb.Put => "put",
+            TransactionVerb.Patch => "patch",
             TransactionVerb.Delete => "delete",
             TransactionVerb.Get => RequestVerbs.Get,
             _ => "check",

@@ -13,6 +13,7 @@ internal static class OptionProblems
         (KeyEndpoint.Get, "GET /v1/{key}"),
         (KeyEndpoint.Create, "POST /v1/{key}"),
         (KeyEndpoint.Put, "PUT /v1/{key}"),
+        (KeyEndpoint.Patch, "PATCH /v1/{key}"),
         (KeyEndpoint.Delete, "DELETE /v1/{key}"),
         (KeyEndpoint.List, "a list (GET /v1)"),
         (KeyEndpoint.Watch, "a watch (GET /v1 with 'Accept: text/event-stream')"),
@@ -21,6 +22,7 @@ internal static class OptionProblems
         (KeyEndpoint.BatchGet, "a batch's 'get'"),
         (KeyEndpoint.BatchCreate, "a batch's 'create'"),
         (KeyEndpoint.BatchPut, "a batch's 'put'"),
+        (KeyEndpoint.BatchPatch, "a batch's 'patch'"),
         (KeyEndpoint.BatchDelete, "a batch's 'delete'"),
         (KeyEndpoint.BatchCheck, "a transaction's 'check'"),
     ];

@@ -160,7 +160,8 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
     internal static Problem NotSupportedYet { get; } = new(
         503,
         ProblemTypes.NotSupportedYet,
-        "A node runs an older release that does not support this request. Nothing was changed; try again after all nodes are upgraded.")
+        "This request needs an upgrade that is not final yet. Nothing was changed. "
+        + "Try again after all nodes are upgraded, and none has Dynamo:HoldUpgrade set.")
     {
         RetryAfterSeconds = 10,
     };

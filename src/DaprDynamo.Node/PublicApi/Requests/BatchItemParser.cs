@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Node.PublicApi.Problems;
@@ -28,6 +29,7 @@ internal sealed class BatchItemParser
         ["get"] = new(HttpMethods.Get, KeyEndpoint.BatchGet),
         ["create"] = new(HttpMethods.Post, KeyEndpoint.BatchCreate),
         ["put"] = new(HttpMethods.Put, KeyEndpoint.BatchPut),
+        ["patch"] = new(HttpMethods.Patch, KeyEndpoint.BatchPatch),
         ["delete"] = new(HttpMethods.Delete, KeyEndpoint.BatchDelete),
         ["check"] = new(HttpMethods.Get, KeyEndpoint.BatchCheck),
     };
@@ -40,6 +42,7 @@ internal sealed class BatchItemParser
     private BatchVerb? _verb;
     private Key? _key;
     private ReadOnlyMemory<byte>? _value;
+    private PatchFormat? _patchFormat;
     private string? _causalContextToken;
     private StringValues _ifMatch;
     private StringValues _ifNoneMatch;
@@ -88,8 +91,8 @@ internal sealed class BatchItemParser
     {
         if (_verb is not { } verb)
         {
-            return Invalid(
-                Problem.BadRequest("Each operation must have a 'get', 'put', 'create', 'delete' or 'check' property that holds the key."));
+            return Invalid(Problem.BadRequest(
+                "Each operation must have a 'get', 'put', 'create', 'patch', 'delete' or 'check' property that holds the key."));
         }
 
         foreach (var option in _specifiedOptions)
@@ -100,8 +103,9 @@ internal sealed class BatchItemParser
             }
         }
 
+        var body = new WriteBody(_value, _causalContextToken) { PatchFormat = _patchFormat };
         return Preconditions.TryRead(_ifMatch, _ifNoneMatch, out var conditions)
-            ? new(verb.Method, _key, _options with { Conditions = conditions }, new WriteBody(_value, _causalContextToken), Problem: null)
+            ? new(verb.Method, _key, _options with { Conditions = conditions }, body, Problem: null)
             {
                 IsCheck = verb.Endpoint == KeyEndpoint.BatchCheck,
             }
@@ -150,6 +154,14 @@ internal sealed class BatchItemParser
             return null;
         }
 
+        if (name is KeyApiOptions.JsonPatch or KeyApiOptions.MergePatch)
+        {
+            var isSecond = _patchFormat is not null;
+            _patchFormat = name == KeyApiOptions.JsonPatch ? PatchFormat.JsonPatch : PatchFormat.MergePatch;
+            _value = BodyReader.CopyValue(ref reader);
+            return isSecond ? PatchProblems.NotOneDocument : null;
+        }
+
         var text = reader.TokenType == JsonTokenType.String ? BodyReader.GetString(ref reader) : null;
         var number = reader.TokenType == JsonTokenType.Number ? WholeNumber.Normalize(Encoding.ASCII.GetString(reader.ValueSpan)) : null;
         switch (name)
@@ -179,6 +191,14 @@ internal sealed class BatchItemParser
             case KeyApi.TimeToLiveParameter:
                 _options = _options with { TimeToLive = number ?? WholeNumber.Normalize(text ?? "") };
                 return null;
+            case PatchApi.InitialTimeToLiveParameter:
+                _options = _options with { InitialTimeToLive = number ?? WholeNumber.Normalize(text ?? "") };
+                return null;
+            case KeyApiOptions.CreateIfMissing when reader.TokenType is not (JsonTokenType.True or JsonTokenType.False):
+                return Problem.BadRequest($"'{name}' must be true or false.");
+            case KeyApiOptions.CreateIfMissing:
+                _options = _options with { MayCreate = reader.TokenType == JsonTokenType.True };
+                return null;
             case KeyApi.QuorumParameter:
                 _options = _options with { Quorum = WholeNumber.ParsePositive(number) };
                 return _options.Quorum is null ? Problem.BadQuorum : null;
@@ -193,12 +213,17 @@ internal sealed class BatchItemParser
     {
         if (reader.TokenType != JsonTokenType.String)
         {
-            return Problem.BadKey($"A key must be a string.{ErrorHintForJsonNull(reader.TokenType)}");
+            var hint = (verb.Endpoint, reader.TokenType) switch
+            {
+                (KeyEndpoint.BatchCreate, JsonTokenType.True) => $" To let a patch create its key, set '{KeyApiOptions.CreateIfMissing}'.",
+                (_, var token) => ErrorHintForJsonNull(token),
+            };
+            return Problem.BadKey($"A key must be a string.{hint}");
         }
 
         if (_verb is not null)
         {
-            return Problem.BadRequest("An operation must have only one of 'get', 'put', 'create', 'delete' and 'check'.");
+            return Problem.BadRequest("An operation must have only one of 'get', 'put', 'create', 'patch', 'delete' and 'check'.");
         }
 
         _verb = verb;

@@ -23,7 +23,8 @@ internal sealed record BatchRequest(
         var defaultOverwrite = isPut && item.Body.CausalContextToken is null ? Defaults.OverwritesAllSiblings : null;
 
         // A get must not inherit the TTL. Portals authorize a batch by its body, so a caller who may only read could renew keys.
-        var inheritsTtl = isPut || (HttpMethods.IsPost(item.Method) && Defaults.TimeToLive != KeyApi.KeepEnd);
+        var inheritsTtl =
+            isPut || HttpMethods.IsPatch(item.Method) || (HttpMethods.IsPost(item.Method) && Defaults.TimeToLive != KeyApi.KeepEnd);
         var defaultTtl = inheritsTtl ? Defaults.TimeToLive : null;
         return own with
         {

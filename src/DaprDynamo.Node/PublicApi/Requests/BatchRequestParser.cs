@@ -57,6 +57,12 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
             }
 
             var (items, isAtomic) = BatchBody.Parse(body);
+            if (items.Any(static item => HttpMethods.IsPatch(item.Method)) && context.Request.Query.Keys.Any(IsOptionOfPatch))
+            {
+                // Only a batch without patches must ignore these names, as earlier releases did.
+                return (null, PatchProblems.OptionOfWholeBatch);
+            }
+
             return notAfterMs != 0 && items.All(static item => HttpMethods.IsGet(item.Method))
                 ? (null, Problem.NotAfterWithoutLinearizableWrite)
                 : (new(items, isAtomic, defaults, idempotencyKey, context.GetRights()), null);
@@ -81,6 +87,9 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
         var mayBeResent = request.Defaults.OverwritesAllSiblings is true && request.IdempotencyKey.Count > 0;
         return mayBeResent && parts.Any(IsUnconditionalWrite) ? (null, NotIdempotent) : (parts, null);
     }
+
+    private static bool IsOptionOfPatch(string name) =>
+        KeyApiOptions.Find(name)?.Name is PatchApi.CreateParameter or KeyApiOptions.CreateIfMissing or PatchApi.InitialTimeToLiveParameter;
 
     private static bool IsUnconditionalWrite(BatchPart part) => part.Parsed?.Operation is WriteKey { IsLinearizable: false };
 

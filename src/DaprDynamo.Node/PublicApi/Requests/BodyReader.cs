@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Core.Patching;
 using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Node.PublicApi.Problems;
 using Microsoft.Net.Http.Headers;
@@ -107,25 +108,38 @@ internal static class BodyReader
         }
     }
 
-    private static bool IsJson(HttpRequest request)
+    /// <returns>Null if the content type is not that of a patch.</returns>
+    internal static PatchFormat? PatchFormatOf(HttpRequest request) => request switch
+    {
+        _ when HasContent(request, PatchApi.JsonPatchMediaType) => PatchFormat.JsonPatch,
+        _ when HasContent(request, PatchApi.MergePatchMediaType) => PatchFormat.MergePatch,
+        _ => null,
+    };
+
+    private static bool IsJson(HttpRequest request) =>
+        HasContent(request, SiblingsWrites.IsRequested(request) ? KeyApi.SiblingsMediaType : "application/json");
+
+    /// <summary>Returns whether the body is declared as uncompressed UTF-8 of a media type.</summary>
+    private static bool HasContent(HttpRequest request, string mediaType)
     {
         var encoding = request.Headers.ContentEncoding;
         var isUncompressed = encoding.Count == 0 || string.Equals(encoding, "identity", StringComparison.OrdinalIgnoreCase);
 
         // Recognize the two usual spellings without parsing the header, which allocates.
-        return isUncompressed && (request.ContentType is "application/json" or "application/json; charset=utf-8" || IsUtf8Json(request));
+        var declared = request.ContentType.AsSpan();
+        var isUsual = declared.StartsWith(mediaType, StringComparison.Ordinal) && declared[mediaType.Length..] is "" or "; charset=utf-8";
+        return isUncompressed && (isUsual || IsUtf8Of(request.ContentType, mediaType));
     }
 
-    private static bool IsUtf8Json(HttpRequest request)
+    private static bool IsUtf8Of(string? contentType, string mediaType)
     {
-        if (!MediaTypeHeaderValue.TryParse(request.ContentType, out var type))
+        if (!MediaTypeHeaderValue.TryParse(contentType, out var type))
         {
             return false;
         }
 
         var isUtf8 = !type.Charset.HasValue
             || HeaderUtilities.RemoveQuotes(type.Charset).Equals("utf-8", StringComparison.OrdinalIgnoreCase);
-        var isJson = type.MediaType.Equals("application/json", StringComparison.OrdinalIgnoreCase) || SiblingsWrites.IsRequested(request);
-        return isJson && isUtf8;
+        return isUtf8 && type.MediaType.Equals(mediaType, StringComparison.OrdinalIgnoreCase);
     }
 }

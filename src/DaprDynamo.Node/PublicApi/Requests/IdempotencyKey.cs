@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Transactions;
@@ -28,13 +29,13 @@ internal static class IdempotencyKey
     /// <param name="idempotencyKey">A valid idempotency key.</param>
     /// <param name="isShared">Whether the idempotency key covers a whole batch. The ID then depends on the write's content too, so
     /// different content counts as a different write rather than as a reuse of the idempotency key.</param>
-    /// <param name="write">The write, of which only the key and the condition are hashed.</param>
+    /// <param name="write">The write, of which only the key, the condition and the options of a patch are hashed.</param>
     /// <param name="value">The value; null for a delete.</param>
     /// <param name="timeToLive">The <c>ttl</c> as the client sent it; null for none.</param>
     internal static RequestIdentity ComputeRequestIdentity(
         string idempotencyKey, bool isShared, string method, WriteKey write, ReadOnlyMemory<byte>? value, string? timeToLive)
     {
-        var options = HashInputFor(method, write.Key, write.Expected) + HashInputForTtl(timeToLive);
+        var options = HashInputFor(method, write.Key, write.Expected) + HashInputForTtl(timeToLive) + HashInputFor(write.Patch);
         var content = Hash(options, seed: value is { } json ? JsonFingerprint.Of(json.Span) : 0);
         var ownId = IdOf(idempotencyKey, write.Key);
         var sharedId = Hash(idempotencyKey, seed: content);
@@ -67,7 +68,7 @@ internal static class IdempotencyKey
         foreach (var (operation, ttl) in operations.Zip(timesToLive))
         {
             var options = HashInputFor($"{content} {(int)operation.Verb}", operation.Key, operation.Expected) + HashInputForTtl(ttl);
-            content = Hash(options, seed: operation.Verb == TransactionVerb.Put ? JsonFingerprint.Of(operation.Value.Span) : 0);
+            content = Hash(options + HashInputFor(operation.Patch), operation.Value.IsEmpty ? 0 : JsonFingerprint.Of(operation.Value.Span));
         }
 
         return new(IdOf(idempotencyKey, TransactionPlan.AnchorOf(operations)), FingerprintOf(content));
@@ -86,6 +87,11 @@ internal static class IdempotencyKey
         return shared with { Id = id, Fingerprint = fingerprint, IdenticalOperationsGroupId = shared.Id };
     }
 
+    /// <summary>Returns the TTLs as the client sent them, because their expiry differs with each retry; null for none.</summary>
+    internal static string? DescribeExpiry(OperationOptions options) => options.InitialTimeToLive is { } initial
+        ? $"{ExpiryTime.Normalize(options.TimeToLive)},{ExpiryTime.Normalize(initial)}"
+        : ExpiryTime.Normalize(options.TimeToLive);
+
     private static ulong IdOf(string idempotencyKey, Key key)
     {
         DefaultInterpolatedStringHandler text = $"{idempotencyKey} {key.RingPosition:x16}";
@@ -100,6 +106,8 @@ internal static class IdempotencyKey
         + $"{HashInputFor(expected.IfMatchTags)} {HashInputFor(expected.IfNoneMatchTags)} ";
 
     private static string HashInputFor(ImmutableArray<RecordTag> tags) => tags.IsEmpty ? "" : string.Join(',', tags);
+
+    private static string HashInputFor(Patch? patch) => patch is null ? "" : $"patch={(int)patch.Format},{patch.MayCreate} ";
 
     private static string HashInputForTtl(string? timeToLive) => timeToLive is null ? "" : $"ttl={Uri.EscapeDataString(timeToLive)} ";
 

@@ -12,10 +12,10 @@ namespace DaprDynamo.Node.PublicApi.Requests;
 /// </summary>
 internal static class JsonFingerprint
 {
-    private static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = KeyApi.MaxValueDepth + 1 };
+    private static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = KeyApi.MaxAnswerDepth };
 
     /// <summary>Returns the hash of a JSON value.</summary>
-    /// <param name="json">Valid JSON, at most <see cref="KeyApi.MaxValueDepth"/> levels deep.</param>
+    /// <param name="json">Valid JSON, at most <see cref="KeyApi.MaxAnswerDepth"/> levels deep.</param>
     internal static ulong Of(ReadOnlySpan<byte> json)
     {
         var reader = new Utf8JsonReader(json, ReaderOptions);

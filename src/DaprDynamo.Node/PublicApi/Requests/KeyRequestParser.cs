@@ -56,15 +56,24 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
             return await ReadSiblingsAsync(request, write, options);
         }
 
+        var patchFormat = endpoint == KeyEndpoint.Patch ? BodyReader.PatchFormatOf(request) : null;
+        if (endpoint == KeyEndpoint.Patch && patchFormat is null)
+        {
+            context.Response.Headers["Accept-Patch"] = $"{PatchApi.JsonPatchMediaType}, {PatchApi.MergePatchMediaType}";
+            return (null, PatchProblems.WrongContentType);
+        }
+
         try
         {
-            (var bytes, problem) = await BodyReader.ReadJsonAsync(request, bodies);
+            (var bytes, problem) = await (patchFormat is null
+                ? BodyReader.ReadJsonAsync(request, bodies)
+                : BodyReader.AwaitBodyOrProblemAsync(bodies.ReadAsync(request)));
             if (bytes is null)
             {
                 return (null, problem);
             }
 
-            var body = WriteBody.Parse(bytes, endpoint);
+            var body = patchFormat is { } format ? WriteBody.ParsePatch(bytes, format) : WriteBody.Parse(bytes, endpoint);
             return body.MisplacedOptionProblem is { } misplaced
                 ? (null, misplaced)
                 : rules.ApplyBodyAndOptionsToWrite(request.Method, write, options, body);
@@ -146,6 +155,7 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
     {
         _ when HttpMethods.IsPost(method) => KeyEndpoint.Create,
         _ when HttpMethods.IsPut(method) => KeyEndpoint.Put,
+        _ when HttpMethods.IsPatch(method) => KeyEndpoint.Patch,
         _ when HttpMethods.IsDelete(method) => KeyEndpoint.Delete,
         _ => KeyEndpoint.Get,
     };

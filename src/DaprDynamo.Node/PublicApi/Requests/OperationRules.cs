@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Node.PublicApi.Problems;
@@ -17,7 +18,7 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
     /// Builds an operation from a request's method, key and options, leaving out its value, causal context and expiry. It does not need the
     /// request body, so an invalid request fails before the body is uploaded.
     /// </summary>
-    /// <param name="method">GET, POST, PUT or DELETE.</param>
+    /// <param name="method">GET, POST, PUT, PATCH or DELETE.</param>
     /// <param name="operation">The incomplete operation.</param>
     /// <param name="problem">Why the request is invalid.</param>
     /// <returns>False if the request's conditions contradict its method, or an unconditional write has a time limit.</returns>
@@ -27,7 +28,7 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
     {
         operation = null;
         problem = null;
-        var isLinearizableWrite = options.OverwritesAllSiblings is true || options.Conditions.HasAnyCondition;
+        var isLinearizableWrite = options.OverwritesAllSiblings is true || options.Conditions.HasAnyCondition || HttpMethods.IsPatch(method);
         if (HttpMethods.IsGet(method))
         {
             // If the read extends the key's expiry, pass If-Match to the engine, which checks the condition atomically with the extension.
@@ -61,13 +62,18 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
     }
 
     /// <summary>Adds the value, causal context, idempotency identity and expiry to a write.</summary>
-    /// <param name="method">POST, PUT or DELETE.</param>
+    /// <param name="method">POST, PUT, PATCH or DELETE.</param>
     /// <param name="write">The result of <see cref="TryCreateOperation"/>.</param>
     /// <param name="body">The value and the clock. A delete has no value.</param>
     /// <returns>Either the operation or the problem.</returns>
     internal (ParsedOperation? Asked, Problem? Problem) ApplyBodyAndOptionsToWrite(
         string method, WriteKey write, OperationOptions options, WriteBody body)
     {
+        if (HttpMethods.IsPatch(method))
+        {
+            return ApplyPatchToWrite(write, options, body);
+        }
+
         var value = body.Value;
         var clock = body.CausalContextToken;
         if (!HttpMethods.IsDelete(method))
@@ -96,11 +102,43 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
             return (null, rejection);
         }
 
-        if (!write.IsLinearizable)
+        return write.IsLinearizable
+            ? ApplyOptionsToLinearizableWrite(method, write, value, options)
+            : ApplyTimeToLive(write with { Value = value, Seen = seen }, options);
+    }
+
+    private (ParsedOperation? Asked, Problem? Problem) ApplyPatchToWrite(WriteKey write, OperationOptions options, WriteBody body)
+    {
+        if (body is not { Value: { } json, PatchFormat: { } format })
         {
-            return ApplyTimeToLive(write with { Value = value, Seen = seen }, options);
+            return (null, PatchProblems.NotOneDocument);
         }
 
+        var (initialExpiresAtMs, invalid) = timeToLive.ComputeInitialExpiry(write, options);
+        if ((CheckSize(json, options) ?? invalid) is { } problem)
+        {
+            return (null, problem);
+        }
+
+        try
+        {
+            var patch = Patch.Parse(format, json) with
+            {
+                MayCreate = options.MayCreate,
+                InitialExpiresAtMs = initialExpiresAtMs,
+                MaxResultSizeBytes = options.HasExtendedLimits ? KeyApi.MaxExtendedValueSizeBytes : KeyApi.MaxValueSizeBytes,
+            };
+            return ApplyOptionsToLinearizableWrite(HttpMethods.Patch, write.WithPatch(patch), json, options);
+        }
+        catch (InvalidDataException malformed)
+        {
+            return (null, PatchProblems.Malformed(malformed.Message));
+        }
+    }
+
+    private (ParsedOperation? Asked, Problem? Problem) ApplyOptionsToLinearizableWrite(
+        string method, WriteKey write, ReadOnlyMemory<byte>? value, OperationOptions options)
+    {
         if (!IdempotencyKey.IsValid(options.IdempotencyKey))
         {
             return (null, Problem.BadIdempotencyKey);
@@ -108,7 +146,7 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
 
         var identity = options.IdempotencyKey is [{ } key]
             ? IdempotencyKey.ComputeRequestIdentity(
-                key, options.IsIdempotencyKeyBatchWide, method, write, value, ExpiryTime.Normalize(options.TimeToLive))
+                key, options.IsIdempotencyKeyBatchWide, method, write, value, IdempotencyKey.DescribeExpiry(options))
             : default;
         return ApplyTimeToLive(write with { Value = value, IdempotencyIdentity = identity }, options);
     }

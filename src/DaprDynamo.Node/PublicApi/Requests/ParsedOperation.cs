@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Patching;
 using DaprDynamo.Node.Access;
 using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Problems;
@@ -44,6 +45,12 @@ internal readonly record struct OperationOptions
 
     /// <summary>The text of <c>ttl</c>, which <see cref="Requests.TimeToLive"/> parses; null if it was not sent.</summary>
     internal string? TimeToLive { get; init; }
+
+    /// <summary>The text of a patch's <c>initialTtl</c>; null if it was not sent.</summary>
+    internal string? InitialTimeToLive { get; init; }
+
+    /// <inheritdoc cref="Patch.MayCreate"/>
+    internal bool MayCreate { get; init; }
 
     /// <summary>The client's idempotency key, by which a retry of a linearizable write is recognized; empty if none was sent.</summary>
     internal StringValues IdempotencyKey { get; init; }

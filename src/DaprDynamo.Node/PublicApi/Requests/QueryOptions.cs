@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Node.PublicApi.Problems;
 
@@ -10,17 +11,22 @@ namespace DaprDynamo.Node.PublicApi.Requests;
 /// </summary>
 internal static class QueryOptions
 {
-    /// <summary>Reads <c>quorum</c>, <c>consistency</c>, <c>overwrite</c> and <c>ttl</c>.</summary>
+    /// <summary>Reads <c>quorum</c>, <c>consistency</c>, <c>overwrite</c> and <c>ttl</c>, and the options of a patch.</summary>
     internal static bool TryRead(
         HttpRequest request, KeyEndpoint endpoint, out OperationOptions options, [NotNullWhen(false)] out Problem? problem)
     {
         var query = RequestDescription.Of(request).Query;
+        var ofPatch = endpoint == KeyEndpoint.Patch ? request.Query : QueryCollection.Empty;
+        var create = ofPatch[PatchApi.CreateParameter];
+        var initialTtl = ofPatch[PatchApi.InitialTimeToLiveParameter];
         options = new()
         {
             Quorum = WholeNumber.ParsePositive(query.Quorum),
             IsStrong = query.StrongConsistency == QueryChoice.Chosen,
             OverwritesAllSiblings = query.Overwrite == QueryChoice.Absent ? null : query.Overwrite == QueryChoice.Chosen,
             TimeToLive = query.TimeToLive is { } ttl ? WholeNumber.Normalize(ttl) : null,
+            InitialTimeToLive = initialTtl.Count == 0 ? null : WholeNumber.Normalize(initialTtl.ToString()),
+            MayCreate = string.Equals(create, bool.TrueString, StringComparison.OrdinalIgnoreCase),
         };
         problem = query switch
         {
@@ -30,6 +36,7 @@ internal static class QueryOptions
 
             // Every release rejects "false" on a single key, where it could mean "only if absent", and accepts it on a batch or a list.
             { Overwrite: QueryChoice.Declined } when (endpoint & KeyEndpoint.SingleKey) != 0 => Problem.BadOverwrite,
+            _ when create.Count > 0 && !options.MayCreate && !OptionValidator.IsFalse(create) => PatchProblems.BadCreate,
             _ => null,
         };
         return problem is null;

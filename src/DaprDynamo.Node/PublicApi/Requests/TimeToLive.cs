@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
@@ -29,7 +30,7 @@ internal sealed class TimeToLive(RunningNode running, NodeOptions options)
     internal bool TryApply(string? text, ref KeyOperation operation, [NotNullWhen(false)] out Problem? problem)
     {
         problem = null;
-        if (text is null)
+        if (text is null || (text == KeyApi.KeepEnd && operation.Verb == Verb.Patch))
         {
             return true;
         }
@@ -73,8 +74,26 @@ internal sealed class TimeToLive(RunningNode running, NodeOptions options)
             return false;
         }
 
-        operation = write is null ? ((ReadKey)operation) with { ExtendExpiryToMs = expiryMs } : write with { ExpiresAtMs = expiryMs };
+        operation = write is null
+            ? ((ReadKey)operation) with { ExtendExpiryToMs = expiryMs }
+            : write with { ExpiresAtMs = expiryMs, KeepsExpiry = false };
         return true;
+    }
+
+    /// <summary>Converts a patch's <c>initialTtl</c> by the rules of a put's <c>ttl</c>.</summary>
+    /// <returns>Either the expiry, which is 0 for none, or the problem.</returns>
+    internal (long ExpiresAtMs, Problem? Problem) ComputeInitialExpiry(WriteKey write, OperationOptions requested)
+    {
+        switch (requested.InitialTimeToLive)
+        {
+            case not null when !requested.MayCreate:
+                return (0, PatchProblems.InitialTimeToLiveWithoutCreate);
+            case { } text when text == KeyApi.KeepEnd || !IsWellFormedForWrite(text):
+                return (0, PatchProblems.BadInitialTimeToLive);
+            case var text:
+                KeyOperation put = write;
+                return TryApply(text, ref put, out var problem) ? (((WriteKey)put).ExpiresAtMs, null) : (0, problem);
+        }
     }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Core.Patching;
 using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.Node.PublicApi.Problems;
 
@@ -20,6 +21,28 @@ internal sealed record WriteBody(ReadOnlyMemory<byte>? Value, string? CausalCont
     /// none. Only the first such property is reported.
     /// </summary>
     internal Problem? MisplacedOptionProblem { get; private init; }
+
+    /// <summary>The kind of patch that <see cref="Value"/> holds; null for an ordinary value.</summary>
+    internal PatchFormat? PatchFormat { get; init; }
+
+    /// <summary>Parses the body of a patch request, which is the patch document alone.</summary>
+    /// <exception cref="JsonException">The body is invalid. The message is meant for the client.</exception>
+    internal static WriteBody ParsePatch(ReadOnlyMemory<byte> body, PatchFormat format)
+    {
+        var options = new JsonReaderOptions { MaxDepth = Patch.MaxDepthOf(format) };
+        return new(BodyReader.Parse(body, options.MaxDepth, Compact), CausalContextToken: null) { PatchFormat = format };
+
+        ReadOnlyMemory<byte> Compact(ReadOnlySpan<byte> utf8)
+        {
+            var reader = new Utf8JsonReader(utf8, options);
+            reader.Read();
+            var json = BodyReader.CopyValue(ref reader);
+
+            // The reader throws if anything follows the document.
+            reader.Read();
+            return json;
+        }
+    }
 
     /// <summary>Parses the body of a create or put request.</summary>
     /// <exception cref="JsonException">The body is invalid. The message is meant for the client.</exception>

@@ -1,5 +1,7 @@
+using System.Text.Json;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -19,13 +21,28 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
         WriteJsonProperties = static writer => writer.WriteString("message", "Deleted."),
     };
 
-    internal KeyOutcome Of(ParsedOperation parsed, OperationResult result)
+    /// <summary>Writes the results of a patch's increments, unless their receipt has expired.</summary>
+    internal static void WriteIncremented(Utf8JsonWriter writer, PatchOutcome? patch)
+    {
+        if (patch is not null)
+        {
+            writer.WritePropertyName("incremented");
+            writer.WriteRawValue($"[{patch.Incremented}]");
+        }
+    }
+
+    /// <param name="showsPatchedValue">False in a batch, whose writes return no values, so that any number of them fit.</param>
+    internal KeyOutcome Of(ParsedOperation parsed, OperationResult result, bool showsPatchedValue = false)
     {
         var key = parsed.Operation.Key;
+        var omitsValues = result.Status is OperationStatus.Created or OperationStatus.Written
+            && !(showsPatchedValue && result is { Patch: not null, Versions.ValuesSizeBytes: > 0 });
         var outcome = result.Status switch
         {
             _ when result.RetryKind == RetryKind.KeyReused => Failed(Problem.IdempotencyKeyReused),
             _ when result.RetryKind == RetryKind.Ambiguous => Failed(Problem.AmbiguousRetry),
+            _ when result.Patch is { IsFailure: true } failure => Failed(PatchProblems.Of(failure)),
+            OperationStatus.Written when result.Patch is not null => Patched(key, result, omitsValues),
             OperationStatus.Found => MapSuccessfulRead(parsed, result),
             OperationStatus.Created => WriteSucceeded(StatusCodes.Status201Created, "Created.", key, result),
             OperationStatus.Written => WriteSucceeded(StatusCodes.Status200OK, "Written.", key, result),
@@ -38,7 +55,7 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
         {
             Tag = TagOf(result),
             ExpiresInSeconds = SecondsUntil(result.Versions.ExpiresAtMs),
-            ValuesSizeBytes = result.Status is OperationStatus.Created or OperationStatus.Written ? 0 : result.Versions.ValuesSizeBytes,
+            ValuesSizeBytes = omitsValues ? 0 : result.Versions.ValuesSizeBytes,
         };
     }
 
@@ -53,6 +70,23 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
         {
             writer.WriteString("message", message);
             states.WriteMetadata(writer, key, result.Versions, result.CausalContext);
+        },
+    };
+
+    private KeyOutcome Patched(Key key, OperationResult result, bool omitsValue) => new(StatusCodes.Status200OK)
+    {
+        WriteJsonProperties = writer =>
+        {
+            if (omitsValue)
+            {
+                states.WriteMetadata(writer, key, result.Versions, result.CausalContext);
+            }
+            else
+            {
+                states.WriteMembers(writer, key, result.Versions, result.CausalContext);
+            }
+
+            WriteIncremented(writer, result.Patch);
         },
     };
 

@@ -32,13 +32,13 @@ internal sealed class KeyResponseWriter(KeyOutcomeMapper outcomes, LargeResponse
             OperationStatus.Found => parsed.Conditions.NoneMatch?.IsMetBy(result.Versions) != false
                 || parsed.Conditions.Match?.IsMetBy(result.Versions) == false,
             OperationStatus.AlreadyExists or OperationStatus.ConditionFailed or OperationStatus.Deleted => true,
-            _ => false,
+            _ => result.Patch is not null,
         };
     }
 
     internal Task WriteAsync(HttpContext context, ParsedOperation parsed, OperationResult result)
     {
-        var outcome = outcomes.Of(parsed, result);
+        var outcome = outcomes.Of(parsed, result, showsPatchedValue: true);
         var response = context.Response;
         response.Headers[KeyApi.CoordinatorHeader] = result.Coordinator;
         response.Headers[KeyApi.ReplicasHeader] = string.Join(',', result.Responders.AsSpan());

@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Transactions;
+using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Transactions;
 using DaprDynamo.Core.Versioning;
@@ -22,13 +23,20 @@ internal sealed class TransactionOutcomeMapper(KeyOutcomeMapper singles)
             lastWrites[operation.Key] = index;
         }
 
+        var patches = result.Patches.IsEmpty ? [] : SplitPatchOutcomes(transaction, result);
         return [.. operations.Select(ResultOf)];
 
         OperationResult ResultOf(TransactionOperation operation, int index)
         {
             var hasRecord = operation.Verb == TransactionVerb.Get || (operation.IsWrite && lastWrites[operation.Key] == index);
             var record = (hasRecord ? result.Records.GetValueOrDefault(operation.Key) : null) ?? DottedVersionVectorSet.Empty;
-            return result.Outcome with { Status = StatusOf(operation, record), Versions = record, CausalContext = record.Context };
+            return result.Outcome with
+            {
+                Status = StatusOf(operation, record),
+                Versions = record,
+                CausalContext = record.Context,
+                Patch = patches.ElementAtOrDefault(index),
+            };
         }
     }
 
@@ -41,16 +49,39 @@ internal sealed class TransactionOutcomeMapper(KeyOutcomeMapper singles)
             // A later write of the transaction has replaced the value, so it has no version.
             TransactionVerb.Put when !result.Versions.IsLive =>
                 new(result.Status == OperationStatus.Created ? StatusCodes.Status201Created : StatusCodes.Status200OK),
+            TransactionVerb.Patch when !result.Versions.IsLive => OutcomeOfReplacedPatch(result.Patch),
             _ => singles.Of(parsed.Operations[index], result),
         };
 
     /// <summary>Returns the error of a transaction that has not succeeded.</summary>
     internal Problem ProblemOf(ParsedTransaction parsed, TransactionResult result) => result.Outcome.Status switch
     {
-        OperationStatus.ConditionFailed when result.RejectedNumber > 0 => RejectionOf(parsed, result.RejectedNumber - 1),
+        OperationStatus.ConditionFailed when result.RejectedNumber > 0 =>
+            RejectionOf(parsed, result.RejectedNumber - 1, result.Outcome.Patch),
         OperationStatus.LeftOut => TransactionProblems.ResponseTooLarge,
         _ => singles.Of(AsSingleRequest(parsed), WithMajorityNeeded(result.Outcome)).Problem!,
     };
+
+    /// <summary>Divides the results of each key's increments among its patches.</summary>
+    /// <returns>An outcome for each operation; null for one that has none.</returns>
+    private static PatchOutcome?[] SplitPatchOutcomes(Transaction transaction, TransactionResult result)
+    {
+        var outcomes = new PatchOutcome?[transaction.Operations.Length];
+        var remaining = result.Patches.ToDictionary(static pair => pair.Key, static pair => pair.Value.ListIncremented());
+        foreach (var (index, operation) in transaction.Operations.Index())
+        {
+            if (operation.Patch is { IncrementCount: var count } && remaining.TryGetValue(operation.Key, out var numbers))
+            {
+                outcomes[index] = PatchOutcome.Of(numbers[..count]);
+                remaining[operation.Key] = numbers[count..];
+            }
+        }
+
+        return outcomes;
+    }
+
+    private static KeyOutcome OutcomeOfReplacedPatch(PatchOutcome? patch) =>
+        new(StatusCodes.Status200OK) { WriteJsonProperties = writer => KeyOutcomeMapper.WriteIncremented(writer, patch) };
 
     /// <summary>A step asks for a quorum of one, because it always needs a majority.</summary>
     private static OperationResult WithMajorityNeeded(OperationResult step) =>
@@ -60,7 +91,7 @@ internal sealed class TransactionOutcomeMapper(KeyOutcomeMapper singles)
     {
         TransactionVerb.Get when !record.IsLive => OperationStatus.NotFound,
         TransactionVerb.Put when operation.Expected.Requirement == ValueRequirement.Absent => OperationStatus.Created,
-        TransactionVerb.Put => OperationStatus.Written,
+        TransactionVerb.Put or TransactionVerb.Patch => OperationStatus.Written,
         TransactionVerb.Delete => OperationStatus.Deleted,
         _ => OperationStatus.Found,
     };
@@ -69,11 +100,12 @@ internal sealed class TransactionOutcomeMapper(KeyOutcomeMapper singles)
     /// The error depends only on the request, and contains no values. A retry therefore gets the same one, and it is also right if the
     /// condition has failed against the transaction's own earlier write.
     /// </summary>
-    private static Problem RejectionOf(ParsedTransaction parsed, int index)
+    private static Problem RejectionOf(ParsedTransaction parsed, int index, PatchOutcome? patch)
     {
         var operation = parsed.Transaction.Operations[index];
         var problem = (operation.Expected.Requirement, parsed.Operations[index].Conditions.HasAnyCondition) switch
         {
+            _ when patch is not null => PatchProblems.Of(patch),
             (ValueRequirement.Absent, false) => TransactionProblems.AlreadyExists,
             (ValueRequirement.Absent, true) => TransactionProblems.AlreadyExists with { Status = StatusCodes.Status412PreconditionFailed },
             _ => TransactionProblems.ConditionFailed,

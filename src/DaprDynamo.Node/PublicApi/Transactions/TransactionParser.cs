@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Transactions;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Transactions;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Node.PublicApi.Problems;
@@ -53,9 +54,14 @@ internal sealed class TransactionParser(OperationRules rules)
             return (null, TransactionProblems.AtOperation(TransactionProblems.GetAmongWrites, getIndex, request.Items[getIndex].Key));
         }
 
+        if (HasTooManyIncrements(transaction.Operations))
+        {
+            return (null, PatchProblems.TooManyIncrements);
+        }
+
         if (request.IdempotencyKey is [{ } key])
         {
-            var ttls = request.Items.Select(item => ExpiryTime.Normalize(request.OptionsOf(item).TimeToLive));
+            var ttls = request.Items.Select(item => IdempotencyKey.DescribeExpiry(request.OptionsOf(item)));
             transaction = transaction with
             {
                 IdempotencyIdentity = IdempotencyKey.ComputeIdentityOfTransaction(key, transaction.Operations, ttls),
@@ -64,6 +70,12 @@ internal sealed class TransactionParser(OperationRules rules)
 
         return (new(transaction, parsed), null);
     }
+
+    /// <summary>A key's one receipt holds the results of all its increments.</summary>
+    private static bool HasTooManyIncrements(ImmutableArray<TransactionOperation> operations) => operations
+        .Where(static operation => operation.Patch is not null)
+        .GroupBy(static operation => operation.Key)
+        .Any(static ofKey => ofKey.Sum(static operation => operation.Patch?.IncrementCount) > Patch.MaxIncrements);
 
     private static Problem? FindUnsupportedOption(BatchItem item, OperationOptions withDefaults) => item.Options switch
     {
@@ -112,13 +124,7 @@ internal sealed class TransactionParser(OperationRules rules)
 
     private static TransactionOperation ToTransactionOperation(BatchItem item, ParsedOperation parsed) => parsed.Operation switch
     {
-        WriteKey { Value: { } value } put => new(put.Key, TransactionVerb.Put, put.Expected)
-        {
-            Value = value,
-            ExpiresAtMs = put.ExpiresAtMs,
-            KeepsExpiry = put.KeepsExpiry,
-        },
-        WriteKey delete => new(delete.Key, TransactionVerb.Delete, delete.Expected),
+        WriteKey write => write.ToTransactionOperation(),
         var read => new(read.Key, item.IsCheck ? TransactionVerb.Check : TransactionVerb.Get, ConditionOf(item)!),
     };
 }

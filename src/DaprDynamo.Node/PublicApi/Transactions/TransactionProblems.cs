@@ -35,6 +35,8 @@ internal static class TransactionProblems
             {
                 writer.WriteString("key", key.ToString());
             }
+
+            problem.WriteExtraJsonProperties?.Invoke(writer);
         },
     };
 }

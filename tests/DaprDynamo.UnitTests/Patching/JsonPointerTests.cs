@@ -1,8 +1,8 @@
 using System.Text;
-using DaprDynamo.Node.PublicApi.Requests;
+using DaprDynamo.Core.Patching;
 using Xunit;
 
-namespace DaprDynamo.UnitTests.Node.PublicApi;
+namespace DaprDynamo.UnitTests.Patching;
 
 public class JsonPointerTests
 {
@@ -33,7 +33,6 @@ public class JsonPointerTests
     }
 
     [Theory]
-    [InlineData("")]
     [InlineData("a")]
     [InlineData("#/a")]
     [InlineData("/~")]
