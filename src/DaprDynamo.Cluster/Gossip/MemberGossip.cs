@@ -178,6 +178,11 @@ internal sealed class MemberGossip(
     private async Task SyncWithDivergedMembersAsync(CancellationToken stopping)
     {
         var view = node.Members.Current;
+        if (HasCompletedInitialSync && !view.MemberIds.Any(nodeId => nodeId != node.SelfId && NeedsSync(view, nodeId)))
+        {
+            return;
+        }
+
         var others = view.MemberIds.Where(nodeId => nodeId != node.SelfId).ToList();
         await Task.WhenAll(others.Where(nodeId => NeedsSync(view, nodeId)).Select(nodeId => sync.SyncAsync(view, nodeId, stopping)));
         if (!HasCompletedInitialSync && others.Count > 0 && !others.Exists(sync.HasSyncedWith))

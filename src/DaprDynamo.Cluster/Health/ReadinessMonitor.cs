@@ -69,11 +69,23 @@ internal sealed class ReadinessMonitor(
     /// </summary>
     internal static string? DescribeIsolation(ClusterView view, Func<string, bool> isSuspect, Func<string, bool> exchangesNoRecords)
     {
-        var ownerIds = view.ReadPlacement.Members.Select(member => member.NodeId).ToList();
-        var suspects = ownerIds.Where(isSuspect).ToList();
-        var blocked = ownerIds.Except(suspects).Where(exchangesNoRecords).ToList();
-        var needed = Math.Min(Math.Min(view.Settings.Quorum.ReadQuorum, view.Settings.Quorum.WriteQuorum), ownerIds.Count);
-        if (ownerIds.Count - suspects.Count - blocked.Count >= needed)
+        var owners = view.ReadPlacement.Members;
+        var needed = Math.Min(Math.Min(view.Settings.Quorum.ReadQuorum, view.Settings.Quorum.WriteQuorum), owners.Length);
+        List<string> suspects = [];
+        List<string> blocked = [];
+        foreach (var owner in owners)
+        {
+            if (isSuspect(owner.NodeId))
+            {
+                suspects.Add(owner.NodeId);
+            }
+            else if (exchangesNoRecords(owner.NodeId))
+            {
+                blocked.Add(owner.NodeId);
+            }
+        }
+
+        if (owners.Length - suspects.Count - blocked.Count >= needed)
         {
             return null;
         }

@@ -155,17 +155,28 @@ internal sealed class ClusterTime
         }
 
         var members = _peers.Count + 1;
-        List<long> peerOffsets = [.. _peers.Where(_samples.ContainsKey).Select(id => _samples[id].OriginMs - _estimate.WallOriginMs)];
-        if (ClockRange.Of([.. peerOffsets.Append(0).Order()], members) is { } sampled)
+        List<long> offsets = new(members) { 0 };
+        var confirming = 1;
+        foreach (var peerId in _peers)
         {
-            AdoptRange(sampled, hasAllClocks: peerOffsets.Count == _peers.Count);
+            if (_samples.TryGetValue(peerId, out var sample))
+            {
+                var offset = sample.OriginMs - _estimate.WallOriginMs;
+                offsets.Add(offset);
+                confirming += Math.Abs(_estimate.Range.SkewOf(offset)) <= MaxDriftMs ? 1 : 0;
+            }
+        }
+
+        offsets.Sort();
+        if (ClockRange.Of(offsets, members) is { } sampled)
+        {
+            AdoptRange(sampled, hasAllClocks: offsets.Count == members);
             return;
         }
 
         // Too few clocks agree, perhaps because the local wall clock was set to a wrong time. The cluster time that was estimated before
         // that jump would then still be right. Count this node plus the peers whose clocks match that estimate, and accept the estimate if
         // they are a majority.
-        var confirming = 1 + peerOffsets.Count(offset => Math.Abs(_estimate.Range.SkewOf(offset)) <= MaxDriftMs);
         if (_lowerBound is not null && confirming * 2 > members)
         {
             _estimate = _estimate with { IsKnown = true };

@@ -86,6 +86,12 @@ internal sealed class ProposalRecovery(
     /// </summary>
     private async Task RemoveKeysOfActiveAttemptsAsync(List<Key> due, CancellationToken stopping)
     {
+        if (due.Count == 0)
+        {
+            _endedAttemptIds.Clear();
+            return;
+        }
+
         var samples = due.Select(key => _pending[key].Progress.Role).OfType<Intent>().DistinctBy(static each => each.AttemptId).ToList();
         _endedAttemptIds.IntersectWith(samples.Select(static intent => intent.AttemptId));
         samples.RemoveAll(intent => _endedAttemptIds.Contains(intent.AttemptId));
