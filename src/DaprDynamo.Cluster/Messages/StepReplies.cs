@@ -45,7 +45,7 @@ internal sealed record TransactionRejected(int OperationNumber) : StepReply;
 /// <summary>The reply to an <see cref="EvaluatingStep"/> that has found the receipt of an earlier, successful attempt.</summary>
 internal sealed record AlreadyApplied : StepReply;
 
-/// <summary>What a proposer knows about the outcome of a transaction's attempt.</summary>
+/// <summary>The outcome of a transaction's attempt, as far as a proposer knows it.</summary>
 internal enum AttemptOutcome
 {
     /// <summary>The attempt has not been decided.</summary>

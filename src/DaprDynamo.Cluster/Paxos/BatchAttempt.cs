@@ -5,13 +5,13 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Cluster.Paxos;
 
 /// <summary>
-/// What one attempt to execute a <see cref="ProposalBatch"/> has read. The next attempt replaces it whole, because replicas reject
+/// The reads of one attempt to execute a <see cref="ProposalBatch"/>. The next attempt replaces it whole, because replicas reject
 /// proposals that are based on old data.
 /// </summary>
 /// <param name="Predecessor">See <see cref="AcceptRequest.Predecessor"/>; null for none.</param>
 internal readonly record struct BatchAttempt(RoundContext Context, Proposal? Predecessor)
 {
-    /// <summary>What the attempt has read from this node's store; null until it has.</summary>
+    /// <summary>The key's state in this node's store; null until the attempt has read it.</summary>
     internal LocalCopy? Local { get; init; }
 
     /// <summary>The key's record, merged from all replicas that were read.</summary>

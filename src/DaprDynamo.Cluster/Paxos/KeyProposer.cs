@@ -66,7 +66,7 @@ internal sealed class KeyProposer
     }
 
     /// <summary>
-    /// What the proposer waits for. <see cref="Advance"/> names the fields of <see cref="Stage"/> that each phase has. Apart from the
+    /// The waits of a proposer. <see cref="Advance"/> names the fields of <see cref="Stage"/> that each phase has. Apart from the
     /// successors below, a failed round leads to <see cref="Starting"/>, and the end of the batch to <see cref="Idle"/>.
     /// </summary>
     private enum Phase

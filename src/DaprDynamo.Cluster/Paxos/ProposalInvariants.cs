@@ -6,7 +6,7 @@ using static DaprDynamo.Core.Invariants.Invariant;
 namespace DaprDynamo.Cluster.Paxos;
 
 /// <summary>
-/// What must hold before a <see cref="KeyProposer"/> does something that it cannot take back. The <see cref="BatchPlanner"/> picks the
+/// The preconditions of each action that a <see cref="KeyProposer"/> cannot take back. The <see cref="BatchPlanner"/> picks the
 /// rounds that establish it.
 /// </summary>
 internal static class ProposalInvariants

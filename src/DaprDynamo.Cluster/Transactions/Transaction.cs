@@ -12,6 +12,9 @@ namespace DaprDynamo.Cluster.Transactions;
 /// <param name="Operations">At least one operation. Gets cannot be mixed with writes.</param>
 public sealed record Transaction(ImmutableArray<TransactionOperation> Operations)
 {
+    /// <summary>A larger transaction takes no turn, because others can use most of its keys for much of its time.</summary>
+    private const int MaxKeysForTurn = 32;
+
     /// <summary>Makes a retry get the outcome of the first request.</summary>
     public RequestIdentity IdempotencyIdentity { get; init; }
 
@@ -23,6 +26,9 @@ public sealed record Transaction(ImmutableArray<TransactionOperation> Operations
 
     /// <summary>The limit of the values that the gets return. Beyond it, the status is <see cref="OperationStatus.LeftOut"/>.</summary>
     public long MaxReadSizeBytes { get; init; } = long.MaxValue;
+
+    /// <summary>Returns whether a node queues such a transaction behind its earlier ones on the same keys.</summary>
+    public static bool TakesTurns(bool hasWrites, int keyCount) => hasWrites && keyCount is > 1 and <= MaxKeysForTurn;
 }
 
 /// <summary>The result of a <see cref="Transaction"/>.</summary>

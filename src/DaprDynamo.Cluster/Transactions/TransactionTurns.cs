@@ -13,9 +13,6 @@ namespace DaprDynamo.Cluster.Transactions;
 /// </summary>
 internal sealed class TransactionTurns(NodeContext node)
 {
-    /// <summary>A larger transaction takes no turn, because others can use most of its keys for much of its time.</summary>
-    private const int MaxKeys = 32;
-
     /// <summary>The part of its time that a transaction may wait. With less left, it would risk an unknown outcome.</summary>
     private const double MaxWaitFraction = 0.8;
 
@@ -29,7 +26,7 @@ internal sealed class TransactionTurns(NodeContext node)
     /// <returns>The turn, to dispose of when the transaction ends; null if it needs none.</returns>
     internal Turn? Enqueue(TransactionPlan plan)
     {
-        if (!plan.HasWrites || plan.Others.Length is 0 or >= MaxKeys)
+        if (!Transaction.TakesTurns(plan.HasWrites, keyCount: plan.Others.Length + 1))
         {
             return null;
         }
@@ -67,8 +64,13 @@ internal sealed class TransactionTurns(NodeContext node)
 
         var waitUntil = Deadline.After(deadline.Remaining(node.Time) * MaxWaitFraction, node.Time);
         await ResponseSignal.WaitForAsync(turn.EarlierTurns, waitUntil, node.TimeoutTimer);
-        node.TimeoutTimer.CompleteAt(Deadline.After(MaxTurnTime, node.Time), turn);
-        return turn.EarlierTurns.IsCompleted;
+        var isInTime = turn.EarlierTurns.IsCompleted;
+        if (isInTime)
+        {
+            node.TimeoutTimer.CompleteAt(Deadline.After(MaxTurnTime, node.Time), turn);
+        }
+
+        return isInTime;
     }
 
     /// <summary><see cref="Task.WhenAll(Task[])"/> would continue on the thread pool, which the simulator forbids.</summary>

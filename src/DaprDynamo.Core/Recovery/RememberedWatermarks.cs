@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace DaprDynamo.Core.Recovery;
 
-/// <summary>What one node remembers of a peer's disk; see <see cref="DiskWatermarks"/>.</summary>
+/// <summary>One node's record of a peer's disk; see <see cref="DiskWatermarks"/>.</summary>
 /// <param name="Latest">The highest watermark that the peer has reported. A copy of the disk with a lower one lacks changes.</param>
 /// <param name="Received">
 /// One version for each recent history of the disk, oldest first. The node has received all writes for its partitions that an earlier

@@ -2,10 +2,10 @@ using DaprDynamo.Cluster.Records;
 
 namespace DaprDynamo.Storage.Database;
 
-/// <summary>What a change needs space for. A store that fills up rejects the last kind first.</summary>
+/// <summary>The purpose for which a change needs space. A store that fills up rejects the last kind first.</summary>
 internal enum SpaceUse
 {
-    /// <summary>What a delete stores before it frees any space: promises, intents, decisions, tombstones and receipts.</summary>
+    /// <summary>The data that a delete stores before it frees any space: promises, intents, decisions, tombstones and receipts.</summary>
     Deletion,
 
     /// <summary>The first register of a key without a record. Each rejected write of a new key leaves one behind.</summary>

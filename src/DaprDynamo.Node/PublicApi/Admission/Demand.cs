@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Transactions;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Node.PublicApi.Admission;
@@ -84,7 +85,7 @@ internal readonly struct Demand
     {
         // One popular key must not hold up a batch, unless the key's proposer would do so anyway.
         Kind.Batch when !IsSmall || !operation.IsLinearizable => 0,
-        Kind.Transaction when _size > 1 && IsSmall && !operation.IsRead =>
+        Kind.Transaction when Transaction.TakesTurns(hasWrites: !operation.IsRead, keyCount: _size) =>
             KeyLoadOfTransactionWithTurn + (operation.ValuesSizeBytes / ValueSizeBytesPerKeyLoad),
         Kind.Transaction when _size > 1 => KeyLoadOfTransaction + (operation.ValuesSizeBytes / ValueSizeBytesPerKeyLoad),
         _ => 1 + (operation.ValuesSizeBytes / ValueSizeBytesPerKeyLoad),
