@@ -83,6 +83,11 @@ internal sealed class BatchTally
                 Add(_operations, $"transaction {NameOf((entry.Result ?? entry.Responses.LastOrDefault())?.Outcome.Status)}", 1);
             }
 
+            foreach (var entry in result.Patches.Where(static entry => entry.HasWrites))
+            {
+                Add(_operations, $"patch {NameOf((entry.Result ?? entry.Responses.LastOrDefault())?.Outcome.Status)}", 1);
+            }
+
             foreach (var backup in result.Backups)
             {
                 Add(_operations, backup.NotConsistentReason is null ? "consistent backup" : "other backup", 1);

@@ -25,6 +25,9 @@ internal sealed record RunResult(RunOptions Options)
 
     internal IReadOnlyList<TransactionEntry> Transactions { get; init; } = [];
 
+    /// <summary>The requests on the <see cref="Ledger"/> keys.</summary>
+    internal IReadOnlyList<TransactionEntry> Patches { get; init; } = [];
+
     internal IReadOnlyList<TakenBackup> Backups { get; init; } = [];
 
     /// <summary>The requests of the progress check, and how many further attempts they needed.</summary>

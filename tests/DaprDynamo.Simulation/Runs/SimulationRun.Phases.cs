@@ -2,6 +2,7 @@ using System.Globalization;
 using DaprDynamo.Simulation.Checkers;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Transactions;
 
 namespace DaprDynamo.Simulation.Runs;
 
@@ -107,7 +108,7 @@ internal sealed partial class SimulationRun
             IsWorkDone,
             MaxWorkTime + (_options.QuietPhases?.Total ?? TimeSpan.Zero),
             _options.MaxEvents);
-        _transactions?.Clients.Stop();
+        _transactions?.AllClients.ForEach(static clients => clients.Stop());
         _backups?.Stop();
         _faults.Stop();
         _operator.StopStartingChanges();
@@ -130,7 +131,7 @@ internal sealed partial class SimulationRun
                 working = _clients.Find(client => !client.IsDone) ?? working;
             }
 
-            return working.IsDone && _longPartition.IsOver && _restores.IsOver && _transactions?.Clients.IsDone != false;
+            return working.IsDone && _longPartition.IsOver && _restores.IsOver && _transactions?.IsDone != false;
         }
     }
 
@@ -173,7 +174,7 @@ internal sealed partial class SimulationRun
             // A restored node can hold the right records before it has finished copying them.
             var isRefilling = _cluster.Nodes.Any(node => node.Engine?.Admin.GetHealth(node.NodeId) is { IsRefilling: true });
             converged = isRingStable && !isRefilling && _auditor.ReadsInFlight == 0 && Differences(moment).Count == 0
-                && !HasProposalOnAllReplicas() && _transactions?.Clients.RequestsInFlight is null or 0;
+                && !HasProposalOnAllReplicas() && _transactions?.RequestsInFlight is null or 0;
             if (!converged)
             {
                 _simulator.Schedule(PollInterval, null, Look);
@@ -208,13 +209,10 @@ internal sealed partial class SimulationRun
         return !_simulator.HasFailed;
     }
 
-    private bool AuditTransactions()
-    {
-        if (_transactions?.Clients is not { } clients)
-        {
-            return true;
-        }
+    private bool AuditTransactions() => _transactions?.AllClients.TrueForAll(Audit) ?? true;
 
+    private bool Audit(TransactionClients clients)
+    {
         // The preceding reads of all keys may still occupy the few background tasks that a seed allows, and a busy node rejects requests.
         var busyIds = TrackBusyNodes();
         _simulator.RunUntil(() => busyIds.Count == 0, IdleTime, _options.MaxEvents);

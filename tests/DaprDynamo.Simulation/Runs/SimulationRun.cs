@@ -69,7 +69,9 @@ internal sealed partial class SimulationRun
         _monitors = new InvariantMonitors(_simulator, _cluster, options, _history);
         _lister = new SimulatedLister(_simulator, _cluster, options.Lists, streams.Open("lister"));
         _mirrors = new MirrorMonitor(_simulator, _cluster, options, streams);
-        _transactions = options.Transactions is null ? null : new(_simulator, _cluster, options, streams.Open("transaction clients"));
+        _transactions = options.Transactions is { } transactions
+            ? new(_simulator, _cluster, options, transactions, streams.Open("transaction clients"))
+            : null;
         _backups = options.Backups is null ? null : new(_simulator, _cluster, options, streams);
         _progress = new ProgressCheck(_simulator, _cluster, _faults, options, streams.Open("progress"));
         _keys = keys;
@@ -132,7 +134,7 @@ internal sealed partial class SimulationRun
         {
             _violations.AddRange(AllCheckers.Check(toCheck));
             _violations.AddRange(_transactions?.Check(ReadsSeeAcknowledgedWrites.MayReadsMissWrites(toCheck)) ?? []);
-            _violations.AddRange(_backups?.Check(_transactions!.Log, _transactions.Keys) ?? []);
+            _violations.AddRange(_backups?.Check(_transactions!.Log, _transactions.AccountKeys) ?? []);
         }
 
         return new RunResult(_options)
@@ -147,6 +149,7 @@ internal sealed partial class SimulationRun
                     .GroupBy(entry => entry.Result?.Status).Select(group => (group.Key, group.Count())),
             ],
             Transactions = _transactions?.Clients.History ?? [],
+            Patches = _transactions?.PatchClients.History ?? [],
             Backups = _backups?.Backups ?? [],
             Probes = (_progress.ProbeCount, _progress.RetryCount),
             Faults = _faults.Counts,
@@ -166,6 +169,7 @@ internal sealed partial class SimulationRun
         .. AllCheckers.VerdictsOf(run),
         .. Monitors.Select(monitor => new CheckVerdict(monitor.GetType().Name, monitor.Excuse)),
         .. TransactionMonitor.CheckNames.Select(name => new CheckVerdict(name, _transactions is null ? Excuses.NoTransactions : null)),
+        new(nameof(PatchesAreExact), _transactions is { HasAppliedPatch: true } ? null : "no applied patches"),
         new(nameof(BackupsAreConsistent), _backups is null ? "no backups" : _backups.Excuse),
         .. _progress.Verdicts,
     ];

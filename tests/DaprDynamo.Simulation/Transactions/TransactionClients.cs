@@ -14,7 +14,8 @@ namespace DaprDynamo.Simulation.Transactions;
 /// The clients that send transactions. They retry an idempotent request until they know its outcome, and sometimes once more, as a delayed
 /// duplicate would.
 /// </summary>
-internal sealed class TransactionClients(Simulator simulator, SimulatedCluster cluster, RunOptions run, Random random)
+internal sealed class TransactionClients(
+    Simulator simulator, SimulatedCluster cluster, RunOptions run, IRequestGenerator generator, TransactionOptions options, Random random)
 {
     private const int MaxCopies = 6;
 
@@ -25,8 +26,6 @@ internal sealed class TransactionClients(Simulator simulator, SimulatedCluster c
     private static readonly TimeSpan MaxWorkTime = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan AuditTimeout = TimeSpan.FromSeconds(20);
 
-    private readonly TransactionOptions _options = run.Transactions!;
-    private readonly TransactionGenerator _generator = new(run.Transactions!, mayExpire: run.Clients.Expiry is not null, random);
     private readonly List<TransactionEntry> _history = [];
     private bool _isStopped;
     private TimeSpan _startedAt;
@@ -42,7 +41,7 @@ internal sealed class TransactionClients(Simulator simulator, SimulatedCluster c
 
     internal int RequestsInFlight { get; private set; }
 
-    internal bool IsDone => _history.Count >= _options.Requests || simulator.Now - _startedAt > MaxWorkTime;
+    internal bool IsDone => _history.Count >= options.Requests || simulator.Now - _startedAt > MaxWorkTime;
 
     /// <summary>The last read of all keys.</summary>
     internal TransactionEntry? Audit { get; private set; }
@@ -50,7 +49,7 @@ internal sealed class TransactionClients(Simulator simulator, SimulatedCluster c
     internal void Start()
     {
         _startedAt = simulator.Now;
-        for (var i = 0; i < _options.Clients; i++)
+        for (var i = 0; i < options.Clients; i++)
         {
             ScheduleNextRequest();
         }
@@ -61,18 +60,17 @@ internal sealed class TransactionClients(Simulator simulator, SimulatedCluster c
     /// <summary>Starts a read of all keys, which must succeed, because no fault is left.</summary>
     internal void StartAudit()
     {
-        Audit = _generator.ReadAll(_history.Count + 1, simulator.Now);
+        Audit = generator.ReadAll(_history.Count + 1, simulator.Now);
         _history.Add(Audit);
         Send(Audit, AuditTimeout, onEnded: () => { });
     }
 
     private static async Task<TransactionResult> ExecuteOrdinaryAsync(KeyService keys, Transaction transaction, Deadline deadline)
     {
-        var (key, verb, expected) = transaction.Operations[0];
-        var write = WriteKey.Linearizable(key, quorum: null, transaction.Operations[0].Value, expected);
+        var (key, verb, _) = transaction.Operations[0];
         KeyOperation operation = verb == TransactionVerb.Get
             ? new ReadKey(key, Quorum: null) { IsLinearizable = true }
-            : write with { IdempotencyIdentity = transaction.IdempotencyIdentity };
+            : SingleWrite.ToWrite(transaction.Operations[0], quorum: null, transaction.IdempotencyIdentity);
         var result = await keys.ExecuteAsync(operation, deadline, CancellationToken.None);
         var status = result.Status switch
         {
@@ -83,26 +81,26 @@ internal sealed class TransactionClients(Simulator simulator, SimulatedCluster c
         var response = new TransactionResult(result with { Status = status });
         return status == OperationStatus.ConditionFailed
             ? response with { RejectedNumber = 1 }
-            : response with { Records = response.Records.Add(key, result.Versions) };
+            : response with { Records = [new(key, result.Versions)], Patches = result.Patch is { } patch ? [new(key, patch)] : [] };
     }
 
-    private void ScheduleNextRequest() => simulator.Schedule(random.Exponential(_options.ThinkTimeMean), null, () =>
+    private void ScheduleNextRequest() => simulator.Schedule(random.Exponential(options.ThinkTimeMean), null, () =>
     {
-        if (_isStopped || _history.Count >= _options.Requests)
+        if (_isStopped || _history.Count >= options.Requests)
         {
             return;
         }
 
-        var entry = _generator.Next(_history.Count + 1, simulator.Now);
+        var entry = generator.Next(_history.Count + 1, simulator.Now);
         _history.Add(entry);
-        Send(entry, _options.Timeout, () => RetryOrContinue(entry));
+        Send(entry, options.Timeout, () => RetryOrContinue(entry));
     });
 
     private void RetryOrContinue(TransactionEntry entry)
     {
-        _generator.Learn(entry);
+        generator.Learn(entry);
         var delay = random.BetweenMs(0, 300);
-        var ageMs = (simulator.Now + delay + _options.Timeout - entry.InvokedAt).TotalMilliseconds;
+        var ageMs = (simulator.Now + delay + options.Timeout - entry.InvokedAt).TotalMilliseconds;
         var mayRepeat = entry.Transaction.IdempotencyIdentity.IsIdempotent && entry.Responses.Count < MaxCopies
             && ageMs < run.Engine.Paxos.ReceiptRetentionMs / 2;
         if (mayRepeat && !_isStopped && (entry.Result is null || random.Chance(0.15)))
@@ -111,7 +109,7 @@ internal sealed class TransactionClients(Simulator simulator, SimulatedCluster c
             simulator.Schedule(delay, null, () =>
             {
                 RequestsInFlight--;
-                Send(entry, _options.Timeout, () => RetryOrContinue(entry));
+                Send(entry, options.Timeout, () => RetryOrContinue(entry));
             });
             return;
         }
@@ -178,7 +176,7 @@ internal sealed class TransactionClients(Simulator simulator, SimulatedCluster c
         using var request = process.BeginRequest();
         var view = engine.Membership.Current;
         var read = new ReadKey(key, Majority.Of(view.Settings.Quorum.Replicas));
-        var result = await engine.Keys.ExecuteAsync(read, Deadline.After(_options.Timeout, node.Clock!), CancellationToken.None);
+        var result = await engine.Keys.ExecuteAsync(read, Deadline.After(options.Timeout, node.Clock!), CancellationToken.None);
         if (result.Status is OperationStatus.Found or OperationStatus.NotFound && result.Responders.All(id => view.IsReplica(id, key)))
         {
             entry.ReadBack = (key, result);

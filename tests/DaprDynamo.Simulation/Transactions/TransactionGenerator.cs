@@ -8,12 +8,12 @@ using DaprDynamo.Simulation.Time;
 namespace DaprDynamo.Simulation.Transactions;
 
 /// <summary>Picks the requests of all transaction clients, based on the newest version of each account that any of them knows.</summary>
-internal sealed class TransactionGenerator(TransactionOptions options, bool mayExpire, Random random)
+internal sealed class TransactionGenerator(TransactionOptions options, bool mayExpire, Random random) : IRequestGenerator
 {
     private readonly ImmutableArray<Key> _accounts = Account.KeysOf(options);
     private readonly Dictionary<Key, (Account Account, RecordTag Tag)> _known = [];
 
-    internal TransactionEntry Next(int number, TimeSpan now)
+    public TransactionEntry Next(int number, TimeSpan now)
     {
         var some = _accounts.OrderBy(_ => random.Next()).Take(random.Next(2, 5)).ToList();
         var entry = random.NextDouble() switch
@@ -30,9 +30,9 @@ internal sealed class TransactionGenerator(TransactionOptions options, bool mayE
         return mayAddCheck && random.Chance(0.4) ? WithCheckOfGroupKey(entry) : entry;
     }
 
-    internal TransactionEntry ReadAll(int number, TimeSpan now) => Read(number, now, [.. _accounts, .. Account.GroupKeys]);
+    public TransactionEntry ReadAll(int number, TimeSpan now) => Read(number, now, [.. _accounts, .. Account.GroupKeys]);
 
-    internal void Learn(TransactionEntry entry)
+    public void Learn(TransactionEntry entry)
     {
         var records = entry.HasSucceeded ? entry.Result!.Records : [];
         foreach (var (key, record) in records.Where(pair => pair.Value.IsLive && _accounts.Contains(pair.Key)))

@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -13,16 +14,34 @@ namespace DaprDynamo.Simulation.Transactions;
 /// Runs the transaction clients, and records every value that reaches a record on any disk. Any read, list, watch or backup could show
 /// such a value, so the checkers treat it as seen.
 /// </summary>
-internal sealed class TransactionMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options, Random random)
+internal sealed class TransactionMonitor(
+    Simulator simulator, SimulatedCluster cluster, RunOptions run, TransactionOptions options, Random random)
 {
     internal static readonly string[] CheckNames =
         [nameof(TransactionsAreAtomic), nameof(TransactionsAreSerializable), nameof(TransactionMonitor)];
 
     private readonly Dictionary<(Key, Dot), StoredValue> _stored = [];
+    private readonly Dictionary<(Key Key, Dot Dot), Ledger> _storedLedgers = [];
 
-    internal IReadOnlyList<Key> Keys { get; } = [.. Account.KeysOf(options.Transactions!), .. Account.GroupKeys];
+    internal IReadOnlyList<Key> AccountKeys { get; } = [.. Account.KeysOf(options), .. Account.GroupKeys];
 
-    internal TransactionClients Clients { get; } = new(simulator, cluster, options, random);
+    internal IReadOnlyList<Key> Keys => options.PatchRequests == 0 ? AccountKeys : [.. AccountKeys, .. Ledger.Keys];
+
+    internal TransactionClients Clients { get; } = new(
+        simulator, cluster, run, new TransactionGenerator(options, mayExpire: run.Clients.Expiry is not null, random), options, random);
+
+    /// <summary>These pause twice as long, so that their fewer requests meet as many faults.</summary>
+    internal TransactionClients PatchClients { get; } = new(
+        simulator, cluster, run, new PatchGenerator(random),
+        options with { Requests = options.PatchRequests, ThinkTimeMean = options.ThinkTimeMean * 2 }, random);
+
+    internal List<TransactionClients> AllClients => options.PatchRequests == 0 ? [Clients] : [Clients, PatchClients];
+
+    internal bool IsDone => Clients.IsDone && PatchClients.IsDone;
+
+    internal int RequestsInFlight => Clients.RequestsInFlight + PatchClients.RequestsInFlight;
+
+    internal bool HasAppliedPatch => _storedLedgers.Count > 0;
 
     internal TransactionRunLog Log => new(Clients.History, [.. _stored.Values]);
 
@@ -34,30 +53,31 @@ internal sealed class TransactionMonitor(Simulator simulator, SimulatedCluster c
             Watch(node);
         }
 
-        Clients.Start();
+        AllClients.ForEach(static clients => clients.Start());
     }
 
     /// <summary>Checks a run that has ended.</summary>
     internal IEnumerable<string> Check(bool mayReadsMissWrites)
     {
-        var run = Log with { MayReadsMissWrites = mayReadsMissWrites };
+        var log = Log with { MayReadsMissWrites = mayReadsMissWrites };
         return
         [
-            .. TransactionsAreAtomic.Check(run).Select(violation => $"{nameof(TransactionsAreAtomic)}: {violation}"),
-            .. TransactionsAreSerializable.Check(run).Select(violation => $"{nameof(TransactionsAreSerializable)}: {violation}"),
+            .. TransactionsAreAtomic.Check(log).Select(violation => $"{nameof(TransactionsAreAtomic)}: {violation}"),
+            .. TransactionsAreSerializable.Check(log).Select(violation => $"{nameof(TransactionsAreSerializable)}: {violation}"),
+            .. CheckPatches().Select(violation => $"{nameof(PatchesAreExact)}: {violation}"),
             .. CheckNothingIsLocked().Select(violation => $"{nameof(TransactionMonitor)}: {violation}"),
         ];
     }
 
+    private IEnumerable<string> CheckPatches() => HasAppliedPatch && run.InitialFeature == Feature.Release6Held
+        ? ["a patch was stored before the upgrade was final."]
+        : new PatchesAreExact(PatchClients.History, _storedLedgers.ToLookup(pair => pair.Key.Key, pair => pair.Value)).Check();
+
     private IEnumerable<string> CheckNothingIsLocked()
     {
-        if (Clients.Audit is not { } audit)
-        {
-            return [];
-        }
-
-        var locked = FindLocks();
-        return audit.HasSucceeded ? locked : locked.Prepend($"{audit} failed, although all faults had healed.");
+        var audits = AllClients.Select(static clients => clients.Audit).OfType<TransactionEntry>().ToList();
+        var failures = audits.Where(audit => !audit.HasSucceeded).Select(audit => $"{audit} failed, although all faults had healed.");
+        return audits.Count == 0 ? [] : failures.Concat(FindLocks());
     }
 
     private IEnumerable<string> FindLocks() =>
@@ -74,9 +94,14 @@ internal sealed class TransactionMonitor(Simulator simulator, SimulatedCluster c
 
     private void Record(Key key, DottedVersionVectorSet record)
     {
-        foreach (var sibling in record.Siblings.Where(sibling => Keys.Contains(key) && !_stored.ContainsKey((key, sibling.Dot))))
+        foreach (var sibling in record.Siblings.Where(sibling => AccountKeys.Contains(key) && !_stored.ContainsKey((key, sibling.Dot))))
         {
             _stored[(key, sibling.Dot)] = new(key, sibling.Dot, Account.Decode(sibling.Value));
+        }
+
+        foreach (var sibling in record.Siblings.Where(each => Ledger.Keys.Contains(key) && !_storedLedgers.ContainsKey((key, each.Dot))))
+        {
+            _storedLedgers[(key, sibling.Dot)] = Ledger.Decode(sibling.Value);
         }
     }
 

@@ -14,6 +14,9 @@ internal sealed record TransactionOptions(int Clients, int Accounts, TimeSpan Th
     /// <summary>The number of requests of all clients together, without retries.</summary>
     internal int Requests { get; init; } = 150;
 
+    /// <summary>The number of requests that as many further clients send to the <see cref="Ledger"/> keys.</summary>
+    internal int PatchRequests { get; init; }
+
     /// <summary>Adds transactions to some of the runs that promise linearizability, or to all of them.</summary>
     internal static RunOptions AddTo(RunOptions run, bool isForced)
     {
@@ -26,7 +29,10 @@ internal sealed record TransactionOptions(int Clients, int Accounts, TimeSpan Th
 
         var clients = random.Next(2, 7);
         var workTime = run.Clients.ThinkTimeMean * run.Clients.Operations / run.Clients.Clients;
-        var options = new TransactionOptions(clients, random.Pick([3, 5, 12]), TimeSpan.Zero, random.BetweenMs(500, 5_000));
+        var options = new TransactionOptions(clients, random.Pick([3, 5, 12]), TimeSpan.Zero, random.BetweenMs(500, 5_000))
+        {
+            PatchRequests = 80,
+        };
         return run with { Transactions = options with { ThinkTimeMean = workTime * clients / options.Requests * random.Pick([0.2, 1]) } };
     }
 }
