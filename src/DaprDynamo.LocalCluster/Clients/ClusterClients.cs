@@ -22,7 +22,8 @@ internal sealed class ClusterClients : IDisposable
     {
     }
 
-    private ClusterClients(SocketsHttpHandler connections, AddressSelection selection, ClusterConnectionSettings settings)
+    private ClusterClients(
+        SocketsHttpHandler connections, AddressSelection selection, ClusterConnectionSettings settings, int? timeoutMs = null)
     {
         _selection = selection;
         _http = CreateHttpClient(connections);
@@ -33,6 +34,7 @@ internal sealed class ClusterClients : IDisposable
             BearerToken = settings.ApiToken,
             ConfiguredNodesOnly = settings.IsApiTokenSaved || selection.AvoidsMembers,
         };
+        options.TimeoutMs = timeoutMs ?? options.TimeoutMs;
         Keys = new DaprDynamoClient(_http, options);
         Backups = new BackupReporter(_http, Node.Uri, settings.ApiToken);
         Admin = new DaprDynamoAdminClient(connections, settings.ClusterToken);
@@ -58,9 +60,10 @@ internal sealed class ClusterClients : IDisposable
 
     /// <summary>Creates the clients for those of the addresses that respond.</summary>
     /// <param name="settings">The tokens, and at least one address.</param>
+    /// <param name="timeoutMs">The timeout of a key request; null for the client's default.</param>
     /// <inheritdoc cref="AddressSelection.ProbeAsync" path="/exception"/>
     internal static async Task<ClusterClients> ConnectAsync(
-        ClusterConnectionSettings settings, ClusterApi api, CancellationToken cancellationToken)
+        ClusterConnectionSettings settings, ClusterApi api, int? timeoutMs, CancellationToken cancellationToken)
     {
         // The command reuses the probes' connections, so that a load balancer among the addresses keeps leading to the probed node.
         var connections = CreateConnections();
@@ -71,7 +74,7 @@ internal sealed class ClusterClients : IDisposable
             var selection = settings.Addresses is [var only]
                 ? AddressSelection.Of(only)
                 : await AddressSelection.ProbeAsync(settings.Addresses, probe, cancellationToken);
-            return new ClusterClients(connections, selection, settings);
+            return new ClusterClients(connections, selection, settings, timeoutMs);
         }
         catch
         {

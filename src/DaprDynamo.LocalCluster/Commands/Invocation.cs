@@ -28,7 +28,7 @@ internal sealed record Invocation(
     /// <exception cref="ToolException">An address or a token is invalid, or the local cluster is not ready.</exception>
     internal async Task<ClusterClients> ConnectAsync()
     {
-        var cluster = await ClusterClients.ConnectAsync(await FindClusterAsync(), Api, Stopping);
+        var cluster = await ClusterClients.ConnectAsync(await FindClusterAsync(), Api, Terminal.RequestTimeoutMs, Stopping);
         foreach (var obstacle in cluster.Obstacles)
         {
             await Terminal.WriteMessageAsync($"Note: {obstacle} Using {cluster.Node.Name}.");

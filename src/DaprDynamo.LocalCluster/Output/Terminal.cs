@@ -47,6 +47,9 @@ internal sealed record Terminal
     /// <summary>False if <c>--no-color</c> was given.</summary>
     internal bool MayUseColors { get; init; } = true;
 
+    /// <summary>How long the user waits for a key request; null for the client's default. Tests on a busy machine wait longer.</summary>
+    internal int? RequestTimeoutMs { get; init; }
+
     private bool UsesColors => MayUseColors && string.IsNullOrEmpty(GetVariable(NoColorVariable));
 
     /// <summary>Returns the streams and environment of this process.</summary>

@@ -71,6 +71,7 @@ internal sealed class ToolRun : IDisposable
             In = new StringReader(Encoding.UTF8.GetString(input)),
             OpenInput = () => new MemoryStream(input),
             OpenOutput = () => binaryOutput,
+            RequestTimeoutMs = LongTimeouts.ClientTimeoutMs,
             GetVariable = Environment.GetValueOrDefault,
             IsStdoutTerminal = IsOutTerminal,
             IsStdinTerminal = IsInTerminal,

@@ -37,7 +37,8 @@ public sealed class ReleasedTransactionTests
             MoreArguments = [$"--Dynamo:Partitions={Partitions}", "--Dynamo:Replicas=2"],
         });
 
-        var client = new DaprDynamoClient(cluster.Http, new DaprDynamoClientOptions { BaseAddress = cluster.Nodes[0].Address });
+        var client = new DaprDynamoClient(
+            cluster.Http, new DaprDynamoClientOptions { BaseAddress = cluster.Nodes[0].Address, TimeoutMs = LongTimeouts.ClientTimeoutMs });
         for (var number = 0; number < 500; number++)
         {
             Assert.Equal(number, (await client.GetAsync<int>($"decided/{number}", ReadConsistency.Strong)).Value);
