@@ -15,7 +15,7 @@ public sealed record StatsResponse
     /// <summary>Statistics of the node's local storage.</summary>
     public required StoreStatsResponse Store { get; init; }
 
-    /// <summary>Statistics of client operations, by verb: <c>get</c>, <c>create</c>, <c>put</c> and <c>delete</c>.</summary>
+    /// <summary>Statistics of client operations, by verb: <c>get</c>, <c>create</c>, <c>put</c>, <c>delete</c> and <c>patch</c>.</summary>
     public required IReadOnlyDictionary<string, OperationStatsResponse> Operations { get; init; }
 
     /// <summary>Statistics of all HTTP requests to the key API, by operation and status; null before release 0.3.0.</summary>
@@ -69,7 +69,7 @@ public sealed record StoreStatsResponse(long LiveKeys, long Tombstones, long Hin
     public long Conflicts { get; init; }
 }
 
-/// <summary>Statistics of one kind of client operation: get, create, put or delete.</summary>
+/// <summary>Statistics of one kind of client operation: get, create, put, delete or patch.</summary>
 /// <param name="Count">The number of operations.</param>
 /// <param name="Failures">
 /// The number of operations that failed with a server error, such as a quorum that was not reached, overload or a full disk.

@@ -17,5 +17,5 @@ public sealed record TransactionDetails(IReadOnlyList<TransactionKey> Keys, int 
 
 /// <summary>One key of a transaction.</summary>
 /// <param name="Key">The key.</param>
-/// <param name="Verb"><c>put</c> or <c>delete</c> for the key's last write, or else <c>get</c> or <c>check</c>.</param>
+/// <param name="Verb"><c>put</c>, <c>patch</c> or <c>delete</c> for the key's last write, or else <c>get</c> or <c>check</c>.</param>
 public sealed record TransactionKey(string Key, string Verb);
