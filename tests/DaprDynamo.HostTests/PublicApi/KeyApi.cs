@@ -63,7 +63,8 @@ public sealed class KeyApi(HttpClient http, Uri address, string prefix = "")
         if (json is not null)
         {
             request.Content = new ByteArrayContent(Encoding.UTF8.GetBytes(json));
-            request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
+            var mediaType = Array.Find(headers, static header => header.Name == "Content-Type").Value ?? "application/json";
+            request.Content.Headers.ContentType = MediaTypeHeaderValue.Parse(mediaType);
         }
 
         foreach (var (name, value) in headers)

@@ -65,6 +65,9 @@ public sealed class BatchOnANode(NodeApi node, ITestOutputHelper output) : Batch
 public sealed class TransactionOnANode(NodeApi node, ITestOutputHelper output) : TransactionContract(node, output);
 
 [Collection(NodeApiCollection.Name)]
+public sealed class PatchOnANode(NodeApi node, ITestOutputHelper output) : PatchContract(node, output);
+
+[Collection(NodeApiCollection.Name)]
 public sealed class LongPollOnANode(NodeApi node, ITestOutputHelper output) : LongPollContract(node, output);
 
 [Collection(NodeApiCollection.Name)]

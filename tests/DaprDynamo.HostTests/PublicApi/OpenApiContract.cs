@@ -16,10 +16,10 @@ public abstract class OpenApiContract(IApiUnderTest target, ITestOutputHelper ou
     {
         foreach (var operation in await ReadOperationsAsync())
         {
-            // No operation uses PATCH, so the request has no effect, and its 405 response lists the supported methods.
+            // No operation uses TRACE, so the request has no effect, and its 405 response lists the supported methods.
             var path = operation.Path.Replace("{key}", NewKey(), StringComparison.Ordinal)
                 .Replace("{id}", "node-1", StringComparison.Ordinal);
-            var response = await Api.SendAsync(HttpMethod.Patch, path);
+            var response = await Api.SendAsync(HttpMethod.Trace, path);
             Assert.True(
                 response.Status == 405
                     ? response.Headers["Allow"].Contains(operation.Verb, StringComparison.OrdinalIgnoreCase)

@@ -76,7 +76,6 @@ public abstract class ResponsesContract(IApiUnderTest target, ITestOutputHelper 
     }
 
     [Theory]
-    [InlineData("PATCH")]
     [InlineData("OPTIONS")]
     [InlineData("TRACE")]
     [InlineData("BREW")]
@@ -85,7 +84,7 @@ public abstract class ResponsesContract(IApiUnderTest target, ITestOutputHelper 
         var response = (await Api.SendAsync(new HttpMethod(verb), KeyApi.PathOf(NewKey()))).ShouldBeProblem(405);
 
         var allowed = response.Headers["Allow"].Split(',', StringSplitOptions.TrimEntries).Order(StringComparer.Ordinal);
-        Assert.Equal(["DELETE", "GET", "HEAD", "POST", "PUT"], allowed);
+        Assert.Equal(["DELETE", "GET", "HEAD", "PATCH", "POST", "PUT"], allowed);
     }
 
     [Fact]

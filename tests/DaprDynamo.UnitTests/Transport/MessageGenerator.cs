@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Merkle;
+using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Recovery;
 using DaprDynamo.Core.Ring;
@@ -194,6 +195,11 @@ internal sealed class MessageGenerator(ulong seed)
         new Pong(Echo(), new MemberStatus(0, 0, 0, 0, TransferProgress.None) { RingDigest = Number() }),
         new Ping { PaddingSizeBytes = 100, LostSizeBytes = Small() },
         new Pong(Echo(), new MemberStatus(0, 0, 0, 0, TransferProgress.None)) { PaddingSizeBytes = 100 },
+        new CoordinateOperation(PatchWrite(Key()), Id(), Echo()),
+        new OperationCoordinated(new OperationResult(OperationStatus.Written, NodeId(), OperationEffect.Applied)
+        {
+            Patch = PatchOutcome.Of(["1", "-0.5"]),
+        }),
     ];
 
     /// <summary>Generates a page of transferred records that is large enough to be compressed.</summary>
@@ -216,10 +222,18 @@ internal sealed class MessageGenerator(ulong seed)
         },
         new WriteIntent(key, Number(), Number(), [], Key()) { Replacement = new(Number(), Small()) },
         new Decide(key, Number(), Number(), []) { Replacement = new(Number(), Small()) },
+        new Decide(key, 0, 0, [PatchWrite(key).ToTransactionOperation()]) { RejectedPatch = new(PatchFailure.BelowMin, Small()) },
         new AskOutcome(key, Number(), Number(), PickOne(Enum.GetValues<Challenger>())),
         new Resolve(key, Number(), Number(), Flag()),
         new ConfirmWrite(key),
     ];
+
+    private WriteKey PatchWrite(Key key)
+    {
+        var patch = Patch.Parse(PickOne(Enum.GetValues<PatchFormat>()), """[{"op":"remove","path":"/a"}]"""u8.ToArray());
+        return WriteKey.Linearizable(key, Quorum(), value: null, Condition.None)
+            .WithPatch(patch with { MayCreate = Flag(), InitialExpiresAtMs = Small(), MaxResultSizeBytes = Small() });
+    }
 
     private TransactionOperation Operation(Key key) =>
         new(key, PickOne(Enum.GetValues<TransactionVerb>()), Condition.AnyValue with { IfMatchTags = ListOf(Tag) })

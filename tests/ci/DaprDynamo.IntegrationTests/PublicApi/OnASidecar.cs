@@ -55,6 +55,9 @@ public sealed class BatchOnASidecar(SidecarApi api, ITestOutputHelper output) : 
 public sealed class TransactionOnASidecar(SidecarApi api, ITestOutputHelper output) : TransactionContract(api, output);
 
 [Collection(SidecarApiCollection.Name)]
+public sealed class PatchOnASidecar(SidecarApi api, ITestOutputHelper output) : PatchContract(api, output);
+
+[Collection(SidecarApiCollection.Name)]
 public sealed class LongPollOnASidecar(SidecarApi api, ITestOutputHelper output) : LongPollContract(api, output);
 
 [Collection(SidecarApiCollection.Name)]

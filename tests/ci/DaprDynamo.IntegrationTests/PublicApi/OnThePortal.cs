@@ -66,6 +66,9 @@ public sealed class BatchOnThePortal(PortalApi portal, ITestOutputHelper output)
 public sealed class TransactionOnThePortal(PortalApi portal, ITestOutputHelper output) : TransactionContract(portal, output);
 
 [Collection(PortalApiCollection.Name)]
+public sealed class PatchOnThePortal(PortalApi portal, ITestOutputHelper output) : PatchContract(portal, output);
+
+[Collection(PortalApiCollection.Name)]
 public sealed class LongPollOnThePortal(PortalApi portal, ITestOutputHelper output) : LongPollContract(portal, output);
 
 [Collection(PortalApiCollection.Name)]

@@ -1,0 +1,112 @@
+using System.Text;
+using DaprDynamo.Cluster.Configuration;
+using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Paxos;
+using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Cluster.Transactions;
+using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Patching;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Scenarios;
+using DaprDynamo.Simulation.Time;
+using DaprDynamo.Simulation.Transactions;
+using DaprDynamo.SimulationTests.Cluster;
+using Xunit;
+using static DaprDynamo.SimulationTests.Transactions.TransactionScenario;
+
+namespace DaprDynamo.SimulationTests.Paxos;
+
+public class PatchTests
+{
+    private const string AddOne = """[{"op":"increment","path":"","value":1}]""";
+
+    private static readonly string Growth = """[{"op":"add","path":"","value":[1]}"""
+        + string.Concat(Enumerable.Repeat(""",{"op":"copy","from":"","path":"/-"}""", 15)) + "]";
+
+    [Fact]
+    public void Concurrent_increments_share_their_proposals()
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
+        var increments = Enumerable.Range(0, 60).Select(i => (scenario.PreferenceList[i % 3], (KeyOperation)WriteOf(AddOne)));
+        IReadOnlyList<OperationResult> results = [];
+
+        var registerChanges = scenario.CountRegisterChanges(() => results = scenario.ExecuteAll(increments));
+
+        Assert.Equal(Enumerable.Range(1, 60).Select(n => $"{n}").ToHashSet(), results.Select(each => each.Patch!.Incremented).ToHashSet());
+        Assert.InRange(registerChanges, 1, 60);
+    }
+
+    [Fact]
+    public void Counter_starts_again_after_its_initial_expiry()
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions());
+
+        Assert.Equal(["1", "2", "1"], [CountAndWait(), CountAndWait(), CountAndWait()]);
+
+        string CountAndWait()
+        {
+            scenario.Run(TimeSpan.FromSeconds(6));
+            var increment = WriteOf(AddOne, SimulatedClock.UnixMsAt(scenario.Now) + 10_000);
+            return scenario.Execute(scenario.PreferenceList[^1], increment).Patch!.Incremented;
+        }
+    }
+
+    [Fact]
+    public void Patch_is_not_supported_while_the_upgrade_is_held()
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3, feature: Feature.Release6Held);
+
+        var single = scenario.Execute(scenario.AnyNode(), WriteOf(AddOne));
+        var transaction = scenario.Transact(Put(Key.FromText("other"), "1"), WriteOf(AddOne).ToTransactionOperation());
+
+        Assert.All([single, transaction.Outcome], result => Assert.Equal(OperationStatus.NotSupportedYet, result.Status));
+    }
+
+    [Fact]
+    public async Task Result_above_the_reserved_memory_is_not_proposed()
+    {
+        var node = await IdleNode.CreateAsync();
+        var write = WriteOf(Growth) with { IdempotencyIdentity = new(Id: 1, Fingerprint: 1) };
+        var queued = new QueuedOperation(new(node.Members.Current, write, Deadline.Never, Trace: null), node);
+
+        var plan = ProposalPlan.Of([queued], new(DottedVersionVectorSet.Empty, new(1_000, IsKnown: true), new("a", 1, 1), new()));
+
+        Assert.Equal((false, 131_071), (plan.NeedsProposal, plan.Results[0].RequiredSizeBytes));
+    }
+
+    [Fact]
+    public void Forwarded_patch_intent_and_decision_each_grow_a_value_past_their_reservation()
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions());
+        var keys = scenario.SpreadKeys(3);
+
+        var single = scenario.Execute(scenario.PreferenceList[^1], WriteOf(Growth));
+        scenario.Transact([.. keys.Select(key => WriteOf(Growth).ToTransactionOperation() with { Key = key })]);
+
+        Assert.All([Scenario.ValuesOf(single.Versions)[0], .. scenario.ReadAll(keys)], value => Assert.Equal(131_071, value.Length));
+    }
+
+    [Theory]
+    [InlineData("""{"count":1,"balance":5,"1":5}""", "1,5", true)]
+    [InlineData("""{"count":2,"balance":10,"1":5}""", "1,5", false)]
+    [InlineData("""{"count":1,"balance":5,"1":5}""", "2,5", false)]
+    [InlineData("""{"count":0,"balance":0}""", "1,5", false)]
+    public void Checker_finds_a_repeated_misreported_or_lost_increment(string stored, string reported, bool isValid)
+    {
+        var key = Ledger.Keys[0];
+        var entry = new TransactionEntry(1, new([Ledger.Book(key, writer: 1, amount: 5)]), TimeSpan.Zero);
+        var written = new OperationResult(OperationStatus.Written, "node", OperationEffect.Applied);
+        entry.Responses.Add(new TransactionResult(written) { Patches = [new(key, PatchOutcome.Of([reported]))] });
+        Ledger[] values = [Ledger.Decode(Encoding.UTF8.GetBytes(stored))];
+
+        Assert.Equal(isValid, !new PatchesAreExact([entry], values.ToLookup(_ => key)).Check().Any());
+    }
+
+    private static WriteKey WriteOf(string json, long initialExpiresAtMs = 0)
+    {
+        var patch = Patch.Parse(PatchFormat.JsonPatch, Encoding.UTF8.GetBytes(json));
+        return WriteKey.Linearizable(Scenario.SomeKey, quorum: null, value: null, Condition.None)
+            .WithPatch(patch with { MayCreate = true, InitialExpiresAtMs = initialExpiresAtMs });
+    }
+}
