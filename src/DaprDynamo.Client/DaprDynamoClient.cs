@@ -15,7 +15,7 @@ namespace DaprDynamo.Client;
 /// <para>
 /// <c>TryCreateAsync</c>, <c>TryReplaceAsync</c>, <see cref="TryDeleteAsync"/>, <c>OverwriteAsync</c> and
 /// <c>UpdateAsync</c> are linearizable, provided that all writers of the key use only these methods. They need a majority of the
-/// key's replicas. Use them for counters and unique names. For locks, use <c>AcquireLockAsync</c>.
+/// key's replicas. Use them for unique names. For counters, use <c>IncrementAsync</c>, and for locks, <c>AcquireLockAsync</c>.
 /// </para>
 /// <para>
 /// The unconditional writes <c>CreateAsync</c>, <c>PutAsync</c> and <see cref="DeleteAsync"/> are faster and can use fallbacks. If several

@@ -103,6 +103,21 @@ public interface IDaprDynamoClient
         string key, T value, ValueExpiry expiry, int? quorum = null, CancellationToken cancellationToken = default) =>
         throw NotImplemented();
 
+    /// <inheritdoc cref="DaprDynamoClient.IncrementAsync"/>
+    Task<PatchResult> IncrementAsync(
+        string key,
+        decimal amount = 1,
+        string path = "",
+        decimal? min = null,
+        decimal? max = null,
+        PatchOptions? options = null,
+        CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
+    /// <inheritdoc cref="DaprDynamoClient.PatchAsync"/>
+    Task<PatchResult> PatchAsync(string key, KeyPatch patch, PatchOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
     /// <inheritdoc cref="DaprDynamoClient.TryCreateSiblingsAsync"/>
     Task<CreateResult<T>> TryCreateSiblingsAsync<T>(
         string key, IReadOnlyList<SiblingValue<T>> siblings, CancellationToken cancellationToken = default) =>

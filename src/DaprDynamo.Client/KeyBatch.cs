@@ -166,6 +166,38 @@ public sealed partial class KeyBatch
         (response, _) => response.ToOverwriteResult(value),
         (client, token) => client.OverwriteAsync(key, value, quorum, ttl, token));
 
+    /// <summary>Adds an increment. See <see cref="DaprDynamoClient.IncrementAsync"/>.</summary>
+    /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
+    /// <param name="amount">The amount to add; negative to subtract.</param>
+    /// <param name="path">The number's JSON Pointer, such as <c>/count</c>; empty if the whole value is the number.</param>
+    /// <param name="min">The lowest allowed result; null for no limit.</param>
+    /// <param name="max">The highest allowed result; null for no limit.</param>
+    /// <param name="options">The options; null to create a missing key, and to keep the expiry of an existing one.</param>
+    public BatchOperation<PatchResult> Increment(
+        string key, decimal amount = 1, string path = "", decimal? min = null, decimal? max = null, PatchOptions? options = null)
+    {
+        var patch = new KeyPatch().Increment(path, amount, min, max);
+        return Add(
+            key,
+            json => KeyRequest.Patch(key, patch, PatchOptions.ForIncrement(options), json),
+            static (response, json) => response.ToPatchResult(json),
+            (client, token) => client.IncrementAsync(key, amount, path, min, max, options, token));
+    }
+
+    /// <summary>Adds a patch, whose result has no value. See <see cref="DaprDynamoClient.PatchAsync"/>.</summary>
+    /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
+    /// <param name="patch">The changes.</param>
+    /// <param name="options">The options; null to require an existing key, and to keep its expiry.</param>
+    public BatchOperation<PatchResult> Patch(string key, KeyPatch patch, PatchOptions? options = null)
+    {
+        ArgumentNullException.ThrowIfNull(patch);
+        return Add(
+            key,
+            json => KeyRequest.Patch(key, patch, options, json),
+            static (response, json) => response.ToPatchResult(json),
+            (client, token) => client.PatchAsync(key, patch, options, token));
+    }
+
     /// <summary>
     /// Executes the operations one at a time, each by calling the corresponding method of <paramref name="client"/>. A fake or mock
     /// <see cref="IDaprDynamoClient"/> can implement <see cref="IDaprDynamoClient.BatchAsync"/> with this method. With a real client, call

@@ -114,7 +114,7 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
         {
             round.OperationsToResend.Add(pending);
         }
-        else if (pending is { Request.IdempotencyKey: not null, IsSentAsBatchOfOne: false } && result.IsBadRequest)
+        else if (pending is { Request: { IdempotencyKey: not null, IsPatch: false }, IsSentAsBatchOfOne: false } && result.IsBadRequest)
         {
             // The node rejected an operation that has its own idempotency key, as release 0.2.0 always does. Resend the operation as a
             // batch of one, with the idempotency key in the HTTP header. If the 400 had another cause, the next attempt reports it.
@@ -196,7 +196,7 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
         foreach (var operation in operations)
         {
             var request = CreateRequest(operation);
-            if (request.IsLinearizableWrite)
+            if (request is { IsLinearizableWrite: true, IdempotencyKey: null })
             {
                 var isFirstWrite = writtenKeys.Add(request.Key);
                 request = isFirstWrite ? request : request with { IdempotencyKey = $"{_idempotencyKey}-{prepared.Count}" };

@@ -9,6 +9,8 @@ internal static class ExceptionFactory
     /// <summary>The media type of problem details (RFC 9457).</summary>
     internal const string ProblemMediaType = "application/problem+json";
 
+    internal const string NoPatchesDetail = "A node runs a release before 0.6.0, which has no patches or increments. Upgrade all nodes.";
+
     private const int MaxQuotedLength = 500;
 
     // The start of the error with which release 0.2.0 rejects a ttl. The client validates seconds itself, so an absolute expiry caused it.
@@ -16,6 +18,9 @@ internal static class ExceptionFactory
 
     // The start of the error with which releases 0.2.0 and 0.3.0 reject a transaction.
     private const string OldReleaseAtomicDetail = "'atomic' is not supported";
+
+    // Part of the error with which releases before 0.6.0 reject a patch in a batch or a transaction.
+    private const string OldReleasePatchDetail = "Unknown property 'patch'";
 
     /// <summary>Creates the exception for a response.</summary>
     /// <param name="response">The response.</param>
@@ -29,9 +34,9 @@ internal static class ExceptionFactory
             detail = "The node runs release 0.2.0, which does not support an absolute expiry. Upgrade the nodes, or use a time to live.";
         }
 
-        if (detail.StartsWith(OldReleaseAtomicDetail, StringComparison.Ordinal) && body?.Problem is { } rejection)
+        if (body?.Problem is { } rejection && DescribeMissingFeature(response, detail) is { } missingFeature)
         {
-            detail = "The node runs a release before 0.4.0, which has no transactions. Upgrade all nodes.";
+            detail = missingFeature;
             body = body with { Problem = rejection with { Type = ProblemTypes.NotSupportedYet } };
         }
 
@@ -49,6 +54,16 @@ internal static class ExceptionFactory
         var quoted = message is { Length: > MaxQuotedLength } ? message[..MaxQuotedLength] + "..." : message;
         return $"Unexpected response {(int)response.StatusCode}" + (quoted is null ? "." : ": " + quoted);
     }
+
+    /// <returns>Null unless the error is how an older node rejects a feature that it lacks.</returns>
+    private static string? DescribeMissingFeature(HttpResponseMessage response, string detail) => response.StatusCode switch
+    {
+        HttpStatusCode.MethodNotAllowed when response.RequestMessage?.Method == HttpMethod.Patch => NoPatchesDetail,
+        HttpStatusCode.BadRequest when detail.Contains(OldReleasePatchDetail, StringComparison.Ordinal) => NoPatchesDetail,
+        _ when detail.StartsWith(OldReleaseAtomicDetail, StringComparison.Ordinal) =>
+            "The node runs a release before 0.4.0, which has no transactions. Upgrade all nodes.",
+        _ => null,
+    };
 
     private static DaprDynamoException FromProxyOrSidecar(HttpResponseMessage response, string detail) => response.StatusCode switch
     {

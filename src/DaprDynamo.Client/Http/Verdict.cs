@@ -94,6 +94,10 @@ internal readonly record struct Verdict(VerdictKind Kind, OperationOutcome Outco
         (HttpStatusCode.NotFound, null or ProblemTypes.NotFound) or (HttpStatusCode.Conflict or HttpStatusCode.PreconditionFailed, _) =>
             new(VerdictKind.Result, OperationOutcome.NotApplied),
 
+        // Unlike an oversized request, a patch with an oversized result was evaluated, so its rejection also covers earlier attempts.
+        (HttpStatusCode.RequestEntityTooLarge, _) when body?.Problem?.Reason is not null =>
+            new(VerdictKind.Result, OperationOutcome.NotApplied),
+
         // A delete by prefix failed after it had deleted some keys, so it was partly applied.
         (HttpStatusCode.ServiceUnavailable, _) when body?.Problem is ProblemResponse { Count: > 0 } =>
             new(VerdictKind.Error, OperationOutcome.Unknown),

@@ -30,7 +30,7 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     /// <summary>The values of a write that sets several siblings; null for any other request.</summary>
     internal KeySiblingsRequest? Siblings { get; init; }
 
-    /// <summary>The value to write; the default if the request writes none.</summary>
+    /// <summary>The value to write, or the patch to apply; the default if the request has neither.</summary>
     internal RawJson Value { get; init; }
 
     /// <summary>The vector clock that identifies the values to replace or delete; null to send none.</summary>
@@ -50,6 +50,16 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     /// Pointer to a number of seconds in the stored value. Null to omit the parameter.
     /// </summary>
     internal string? TimeToLive { get; init; }
+
+    internal bool IsPatch => Method == HttpMethod.Patch;
+
+    internal bool IsMergePatch { get; init; }
+
+    /// <summary>Whether a patch may create its key.</summary>
+    internal bool CreatesIfMissing { get; init; }
+
+    /// <summary>The time to live, in seconds, of a key that a patch creates; null to omit the parameter.</summary>
+    internal string? InitialTimeToLive { get; init; }
 
     /// <summary>The ETag that the key must have, or <c>*</c> if the key must exist; null for no such condition.</summary>
     internal EntityTagHeaderValue? IfMatch { get; init; }
@@ -95,8 +105,9 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     /// </summary>
     internal bool IsReadOnly => IsReadOnlyDespiteMethod || (Method == HttpMethod.Get && TimeToLive is null);
 
-    /// <summary>Whether this is a conditional write or an overwrite. The store deduplicates retries of these writes only.</summary>
-    internal bool IsLinearizableWrite => Method != HttpMethod.Get && (IfMatch is not null || IfNoneMatch is not null || IsOverwrite);
+    /// <summary>Whether this is a conditional write, an overwrite or a patch. The store deduplicates retries of these only.</summary>
+    internal bool IsLinearizableWrite =>
+        Method != HttpMethod.Get && (IfMatch is not null || IfNoneMatch is not null || IsOverwrite || IsPatch);
 
     /// <summary>How much longer than an ordinary request this one may take, as a long poll or a large transaction.</summary>
     internal TimeSpan ExtraTimeout => Batch is { Atomic: true }
@@ -136,6 +147,33 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     internal static KeyRequest Overwrite(string key, RawJson value, int? quorum, ValueExpiry expiry) =>
         new(HttpMethod.Put, key, quorum) { Value = value, IsOverwrite = true, TimeToLive = expiry.TtlParameter };
 
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
+    internal static KeyRequest Patch(string key, KeyPatch patch, PatchOptions? options, JsonSerializerOptions json)
+    {
+        if (options is { InitialTtl: not null, CreateIfMissing: not true })
+        {
+            throw new ArgumentException("InitialTtl applies only to a new key, so it needs CreateIfMissing.", nameof(options));
+        }
+
+        if (options?.IdempotencyKey is { } idempotencyKey && !PatchOptions.IsValidIdempotencyKey(idempotencyKey))
+        {
+            throw new ArgumentException(
+                $"IdempotencyKey must have 1 to {KeyApi.MaxIdempotencyKeyLength} printable ASCII characters, and no spaces.",
+                nameof(options));
+        }
+
+        return new(HttpMethod.Patch, key, options?.Quorum)
+        {
+            Value = patch.Serialize(json),
+            IsMergePatch = patch.IsMergePatch,
+            CreatesIfMissing = options?.CreateIfMissing == true,
+            TimeToLive = Keys.TimeToLive.Of(options?.Ttl),
+            InitialTimeToLive = Keys.TimeToLive.Of(options?.InitialTtl),
+            IfMatch = options?.ETag is { } etag ? EntityTags.Parse(etag) : null,
+            IdempotencyKey = options?.IdempotencyKey,
+        };
+    }
+
     /// <summary>
     /// Returns a copy of this read with <c>If-Match: *</c>, to detect nodes of release 0.1.0. Those nodes would silently serve a strong
     /// read with eventual consistency, but they reject this header with <see cref="ProblemTypes.UnknownPrecondition"/>. The header has no
@@ -157,7 +195,12 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
         Create = Method == HttpMethod.Post ? Key : null,
         Put = Method == HttpMethod.Put ? Key : null,
         Delete = Method == HttpMethod.Delete ? Key : null,
-        Value = Value,
+        Patch = IsPatch ? Key : null,
+        Value = IsPatch ? default : Value,
+        JsonPatch = IsPatch && !IsMergePatch ? Value : default,
+        MergePatch = IsMergePatch ? Value : default,
+        CreateIfMissing = CreatesIfMissing ? true : null,
+        InitialTimeToLive = InitialTimeToLive,
         Clock = Clock,
         IfMatch = IfMatch?.ToString(),
         IfNoneMatch = IfNoneMatch?.ToString(),
@@ -236,6 +279,8 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
         (KeyApi.ConsistencyParameter, Consistency),
         (KeyApi.OverwriteParameter, IsOverwrite ? "true" : null),
         (KeyApi.TimeToLiveParameter, TimeToLive),
+        (PatchApi.CreateParameter, CreatesIfMissing ? "true" : null),
+        (PatchApi.InitialTimeToLiveParameter, InitialTimeToLive),
         (KeyApi.WaitParameter, WaitSeconds > 0 ? WaitSeconds.ToString(CultureInfo.InvariantCulture) : null));
 
     private HttpContent? CreateContent()
@@ -254,6 +299,11 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
         {
             var create = new KeyCreateRequest { Value = Value };
             return JsonContent(JsonSerializer.SerializeToUtf8Bytes(create, ApiJson.Context.KeyCreateRequest));
+        }
+
+        if (IsPatch)
+        {
+            return JsonContent(Value.Utf8.ToArray(), IsMergePatch ? PatchApi.MergePatchMediaType : PatchApi.JsonPatchMediaType);
         }
 
         if (Method == HttpMethod.Put)

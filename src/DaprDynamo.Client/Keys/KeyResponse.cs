@@ -58,9 +58,8 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
     /// <summary>Whether this result was omitted because the batch's response was full. The operation can be sent again.</summary>
     internal bool IsOmittedFromBatch => IsProblem(HttpStatusCode.RequestEntityTooLarge, ProblemTypes.AnswerFull);
 
-    /// <summary>The position of the operation whose condition has rejected a transaction; null for any other response.</summary>
-    internal int? RejectedOperationIndex =>
-        Status is HttpStatusCode.Conflict or HttpStatusCode.PreconditionFailed ? (error?.Problem as ProblemResponse)?.Operation : null;
+    /// <summary>The position of the operation whose condition or patch has rejected a transaction; null for any other response.</summary>
+    internal int? RejectedOperationIndex => Verdict.Kind == VerdictKind.Result ? (error?.Problem as ProblemResponse)?.Operation : null;
 
     /// <summary>The number of keys that a delete by prefix had deleted before it failed; 0 for any other response.</summary>
     internal long CountBeforeFailure => (error?.Problem as ProblemResponse)?.Count ?? 0;
@@ -146,6 +145,18 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
         throw failure;
     }
 
+    /// <summary>Returns the result of a patch that was applied or rejected.</summary>
+    /// <exception cref="DaprDynamoException">The request failed.</exception>
+    internal PatchResult ToPatchResult(JsonSerializerOptions json) => error?.Problem switch
+    {
+        null => ToAppliedPatchResult(json),
+        { Type: ProblemTypes.NotFound } => new() { Reason = PatchResult.NotFoundReason },
+        { Type: ProblemTypes.ConditionFailed } => new() { Reason = PatchResult.ConditionFailedReason },
+        { Type: ProblemTypes.PatchFailed or ProblemTypes.TooLarge, Reason: { } reason, PatchOperation: var operation } =>
+            new() { Reason = reason, PatchOperation = operation },
+        _ => throw ToException(),
+    };
+
     /// <summary>Returns the result for a key that has no value.</summary>
     internal Versioned<T> ToEmptyResult<T>() => new([], null, Coordinator);
 
@@ -195,6 +206,27 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
         values is [var only]
             ? [ValueJson.Deserialize<T>(key, only, json)]
             : [.. values.Select(value => ValueJson.Deserialize<T>(key, value, json))];
+
+    private PatchResult ToAppliedPatchResult(JsonSerializerOptions json)
+    {
+        KeyStateResponse state = _state is BatchOperationResponse ? _state : ReadBody(ApiJson.Context.KeyPatchResponse);
+        var incremented = state switch
+        {
+            KeyPatchResponse { Incremented: { } numbers } => numbers,
+            BatchOperationResponse operation when Status == HttpStatusCode.OK => operation.Incremented ?? [],
+            _ => throw ToException(),
+        };
+        using var value = state.Value is [var only] ? JsonDocument.Parse(only.Utf8, ApiJson.DocumentOptions) : null;
+        return new()
+        {
+            Incremented = [.. incremented.Select(static number => number.ToString())],
+            Value = value?.RootElement.Clone(),
+            ETag = EntityTags.Of(response, state.ETag)?.ToString(),
+            ExpiresAt = state.ExpiresAt,
+            Key = Key,
+            Json = json,
+        };
+    }
 
     private KeyResponse ToBatchOperationResult(BatchOperationResponse result, KeyRequest operation) =>
         new(new((HttpStatusCode)result.Status), body: [], ErrorBody.Of(result), operation.IsReadOnly, followsUnknownAttempt)

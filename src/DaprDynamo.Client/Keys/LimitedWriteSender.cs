@@ -31,7 +31,8 @@ internal sealed class LimitedWriteSender(
     /// <summary>Creates a read of a written key that returns no value. The portal would not forward <c>/nodes</c>.</summary>
     private static KeyRequest CreateProbe(KeyRequest write)
     {
-        var key = write.Batch?.Operations[0] is { } first ? first.Put ?? first.Create ?? first.Delete ?? write.Key : write.Key;
+        var first = write.Batch?.Operations[0];
+        var key = first?.Put ?? first?.Create ?? first?.Delete ?? first?.Patch ?? write.Key;
         return KeyRequest.Read(key, ReadConsistency.Eventual, quorum: 1) with { IfNoneMatch = EntityTagHeaderValue.Any };
     }
 

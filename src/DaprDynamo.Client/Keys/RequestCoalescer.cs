@@ -77,7 +77,7 @@ internal sealed class RequestCoalescer(ClusterRouter cluster, CoalescedBatchSend
 
     /// <summary>Whether the request is safe to repeat, and gets the same result in a batch as alone.</summary>
     private static bool CanBeBatched(KeyRequest request) =>
-        request is { MultiKeyPathAndQuery: null, Siblings: null, WaitSeconds: 0, Value.Utf8.Length: <= MaxValueSizeBytes }
+        request is { MultiKeyPathAndQuery: null, Siblings: null, IsPatch: false, WaitSeconds: 0, Value.Utf8.Length: <= MaxValueSizeBytes }
             and ({ IsReadOnly: true, IfMatch: null, IfNoneMatch: null } or { IsLinearizableWrite: true, IdempotencyKey: not null });
 
     /// <summary>Waits for the group's turn, and sends it as a batch unless it has only one request.</summary>

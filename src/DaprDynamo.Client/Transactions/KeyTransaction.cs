@@ -86,6 +86,38 @@ public sealed class KeyTransaction
         value,
         json => KeyRequest.Overwrite(key, json, quorum: null, expiry));
 
+    /// <summary>Adds an increment, whose rejection rejects the transaction. See <see cref="DaprDynamoClient.IncrementAsync"/>.</summary>
+    /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
+    /// <param name="amount">The amount to add; negative to subtract.</param>
+    /// <param name="path">The number's JSON Pointer, such as <c>/count</c>; empty if the whole value is the number.</param>
+    /// <param name="min">The lowest allowed result; null for no limit.</param>
+    /// <param name="max">The highest allowed result; null for no limit.</param>
+    /// <param name="options">The options; null to create a missing key, and to keep the expiry of an existing one.</param>
+    public BatchOperation<PatchResult> Increment(
+        string key, decimal amount = 1, string path = "", decimal? min = null, decimal? max = null, PatchOptions? options = null) =>
+        Patch(key, new KeyPatch().Increment(path, amount, min, max), PatchOptions.ForIncrement(options));
+
+    /// <summary>Adds a patch, whose rejection rejects the transaction. See <see cref="DaprDynamoClient.PatchAsync"/>.</summary>
+    /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
+    /// <param name="patch">The changes.</param>
+    /// <param name="options">The options; null to require an existing key, and to keep its expiry.</param>
+    public BatchOperation<PatchResult> Patch(string key, KeyPatch patch, PatchOptions? options = null)
+    {
+        ArgumentNullException.ThrowIfNull(patch);
+        if (options is { Quorum: not null } or { IdempotencyKey: not null })
+        {
+            throw new ArgumentException("An operation of a transaction cannot have its own quorum or idempotency key.", nameof(options));
+        }
+
+        var etag = options?.ETag is { } text ? EntityTags.Parse(text).Tag : null;
+        var expiry = ValueExpiry.AfterOrKeep(options?.Ttl);
+        return Add(
+            new(TransactionOperationKind.Patch, key) { Value = patch, ETag = etag, Expiry = expiry, PatchOptions = options },
+            json => KeyRequest.Patch(key, patch, options, json),
+            static (response, json) => response.ToPatchResult(json),
+            static (_, _) => new PatchResult());
+    }
+
     /// <summary>Adds a delete of all of a key's values.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="etag">
@@ -97,7 +129,7 @@ public sealed class KeyTransaction
 
     /// <summary>
     /// Gives the operations their results as if the transaction had committed, for a mock of <see cref="IDaprDynamoClient"/>. It checks no
-    /// condition. The result of a write is its value, without a clock or an ETag.
+    /// condition. The result of a write is its value, without a clock or an ETag. The result of a patch has no numbers.
     /// </summary>
     /// <param name="read">The values that the gets return; null if the transaction has none.</param>
     /// <exception cref="ArgumentException"><paramref name="read"/> lacks the key of a get.</exception>
@@ -106,6 +138,22 @@ public sealed class KeyTransaction
         foreach (var entry in _entries)
         {
             entry.SetResult(read ?? new KeySnapshot());
+        }
+    }
+
+    /// <summary>Like <see cref="SetResults(KeySnapshot)"/>, but lets the mock choose the results of patches and increments.</summary>
+    /// <param name="read">The values that the gets return; null if the transaction has none.</param>
+    /// <param name="patched">Returns the result of a patch or an increment.</param>
+    public void SetResults(KeySnapshot? read, Func<TransactionOperation, PatchResult> patched)
+    {
+        ArgumentNullException.ThrowIfNull(patched);
+        SetResults(read);
+        foreach (var entry in _entries)
+        {
+            if (entry.Operation is BatchOperation<PatchResult> patch)
+            {
+                patch.Succeed(patched(entry.Description));
+            }
         }
     }
 

@@ -20,6 +20,9 @@ public enum TransactionOperationKind
 
     /// <summary>A delete.</summary>
     Delete,
+
+    /// <summary>A patch or an increment.</summary>
+    Patch,
 }
 
 /// <summary>Describes one of the <see cref="KeyTransaction.Operations"/>, so that a test can inspect it.</summary>
@@ -27,7 +30,7 @@ public enum TransactionOperationKind
 /// <param name="Key">The key.</param>
 public sealed record TransactionOperation(TransactionOperationKind Kind, string Key)
 {
-    /// <summary>The value that a write stores, as the caller passed it; null for other operations.</summary>
+    /// <summary>The value that a write stores, as the caller passed it, or a <see cref="KeyPatch"/>; otherwise null.</summary>
     public object? Value { get; init; }
 
     /// <summary>The ETag that the caller passed; null for none. A check without one requires the key to have no value.</summary>
@@ -35,4 +38,7 @@ public sealed record TransactionOperation(TransactionOperationKind Kind, string 
 
     /// <summary>When the written value expires; <see cref="ValueExpiry.Never"/> for other operations.</summary>
     public ValueExpiry Expiry { get; init; }
+
+    /// <summary>The options of a patch or an increment; null if it has none, and for other operations.</summary>
+    public PatchOptions? PatchOptions { get; init; }
 }

@@ -31,7 +31,14 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
             if (response.RejectedOperationIndex is >= 0 and var index && index < requests.Count)
             {
                 FailAll(operations, response.ToException());
-                return new() { RejectedIndex = index, RejectedKey = requests[index].Key };
+                var patch = requests[index].IsPatch ? response.ToPatchResult(json) : null;
+                return new()
+                {
+                    RejectedIndex = index,
+                    RejectedKey = requests[index].Key,
+                    Reason = patch?.Reason,
+                    PatchOperation = patch?.PatchOperation,
+                };
             }
 
             foreach (var (operation, result) in operations.Zip(response.ReadBatchResults(requests)))

@@ -35,6 +35,8 @@ public sealed class ClientTelemetryTests(RunningStore store) : IClassFixture<Run
             await client.GetAsync<int>($"{Key}/absent");
             await client.UpdateAsync<int>(Key, _ => 1);
             await client.TryCreateAsync(Key, 2);
+            await client.IncrementAsync(Key, max: 0);
+            await client.PatchAsync(Key, new KeyPatch().Replace("", 2));
             await client.TransactAsync([Key], (_, write) => write.Create(Key, 3));
             await client.ListAsync(Key).ToListAsync();
             await client.GetWatchPositionAsync();
@@ -46,7 +48,7 @@ public sealed class ClientTelemetryTests(RunningStore store) : IClassFixture<Run
         });
 
         Assert.Equal(
-            "Get Update TryCreate Transact List Watch AcquireLock ReleaseLock CacheSet CacheGet CacheRefresh CacheRemove",
+            "Get Update TryCreate Increment Patch Transact List Watch AcquireLock ReleaseLock CacheSet CacheGet CacheRefresh CacheRemove",
             string.Join(' ', spans.Select(span => span.DisplayName)));
         Assert.All(spans, span => Assert.Equal(
             (ActivityKind.Client, ActivityStatusCode.Unset, "daprdynamo", span.DisplayName),

@@ -19,6 +19,7 @@ public sealed class ArgumentTests
         ["clock"] = "c",
         ["etag"] = "*",
         ["value"] = 1,
+        ["patch"] = new KeyPatch(),
         ["siblings"] = new SiblingValue<int>[] { new(1) },
         ["ttl"] = TimeSpan.FromMinutes(1),
         ["expiry"] = ValueExpiry.Never,
@@ -68,6 +69,17 @@ public sealed class ArgumentTests
 
     [Fact]
     public Task Undefined_consistency_level_is_rejected() => AssertRejectedAsync("consistency", (ReadConsistency)2, "Eventual or Strong");
+
+    [Fact]
+    public Task Path_without_a_leading_slash_is_rejected() => AssertRejectedAsync("path", "count", "must start with '/'");
+
+    [Fact]
+    public Task Malformed_idempotency_key_is_rejected() =>
+        AssertRejectedAsync("options", new PatchOptions { IdempotencyKey = "a\nb" }, "printable ASCII");
+
+    [Fact]
+    public Task Initial_TTL_of_a_patch_that_cannot_create_its_key_is_rejected() =>
+        AssertRejectedAsync("options", new PatchOptions { InitialTtl = TimeSpan.FromHours(1), CreateIfMissing = false }, "CreateIfMissing");
 
     private async Task AssertRejectedAsync(string parameterName, object? argument, string cause)
     {

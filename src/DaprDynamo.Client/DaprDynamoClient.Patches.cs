@@ -1,0 +1,64 @@
+using DaprDynamo.Client.Keys;
+using DaprDynamo.Contracts.PublicApi;
+
+namespace DaprDynamo.Client;
+
+/// <content>Increments and patches.</content>
+public sealed partial class DaprDynamoClient
+{
+    /// <summary>
+    /// Atomically adds an amount to a number, without rounding. A missing key or member counts as 0. The write is linearizable, and
+    /// concurrent increments do not conflict. If a response is lost, the client retries with the same idempotency key, so the amount is
+    /// not added twice.
+    /// </summary>
+    /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
+    /// <param name="amount">The amount to add; negative to subtract. Every <see cref="long"/> converts to it exactly.</param>
+    /// <param name="path">The number's JSON Pointer, such as <c>/count</c>; empty if the whole value is the number.</param>
+    /// <param name="min">The lowest allowed result; null for no limit. A lower result rejects the increment.</param>
+    /// <param name="max">The highest allowed result; null for no limit. A higher result rejects the increment.</param>
+    /// <param name="options">The options; null to create a missing key, and to keep the expiry of an existing one.</param>
+    /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
+    /// <returns>
+    /// The new number, or why nothing was changed. Check <see cref="PatchResult.Applied"/> even without a limit: an increment is also
+    /// rejected if its target is not a number, or if the key has siblings.
+    /// </returns>
+    /// <exception cref="ArgumentException">The key, the path or an option is invalid.</exception>
+    /// <exception cref="DaprDynamoException">
+    /// The request failed; see <see cref="DaprDynamoException.Outcome"/>. The problem type is <see cref="ProblemTypes.NotSupportedYet"/>
+    /// until the cluster's upgrade to release 0.6.0 is final.
+    /// </exception>
+    public async Task<PatchResult> IncrementAsync(
+        string key,
+        decimal amount = 1,
+        string path = "",
+        decimal? min = null,
+        decimal? max = null,
+        PatchOptions? options = null,
+        CancellationToken cancellationToken = default)
+    {
+        var request = KeyRequest.Patch(key, new KeyPatch().Increment(path, amount, min, max), PatchOptions.ForIncrement(options), Json);
+        return await CallAsync("Increment", request, response => response.ToPatchResult(Json), cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Changes parts of a key's value in one linearizable write, without reading it first. If a response is lost, the client retries with
+    /// the same idempotency key, so the patch is not applied twice.
+    /// </summary>
+    /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
+    /// <param name="patch">The changes.</param>
+    /// <param name="options">The options; null to require an existing key, and to keep its expiry.</param>
+    /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
+    /// <returns>Whether the patch was applied, with the results of its increments, or why nothing was changed.</returns>
+    /// <exception cref="ArgumentException">The key or an option is invalid.</exception>
+    /// <exception cref="DaprDynamoException">
+    /// The patch is malformed, or the request failed; see <see cref="DaprDynamoException.Outcome"/>. The problem type is
+    /// <see cref="ProblemTypes.NotSupportedYet"/> until the cluster's upgrade to release 0.6.0 is final.
+    /// </exception>
+    public async Task<PatchResult> PatchAsync(
+        string key, KeyPatch patch, PatchOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(patch);
+        var request = KeyRequest.Patch(key, patch, options, Json);
+        return await CallAsync("Patch", request, response => response.ToPatchResult(Json), cancellationToken).ConfigureAwait(false);
+    }
+}

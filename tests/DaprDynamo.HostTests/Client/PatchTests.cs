@@ -1,0 +1,183 @@
+using System.Net;
+using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.TestKit.Fakes;
+using Xunit;
+
+namespace DaprDynamo.HostTests.Client;
+
+public sealed class PatchTests(RunningStore store) : IClassFixture<RunningStore>
+{
+    private readonly string _key = $"key/{Guid.NewGuid():N}";
+    private readonly DaprDynamoClient _client = store.Client();
+
+    public enum Form
+    {
+        Alone,
+        Batch,
+        Transaction,
+    }
+
+    public static TheoryData<Form> Forms => [.. Enum.GetValues<Form>()];
+
+    [Fact]
+    public async Task Increment_creates_the_key_and_keeps_its_initial_expiry()
+    {
+        var first = await _client.IncrementAsync(_key, options: new() { InitialTtl = TimeSpan.FromHours(1) });
+        var second = await _client.IncrementAsync(_key, long.MaxValue - 1, options: new() { InitialTtl = TimeSpan.FromHours(2) });
+
+        Assert.Equal((1, long.MaxValue), (first.GetInt64(), second.GetInt64()));
+        Assert.NotNull(first.ExpiresAt);
+        Assert.Equal((first.ExpiresAt, (await _client.GetAsync<long>(_key)).ETag), (second.ExpiresAt, second.ETag));
+    }
+
+    [Fact]
+    public async Task Every_operation_of_the_builder_is_applied()
+    {
+        await _client.OverwriteAsync(_key, new { Old = "tea", Price = 0.1m, Note = "" });
+        var patch = new KeyPatch().Test("/old", "tea").Move("/old", "/name").Increment("/price", 0.2m).Copy("/price", "/list")
+            .Remove("/note").Add("/next", new Item("jam", 2)).Replace("/next/price", 3);
+
+        var result = await _client.PatchAsync(_key, patch);
+
+        Assert.Equal("""{"price":0.3,"name":"tea","list":0.3,"next":{"name":"jam","price":3}}""", result.Value?.GetRawText());
+        Assert.True(result.TryGetValue<Item>(out var item));
+        Assert.Equal(new Item("tea", result.GetDecimal()), item);
+    }
+
+    [Theory]
+    [MemberData(nameof(Forms))]
+    public async Task Merge_patch_sets_and_removes_members(Form form)
+    {
+        await _client.OverwriteAsync(_key, new Item("tea", 1));
+
+        Assert.True((await SendAsync(_client, form, KeyPatch.FromMergePatch("""{"name":null,"price":2}"""))).Applied);
+
+        Assert.Equal(new Item(null, 2), (await _client.GetAsync<Item>(_key)).Value);
+    }
+
+    [Theory]
+    [MemberData(nameof(Forms))]
+    public async Task Increment_whose_response_is_lost_counts_once(Form form)
+    {
+        var client = CreateClientThatLosesOneResponse(() => _client.IncrementAsync(_key, 10));
+
+        var result = await SendAsync(client, form, new KeyPatch().Increment(""), new() { CreateIfMissing = true });
+
+        Assert.Equal((1, 11), (result.GetInt64(), (await _client.GetAsync<int>(_key)).Value));
+    }
+
+    [Theory]
+    [MemberData(nameof(Forms))]
+    public async Task Rejection_whose_response_is_lost_is_returned_by_the_retry(Form form)
+    {
+        await _client.OverwriteAsync(_key, 1e37);
+        var client = CreateClientThatLosesOneResponse(() => _client.OverwriteAsync(_key, 0));
+
+        var result = await SendAsync(client, form, new KeyPatch().Increment("", 0.001m));
+
+        Assert.Equal(PatchFailureReasons.TooManyDigits, result.Reason);
+    }
+
+    [Theory]
+    [MemberData(nameof(Forms))]
+    public async Task Rejection_is_a_result_with_a_reason(Form form)
+    {
+        var patch = new KeyPatch().Increment("").Increment("", -5, min: 0);
+        Assert.Equal(PatchResult.NotFoundReason, (await SendAsync(_client, form, patch)).Reason);
+        var outdated = await _client.IncrementAsync(_key);
+        await _client.IncrementAsync(_key);
+
+        Assert.Equal(PatchResult.ConditionFailedReason, (await SendAsync(_client, form, patch, new() { ETag = outdated.ETag })).Reason);
+        Assert.Equal(new() { Reason = PatchFailureReasons.BelowMin, PatchOperation = 1 }, await SendAsync(_client, form, patch));
+        Assert.Equal(2, (await _client.GetAsync<int>(_key)).Value);
+    }
+
+    [Fact]
+    public async Task Identical_increments_in_a_retried_batch_each_count_once()
+    {
+        var batch = new KeyBatch();
+        BatchOperation<PatchResult>[] increments = [batch.Increment(_key), batch.Increment(_key)];
+
+        await CreateClientThatLosesOneResponse(() => Task.CompletedTask).BatchAsync(batch);
+
+        Assert.Equal([1L, 2L], increments.Select(increment => increment.Result.GetInt64()).Order());
+        Assert.Equal(2, (await _client.GetAsync<int>(_key)).Value);
+    }
+
+    [Fact]
+    public async Task Idempotency_key_of_the_caller_is_recognized_in_a_later_batch()
+    {
+        var once = new PatchOptions { IdempotencyKey = "order-17" };
+        await _client.IncrementAsync(_key, options: once);
+        var batch = new KeyBatch();
+        var fresh = batch.Increment(_key);
+        var repeated = batch.Increment(_key, options: once);
+
+        await _client.BatchAsync(batch);
+
+        Assert.Equal((2L, 1L), (fresh.Result.GetInt64(), repeated.Result.GetInt64()));
+    }
+
+    [Theory]
+    [InlineData(Form.Alone, 405, ProblemTypes.MethodNotAllowed, "The method is not allowed.")]
+    [InlineData(Form.Batch, 400, ProblemTypes.BadRequest, "Unknown property 'patch'.")]
+    [InlineData(Form.Transaction, 400, ProblemTypes.BadRequest, "Unknown property 'patch'.")]
+    public async Task Rejection_by_an_older_release_is_reported_as_not_supported_yet(Form form, int status, string type, string detail)
+    {
+        var problem = $$"""{"type":"{{type}}","status":{{status}},"detail":"{{detail}}"}""";
+        var client = store.Client(new InterceptingHandler((request, _) => Task.FromResult(new HttpResponseMessage
+        {
+            StatusCode = form == Form.Batch ? HttpStatusCode.OK : (HttpStatusCode)status,
+            Content = new StringContent(form == Form.Batch ? $$"""{"results":[{{problem}}]}""" : problem),
+            RequestMessage = request,
+        })));
+
+        var failure = await Assert.ThrowsAsync<DaprDynamoRequestException>(() => SendAsync(client, form, new KeyPatch().Increment("")));
+
+        Assert.Equal((ProblemTypes.NotSupportedYet, OperationOutcome.NotApplied), (failure.ProblemType, failure.Outcome));
+    }
+
+    private DaprDynamoClient CreateClientThatLosesOneResponse(Func<Task> beforeRetry)
+    {
+        var requests = 0;
+        return store.Client(new InterceptingHandler(async (_, send) =>
+        {
+            var response = await send();
+            var number = Interlocked.Increment(ref requests);
+            if (number > 1)
+            {
+                return response;
+            }
+
+            response.Dispose();
+            await beforeRetry();
+            throw new HttpRequestException(HttpRequestError.ResponseEnded);
+        }));
+    }
+
+    private async Task<PatchResult> SendAsync(DaprDynamoClient client, Form form, KeyPatch patch, PatchOptions? options = null)
+    {
+        if (form == Form.Alone)
+        {
+            return await client.PatchAsync(_key, patch, options);
+        }
+
+        if (form == Form.Batch)
+        {
+            var batch = new KeyBatch();
+            var batched = batch.Patch(_key, patch, options);
+            await client.BatchAsync(batch);
+            return batched.Result;
+        }
+
+        var transaction = new KeyTransaction();
+        transaction.Increment($"{_key}/other");
+        var patched = transaction.Patch(_key, patch, options);
+        var result = await client.TransactAsync(transaction);
+        Assert.Equal(result.Committed ? null : _key, result.RejectedKey);
+        return result.Committed ? patched.Result : new() { Reason = result.Reason, PatchOperation = result.PatchOperation };
+    }
+
+    private sealed record Item(string? Name, decimal Price);
+}
