@@ -9,8 +9,6 @@ namespace DaprDynamo.LocalCluster.Commands;
 /// <summary>The <c>put</c> command: writes a key's value.</summary>
 internal static class PutCommand
 {
-    private const string StandardInputArgument = "-";
-
     private const string HelpFooter =
         """
         By default, 'put' uses compare-and-swap to create the key or replace its value. If another client writes the key at the same time,
@@ -21,15 +19,7 @@ internal static class PutCommand
     internal static Command Create(CommandSet set)
     {
         var key = KeyArguments.CreateKeyArgument();
-        var value = new Argument<string?>("value")
-        {
-            Description =
-                "The value as JSON, such as 5, '[\"milk\"]' or '{\"size\":2}'. To read the value from standard input, omit it or pass '-'.",
-            Arity = ArgumentArity.ZeroOrOne,
-        };
-        var file = new Option<FileInfo>("--file") { Description = "Read the value from a file." }
-            .AcceptExistingOnly()
-            .Require(path => !Directory.Exists(path), path => $"--file needs a file, but '{path}' is a folder.");
+        var value = new InputArguments("value", "The value as JSON, such as 5, '[\"milk\"]' or '{\"size\":2}'.");
         var text = new Option<bool>("--text") { Description = "Treat the value as plain text instead of JSON." };
         var create = new Option<bool>("--create") { Description = "Write only if the key has no value (atomic create)." };
         var match = KeyArguments.CreateIfMatchOption("Write only if the key's ETag matches (see 'get --json').");
@@ -44,9 +34,9 @@ internal static class PutCommand
         var quorum = KeyArguments.CreateQuorumOption();
         var command = new CommandWithHelpFooter("put", "Writes the value of a key.", HelpFooter)
         {
-            key, value, file, text, create, match, overwrite, clock, ttl, expiresAt, noExpiry, quorum,
+            key, value.Text, value.File, text, create, match, overwrite, clock, ttl, expiresAt, noExpiry, quorum,
         };
-        command.RejectTogether(value, file, "Specify either a value or --file.");
+        command.RejectTogether(value.Text, value.File, "Specify either a value or --file.");
         command.Validators.Add(result =>
         {
             if (new Option[] { create, match, overwrite, clock }.Count(result.WasSpecified) > 1)
@@ -61,7 +51,7 @@ internal static class PutCommand
         });
         return set.ConfigureKeyApiCommand(command, isMutating: true, async run =>
         {
-            var input = await ReadValueTextAsync(run, run.ValueOf(value), run.ValueOf(file), run.ValueOf(text));
+            var input = await value.ReadAsync(run, run.ValueOf(text));
             ValueExpiry? expiry = run switch
             {
                 _ when run.ValueOf(ttl) is { } duration => ValueExpiry.After(duration),
@@ -82,32 +72,6 @@ internal static class PutCommand
             });
             return await PrintOutcomeAsync(run, write.Key, outcome);
         });
-    }
-
-    private static async Task<string> ReadValueTextAsync(Invocation run, string? value, FileInfo? file, bool isText)
-    {
-        if (file is not null)
-        {
-            await using var content = file.OpenRead();
-            return await ValueInput.ReadAsync(content, run.Stopping);
-        }
-
-        if (value is not (null or StandardInputArgument))
-        {
-            return value;
-        }
-
-        if (value is null && run.Terminal.IsStdinTerminal)
-        {
-            throw new ToolException("Specify a value, or pass '-' to read the value from standard input.", ExitCodes.BadArguments);
-        }
-
-        var read = run.Terminal.IsStdinTerminal
-            ? await run.Terminal.In.ReadToEndAsync(run.Stopping)
-            : await ValueInput.ReadAsync(run.Terminal.OpenInput(), run.Stopping);
-
-        // Remove the trailing line break from a text value, because 'echo' appends one that the user did not mean to store.
-        return isText && read.EndsWith('\n') ? read[..^1].TrimEnd('\r') : read;
     }
 
     private static async Task<int> PrintOutcomeAsync(Invocation run, string key, WriteOutcome outcome)

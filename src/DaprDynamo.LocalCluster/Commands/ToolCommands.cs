@@ -82,6 +82,8 @@ internal static class ToolCommands
             HostCommands.CreateStateStore(),
             GetCommand.Create(set),
             PutCommand.Create(set),
+            IncrementCommand.Create(set),
+            PatchCommand.Create(set),
             DeleteCommand.Create(set),
             ListCommand.Create(set),
             DuCommand.Create(set),

@@ -19,6 +19,10 @@ internal static class JsonResults
     {
         "get" => $"{KeyOutput}\n'values' is empty if the key has no value, and has several entries if there are siblings.",
         "put" => $"{KeyOutput}, which is the key's current state, plus \"written\".",
+        "increment" or "patch" => """
+            {"written","key","incremented":[...],"values":[...],"etag","expiresAt","reason","patchOperation"}
+            'values' can be null after a retry. If nothing was written, 'reason' is below-min, test-failed, not-found or the like.
+            """,
         "delete" => """{"key","deleted"}, plus "wouldDelete" with --dry-run. With --prefix: {"prefix","count","deleted"}""",
         "list" => $$"""
             ["key",...]

@@ -28,6 +28,9 @@ internal sealed record CommandForm(Func<Trial, string[]> Arguments, Func<Trial, 
 /// </summary>
 internal sealed record CommandSpec(Dictionary<string, OptionSpec> Options, params CommandForm[] Forms)
 {
+    /// <summary>Returns the JSON that the test keys hold before the command runs; null for <see cref="Trial.OldValue"/>.</summary>
+    public Func<Trial, string>? StoredValue { get; init; }
+
     /// <summary>Groups of options of which at most one is allowed.</summary>
     public string[][] Exclusive { get; init; } = [];
 

@@ -28,6 +28,8 @@ internal static partial class CommandSpecs
         ["start"] = Start(),
         ["get"] = Get(),
         ["put"] = Put(),
+        ["increment"] = Increment(),
+        ["patch"] = Patch(),
         ["delete"] = Delete(),
         ["list"] = List(),
         ["du"] = Du(),

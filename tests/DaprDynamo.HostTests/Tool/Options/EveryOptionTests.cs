@@ -162,7 +162,7 @@ public sealed class EveryOptionTests(RecordingNode node) : IClassFixture<Recordi
     /// <returns>The options that took effect; empty if the tool rejected the combination, as the specification requires.</returns>
     private async Task<string[]> TryAsync(string command, CommandSpec spec, CommandForm form, string[] options)
     {
-        using var trial = await ArrangeAsync(options);
+        using var trial = await ArrangeAsync(options, spec.StoredValue);
         string[] arguments =
         [
             .. Words(command),
@@ -188,10 +188,10 @@ public sealed class EveryOptionTests(RecordingNode node) : IClassFixture<Recordi
         return options;
     }
 
-    private async Task<Trial> ArrangeAsync(string[] options)
+    private async Task<Trial> ArrangeAsync(string[] options, Func<Trial, string>? storedValue = null)
     {
         var trial = new Trial(node);
-        await trial.ArrangeAsync(options);
+        await trial.ArrangeAsync(options, storedValue);
         return trial;
     }
 }

@@ -68,13 +68,14 @@ internal sealed class Trial(RecordingNode node) : IDisposable
         Requests.Where(request => request.Path.StartsWith(path, StringComparison.Ordinal));
 
     /// <summary>Creates the keys and files that the command needs.</summary>
-    public async Task ArrangeAsync(IReadOnlyCollection<string> options)
+    public async Task ArrangeAsync(IReadOnlyCollection<string> options, Func<Trial, string>? storedValue = null)
     {
         Options = options;
         Position = Has("--from") ? await node.Client.GetWatchPositionAsync() : null;
+        var value = storedValue?.Invoke(this) ?? (Has("--decode") ? OldValueInEnvelope : OldValue);
         foreach (var name in Has("--create") ? "bc" : "abc")
         {
-            await node.Client.CreateAsync(Prefix + name, JsonElement.Parse(Has("--decode") ? OldValueInEnvelope : OldValue));
+            await node.Client.CreateAsync(Prefix + name, JsonElement.Parse(value));
         }
 
         Before = await node.Client.GetAsync<JsonElement>(Key);
