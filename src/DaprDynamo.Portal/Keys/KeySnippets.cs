@@ -68,6 +68,11 @@ public static class KeySnippets
         curl -X PUT '{{url}}'{{header}} \
           -H 'Content-Type: application/json' \
           -d '{"value": {"any": "JSON"}, "clock": "CLOCK FROM THE READ"}'
+
+        # Atomically increment one member, and set another.
+        curl -X PATCH '{{url}}'{{header}} \
+          -H 'Content-Type: {{PatchApi.JsonPatchMediaType}}' \
+          -d '[{"op": "increment", "path": "/count", "value": 1}, {"op": "add", "path": "/state", "value": "open"}]'
         """;
 
     private static string CreateCSharpSnippet(string key, string address, bool needsToken) => $$"""
@@ -81,6 +86,10 @@ public static class KeySnippets
 
         // If another client writes concurrently, the function is called again with the new values.
         await client.UpdateAsync<JsonElement>({{Quote(key)}}, values => Merge(values));
+
+        // Change parts of the value atomically, without reading it.
+        var counted = await client.IncrementAsync({{Quote(key)}}, 1, "/count");
+        var patched = await client.PatchAsync({{Quote(key)}}, new KeyPatch().Add("/state", "open"));
         """;
 
     private static string JavaScript(string url, bool needsToken)
@@ -96,6 +105,12 @@ public static class KeySnippets
               method: "PUT",
               headers: { "Content-Type": "application/json"{{write}} },
               body: JSON.stringify({ value: { any: "JSON" }, clock }),
+            });
+
+            await fetch(url, {
+              method: "PATCH",
+              headers: { "Content-Type": "{{PatchApi.JsonPatchMediaType}}"{{write}} },
+              body: JSON.stringify([{ op: "increment", path: "/count", value: 1 }, { op: "add", path: "/state", value: "open" }]),
             });
             """;
     }

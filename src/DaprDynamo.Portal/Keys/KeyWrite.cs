@@ -30,8 +30,8 @@ public sealed record KeyWrite(string Key, string NodeId, DateTimeOffset At, int 
     // A transaction's event names its anchor, which it may have deleted or only checked.
     private static IEnumerable<KeyWrite> WritesOf(RequestTrace trace) =>
         trace.Request is { IsTransaction: true, Status: RequestStatus.Written, Transaction.Keys: { } keys }
-            ? keys.Where(static listed => listed.Verb is "put" or "delete")
-                .Select(listed => new KeyWrite(listed.Key, trace.NodeId, trace.At, Siblings: listed.Verb == "put" ? 1 : 0))
+            ? keys.Where(static listed => listed.Verb is "put" or "patch" or "delete")
+                .Select(listed => new KeyWrite(listed.Key, trace.NodeId, trace.At, Siblings: listed.Verb == "delete" ? 0 : 1))
             : OperationsOf(trace).Select(Of).OfType<KeyWrite>();
 
     /// <summary>Returns the write that an operation made; null if it wrote nothing, or its outcome is unknown.</summary>

@@ -27,6 +27,13 @@ public sealed class KeyWriteTests
         KeyWrite.LatestOf([TestRequests.Trace(("node-1", WholeRequests.Transaction()))], 5).Select(write => (write.Key, write.Siblings)));
 
     [Fact]
+    public void Patch_in_a_transaction_is_a_write_that_leaves_one_value()
+    {
+        var transaction = WholeRequests.Transaction() with { Transaction = new([new("a", "patch")], OmittedKeys: 0) };
+        Assert.Equal(1, Assert.Single(KeyWrite.LatestOf([TestRequests.Trace(("node-1", transaction))], 5)).Siblings);
+    }
+
+    [Fact]
     public void LatestOf_returns_only_the_newest_traced_write_of_each_key()
     {
         var first = TestRequests.Trace(("node-1", TestRequests.Put(1)));

@@ -18,6 +18,7 @@ public sealed class BatchChangesTests
     [InlineData("""{"operations":[{"get":"a","ttl":1},5,{"put":"b","ttl":1}]}""", "put key b")]
     [InlineData("""{"operations":[5,{}]}""", null)]
     [InlineData("""{"operations":5}""", null)]
+    [InlineData("""{"operations":[{"patch":"a","mergePatch":{}}]}""", "patch key a")]
     [InlineData("[]", null)]
     [InlineData("not JSON", null)]
     public void Audit_entry_of_a_batch_lists_its_first_few_write_operations(string body, string? expected) =>

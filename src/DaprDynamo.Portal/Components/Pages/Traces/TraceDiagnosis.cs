@@ -20,6 +20,8 @@ public sealed record TraceDiagnosis(Tone Tone, string Text)
         var (tone, reason) = trace switch
         {
             { HasFailedCondition: true } => (Tone.Unknown, "a condition was not met, so the transaction changed nothing"),
+            { Request: { Rows: null, Verb: "patch", Status: RequestStatus.ConditionFailed } } =>
+                (Tone.Unknown, "a condition was not met or an operation could not be applied, so the patch changed nothing"),
             { Request.Rows: null } when TraceLabels.IsExplainedByKeyOperation(trace) => DescribeKeyOperation(trace),
             _ => DescribeWholeRequest(trace),
         };
