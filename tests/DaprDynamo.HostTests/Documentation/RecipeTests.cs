@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net;
 using System.Text.RegularExpressions;
 using DaprDynamo.Client;
 using DaprDynamo.HostTests.Testing;
@@ -23,15 +24,15 @@ public sealed partial class RecipeTests : IAsyncLifetime
     // The blocks that cannot run alone, each by a text that only it contains, and the test that runs it or the reason why none does.
     private static readonly Dictionary<string, string> RunElsewhere = new(StringComparer.Ordinal)
     {
-        ["class Counters("] = nameof(Retry_safe_counter_counts_a_repeated_id_once),
+        ["AddEndpointFilter"] = nameof(Rate_limiter_rejects_requests_over_the_limit_until_the_window_ends),
         ["GetWatchPositionAsync"] = nameof(Watch_recipe_survives_a_start_during_an_outage),
         ["WebApplicationFactory<Program>"] = "TestingPackageTests, because the factory needs an application project",
     };
 
     private static readonly string[] ShopPrefixes =
     [
-        "carts/", "visits", "likes", "shop/", "cache/", "data-protection-keys", "orders/", "accounts/", "users/", "emails/", "locks/",
-        "reports/",
+        "carts/", "visits", "stock/", "shop/", "cache/", "data-protection-keys", "orders/", "accounts/", "users/", "emails/", "locks/",
+        "reports/", "limits/",
     ];
 
     private DaprDynamoTestCluster _cluster = null!;
@@ -108,29 +109,42 @@ public sealed partial class RecipeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Both_documented_counter_examples_increment_the_counter_by_one()
+    public async Task Counter_example_increments_the_counter_by_one()
     {
-        var increments = Recipe("Counter")[..2];
+        await new CSharpExample(Recipe("Counter")[0]).RunAsync(Shop);
 
-        await Task.WhenAll(increments.Select(code => new CSharpExample(code).RunAsync(Shop)));
-
-        Assert.Equal(2, (await Shop.GetAsync<long>("visits")).Value);
+        Assert.Equal(1, (await Shop.GetAsync<long>("visits")).Value);
     }
 
     [Fact]
-    public async Task Retry_safe_counter_counts_a_repeated_id_once()
+    public async Task Stock_examples_sell_and_move_only_what_is_left()
     {
-        const string caller = """
-            foreach (var id in new[] { "a", "b", "a" })
-            {
-                await new Counters(client).IncrementAsync("likes", id);
-            }
+        await Shop.IncrementAsync("stock/tea", 8, "/left");
+        var example = new CSharpExample(string.Join('\n', Recipe("Stock")));
 
-            testResult = (await client.GetAsync<Counter>("likes")).Value.Total;
+        await example.RunAsync(Shop);
+        await example.RunAsync(Shop);
 
-            """;
+        Assert.Equal("""{"left":1,"sold":2}""", (await Shop.GetAsync<object>("stock/tea")).Value.ToString());
+        Assert.Equal("""{"left":5}""", (await Shop.GetAsync<object>("stock/outlet/tea")).Value.ToString());
+    }
 
-        Assert.Equal(2L, await new CSharpExample(caller + Recipe("Counter")[2]).RunAsync(Shop));
+    [Fact]
+    public async Task Rate_limiter_rejects_requests_over_the_limit_until_the_window_ends()
+    {
+        // A longer window cannot expire on a slow machine.
+        var code = Recipe("Rate limiter")[0].Replace("FromMinutes", "FromHours", StringComparison.Ordinal);
+        var example = new CSharpExample($"testResult = app = builder.Build();\n{code}");
+        await using var app = (WebApplication)(await example.RunAsync(Shop, CreateBuilder()))!;
+        await app.StartAsync();
+        using var browser = new HttpClient { BaseAddress = new(app.Urls.Single()), Timeout = TestTimeout.Max };
+        await browser.GetStringAsync("/search");
+        await Shop.IncrementAsync("limits/127.0.0.1", 98);
+
+        Assert.Equal("Found.", await browser.GetStringAsync("/search"));
+        Assert.Equal(HttpStatusCode.TooManyRequests, (await browser.GetAsync("/search")).StatusCode);
+        await _cluster.AdvanceTimeAsync(TimeSpan.FromHours(1));
+        Assert.Equal("Found.", await browser.GetStringAsync("/search"));
     }
 
     [Fact]
@@ -154,7 +168,7 @@ public sealed partial class RecipeTests : IAsyncLifetime
             await example.RunAsync(Shop);
         }
 
-        Assert.Equal(10, (await Shop.GetAsync<int>("accounts/bo")).Value);
+        Assert.Equal(15, (await Shop.GetAsync<int>("accounts/bo")).Value);
         Assert.Equal(17, (await Shop.GetAsync<int>("emails/ann@example.com")).Value);
         Assert.Equal("All is well.", (await Shop.GetAsync<string>("reports/latest")).Value);
     }
