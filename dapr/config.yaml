@@ -75,7 +75,7 @@ spec:
         namespace: default
         operations:
           - name: /v1/**
-            httpVerb: ["GET", "HEAD", "POST", "PUT", "DELETE"]
+            httpVerb: ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"]
             action: allow
           # The client discovers the other nodes through this route, so failover works only if the route is allowed.
           - name: /nodes

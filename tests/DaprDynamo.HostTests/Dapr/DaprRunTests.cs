@@ -51,7 +51,7 @@ public class DaprRunTests
             .Select(rule => $"{rule.Verb} {policy[$"{rule.Operation}.name"]}");
 
         // Expect no separate rule for /v1, the route of listings, batches and watches, because in Dapr /v1/** also matches it.
-        string[] verbs = ["GET", "HEAD", "POST", "PUT", "DELETE"];
+        string[] verbs = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"];
         Assert.Equal([.. verbs.Select(verb => $"{verb} {KeyApi.Path}/**"), $"GET {KeyApi.NodesPath}"], allowed);
     }
 }
