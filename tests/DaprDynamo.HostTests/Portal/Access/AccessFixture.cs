@@ -109,7 +109,8 @@ public sealed class AccessFixture : IAsyncLifetime
     {
         var address = new Uri(caller.Address.GetLeftPart(UriPartial.Authority) + target, UnnormalizedUri);
         using var request = new HttpRequestMessage(new HttpMethod(method), address);
-        request.Content = json is null ? null : new StringContent(json, Encoding.UTF8, "application/json");
+        var mediaType = request.Method == HttpMethod.Patch ? "application/merge-patch+json" : "application/json";
+        request.Content = json is null ? null : new StringContent(json, Encoding.UTF8, mediaType);
         foreach (var (name, value) in caller.Headers)
         {
             request.Headers.TryAddWithoutValidation(name, value);

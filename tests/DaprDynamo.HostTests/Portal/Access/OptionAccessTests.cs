@@ -34,13 +34,18 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
             putKey: key, quorum, encoding, overwrite, ttl, If-Match, If-None-Match, Idempotency-Key
             putKey: X-Dynamo-Not-After
             deleteKey: key, quorum, encoding, clock, If-Match, If-None-Match, Idempotency-Key, X-Dynamo-Not-After
+            patchKey: key, quorum, encoding, ttl, If-Match, If-None-Match, Idempotency-Key, X-Dynamo-Not-After
+            patchKey: create, initialTtl
             deleteKeys: prefix, after, quorum, consistency
-            sendBatch: X-Dynamo-Not-After, create, put, delete
+            sendBatch: X-Dynamo-Not-After, create, put, patch, delete
         reads: everyone
             getKey: key, quorum, encoding, consistency, wait, If-None-Match, If-Match
             listKeys: prefix, after, limit, values, allReplicas, quorum, consistency, delimiter
             listKeys: sizes
             deleteKeys: dryRun
+        reads: program at node, allowed origin, operator, own page, sidecar
+        rejected: viewer, read-only portal, page at node, page at portal, page with cookie, page at sidecar
+            sendBatch: get.jsonPatch, get.mergePatch, get.createIfMissing, get.initialTtl
         reads: program at node, allowed origin, operator, own page, sidecar, viewer, read-only portal
         rejected: page at node, page at portal, page with cookie, page at sidecar
             sendBatch: Idempotency-Key, quorum, consistency, overwrite, ttl, get, check, get.quorum
@@ -50,7 +55,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
     private const string BatchGetPrefix = "get.";
     private const int OptionsPerLine = 8;
 
-    private static readonly string[] BatchVerbs = ["get", "create", "put", "delete", "check"];
+    private static readonly string[] BatchVerbs = ["get", "create", "put", "patch", "delete", "check"];
 
     [Fact]
     [Trait("Tier", "Second")]
@@ -107,9 +112,10 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
         "key" or "prefix" => key,
         "after" => key[..^1],
         "quorum" or "wait" or "limit" or "value" => 1,
-        "ttl" => 90_000,
+        "ttl" or "initialTtl" => 90_000,
+        "jsonPatch" or "mergePatch" => Array.Empty<int>(),
         KeyApi.NotAfterHeader => long.MaxValue,
-        "overwrite" or "values" or "sizes" or "allReplicas" or "dryRun" => true,
+        "overwrite" or "values" or "sizes" or "allReplicas" or "dryRun" or "create" or "createIfMissing" => true,
         "delimiter" => "/",
         "encoding" => "base64url",
         "consistency" => "strong",
@@ -126,6 +132,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
         {
             "create" => new() { [option] = $"{key}-new", ["value"] = 2 },
             "put" => new() { [option] = key, ["value"] = 2, ["clock"] = state.Clock },
+            "patch" => new() { [option] = key, ["mergePatch"] = 2 },
             "delete" => new() { [option] = key },
             KeyApi.NotAfterHeader => new() { ["delete"] = key, ["ifMatch"] = state.ETag },
             "check" => new() { [option] = key, ["ifMatch"] = state.ETag },
@@ -181,6 +188,7 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
 
         // Send allReplicas together with values. Alone it is a bad request for every caller, which shows nothing about their rights.
         query += option == "allReplicas" ? "values=true&" : "";
+        query += option == "initialTtl" ? "create=true&" : "";
         if (option == KeyApi.NotAfterHeader && operation.Id != "sendBatch")
         {
             // Only a linearizable write takes a time limit.
