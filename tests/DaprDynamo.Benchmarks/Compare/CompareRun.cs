@@ -121,7 +121,8 @@ internal sealed class CompareRun(CompareOptions options)
         var before = await Task.WhenAll(systems.Select(static system => system.ReadUsageAsync()));
         var tallies = await InterleavedLoad.MeasureAsync(
             systems.ConvertAll<Func<TimeSpan, Task<RequestStatistics>>>(system => duration => system.SendAsync(requests, duration)),
-            TimeSpan.FromSeconds(options.Seconds));
+            TimeSpan.FromSeconds(options.Seconds),
+            takesOneTurn: requests == Workload.Increments);
         var after = await Task.WhenAll(systems.Select(static system => system.ReadUsageAsync()));
         foreach (var (index, system) in systems.Index())
         {

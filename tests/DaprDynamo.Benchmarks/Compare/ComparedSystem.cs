@@ -77,6 +77,7 @@ internal sealed class ComparedSystem(string name, StoreLoad load, Func<ResourceU
         Workload.Conditional or Workload.OneKey => SupportsWrites && load.SupportsConditionalWrites,
         Workload.Transactions => SupportsWrites && load.SupportsTransactions,
         Workload.Renewals or Workload.HotRenewals => SupportsWrites && load.SupportsRenewals,
+        Workload.Increments => load.SupportsIncrements,
         _ => SupportsWrites && load.SupportsSessions,
     };
 
@@ -100,6 +101,7 @@ internal sealed class ComparedSystem(string name, StoreLoad load, Func<ResourceU
         Workload.HotOverwrites => load.MeasureSessionsAsync(duration, static client => client.OverwriteAsync(usesSharedKey: true)),
         Workload.HotStrongGets => load.MeasureSessionsAsync(duration, static client => client.GetStrongAsync(usesSharedKey: true)),
         Workload.HotRenewals => load.MeasureSessionsAsync(duration, static client => client.RenewAsync(usesSharedKey: true)),
+        Workload.Increments => load.MeasureIncrementsAsync(duration),
         _ => throw new ArgumentOutOfRangeException(nameof(requests)),
     };
 

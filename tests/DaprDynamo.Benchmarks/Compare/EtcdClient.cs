@@ -10,7 +10,7 @@ namespace DaprDynamo.Benchmarks.Compare;
 /// A benchmark client for etcd. It uses etcd's default, linearizable reads. A conditional write is a transaction that compares the key's
 /// version.
 /// </summary>
-internal sealed class EtcdClient(Uri member, int number, int keys, string value) : ITransactionClient, ISessionClient
+internal sealed class EtcdClient(Uri member, int number, int keys, string value) : ITransactionClient, ISessionClient, ICounterClient
 {
     private static readonly ByteString SharedKey = ByteString.CopyFromUtf8("load/shared");
     private static readonly ByteString SharedSessionKey = ByteString.CopyFromUtf8("session/shared");
@@ -108,6 +108,9 @@ internal sealed class EtcdClient(Uri member, int number, int keys, string value)
         while (!isWritten);
         return 200;
     });
+
+    /// <summary>The key's version serves as the count.</summary>
+    public Task<int> IncrementAsync() => CompareAndSwapSharedKeyAsync();
 
     /// <inheritdoc/>
     public Task<int> TransactOnOwnKeysAsync() => TryAsync(async () =>

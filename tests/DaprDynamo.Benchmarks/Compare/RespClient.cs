@@ -7,7 +7,7 @@ using DaprDynamo.Benchmarks.Load;
 namespace DaprDynamo.Benchmarks.Compare;
 
 /// <summary>A client of a store that speaks the Redis protocol.</summary>
-internal sealed class RespClient(int port, int number, int keys, string value) : IStoreClient
+internal sealed class RespClient(int port, int number, int keys, string value) : ICounterClient
 {
     private readonly Socket _socket = Connect(port);
     private readonly byte[] _buffer = new byte[value.Length + 64];
@@ -33,6 +33,9 @@ internal sealed class RespClient(int port, int number, int keys, string value) :
     public Task<int> GetAsync() => SendAsync(_found, "GET", NextKey());
 
     /// <inheritdoc/>
+    public Task<int> IncrementAsync() => SendAsync(":"u8.ToArray(), "INCR", "counter");
+
+    /// <inheritdoc/>
     public void Dispose() => _socket.Dispose();
 
     private static Socket Connect(int port)
@@ -54,7 +57,7 @@ internal sealed class RespClient(int port, int number, int keys, string value) :
 
         await _socket.SendAsync(Encoding.ASCII.GetBytes(request.ToString()));
         var received = 0;
-        while (received < expected.Length)
+        while (received < expected.Length || _buffer[received - 1] != '\n')
         {
             var more = await _socket.ReceiveAsync(_buffer.AsMemory(received));
             received += more;

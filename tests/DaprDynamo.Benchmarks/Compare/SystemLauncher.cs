@@ -105,7 +105,9 @@ internal sealed class SystemLauncher(CompareOptions options, int connections)
     {
         // The quotes of the JSON string count towards the size of the value.
         var client = TypedKeyClient.Connect(http, addresses);
-        return new([.. Enumerable.Range(0, connections).Select(number => new TypedKeyClient(client, number, KeysPerClient, Value[2..]))]);
+        var clients = Enumerable.Range(0, connections).Select(number =>
+            new TypedKeyClient(client, number, KeysPerClient, Value[2..]) { OwnClient = TypedKeyClient.Connect(http, addresses) });
+        return new([.. clients]);
     }
 
     private async Task<ComparedSystem> StartBareAsync()

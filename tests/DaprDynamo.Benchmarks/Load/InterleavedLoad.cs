@@ -11,16 +11,18 @@ internal static class InterleavedLoad
     /// <summary>Measures each load for the given total time.</summary>
     /// <param name="loads">Functions that each send requests for a given time.</param>
     /// <param name="duration">How long each load runs in all.</param>
+    /// <param name="takesOneTurn">For contended retry loops, which take seconds to end, with ever fewer rivals.</param>
     /// <returns>The statistics of each load.</returns>
     public static async Task<IReadOnlyList<RequestStatistics>> MeasureAsync(
-        IReadOnlyList<Func<TimeSpan, Task<RequestStatistics>>> loads, TimeSpan duration)
+        IReadOnlyList<Func<TimeSpan, Task<RequestStatistics>>> loads, TimeSpan duration, bool takesOneTurn = false)
     {
+        var turnDuration = takesOneTurn ? duration : TurnDuration;
         var turns = loads.Select(static _ => new List<RequestStatistics>()).ToList();
-        for (var elapsed = TimeSpan.Zero; elapsed < duration; elapsed += TurnDuration)
+        for (var elapsed = TimeSpan.Zero; elapsed < duration; elapsed += turnDuration)
         {
             foreach (var (index, sendAsync) in loads.Index())
             {
-                turns[index].Add(await sendAsync(TurnDuration));
+                turns[index].Add(await sendAsync(turnDuration));
             }
         }
 

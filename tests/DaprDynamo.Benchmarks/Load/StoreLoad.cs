@@ -25,6 +25,9 @@ internal sealed class StoreLoad(IReadOnlyList<IStoreClient> clients) : IDisposab
     /// <summary>Whether the clients support renewals.</summary>
     public bool SupportsRenewals { get; } = clients.All(static client => client is ISessionClient { SupportsRenewals: true });
 
+    /// <summary>Whether the clients support increments.</summary>
+    public bool SupportsIncrements { get; } = clients.All(static client => client is ICounterClient);
+
     /// <summary>The number of keys in each batch, or null if the clients do not support batches.</summary>
     public int? BatchSize { get; } = (clients[0] as IBatchClient)?.BatchSize;
 
@@ -90,6 +93,10 @@ internal sealed class StoreLoad(IReadOnlyList<IStoreClient> clients) : IDisposab
     public Task<RequestStatistics> MeasureContendedCasAsync(TimeSpan duration) =>
         MeasureAsync(
             duration, rate: null, static (client, _) => ((IConditionalClient)client).CompareAndSwapSharedKeyAsync(), MaxContendingClients);
+
+    /// <summary>Measures increments of one key by all clients.</summary>
+    public Task<RequestStatistics> MeasureIncrementsAsync(TimeSpan duration) =>
+        MeasureAsync(duration, rate: null, static (client, _) => ((ICounterClient)client).IncrementAsync());
 
     /// <summary>Measures transactions without contention.</summary>
     public Task<RequestStatistics> MeasureTransactionsAsync(TimeSpan duration) =>

@@ -1,4 +1,5 @@
 using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Benchmarks.Load;
 
@@ -7,7 +8,8 @@ namespace DaprDynamo.Benchmarks.Load;
 /// <param name="number">The client's number, from which its keys are derived.</param>
 /// <param name="keys">The number of keys.</param>
 /// <param name="value">The value of every key.</param>
-internal sealed class TypedKeyClient(DaprDynamoClient client, int number, int keys, string value) : ITransactionClient, ISessionClient
+internal sealed class TypedKeyClient(DaprDynamoClient client, int number, int keys, string value)
+    : ITransactionClient, ISessionClient, ICounterClient
 {
     private const string SharedKey = "load/shared";
     private const string SharedSessionKey = "session/shared";
@@ -17,6 +19,10 @@ internal sealed class TypedKeyClient(DaprDynamoClient client, int number, int ke
     private string? _sharedTag;
     private int _next;
     private int _createdCount;
+    private bool _hasPatches = true;
+
+    /// <summary>The client for increments. A shared one would queue its updates of a key, which separate processes cannot.</summary>
+    public DaprDynamoClient? OwnClient { get; init; }
 
     public bool SupportsRenewals => false;
 
@@ -69,6 +75,26 @@ internal sealed class TypedKeyClient(DaprDynamoClient client, int number, int ke
         }
         while (!result.Replaced);
         return 200;
+    });
+
+    public Task<int> IncrementAsync() => TryAsync(async () =>
+    {
+        var own = OwnClient ?? client;
+        if (!_hasPatches)
+        {
+            await own.UpdateAsync<long>("counter", static values => values.SingleOrDefault() + 1, maxTries: int.MaxValue);
+            return 200;
+        }
+
+        try
+        {
+            return (await own.IncrementAsync("counter")).Applied ? 200 : 409;
+        }
+        catch (DaprDynamoException failure) when (failure.ProblemType == ProblemTypes.NotSupportedYet)
+        {
+            _hasPatches = false;
+            return await IncrementAsync();
+        }
     });
 
     public Task<int> TransactOnOwnKeysAsync() => TryAsync(async () =>

@@ -61,6 +61,7 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
         yield return Row("Delete", PrepareDeleteAsync);
         yield return Row("Conditional create", PrepareConditionalCreateAsync);
         yield return Row("Conditional write", PrepareConditionalWriteAsync);
+        yield return Row("Increment", PrepareIncrementAsync);
         yield return Row("Overwrite of a new key", PrepareFirstOverwriteAsync);
         yield return Row("Overwrite", () => PrepareOverwriteAsync(_client, NewKey(), earlierCount: 2));
         yield return Row("Overwrite, after one of another key", PrepareOverwriteInTurnAsync);
@@ -207,6 +208,13 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
         var key = NewKey();
         var etag = (await _client.TryCreateAsync(key, Value)).Current.ETag!;
         return async () => Assert.True((await _client.TryReplaceAsync(key, Value, etag)).Replaced);
+    }
+
+    private async Task<Func<Task>> PrepareIncrementAsync()
+    {
+        var key = NewKey();
+        await _client.IncrementAsync(key);
+        return async () => Assert.Equal(2, (await _client.IncrementAsync(key)).GetInt64());
     }
 
     private static async Task<Func<Task>> PrepareOverwriteAsync(DaprDynamoClient client, string key, int earlierCount)

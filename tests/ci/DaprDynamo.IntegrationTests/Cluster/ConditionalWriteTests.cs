@@ -9,7 +9,7 @@ namespace DaprDynamo.IntegrationTests.Cluster;
 
 /// <summary>
 /// Many clients send conditional writes while nodes are killed and restarted. Of the writes that expect the same version, only one may
-/// succeed.
+/// succeed. Patches run beside them.
 /// </summary>
 [Collection(FiveNodes.Name)]
 public sealed class ConditionalWriteTests(FiveNodes nodes, ITestOutputHelper output) : ClusterTest(nodes, output)
@@ -32,14 +32,8 @@ public sealed class ConditionalWriteTests(FiveNodes nodes, ITestOutputHelper out
 
         try
         {
-            foreach (var node in Nodes.Cluster.Nodes)
-            {
-                await WaitForIncrementsAsync(Volatile.Read(ref _acknowledged) + 2 * Clients, counting);
-                await Nodes.KillAsync(node);
-                await WaitForIncrementsAsync(Volatile.Read(ref _acknowledged) + Clients, counting);
-                await RestartUnderLightLoadAsync(node);
-            }
-
+            var patches = new PatchLoad(CreateClient(Nodes.Cluster.Http, new(TestSeed.Value)), $"{key}/") { ThrottleAsync = ThrottleAsync };
+            await patches.RunDuringAsync(() => KillEachNodeAsync(counting));
             await WaitForIncrementsAsync(Increments, counting);
         }
         finally
@@ -70,6 +64,23 @@ public sealed class ConditionalWriteTests(FiveNodes nodes, ITestOutputHelper out
     private static Task<ApiTestResponse> CreateAsync(KeyApi api, string key, string value) =>
         api.SendAsync(HttpMethod.Post, KeyApi.PathOf(key), $$"""{"value":{{value}}}""", ("If-None-Match", "*"));
 
+    private async Task KillEachNodeAsync(Task counting)
+    {
+        foreach (var node in Nodes.Cluster.Nodes)
+        {
+            await WaitForIncrementsAsync(Volatile.Read(ref _acknowledged) + 2 * Clients, counting);
+            await Nodes.KillAsync(node);
+            await WaitForIncrementsAsync(Volatile.Read(ref _acknowledged) + Clients, counting);
+            await RestartUnderLightLoadAsync(node);
+        }
+    }
+
+    private DaprDynamoClient CreateClient(HttpClient http, Random random) => new(http, new DaprDynamoClientOptions
+    {
+        Nodes = [.. Nodes.Cluster.Nodes.Select(static node => node.Address.GetLeftPart(UriPartial.Authority)).OrderBy(_ => random.Next())],
+        TimeoutMs = LongTimeouts.ClientTimeoutMs,
+    });
+
     private Task WaitForIncrementsAsync(int minAcknowledged, Task counting) => Poll.UntilAsync(
         () =>
         {
@@ -87,15 +98,7 @@ public sealed class ConditionalWriteTests(FiveNodes nodes, ITestOutputHelper out
     private async Task IncrementRepeatedlyAsync(string key, Random random, CancellationToken stop)
     {
         using var http = new HttpClient(new SocketsHttpHandler());
-        var client = new DaprDynamoClient(http, new DaprDynamoClientOptions
-        {
-            Nodes =
-            [
-                .. Nodes.Cluster.Nodes.Select(static node => node.Address.GetLeftPart(UriPartial.Authority))
-                    .OrderBy(_ => random.Next()),
-            ],
-            TimeoutMs = LongTimeouts.ClientTimeoutMs,
-        });
+        var client = CreateClient(http, random);
         while (!stop.IsCancellationRequested)
         {
             await ThrottleAsync();

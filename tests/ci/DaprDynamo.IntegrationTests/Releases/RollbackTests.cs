@@ -8,7 +8,7 @@ using Xunit.Abstractions;
 
 namespace DaprDynamo.IntegrationTests.Releases;
 
-/// <summary>Moves a cluster between the previous release and this one, node by node, under counters and transfers.</summary>
+/// <summary>Moves a cluster between the previous release and this one, node by node, under counters, transfers and patches.</summary>
 [Trait("Check", "Release")]
 public sealed class RollbackTests(ITestOutputHelper output)
 {
@@ -24,9 +24,10 @@ public sealed class RollbackTests(ITestOutputHelper output)
         var client = new DaprDynamoClient(cluster.Http, new DaprDynamoClientOptions { Nodes = addresses, TimeoutMs = 60_000 });
         var bank = new BankLoad(client, output);
         var counters = new CounterLoad(client);
+        var patches = new PatchLoad(client, "patched/");
         var nodes = cluster.Nodes;
 
-        await counters.RunDuringAsync(() => bank.RunDuringAsync(async () =>
+        await patches.RunDuringAsync(() => counters.RunDuringAsync(() => bank.RunDuringAsync(async () =>
         {
             await InstallAsync(Current, nodes[0], nodes[1]);
             Assert.True(await CanRollBackAsync(nodes[0]));
@@ -35,12 +36,13 @@ public sealed class RollbackTests(ITestOutputHelper output)
             await InstallAsync(Held, [.. nodes]);
             Assert.True(await CanRollBackAsync(nodes[0]));
             await InstallAsync(previous, [.. nodes]);
+            Assert.Equal(0, patches.AppliedCount);
 
             await InstallAsync(Current, [.. nodes]);
             await Poll.UntilAsync(() => nodes.All(node => node.OutputContains("The upgrade is final")), () => cluster.Output(20));
             Assert.False(await CanRollBackAsync(nodes[0]));
             await WaitForProgressAsync();
-        }));
+        })));
 
         await bank.AssertBalancesMatchLedgerAsync();
         await nodes[0].StopAsync();
