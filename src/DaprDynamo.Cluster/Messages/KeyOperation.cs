@@ -32,6 +32,9 @@ public abstract record KeyOperation(Key Key, int? Quorum)
             ? further.Aggregate(sizeBytes, static (sum, sibling) => sum + sibling.Value.Length)
             : 0;
 
+    /// <summary>The size of the largest value that the operation's patches may compute; 0 if it has none.</summary>
+    internal virtual int MaxPatchedSizeBytes => (this as WriteKey)?.Patch?.MaxResultSizeBytes ?? 0;
+
     /// <summary>Whether the client's response can contain stored values. A put without a condition never returns any.</summary>
     internal virtual bool MayReturnValues => this is not WriteKey { Value: not null, Patch: null, Expected.IsAlwaysMet: true };
 

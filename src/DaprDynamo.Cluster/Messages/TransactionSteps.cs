@@ -60,6 +60,8 @@ internal abstract record EvaluatingStep(Key Key, ulong AttemptId, ulong StartOrd
 
     public override int ValuesSizeBytes => Operations.Sum(static operation => operation.Value.Length);
 
+    internal override int MaxPatchedSizeBytes => Operations.Max(static operation => operation.Patch?.MaxResultSizeBytes) ?? 0;
+
     internal override bool MayReturnValues => !Operations.All(static operation => operation.IsBlindPut);
 
     internal bool Replaces(TransactionRole? role) => role is Intent held && held.AttemptId == AttemptId && held.Id == Replacement?.IntentId;

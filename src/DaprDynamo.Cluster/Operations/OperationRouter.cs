@@ -152,7 +152,8 @@ internal sealed class OperationRouter(
                         // The sender reserves memory for the result and forwards the operation again. Only that attempt is traced.
                         return (TResult)attempt;
                     case NeedsMemory large:
-                        operation = operation with { RecordSizeBytes = large.RecordSizeBytes };
+                        // With less, a patch would lose its place in the queue again and again while others append to the value.
+                        operation = operation with { RecordSizeBytes = Math.Max(large.RecordSizeBytes, requested.MaxPatchedSizeBytes) };
                         attempt = await ExecuteOnLargeRecordAsync(operation, origin, cancellationToken);
                         break;
                     case MetPendingWrite pending:

@@ -10,6 +10,7 @@ internal enum BatchAction
 {
     End,
     Block,
+    Postpone,
     Retry,
     Load,
     Read,
@@ -27,7 +28,7 @@ internal enum BatchAction
 }
 
 /// <summary>The decision of a <see cref="BatchPlanner"/>.</summary>
-/// <param name="Plan">What to propose, or to respond from a read; null for any other action.</param>
+/// <param name="Plan">The plan to propose, to respond from, or whose excess to postpone; null for any other action.</param>
 /// <param name="Reply">The step's result, for <see cref="BatchAction.Reply"/>.</param>
 internal readonly record struct NextAction(BatchAction Action, ProposalPlan? Plan = null, PlannedResult Reply = default);
 
@@ -66,6 +67,11 @@ internal readonly struct BatchPlanner(
     private NextAction PlanReadsAndWrites()
     {
         var plan = Evaluate();
+        if (plan.ExcessPatchCount > 0)
+        {
+            return new(BatchAction.Postpone, plan);
+        }
+
         var needsLatestRecord = !plan.HasWrites || plan.DependsOnExpiry;
         if (needsLatestRecord && hasPredecessor)
         {

@@ -388,6 +388,12 @@ internal sealed class KeyProposer
         return EndBatch();
     }
 
+    private Stage Postpone(int patchCount)
+    {
+        _queue.PutBack(Batch.TakeNewestPatches(patchCount));
+        return new(Phase.Planning);
+    }
+
     private Stage FailBatch(OperationStatus status)
     {
         Batch.Operations.ForEach(queued => queued.Fail(status));
@@ -411,6 +417,7 @@ internal sealed class KeyProposer
         {
             BatchAction.End => EndBatch(),
             BatchAction.Block => Block(),
+            BatchAction.Postpone when next.Plan is { } plan => Postpone(plan.ExcessPatchCount),
             BatchAction.Retry => Retry(),
             BatchAction.Load => StartLoad(),
             BatchAction.Read => new(Phase.Reading, Rounds.Read()),

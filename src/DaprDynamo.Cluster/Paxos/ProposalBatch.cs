@@ -109,6 +109,14 @@ internal sealed class ProposalBatch(NodeContext node, ClusterView view, List<Que
         }
     }
 
+    /// <summary>Removes patches for a later batch. This one is shuffled, so taking its last ones could postpone a patch forever.</summary>
+    internal List<QueuedOperation> TakeNewestPatches(int count)
+    {
+        var newest = operations.Where(static each => each.MayBePostponed).OrderBy(static each => each.ArrivedAt).TakeLast(count).ToList();
+        operations.RemoveAll(newest.Contains);
+        return newest;
+    }
+
     internal void ReleaseMemory()
     {
         operations.ForEach(static queued => queued.ReleaseMemory());

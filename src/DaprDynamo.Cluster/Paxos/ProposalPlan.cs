@@ -67,11 +67,15 @@ internal readonly record struct PlannedResult(
 /// </summary>
 internal sealed class ProposalPlan
 {
+    /// <summary>Other keys wait while a plan is evaluated. This much takes tens of milliseconds.</summary>
+    private const long MaxPatchWorkBytes = 8 * 1024 * 1024;
+
     private readonly PlanContext _context;
     private readonly PlannedResult[] _results;
     private bool _hasWriteThatKeepsExpiry;
     private bool _hasRemovedExpiredValues;
     private bool _hasEvaluatedStep;
+    private long _patchWorkBytes;
 
     private ProposalPlan(PlanContext context, int count)
     {
@@ -93,6 +97,9 @@ internal sealed class ProposalPlan
     internal TransactionRole? Role { get; private set; }
 
     internal ReadOnlySpan<PlannedResult> Results => _results;
+
+    /// <summary>The number of patches that were too much work. If there are any, the plan is incomplete, and must not be used.</summary>
+    internal int ExcessPatchCount { get; private set; }
 
     internal bool HasWrites { get; private set; }
 
@@ -194,6 +201,12 @@ internal sealed class ProposalPlan
         RemoveValuesExpiredAt(_context.Now);
         for (var i = 0; i < batch.Count; i++)
         {
+            if (_patchWorkBytes > MaxPatchWorkBytes && batch[i].MayBePostponed)
+            {
+                ExcessPatchCount++;
+                continue;
+            }
+
             _results[i] = batch[i].Write is { } write ? EvaluateWrite(batch[i], write) : _results[i];
         }
 
@@ -226,6 +239,7 @@ internal sealed class ProposalPlan
 
         var dot = new Dot(_context.Actor, Math.Max(_context.LastDotCounter, NewRecord.Context.HighestCounterOf(_context.Actor)) + 1);
         var effect = KeyEffect.Of(operations, NewRecord, dot, _context.MayFillDotCounterGaps);
+        _patchWorkBytes += effect.PatchWorkBytes;
         if (effect.Patch is { IsFailure: false } && effect.Record.ValuesSizeBytes > queued.MaxRecordSizeBytes)
         {
             return (default, PlannedResult.WithoutMemory(queued, effect.Record.ValuesSizeBytes));
@@ -415,7 +429,7 @@ internal sealed class ProposalPlan
             Intent intent => new IntentWritten(intent.Id, window, NeedsNoCommit: effect.Write is null),
             _ => new Decided(),
         };
-        var shown = effect.IsRejected ? effect.Record : RecordFor(step, effect.Record);
+        var shown = effect is { IsRejected: true, Patch: null } ? effect.Record : RecordFor(step, effect.Record);
         var result = PlannedResult.OfStep(queued, reply, step.Operations.IsEmpty ? null : shown);
 
         // An intent has no effect by itself, so its failure never leaves the outcome unknown.

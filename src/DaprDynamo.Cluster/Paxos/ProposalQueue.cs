@@ -16,9 +16,6 @@ internal sealed class ProposalQueue(NodeContext node, ProposerState state)
     /// <summary>How long a step waits before it reports that. It is well below <see cref="OpenAttempts.MaxSilence"/>.</summary>
     internal static readonly TimeSpan WaitReportInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Each patch parses its key's whole value, and other keys wait while a batch is evaluated.</summary>
-    private const int MaxPatchedSizeBytesPerBatch = 4 * 1024 * 1024;
-
     private readonly List<QueuedOperation> _operations = [];
     private int _consideredCount;
 
@@ -58,7 +55,7 @@ internal sealed class ProposalQueue(NodeContext node, ProposerState state)
         _operations.Add(queued);
     }
 
-    /// <summary>Returns the operations of a batch that has found the key locked to the front of the queue.</summary>
+    /// <summary>Returns operations to the front of the queue, because their batch has found the key locked, or was too much work.</summary>
     internal void PutBack(List<QueuedOperation> blocked)
     {
         _operations.InsertRange(0, blocked);
@@ -85,14 +82,12 @@ internal sealed class ProposalQueue(NodeContext node, ProposerState state)
         var maxCount = step is null or Observe ? Math.Min(node.Options.Paxos.MaxOperationsPerProposal, _consideredCount - first) : 1;
         var batch = new List<QueuedOperation>(maxCount);
         var keptCount = first;
-        var patchedSizeBytes = 0;
         for (var i = first; i < _consideredCount; i++)
         {
             var queued = _operations[i];
-            if (batch.Count < maxCount && patchedSizeBytes < MaxPatchedSizeBytesPerBatch && queued.Step?.GetType() == step?.GetType())
+            if (batch.Count < maxCount && queued.Step?.GetType() == step?.GetType())
             {
                 batch.Add(queued);
-                patchedSizeBytes += queued.Write?.Patch is null ? 0 : queued.Operation.RecordSizeBytes;
                 continue;
             }
 

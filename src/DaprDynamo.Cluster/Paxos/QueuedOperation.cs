@@ -93,6 +93,9 @@ internal sealed class QueuedOperation : TaskCompletionSource<AttemptResult>
     /// <summary>When the operation will have been blocked for so long that its coordinator may have failed; null if it was not.</summary>
     internal Deadline? InquiryDueAt { get; set; }
 
+    /// <summary>Whether it is a patch that can wait for the next batch, which would make the dot of a proposed one look chosen.</summary>
+    internal bool MayBePostponed => Write?.Patch is not null && !WasProposed;
+
     internal bool IsCompleted => Task.IsCompleted;
 
     /// <summary>Returns whether the operation would store a value if the key had a given record.</summary>

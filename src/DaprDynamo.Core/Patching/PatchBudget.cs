@@ -11,14 +11,16 @@ public sealed class PatchBudget(long inputSizeBytes)
     private const long MaxSizeBytes = 48 * 1024 * 1024;
     private const int PassesOverInput = 32;
 
-    private long _remainingBytes = Math.Min(BaseSizeBytes + (PassesOverInput * inputSizeBytes), MaxSizeBytes);
+    private readonly long _limitBytes = Math.Min(BaseSizeBytes + (PassesOverInput * inputSizeBytes), MaxSizeBytes);
+
+    internal long SpentBytes { get; private set; }
 
     /// <summary>Call it before doing the work.</summary>
     /// <exception cref="PatchAbortedException">The budget is used up.</exception>
     internal void Spend(long sizeBytes)
     {
-        _remainingBytes -= sizeBytes;
-        if (_remainingBytes < 0)
+        SpentBytes += sizeBytes;
+        if (SpentBytes > _limitBytes)
         {
             throw new PatchAbortedException(PatchFailure.TooMuchWork);
         }

@@ -15,6 +15,9 @@ public readonly record struct KeyEffect(DottedVersionVectorSet Record, Dot? Writ
     /// <summary>The outcome of the patches; null if there is none, or if a condition was not met.</summary>
     public PatchOutcome? Patch { get; init; }
 
+    /// <summary>The part of their <see cref="PatchBudget"/> that the patches have spent.</summary>
+    public long PatchWorkBytes { get; init; }
+
     /// <summary>Whether a condition or a patch has failed.</summary>
     public bool IsRejected => RejectedNumber > 0;
 
@@ -46,7 +49,7 @@ public readonly record struct KeyEffect(DottedVersionVectorSet Record, Dot? Writ
                 (var outcome, value) = Apply(patch, record, budget);
                 if (outcome.IsFailure)
                 {
-                    return new(current, Write: null, operation.Number) { Patch = outcome };
+                    return new(current, Write: null, operation.Number) { Patch = outcome, PatchWorkBytes = budget.SpentBytes };
                 }
 
                 patched = patched?.FollowedBy(outcome) ?? outcome;
@@ -61,7 +64,11 @@ public readonly record struct KeyEffect(DottedVersionVectorSet Record, Dot? Writ
             };
         }
 
-        return new(record, ReferenceEquals(record, current) ? null : dot, RejectedNumber: 0) { Patch = patched };
+        return new(record, ReferenceEquals(record, current) ? null : dot, RejectedNumber: 0)
+        {
+            Patch = patched,
+            PatchWorkBytes = budget?.SpentBytes ?? 0,
+        };
 
         VersionVector Context() =>
             current.Context.Merge(VersionVector.FromRanges([new(dot.Actor, fillsCounterGaps ? 1 : dot.Counter, dot.Counter)]));

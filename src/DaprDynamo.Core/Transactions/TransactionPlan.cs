@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Core.Transactions;
@@ -21,6 +22,12 @@ public sealed record KeyOperations(Key Key, ImmutableArray<TransactionOperation>
 /// <param name="Others">The keys that get an intent.</param>
 public sealed record TransactionPlan(KeyOperations Anchor, ImmutableArray<KeyOperations> Others)
 {
+    /// <summary>
+    /// The size of a request does not limit the intents of its patches. The patched keys share this equally, so that each proposer can
+    /// enforce it alone, before it locks its key.
+    /// </summary>
+    private const int MaxPatchedSizeBytes = 16 * 1024 * 1024;
+
     /// <summary>All keys, the anchor first.</summary>
     public IEnumerable<KeyOperations> Keys => Others.Prepend(Anchor);
 
@@ -50,10 +57,14 @@ public sealed record TransactionPlan(KeyOperations Anchor, ImmutableArray<KeyOpe
         }
 
         var anchorKey = AnchorOf(operations);
+        var patchedKeyCount = operations.Where(static each => each.Patch is not null).DistinctBy(static each => each.Key).Count();
         var keys = operations
-            .Select(static (operation, index) => operation with { Number = index + 1 })
+            .Select((operation, index) => operation with { Number = index + 1, Patch = WithShareOfSize(operation.Patch, patchedKeyCount) })
             .GroupBy(static operation => operation.Key, static (key, ofKey) => new KeyOperations(key, [.. ofKey]))
             .ToLookup(each => each.Key == anchorKey);
         return new(keys[true].Single(), [.. keys[false]]);
     }
+
+    private static Patch? WithShareOfSize(Patch? patch, int keyCount) =>
+        patch is null ? null : patch with { MaxResultSizeBytes = Math.Min(patch.MaxResultSizeBytes, MaxPatchedSizeBytes / keyCount) };
 }

@@ -35,8 +35,10 @@ internal sealed record Ledger(int Count, int Balance, ImmutableArray<(int Writer
             {"op":"increment","path":"/balance","value":{{amount}},"min":0},
             {"op":"add","path":"/{{writer}}","value":{{amount}}}]
             """);
-        var patch = Patch.Parse(PatchFormat.JsonPatch, Encoding.UTF8.GetBytes(json.ReplaceLineEndings(""))) with { MayCreate = true };
-        return WriteKey.Linearizable(key, quorum: null, value: null, Condition.None).WithPatch(patch).ToTransactionOperation();
+        var patch = Patch.Parse(PatchFormat.JsonPatch, Encoding.UTF8.GetBytes(json.ReplaceLineEndings("")));
+        return WriteKey.Linearizable(key, quorum: null, value: null, Condition.None)
+            .WithPatch(patch with { MayCreate = true, MaxResultSizeBytes = 2048 })
+            .ToTransactionOperation();
     }
 
     internal static int AmountOf(TransactionOperation booking) =>

@@ -87,6 +87,46 @@ public class PatchTests
         Assert.All([Scenario.ValuesOf(single.Versions)[0], .. scenario.ReadAll(keys)], value => Assert.Equal(131_071, value.Length));
     }
 
+    [Fact]
+    public void Transaction_whose_patched_values_are_too_large_together_locks_nothing()
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
+        var keys = Enumerable.Range(0, 130).Select(number => Key.FromText($"key-{number}")).ToList();
+
+        var result = scenario.Transact([.. keys.Select(key => WriteOf(Growth).ToTransactionOperation() with { Key = key })]);
+
+        Assert.Equal((PatchFailure.TooLarge, false), (result.Outcome.Patch?.Failure, scenario.IsAnyLocked(keys)));
+    }
+
+    [Fact]
+    public void Costly_patches_are_spread_over_proposals_and_each_applied_once()
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
+        scenario.Transact(Put(Scenario.SomeKey, $"[{string.Join(',', new int[15_000])}]"));
+        var increment = WriteOf("""[{"op":"increment","path":"/0","value":1}]""");
+        HashSet<RecordTag?> stored = [];
+        scenario.PreferenceList[0].Disk.RecordStored += (_, record) => stored.Add(RecordTag.Of(record));
+
+        var results = scenario.ExecuteAll(Enumerable.Repeat((scenario.PreferenceList[0], (KeyOperation)increment), 60));
+
+        Assert.Equal(Enumerable.Range(1, 60).Select(n => $"{n}").ToHashSet(), results.Select(each => each.Patch!.Incremented).ToHashSet());
+        Assert.InRange(stored.Count, 5, 20);
+    }
+
+    [Fact]
+    public void Concurrent_appends_to_a_growing_value_do_not_keep_starting_again()
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
+        var append = WriteOf($$"""[{"op":"add","path":"/-","value":"{{new string('x', 5_000)}}"}]""");
+        HashSet<RecordTag?> stored = [];
+        scenario.PreferenceList[0].Disk.RecordStored += (_, record) => stored.Add(RecordTag.Of(record));
+
+        var results = scenario.ExecuteAll(Enumerable.Repeat((scenario.PreferenceList[1], (KeyOperation)append), 40));
+
+        Assert.All(results, result => Assert.Equal(OperationStatus.Written, result.Status));
+        Assert.InRange(stored.Count, 1, 7);
+    }
+
     [Theory]
     [InlineData("""{"count":1,"balance":5,"1":5}""", "1,5", true)]
     [InlineData("""{"count":2,"balance":10,"1":5}""", "1,5", false)]

@@ -68,8 +68,11 @@ internal static class PatchProblems
         PatchFailure.WrongType =>
             (409, PatchFailureReasons.WrongType, "A path must lead through objects and arrays, and that of an increment to a number."),
         PatchFailure.DuplicateMember => (409, PatchFailureReasons.DuplicateMember, "The value has two members with the patched name."),
-        PatchFailure.TooLarge =>
-            (413, PatchFailureReasons.TooLarge, "The result or the copies would exceed 1 MiB, or 4 MiB with 'X-Dynamo-Limits: extended'."),
+        PatchFailure.TooLarge => (
+            413,
+            PatchFailureReasons.TooLarge,
+            "The result or the copies would exceed 1 MiB, or 4 MiB with 'X-Dynamo-Limits: extended'. "
+            + "In a transaction, the limit is also 16 MiB divided by the number of patched keys."),
         PatchFailure.TooDeep => (413, PatchFailureReasons.TooDeep, $"The result would be more than {Patch.MaxValueDepth} levels deep."),
         PatchFailure.TooManyDigits => (413, PatchFailureReasons.TooManyDigits, $"A number would have more than {Patch.MaxDigits} digits."),
         _ => (413, PatchFailureReasons.TooMuchWork, "The request goes through large parts of the value too often. Split it, or use PUT."),
