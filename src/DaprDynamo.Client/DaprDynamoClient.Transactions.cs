@@ -29,7 +29,11 @@ public sealed partial class DaprDynamoClient
     public Task<TransactionResult> TransactAsync(KeyTransaction transaction, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(transaction);
-        var sender = new TransactionSender(_keyConnection, Json, _time) { Limit = transaction.Limit };
+        var sender = new TransactionSender(_keyConnection, Json, _time)
+        {
+            Limit = transaction.Limit,
+            IdempotencyKey = transaction.IdempotencyKey,
+        };
         var operations = transaction.BatchOperations;
         return Telemetry.ObserveAsync(
             "Transact", key: null, () => sender.SendAsync(operations, transaction.Quorum, cancellationToken), transaction.Count);

@@ -155,13 +155,7 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
             throw new ArgumentException("InitialTtl applies only to a new key, so it needs CreateIfMissing.", nameof(options));
         }
 
-        if (options?.IdempotencyKey is { } idempotencyKey && !PatchOptions.IsValidIdempotencyKey(idempotencyKey))
-        {
-            throw new ArgumentException(
-                $"IdempotencyKey must have 1 to {KeyApi.MaxIdempotencyKeyLength} printable ASCII characters, and no spaces.",
-                nameof(options));
-        }
-
+        ThrowIfInvalidIdempotencyKey(options?.IdempotencyKey, nameof(options));
         return new(HttpMethod.Patch, key, options?.Quorum)
         {
             Value = patch.Serialize(json),
@@ -172,6 +166,16 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
             IfMatch = options?.ETag is { } etag ? EntityTags.Parse(etag) : null,
             IdempotencyKey = options?.IdempotencyKey,
         };
+    }
+
+    internal static void ThrowIfInvalidIdempotencyKey(string? text, string parameterName)
+    {
+        if (text is not null && !PatchOptions.IsValidIdempotencyKey(text))
+        {
+            throw new ArgumentException(
+                $"IdempotencyKey must have 1 to {KeyApi.MaxIdempotencyKeyLength} printable ASCII characters, and no spaces.",
+                parameterName);
+        }
     }
 
     /// <summary>

@@ -25,7 +25,7 @@ public sealed record PatchOptions
     /// <summary>
     /// Identifies the write across calls, in 1 to 255 printable ASCII characters without spaces; null to generate one for this call. Within
     /// the cluster's idempotency window (ten minutes by default), an identical call returns the first call's result, even if that was a
-    /// rejection, and changes nothing. It must be null in a transaction.
+    /// rejection, and changes nothing. In a transaction, it must be null: set <c>KeyTransaction.IdempotencyKey</c>.
     /// </summary>
     public string? IdempotencyKey { get; init; }
 

@@ -25,6 +25,21 @@ public sealed class KeyTransaction
     /// <summary>The number of replicas that must store each write; null for the cluster's default. A majority always does.</summary>
     public int? Quorum { get; set; }
 
+    /// <summary>
+    /// Identifies the transaction across calls, so that it can be repeated after an unknown outcome; null to generate one for each call.
+    /// The rules are those of <see cref="PatchOptions.IdempotencyKey"/>.
+    /// </summary>
+    /// <exception cref="ArgumentException">The key is empty, too long, or not printable ASCII without spaces.</exception>
+    public string? IdempotencyKey
+    {
+        get;
+        init
+        {
+            KeyRequest.ThrowIfInvalidIdempotencyKey(value, nameof(value));
+            field = value;
+        }
+    }
+
     /// <summary>A copy of the operations, in the order in which they were added.</summary>
     public IReadOnlyList<TransactionOperation> Operations => _entries.ConvertAll(static entry => entry.Description);
 

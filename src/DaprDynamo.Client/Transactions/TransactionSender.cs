@@ -14,6 +14,9 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
     /// <inheritdoc cref="KeyRequest.Limit"/>
     internal WriteLimit? Limit { get; init; }
 
+    /// <inheritdoc cref="KeyTransaction.IdempotencyKey"/>
+    internal string? IdempotencyKey { get; init; }
+
     internal async Task<TransactionResult> SendAsync(
         IReadOnlyList<BatchOperation> operations, int? quorum, CancellationToken cancellationToken)
     {
@@ -124,6 +127,7 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
             BatchJson = JsonSerializer.SerializeToUtf8Bytes(batch, ApiJson.Context.KeyBatchRequest),
             IsReadOnlyDespiteMethod = requests.TrueForAll(static request => request.IsReadOnly),
             Limit = Limit,
+            IdempotencyKey = IdempotencyKey,
         };
     }
 

@@ -21,6 +21,19 @@ public sealed class PatchTests(RunningStore store) : IClassFixture<RunningStore>
     public static TheoryData<Form> Forms => [.. Enum.GetValues<Form>()];
 
     [Fact]
+    public async Task Transaction_with_its_own_idempotency_key_applies_once_across_calls()
+    {
+        var transfer = new KeyTransaction { IdempotencyKey = _key };
+        transfer.Increment($"{_key}/from", -5);
+        var credit = transfer.Increment(_key, 5);
+
+        await _client.TransactAsync(transfer);
+        await _client.TransactAsync(transfer);
+
+        Assert.Equal((5, 5), (credit.Result.GetInt64(), (await _client.GetAsync<int>(_key)).Value));
+    }
+
+    [Fact]
     public async Task Increment_creates_the_key_and_keeps_its_initial_expiry()
     {
         var first = await _client.IncrementAsync(_key, options: new() { InitialTtl = TimeSpan.FromHours(1) });

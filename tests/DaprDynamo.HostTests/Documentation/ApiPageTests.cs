@@ -79,7 +79,7 @@ public sealed partial class ApiPageTests(ExampleServers servers)
             .ToDictionary();
     }
 
-    [GeneratedRegex(@"(?<=`)(GET|POST|PUT|DELETE)\b")]
+    [GeneratedRegex(@"(?<=`)(GET|POST|PUT|PATCH|DELETE)\b")]
     private static partial Regex Verb();
 
     [GeneratedRegex(@"(?<=[` ])/[\w/{}-]+")]

@@ -119,7 +119,6 @@ public sealed partial class RecipeTests : IAsyncLifetime
     [Fact]
     public async Task Stock_examples_sell_and_move_only_what_is_left()
     {
-        await Shop.IncrementAsync("stock/tea", 8, "/left");
         var example = new CSharpExample(string.Join('\n', Recipe("Stock")));
 
         await example.RunAsync(Shop);

@@ -35,8 +35,7 @@ internal static class OptionValidator
 
         foreach (var parameter in new QueryStringEnumerable(request.QueryString.Value))
         {
-            var sentName = parameter.DecodeName().Span;
-            if (KeyApiOptions.Find(sentName) is not { } option || IsAcceptedInQuery(option, sentName, endpoint))
+            if (KeyApiOptions.Find(parameter.DecodeName().Span) is not { } option || option.IsAccepted(endpoint, OptionLocation.Query))
             {
                 continue;
             }
@@ -121,11 +120,6 @@ internal static class OptionValidator
         var isUnrelated = option.SharesNameWithUnrelatedHeader && name.Equals(option.Name, StringComparison.OrdinalIgnoreCase);
         return isUnrelated || (option.EndpointsIgnoringInHeader & endpoint) != 0;
     }
-
-    /// <summary>A patch would ignore a spelling such as <c>initial_ttl</c>, and so create a key that never expires.</summary>
-    private static bool IsAcceptedInQuery(KeyApiOption option, ReadOnlySpan<char> name, KeyEndpoint endpoint) =>
-        option.IsAccepted(endpoint, OptionLocation.Query)
-        && (endpoint != KeyEndpoint.Patch || name.Equals(option.Name, StringComparison.OrdinalIgnoreCase));
 
     private static Problem? CheckJsonBodyProperties(ReadOnlySpan<byte> json, KeyEndpoint endpoint)
     {
