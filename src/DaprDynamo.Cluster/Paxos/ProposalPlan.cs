@@ -333,8 +333,11 @@ internal sealed class ProposalPlan
     private static PlannedResult Failure(QueuedOperation queued, OperationStatus status, RetryKind retry) =>
         new(queued, status, DottedVersionVectorSet.Empty, retry) { ShowsFinalRecord = true };
 
-    private static PlannedResult FailureOfPatch(QueuedOperation queued, PatchOutcome failure, RetryKind retry) =>
-        new(queued, OperationStatus.ConditionFailed, DottedVersionVectorSet.Empty, retry) { Patch = failure };
+    private static PlannedResult FailureOfPatch(QueuedOperation queued, PatchOutcome failure, RetryKind retry)
+    {
+        var status = failure.Failure == PatchFailure.NoValue ? OperationStatus.NotFound : OperationStatus.ConditionFailed;
+        return new(queued, status, DottedVersionVectorSet.Empty, retry) { Patch = failure };
+    }
 
     private PlannedResult WithFinalRecord(PlannedResult result)
     {

@@ -69,7 +69,7 @@ internal sealed class QueuedOperation : TaskCompletionSource<AttemptResult>
         ? int.MaxValue
         : RecordMemory.LimitFor(Operation.RecordSizeBytes, _node.Options.Capacity);
 
-    /// <summary>Whether the operation is a read or a write with a condition. A patch implies one: that the key has no other value.</summary>
+    /// <summary>Whether the operation is a read or a write with a condition. A patch implies one: that its input is current.</summary>
     internal bool HasCondition => Operation.Operation
         is WriteKey { Expected.IsAlwaysMet: false } or WriteKey { Patch: not null } or ReadKey { RenewalCondition.IsAlwaysMet: false };
 

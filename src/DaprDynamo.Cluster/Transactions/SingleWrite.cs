@@ -24,8 +24,8 @@ internal static class SingleWrite
     {
         if (!result.HasWritten)
         {
-            var isRejected = result is { Status: OperationStatus.ConditionFailed, RetryKind: not RetryKind.KeyReused };
-            return new(result) { RejectedNumber = isRejected ? 1 : 0 };
+            var isRejected = result is { IsFinal: true, RetryKind: not RetryKind.KeyReused };
+            return isRejected ? new(result with { Status = OperationStatus.ConditionFailed }) { RejectedNumber = 1 } : new(result);
         }
 
         return new(result with { Status = OperationStatus.Written, Versions = DottedVersionVectorSet.Empty })

@@ -34,7 +34,8 @@ public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
     public string? TraceId { get; init; }
 
     /// <summary>
-    /// One of <see cref="RequestVerbs.All"/>. With <c>requests=true</c>, a request that does not address a single key
+    /// <c>get</c>, <c>create</c>, <c>put</c>, <c>patch</c> or <c>delete</c>.
+    /// With <c>requests=true</c>, a request that does not address a single key
     /// has the name of its operation here.
     /// </summary>
     public required string Verb { get; init; }

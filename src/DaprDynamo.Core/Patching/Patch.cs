@@ -58,7 +58,7 @@ public sealed record Patch
 
     /// <summary>Validates a patch document.</summary>
     /// <param name="json">Valid JSON within <see cref="MaxDepthOf"/>, without insignificant white space or unpaired surrogates.</param>
-    /// <exception cref="InvalidDataException">It is malformed. The message is meant for the client, and quotes none of its text.</exception>
+    /// <exception cref="InvalidDataException">It is malformed. The message is for the client, and quotes none of its text.</exception>
     public static Patch Parse(PatchFormat format, ReadOnlyMemory<byte> json) =>
         Enum.IsDefined(format) ? new(format, json) : throw new InvalidDataException("Unknown format of a patch.");
 

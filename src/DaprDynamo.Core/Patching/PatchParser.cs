@@ -25,7 +25,7 @@ internal readonly struct PatchParser(JsonElement operation, int index)
             throw new InvalidDataException($"A patch can have at most {Patch.MaxOperations} operations.");
         }
 
-        ImmutableArray<PatchOperation> operations = [.. root.EnumerateArray().Select(static (each, at) => new PatchParser(each, at).Read())];
+        var operations = root.EnumerateArray().Select(static (each, at) => new PatchParser(each, at).Read()).ToImmutableArray();
         return operations.Count(static each => each.Verb == PatchVerb.Increment) <= Patch.MaxIncrements
             ? operations
             : throw new InvalidDataException($"A patch can have at most {Patch.MaxIncrements} increments.");

@@ -27,7 +27,7 @@ internal sealed class PatchRun(Patch patch, ReadOnlyMemory<byte> original, Patch
             return (failure, _root) switch
             {
                 (not PatchFailure.None, _) => (new(failure, _operationNumber), default),
-                (_, null) => (new(PatchFailure.NoValue), default),
+                (_, null) => (new(PatchFailure.MissingPath), default),
                 (_, var root) when root.MeasureSizeBytes() > patch.MaxResultSizeBytes => (new(PatchFailure.TooLarge), default),
                 (_, var root) => (PatchOutcome.Of(_incremented), root.ToJson()),
             };

@@ -45,7 +45,15 @@ internal static class PatchCommand
     {
         // An argument such as "$(cat patch.json)" carries the file's byte order mark.
         var json = text.TrimStart('\uFEFF');
-        if (!isMergePatch && json.TrimStart() is not ['[', ..])
+        var isArray = json.TrimStart() is ['[', ..];
+        if (isMergePatch && isArray)
+        {
+            throw new ToolException(
+                "With --merge, this array would replace the whole value. Remove --merge for a JSON Patch, or use 'put'.",
+                ExitCodes.BadArguments);
+        }
+
+        if (!isMergePatch && !isArray)
         {
             throw new ToolException("A JSON Patch is an array of operations. To merge an object, add --merge.", ExitCodes.BadArguments);
         }

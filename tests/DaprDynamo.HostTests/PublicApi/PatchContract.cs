@@ -102,6 +102,7 @@ public abstract class PatchContract(IApiUnderTest target, ITestOutputHelper outp
     [InlineData("{}", "?create=true")]
     [InlineData("[] []", "?create=true")]
     [InlineData(AddOne, "?create=yes")]
+    [InlineData(AddOne, "?create=true&max=0")]
     [InlineData(AddOne, "?createIfMissing=true")]
     [InlineData(AddOne, "?initialTtl=60")]
     [InlineData(AddOne, "?create=true&initialTtl=keep")]

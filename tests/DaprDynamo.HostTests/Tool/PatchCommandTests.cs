@@ -29,6 +29,7 @@ public sealed class PatchCommandTests(RunningStore store) : IClassFixture<Runnin
     [InlineData(ExitCodes.BadArguments, "must be a number", "increment", "1,5")]
     [InlineData(ExitCodes.BadArguments, "digits", "increment", "1e40")]
     [InlineData(ExitCodes.BadArguments, "--merge", "patch", "{}")]
+    [InlineData(ExitCodes.BadArguments, "--merge", "patch", "[]", "--merge", "--create")]
     [InlineData(ExitCodes.BadArguments, "JSON", "patch", "[{")]
     [InlineData(ExitCodes.BadArguments, "needs --create", "patch", "[]", "--initial-ttl", "1h")]
     public async Task Rejection_has_its_exit_code_and_writes_nothing(int exitCode, string message, string command, params string[] rest)

@@ -29,7 +29,7 @@ public class PatchTests
     [InlineData("", """{"op":"add","path":"/-","value":1}""", "[1]")]
     [InlineData("", """{"op":"increment","path":"/a/n","value":1}""", "MissingPath at 1")]
     [InlineData("", """{"op":"test","path":"","value":null}""", "MissingPath at 1")]
-    [InlineData("", "", "NoValue at 0")]
+    [InlineData("", "", "MissingPath at 0")]
     [InlineData("""{"\u0061":1,"z":1.0E1,"z":"\/é"}""", """{"op":"add","path":"/a","value":2}""", """{"\u0061":2,"z":1.0E1,"z":"\/é"}""")]
     [InlineData("{}", """{"op":"add","path":"/é\"~1~01","value":1.50}""", """{"é\"/~1":1.50}""")]
     [InlineData("""{"a":1,"a":2}""", """{"op":"remove","path":"/a"}""", "DuplicateMember at 1")]

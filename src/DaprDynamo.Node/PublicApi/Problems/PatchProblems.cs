@@ -31,6 +31,9 @@ internal static class PatchProblems
     internal static Problem TooManyIncrements { get; } =
         Malformed($"A transaction can have at most {Patch.MaxIncrements} increments on one key.");
 
+    internal static Problem UnknownParameter(string name) => Problem.BadRequest(
+        $"Unknown query parameter {OptionProblems.Quote(name)}. A patch takes 'create', 'ttl', 'initialTtl', 'quorum' and 'encoding'.");
+
     internal static Problem Malformed(string detail) => new(400, ProblemTypes.BadPatch, detail);
 
     /// <summary>Returns the error of a patch that could not be applied.</summary>

@@ -73,7 +73,7 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
         400,
         ProblemTypes.BadRequest,
         "'ttl' must be a whole number of seconds from 1 to 315360000 (ten years). "
-        + "POST and PUT also accept a time with an offset, such as '2030-01-31T12:00:00Z'. PUT also accepts 'keep'. "
+        + "Writes also accept a time with an offset, such as '2030-01-31T12:00:00Z'. PUT and PATCH also accept 'keep'. "
         + "GET also accepts a JSON Pointer, such as '/seconds', to take the number of seconds from the stored value.");
 
     internal static Problem NoExpiryToKeep { get; } = BadRequest(

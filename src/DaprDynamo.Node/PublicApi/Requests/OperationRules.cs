@@ -28,7 +28,8 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
     {
         operation = null;
         problem = null;
-        var isLinearizableWrite = options.OverwritesAllSiblings is true || options.Conditions.HasAnyCondition || HttpMethods.IsPatch(method);
+        var isLinearizableWrite =
+            options.OverwritesAllSiblings is true || options.Conditions.HasAnyCondition || HttpMethods.IsPatch(method);
         if (HttpMethods.IsGet(method))
         {
             // If the read extends the key's expiry, pass If-Match to the engine, which checks the condition atomically with the extension.

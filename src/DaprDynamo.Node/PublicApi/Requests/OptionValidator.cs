@@ -10,7 +10,7 @@ namespace DaprDynamo.Node.PublicApi.Requests;
 
 /// <summary>
 /// Rejects a known option that was sent where <see cref="KeyApiOptions"/> does not allow it. Ignoring the option would execute something
-/// other than what the client asked for, such as a real delete for a dry run. Unknown names are not checked here.
+/// other than what the client asked for, such as a real delete for a dry run. Unknown names are checked only for patches.
 /// </summary>
 internal static class OptionValidator
 {
@@ -48,7 +48,7 @@ internal static class OptionValidator
             }
         }
 
-        return null;
+        return endpoint == KeyEndpoint.Patch ? FindUnknownParameter(request) : null;
     }
 
     /// <summary>Checks one property of a request body.</summary>
@@ -120,6 +120,12 @@ internal static class OptionValidator
         var isUnrelated = option.SharesNameWithUnrelatedHeader && name.Equals(option.Name, StringComparison.OrdinalIgnoreCase);
         return isUnrelated || (option.EndpointsIgnoringInHeader & endpoint) != 0;
     }
+
+    /// <summary>An ignored <c>max</c> or <c>initial_ttl</c> would lift a limit. Older endpoints must keep ignoring unknown names.</summary>
+    private static Problem? FindUnknownParameter(HttpRequest request) => request.Query.Keys
+        .Where(static name => !name.Equals(KeyApiOptions.Find(name)?.Name, StringComparison.OrdinalIgnoreCase))
+        .Select(PatchProblems.UnknownParameter)
+        .FirstOrDefault();
 
     private static Problem? CheckJsonBodyProperties(ReadOnlySpan<byte> json, KeyEndpoint endpoint)
     {

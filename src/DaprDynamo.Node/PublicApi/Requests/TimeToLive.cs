@@ -27,7 +27,8 @@ internal sealed class TimeToLive(RunningNode running, NodeOptions options)
     /// <param name="operation">The operation, which is replaced by a copy with the expiry.</param>
     /// <param name="problem">Why the TTL cannot be applied.</param>
     /// <returns>False if the TTL is invalid, or if the cluster time is not known yet.</returns>
-    internal bool TryApply(string? text, ref KeyOperation operation, [NotNullWhen(false)] out Problem? problem)
+    internal bool TryApply(
+        string? text, ref KeyOperation operation, [NotNullWhen(false)] out Problem? problem, string name = KeyApi.TimeToLiveParameter)
     {
         problem = null;
         if (text is null || (text == KeyApi.KeepEnd && operation.Verb == Verb.Patch))
@@ -70,7 +71,7 @@ internal sealed class TimeToLive(RunningNode running, NodeOptions options)
         var oldestAcceptedMs = (running.Node.ExpiredUpToMs ?? nowMs) - (options.IdempotencyWindowSeconds * 1000L);
         if (expiryMs < oldestAcceptedMs || expiryMs > nowMs + MaxExpiryAheadMs)
         {
-            problem = ExpiryOutOfRange(expiryMs, nowMs);
+            problem = ExpiryOutOfRange(name, expiryMs, nowMs);
             return false;
         }
 
@@ -92,7 +93,8 @@ internal sealed class TimeToLive(RunningNode running, NodeOptions options)
                 return (0, PatchProblems.BadInitialTimeToLive);
             case var text:
                 KeyOperation put = write;
-                return TryApply(text, ref put, out var problem) ? (((WriteKey)put).ExpiresAtMs, null) : (0, problem);
+                var isValid = TryApply(text, ref put, out var problem, PatchApi.InitialTimeToLiveParameter);
+                return isValid ? (((WriteKey)put).ExpiresAtMs, null) : (0, problem);
         }
     }
 
@@ -156,8 +158,8 @@ internal sealed class TimeToLive(RunningNode running, NodeOptions options)
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out seconds)
         && seconds is > 0 and <= KeyApi.MaxTimeToLiveSeconds;
 
-    private static Problem ExpiryOutOfRange(long expiryMs, long nowMs) => Problem.BadRequest(
-        $"The time in 'ttl' is {(expiryMs < nowMs ? "in the past" : "more than ten years ahead")}. "
+    private static Problem ExpiryOutOfRange(string name, long expiryMs, long nowMs) => Problem.BadRequest(
+        $"The time in '{name}' is {(expiryMs < nowMs ? "in the past" : "more than ten years ahead")}. "
         + $"The cluster time is {DateTimeOffset.FromUnixTimeMilliseconds(nowMs):s}Z.");
 
     /// <returns>Zero if no value has a valid number of seconds at the pointer.</returns>

@@ -21,7 +21,7 @@ public sealed class RightsTableTests(ScopedCluster cluster)
         var cases =
             from option in KeyApiOptions.All
             from location in Enum.GetValues<OptionLocation>()
-            where option.IsAccepted(endpoint, location)
+            where option.IsAccepted(endpoint, location) && OptionProbe.CanSend(endpoint, location)
             select (option, location);
         Assert.NotEmpty(cases);
 
@@ -51,6 +51,7 @@ public sealed class RightsTableTests(ScopedCluster cluster)
     [InlineData("""{"check":"in/t","ifNoneMatch":"*"}""", "Read")]
     [InlineData("""{"put":"in/t","value":1}""", "Write")]
     [InlineData("""{"create":"in/u","value":1}""", "Write")]
+    [InlineData("""{"patch":"in/t","mergePatch":1,"createIfMissing":true}""", "Write")]
     [InlineData("""{"delete":"in/t"}""", "Write")]
     public async Task Transaction_needs_the_right_of_each_operation(string operation, string right)
     {
@@ -85,6 +86,7 @@ public sealed class RightsTableTests(ScopedCluster cluster)
             (KeyEndpoint.DeletePrefix, "dryRun") or (KeyEndpoint.Batch, "consistency") => "Read",
             (KeyEndpoint.Create or KeyEndpoint.Put or KeyEndpoint.Delete or KeyEndpoint.DeletePrefix or KeyEndpoint.Batch, _) => "Write",
             (KeyEndpoint.BatchCreate or KeyEndpoint.BatchPut or KeyEndpoint.BatchDelete, _) => "Write",
+            (KeyEndpoint.Patch or KeyEndpoint.BatchPatch, _) => "Write",
             _ => throw new NotSupportedException($"Decide which right the new endpoint {endpoint} needs."),
         };
     }

@@ -29,7 +29,7 @@ public sealed class AbsoluteExpiryTests(ContractNodes nodes)
     [InlineData("POST", "YEAR-06-30", "a time with an offset")]
     [InlineData("POST", "YEAR-02-30T12:00:00Z", "a time with an offset")]
     [InlineData("POST", "60&ttl=YEAR-06-30T12:00:00Z", "a time with an offset")]
-    [InlineData("GET", "YEAR-06-30T12:00:00Z", "POST and PUT also accept a time")]
+    [InlineData("GET", "YEAR-06-30T12:00:00Z", "Writes also accept a time")]
     [InlineData("POST", "1970-01-01T00:00:00Z", "in the past")]
     [InlineData("POST", "0001-01-01T00:00:00Z", "in the past")]
     [InlineData("POST", "9999-12-31T23:59:59Z", "more than ten years ahead")]

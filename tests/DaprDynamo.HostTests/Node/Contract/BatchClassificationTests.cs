@@ -17,7 +17,7 @@ public sealed class BatchClassificationTests(ContractNodes nodes)
         await nodes.Healthy.CallAsync($"POST /v1/{key}?ttl=600", """{"value":1}""");
         var before = await nodes.Healthy.CallAsync($"GET /v1/{key}");
 
-        foreach (var name in KeyApiOptions.All.Select(option => option.Name).Concat(["create", "put", "delete"]))
+        foreach (var name in KeyApiOptions.All.Select(option => option.Name).Concat(["create", "put", "patch", "delete"]))
         {
             var batch = $$"""{"operations":[{"get":"{{key}}","{{name}}":null}]}""";
             await nodes.Healthy.CallAsync("POST /v1", batch);

@@ -143,7 +143,7 @@ public sealed class OpenApiContractTests(ContractNodes nodes) : IAsyncLifetime
             .Select(option => option.Name);
 
         Assert.Equal(
-            options.Concat(["get", "create", "put", "delete", "check"]).Order(),
+            options.Concat(["get", "create", "put", "patch", "delete", "check"]).Order(),
             _strict.Definitions["BatchOperation"].Properties.Keys.Order());
     }
 

@@ -46,12 +46,24 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
         KeyEndpoint.Create or KeyEndpoint.BatchCreate => "create",
         KeyEndpoint.Put or KeyEndpoint.BatchPut or KeyEndpoint.Batch => "put",
         KeyEndpoint.Delete or KeyEndpoint.BatchDelete or KeyEndpoint.DeletePrefix => "delete",
+        KeyEndpoint.Patch or KeyEndpoint.BatchPatch => "patch",
         _ => "get",
     };
 
     private bool IsLongPoll => endpoint == KeyEndpoint.Get && option.Name == "wait";
 
-    private string Key => _prefix + (IsLongPoll || (Verb == "create" && option.Name is not ("ifNoneMatch" or "atomic")) ? "new" : "a");
+    private bool CreatesKey => Verb switch
+    {
+        "create" => option.Name is not ("ifNoneMatch" or "atomic"),
+        "patch" => option.Name is "create" or "createIfMissing" or "initialTtl",
+        _ => IsLongPoll,
+    };
+
+    private string Key => _prefix + (CreatesKey ? "new" : "a");
+
+    /// <summary>An operation of a batch has only properties. A single patch has none, because its body is the user's data.</summary>
+    internal static bool CanSend(KeyEndpoint endpoint, OptionLocation location) =>
+        location == OptionLocation.Property ? endpoint != KeyEndpoint.Patch : !KeyEndpoint.BatchOperation.HasFlag(endpoint);
 
     /// <summary>
     /// Creates the test keys, sends the request, and returns the response with the state of the keys before and after it.
@@ -83,15 +95,16 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
 
     private JsonNode Sample() => option.Name switch
     {
-        "value" => 6,
+        "value" or "mergePatch" => 6,
+        "jsonPatch" => new JsonArray(),
         "quorum" => 2,
         "encoding" => "base64url",
         "consistency" => "strong",
-        "overwrite" or "values" or "sizes" or "allReplicas" or "dryRun" or "atomic" => true,
+        "overwrite" or "values" or "sizes" or "allReplicas" or "dryRun" or "atomic" or "create" or "createIfMissing" => true,
 
         // A batch's put has no expiry by default, which is indistinguishable from a long one in the state of the keys.
         "ttl" when endpoint == KeyEndpoint.Batch => 900,
-        "ttl" or "expiresIn" => 90_000,
+        "ttl" or "initialTtl" or "expiresIn" => 90_000,
         "expiresAt" => "2099-01-02T03:04:05Z",
         "wait" => 50,
         "clock" => Verb == "delete" ? _staleClock : _current["clock"],
@@ -152,6 +165,19 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
         if (Verb is "create" or "put")
         {
             operation["value"] = 5;
+        }
+
+        if (endpoint == KeyEndpoint.Patch)
+        {
+            _headers["Content-Type"] = PatchApi.MergePatchMediaType;
+            _query["create"] = $"{option.Name == "initialTtl"}";
+            operation["member"] = 5;
+        }
+
+        if (endpoint == KeyEndpoint.BatchPatch)
+        {
+            operation["createIfMissing"] = option.Name == "initialTtl";
+            operation["mergePatch"] = option.Name == "jsonPatch" ? null : 5;
         }
 
         // A batch's default does not overwrite on behalf of a put that has a clock.

@@ -14,6 +14,11 @@ public sealed class OptionTests(ContractNodes nodes)
     private const string ExpiryProperties = " .expiresAt .expiresIn";
     private const string ExpiryHeadersAndProperties = "expiresAt .expiresAt expiresIn .expiresIn";
     private const string ExpiryAnywhere = "?expiresAt expiresAt .expiresAt ?expiresIn expiresIn .expiresIn";
+    private const string PatchOptionsAnywhere = " ?jsonPatch jsonPatch .jsonPatch ?mergePatch mergePatch .mergePatch ?create create .create"
+        + " ?createIfMissing createIfMissing .createIfMissing ?initialTtl initialTtl .initialTtl";
+
+    private const string PatchHeadersAndProperties =
+        " jsonPatch .jsonPatch mergePatch .mergePatch create .create createIfMissing .createIfMissing initialTtl .initialTtl";
 
     private readonly string _key = ContractNodes.NewPrefix();
 
@@ -25,35 +30,44 @@ public sealed class OptionTests(ContractNodes nodes)
     [InlineData(
         KeyEndpoint.Get,
         "?quorum ?encoding ?consistency ?ttl ?wait If-Match If-None-Match",
-        "?clock Idempotency-Key ?limit ?values ?delimiter .delimiter " + ExpiryAnywhere + SizesAnywhere)]
+        "?clock Idempotency-Key ?limit ?values ?delimiter .delimiter " + ExpiryAnywhere + SizesAnywhere + PatchOptionsAnywhere)]
     [InlineData(
         KeyEndpoint.Create,
         ".value ?quorum ?encoding ?ttl If-None-Match Idempotency-Key X-Dynamo-Not-After",
-        "?clock .clock " + ListOptions + ExpiryProperties + SizesAnywhere)]
+        "?clock .clock " + ListOptions + ExpiryProperties + SizesAnywhere + PatchOptionsAnywhere)]
     [InlineData(
         KeyEndpoint.Put,
         ".value ?quorum ?encoding ?overwrite ?ttl .clock If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After",
-        ListOptions + ExpiryProperties + SizesAnywhere)]
+        ListOptions + ExpiryProperties + SizesAnywhere + PatchOptionsAnywhere)]
     [InlineData(
         KeyEndpoint.Delete,
         "?quorum ?encoding ?clock If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After",
-        "?delimiter .delimiter " + ExpiryAnywhere + SizesAnywhere)]
+        "?delimiter .delimiter " + ExpiryAnywhere + SizesAnywhere + PatchOptionsAnywhere)]
     [InlineData(
         KeyEndpoint.List,
         "?quorum ?consistency ?prefix ?after ?limit ?values ?allReplicas ?delimiter ?sizes",
-        "?encoding If-None-Match Idempotency-Key .delimiter " + ExpiryAnywhere + " .sizes")]
+        "?encoding If-None-Match Idempotency-Key .delimiter " + ExpiryAnywhere + " .sizes" + PatchOptionsAnywhere)]
     [InlineData(
         KeyEndpoint.Watch,
         "?prefix ?from Last-Event-ID",
-        "If-None-Match Idempotency-Key .delimiter " + ExpiryHeadersAndProperties + " .sizes")]
+        "If-None-Match Idempotency-Key .delimiter " + ExpiryHeadersAndProperties + " .sizes" + PatchHeadersAndProperties)]
     [InlineData(
         KeyEndpoint.DeletePrefix,
         "?quorum ?consistency ?prefix ?after ?dryRun",
-        "Idempotency-Key .delimiter " + ExpiryHeadersAndProperties + " .sizes")]
+        "Idempotency-Key .delimiter " + ExpiryHeadersAndProperties + " .sizes" + PatchHeadersAndProperties)]
     [InlineData(
         KeyEndpoint.Batch,
         "?quorum ?consistency ?overwrite ?ttl Idempotency-Key .atomic X-Dynamo-Not-After",
-        "?encoding ?delimiter ?sizes")]
+        "?encoding ?delimiter ?sizes ?jsonPatch jsonPatch ?mergePatch mergePatch ?create create ?createIfMissing createIfMissing"
+        + " ?initialTtl initialTtl")]
+    [InlineData(
+        KeyEndpoint.Patch,
+        "?quorum ?encoding ?ttl If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After ?create ?initialTtl",
+        "?delimiter ?sizes")]
+    [InlineData(
+        KeyEndpoint.BatchPatch,
+        ".quorum .ttl .ifMatch .ifNoneMatch .idempotencyKey .jsonPatch .mergePatch .createIfMissing .initialTtl",
+        "")]
     [InlineData(KeyEndpoint.BatchGet, ".quorum .consistency .ttl .ifMatch .ifNoneMatch", ".clock")]
     [InlineData(KeyEndpoint.BatchCreate, ".value .quorum .ttl .ifNoneMatch .idempotencyKey", ".clock")]
     [InlineData(KeyEndpoint.BatchPut, ".value .quorum .overwrite .ttl .clock .ifMatch .ifNoneMatch .idempotencyKey", "")]
@@ -64,7 +78,10 @@ public sealed class OptionTests(ContractNodes nodes)
         var cases =
             from option in KeyApiOptions.All
             from location in Enum.GetValues<OptionLocation>()
-            where location == OptionLocation.Property || !KeyEndpoint.BatchOperation.HasFlag(endpoint)
+            where OptionProbe.CanSend(endpoint, location)
+
+            // In an operation, that name is the verb.
+            where option.Name != "create" || !KeyEndpoint.BatchOperation.HasFlag(endpoint)
             where location != OptionLocation.Header || option.HeaderName is not null || !option.SharesNameWithUnrelatedHeader
             select (Option: option, Location: location);
         var withEffect = new List<string>();

@@ -40,6 +40,10 @@ internal static class ReplyExtensions
         foreach (var header in headers.Select(header => header.Split(": ", 2)))
         {
             request.Headers.TryAddWithoutValidation(header[0], header[1]);
+            if (header is ["Content-Type", var mediaType])
+            {
+                request.Content?.Headers.ContentType = new(mediaType);
+            }
         }
 
         return await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);

@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Node.Telemetry;
@@ -19,7 +20,8 @@ public sealed class ContractEnumMapTests
         [
             new ReadKey(SomeKey, null), WriteKey.Create(SomeKey, null, default), WriteKey.Put(SomeKey, null, default, VersionVector.Empty),
             WriteKey.Delete(SomeKey, null, null),
-        ];
+            WriteKey.Linearizable(SomeKey, null, null, Condition.None).WithPatch(Patch.Parse(PatchFormat.MergePatch, "1"u8.ToArray())),
+    ];
 
     [Fact]
     public void Every_engine_status_maps_to_the_public_enum_value_of_the_same_name()
