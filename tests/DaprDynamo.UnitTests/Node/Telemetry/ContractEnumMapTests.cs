@@ -21,7 +21,7 @@ public sealed class ContractEnumMapTests
             new ReadKey(SomeKey, null), WriteKey.Create(SomeKey, null, default), WriteKey.Put(SomeKey, null, default, VersionVector.Empty),
             WriteKey.Delete(SomeKey, null, null),
             WriteKey.Linearizable(SomeKey, null, null, Condition.None).WithPatch(Patch.Parse(PatchFormat.MergePatch, "1"u8.ToArray())),
-    ];
+        ];
 
     [Fact]
     public void Every_engine_status_maps_to_the_public_enum_value_of_the_same_name()
