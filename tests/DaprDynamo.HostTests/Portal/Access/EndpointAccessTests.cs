@@ -175,8 +175,8 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
             """
             client, team
                 DELETE /v1, DELETE /v1/{key}, GET /nodes, GET /rights
-                GET /v1, GET /v1/{key}, POST /backups, POST /backups/changes
-                POST /v1, POST /v1/{key}, PUT /v1/{key}
+                GET /v1, GET /v1/{key}, PATCH /v1/{key}, POST /backups
+                POST /backups/changes, POST /v1, POST /v1/{key}, PUT /v1/{key}
             member
                 GET /admin/diagnostics, GET /admin/keys, GET /admin/lost-records, GET /admin/members
                 GET /admin/ok-to-stop, GET /admin/plan, GET /admin/problems, GET /admin/replica
@@ -215,9 +215,10 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
                 GET /nodes, GET /openapi/{documentName}.json, GET /peer, GET /rights
                 GET /telemetry/events, GET /v1, GET /v1/{key}
             user, sidecar
-                DELETE /v1, DELETE /v1/{key}, POST /admin/leave, POST /admin/lost-records/acknowledge
-                POST /admin/members/{id}/remove, POST /admin/rebalance, POST /backups, POST /backups/changes
-                POST /metrics, POST /v1, POST /v1/{key}, PUT /v1/{key}
+                DELETE /v1, DELETE /v1/{key}, PATCH /v1/{key}, POST /admin/leave
+                POST /admin/lost-records/acknowledge, POST /admin/members/{id}/remove, POST /admin/rebalance, POST /backups
+                POST /backups/changes, POST /metrics, POST /v1, POST /v1/{key}
+                PUT /v1/{key}
             """,
             await probe.ReadTableAsync(
                 node.Host,

@@ -24,7 +24,9 @@ public sealed class RollbackTests(ITestOutputHelper output)
         var client = new DaprDynamoClient(cluster.Http, new DaprDynamoClientOptions { Nodes = addresses, TimeoutMs = 60_000 });
         var bank = new BankLoad(client, output);
         var counters = new CounterLoad(client);
-        var patches = new PatchLoad(client, "patched/");
+
+        // Unsupported patches are rejected so fast that a plain loop would take the CPU from the other loads.
+        var patches = new PatchLoad(client, "patched/") { ThrottleAsync = counters.WaitForProgressAsync };
         var nodes = cluster.Nodes;
 
         await patches.RunDuringAsync(() => counters.RunDuringAsync(() => bank.RunDuringAsync(async () =>
