@@ -24,7 +24,7 @@ public sealed class ToolOutputTests : IDisposable
     }
 
     [Theory]
-    [InlineData("daprdynamo re", "rebalance", "recover", "remove", "restore", "lost-records", "state-store", "--state-store")]
+    [InlineData("daprdynamo re", "rebalance", "recover", "remove", "restore", "increment", "lost-records", "state-store", "--state-store")]
     [InlineData("daprdynamo put cart --if", "--if-match")]
     [InlineData("daprdynamo config set api", "api-token")]
     [InlineData("daprdynamo node --Dynamo:NodeI", "--Dynamo:NodeId")]
