@@ -4,6 +4,7 @@ using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Text.Json;
 using DaprDynamo.Client.Admin;
+using DaprDynamo.Client.Errors;
 using DaprDynamo.Client.Http;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.PublicApi;
@@ -243,7 +244,7 @@ public sealed class DaprDynamoAdminClient : IDisposable
         {
             throw new DaprDynamoUnavailableException($"{node.Name} did not respond in time.", cause: timedOut);
         }
-        catch (Exception failure) when (failure is HttpRequestException or IOException)
+        catch (Exception failure) when (ConnectionFailures.Includes(failure))
         {
             throw new DaprDynamoUnavailableException($"{node.Name} cannot be reached.", cause: failure);
         }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Http.Headers;
+using DaprDynamo.Client.Errors;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client.Http;
@@ -140,7 +141,7 @@ internal sealed class ClusterGuard(string probePath, TimeProvider time)
         catch (Exception failure)
         {
             response?.Dispose();
-            if (failure is HttpRequestException)
+            if (ConnectionFailures.Includes(failure))
             {
                 // After a connection failure, stop assuming that this node verifies the cluster ID in requests. It may have been restarted
                 // with an older release that does not.
@@ -207,7 +208,7 @@ internal sealed class ClusterGuard(string probePath, TimeProvider time)
 
             return response.StatusCode < HttpStatusCode.InternalServerError ? ProbeResult.Accepted : ProbeResult.Unavailable;
         }
-        catch (Exception failure) when (failure is HttpRequestException or IOException or OperationCanceledException)
+        catch (Exception failure) when (ConnectionFailures.Includes(failure) || failure is OperationCanceledException)
         {
             return ProbeResult.Unavailable;
         }

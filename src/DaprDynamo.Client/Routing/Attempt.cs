@@ -1,3 +1,4 @@
+using DaprDynamo.Client.Errors;
 using DaprDynamo.Client.Http;
 
 namespace DaprDynamo.Client.Routing;
@@ -90,7 +91,7 @@ internal sealed class Attempt : IDisposable
             response.Dispose();
             return new SendResult(verdict, Failure: failure);
         }
-        catch (Exception failure) when (failure is HttpRequestException or IOException or OperationCanceledException)
+        catch (Exception failure) when (ConnectionFailures.Includes(failure) || failure is OperationCanceledException)
         {
             response?.Dispose();
             return new SendResult(cancellationToken.IsCancellationRequested ? Verdict.ResponseLost : Verdict.Of(failure), Failure: failure);

@@ -1,5 +1,6 @@
 using System.Net;
 using DaprDynamo.Client.Diagnostics;
+using DaprDynamo.Client.Errors;
 using DaprDynamo.Client.Http;
 using DaprDynamo.Contracts.PublicApi;
 
@@ -189,7 +190,7 @@ internal sealed class NodeDiscovery(
                 Map = map,
             };
         }
-        catch (Exception failure) when (failure is HttpRequestException or IOException or OperationCanceledException)
+        catch (Exception failure) when (ConnectionFailures.Includes(failure) || failure is OperationCanceledException)
         {
             return default;
         }

@@ -24,8 +24,9 @@ internal sealed class HappyEyeballs(
         static async (context, cancellationToken) =>
         {
             var socket = await Default.ConnectAsync(context.DnsEndPoint, cancellationToken).ConfigureAwait(false);
+            var server = ReadPeerAddress(socket);
             return context.InitialRequestMessage.RequestUri?.Scheme == Uri.UriSchemeHttps
-                ? await HandshakeLimiter.Default.OpenAsync(socket.RemoteEndPoint!, socket, cancellationToken).ConfigureAwait(false)
+                ? await HandshakeLimiter.Default.OpenAsync(server, socket, cancellationToken).ConfigureAwait(false)
                 : new NetworkStream(socket, ownsSocket: true);
         };
 
@@ -74,6 +75,23 @@ internal sealed class HappyEyeballs(
         finally
         {
             sockets.ForEach(static socket => socket.Dispose());
+        }
+    }
+
+    /// <summary>
+    /// The socket caches the address. SocketsHttpHandler would otherwise read it after the callback, where the failure after an immediate
+    /// reset does not become an <see cref="HttpRequestException"/>.
+    /// </summary>
+    private static EndPoint ReadPeerAddress(Socket socket)
+    {
+        try
+        {
+            return socket.RemoteEndPoint ?? throw new SocketException((int)SocketError.NotConnected);
+        }
+        catch (SocketException)
+        {
+            socket.Dispose();
+            throw;
         }
     }
 

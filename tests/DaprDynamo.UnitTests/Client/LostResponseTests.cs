@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
@@ -66,6 +67,16 @@ public sealed class LostResponseTests
         await Assert.ThrowsAsync<DaprDynamoUnavailableException>(() => client.TryDeleteAsync("cart", "*"));
 
         Assert.Single(_sent);
+    }
+
+    [Fact]
+    public async Task Connection_that_is_reset_immediately_counts_as_unreachable()
+    {
+        var client = Client(_ => throw new SocketException((int)SocketError.NotConnected));
+
+        var failure = await Assert.ThrowsAsync<DaprDynamoUnavailableException>(() => client.TryDeleteAsync("cart", "*"));
+
+        Assert.Equal(OperationOutcome.NotApplied, failure.Outcome);
     }
 
     [Fact]
