@@ -140,7 +140,7 @@ internal sealed class SimulatedOperator(Simulator simulator, SimulatedCluster cl
                 _openTasks.Add(() => AdvanceRemoval(dead, mayRemove: kind == OperatorAction.Remove));
                 return true;
             case OperatorAction.Rebalance:
-                RunOn(random.Pick(cluster.Nodes), node => _ = RebalanceAsync(node));
+                RunOn(random.Pick(cluster.Nodes), StartRebalance);
                 return true;
             case OperatorAction.ChangeZones:
                 _openTasks.Add(AdvanceZoneChange);
@@ -165,7 +165,7 @@ internal sealed class SimulatedOperator(Simulator simulator, SimulatedCluster cl
 
         if (!_isOver && view.PendingZones.CanBeApplied)
         {
-            RunOn(random.Pick(cluster.Nodes), node => _ = RebalanceAsync(node));
+            RunOn(random.Pick(cluster.Nodes), StartRebalance);
             return false;
         }
 
@@ -256,6 +256,14 @@ internal sealed class SimulatedOperator(Simulator simulator, SimulatedCluster cl
         var result = await node.Engine!.Admin.RemoveAsync(deadId, isForced: false);
         var outcome = result is RingChangeRejected rejected ? rejected.Reason : "begun";
         simulator.Trace.Write(simulator.NowTicks, "operator", $"{node.NodeId} on the removal of {deadId}: {outcome}");
+    }
+
+    /// <summary>Until the command reaches the member that leads the change, the ring still looks stable.</summary>
+    private void StartRebalance(SimulatedNode node)
+    {
+        var process = node.Process;
+        var command = RebalanceAsync(node);
+        _openTasks.Add(() => command.IsCompleted || node.Process != process);
     }
 
     private async Task RebalanceAsync(SimulatedNode node)

@@ -50,6 +50,14 @@ internal sealed class MirrorConnection(Simulator simulator, SimulatedNode node, 
             var deadline = Deadline.After(RequestTimeout, _clock);
             var page = await _engine.Keys.ListKeysAsync(prefix, after, PageLimit, ScanEffort.Candidates, deadline, closed);
             var reads = await Task.WhenAll(page.Keys.Select(key => _engine.Keys.ReadListedAsync(key.Key, default, deadline, closed)));
+
+            // Some seeds leave memory for only one read at a time. Like a real client, the mirror retries what is rejected as overloaded.
+            foreach (var index in Enumerable.Range(0, reads.Length).Where(index => reads[index].Status == OperationStatus.Overloaded))
+            {
+                var retryDeadline = Deadline.After(RequestTimeout, _clock);
+                reads[index] = await _engine.Keys.ReadListedAsync(page.Keys[index].Key, default, retryDeadline, closed);
+            }
+
             var areAllRead = reads.All(static read => read.Status is OperationStatus.Found or OperationStatus.NotFound);
             if (!page.PartitionsBelowReadQuorum.IsEmpty || !areAllRead)
             {
