@@ -51,7 +51,9 @@ public sealed class RollbackTests(ITestOutputHelper output)
         nodes[0].Program = previous;
         nodes[0].Start();
         await Assert.ThrowsAnyAsync<Exception>(nodes[0].WaitUntilReadyAsync);
-        Assert.Contains("has format 10", nodes[0].Output(20), StringComparison.Ordinal);
+
+        // The last output can arrive after the exit is noticed.
+        await Poll.UntilAsync(() => nodes[0].OutputContains("has format 10"), () => nodes[0].Output(20));
 
         Task WaitForProgressAsync() => Task.WhenAll(bank.WaitForProgressAsync(), counters.WaitForProgressAsync());
 
