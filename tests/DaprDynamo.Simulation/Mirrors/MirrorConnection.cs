@@ -51,7 +51,8 @@ internal sealed class MirrorConnection(Simulator simulator, SimulatedNode node, 
             var page = await _engine.Keys.ListKeysAsync(prefix, after, PageLimit, ScanEffort.Candidates, deadline, closed);
             var reads = await Task.WhenAll(page.Keys.Select(key => _engine.Keys.ReadListedAsync(key.Key, default, deadline, closed)));
 
-            // Some seeds leave memory for only one read at a time. Like a real client, the mirror retries what is rejected as overloaded.
+            // Some seeds leave memory for only one read at a time. The HTTP API would return a short page, from which its client
+            // continues. Retrying the rejected reads sequentially stands in for that.
             foreach (var index in Enumerable.Range(0, reads.Length).Where(index => reads[index].Status == OperationStatus.Overloaded))
             {
                 var retryDeadline = Deadline.After(RequestTimeout, _clock);
