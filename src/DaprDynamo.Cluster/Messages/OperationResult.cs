@@ -50,7 +50,7 @@ public enum OperationStatus
 
     /// <summary>
     /// The condition of a linearizable operation was not met. Nothing was changed, and the result has the key's current values.
-    /// A patch that cannot be applied has this status too, with its <see cref="OperationResult.Patch"/> instead of values.
+    /// A patch that fails on a value has this status too, with its <see cref="OperationResult.Patch"/> instead of values.
     /// </summary>
     ConditionFailed = 13,
 

@@ -62,8 +62,8 @@ internal sealed class QueuedOperation : TaskCompletionSource<AttemptResult>
     internal ImmutableArray<ulong> ReceiptLookupIds { get; }
 
     /// <summary>
-    /// The largest record that the operation may read or compute. One that was proposed cannot start again with more memory. Others run
-    /// without a reservation, because those that hold the memory may be waiting for them.
+    /// The largest record that the operation may read or compute. One that was proposed cannot start again with more memory. Recovery
+    /// and exempt steps run without a reservation, because those that hold the memory may be waiting for them.
     /// </summary>
     internal int MaxRecordSizeBytes => WasProposed || IsProposalRecovery || Step is { IsExemptFromMemoryLimit: true }
         ? int.MaxValue
@@ -93,7 +93,7 @@ internal sealed class QueuedOperation : TaskCompletionSource<AttemptResult>
     /// <summary>When the operation will have been blocked for so long that its coordinator may have failed; null if it was not.</summary>
     internal Deadline? InquiryDueAt { get; set; }
 
-    /// <summary>Whether it is a patch that can wait for the next batch, which would make the dot of a proposed one look chosen.</summary>
+    /// <summary>Whether it is a patch that was never proposed. Another batch could make the dot of a proposed one look chosen.</summary>
     internal bool MayBePostponed => Write?.Patch is not null && !WasProposed;
 
     internal bool IsCompleted => Task.IsCompleted;

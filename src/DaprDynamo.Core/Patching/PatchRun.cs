@@ -111,7 +111,7 @@ internal sealed class PatchRun(Patch patch, ReadOnlyMemory<byte> original, Patch
         };
     }
 
-    /// <returns>Either the value at a path, or why there is none.</returns>
+    /// <returns>Either the value at a path, or the reason why the path cannot be followed.</returns>
     private (JsonTree? Value, PatchFailure Obstacle) Find(ReadOnlySpan<string> path)
     {
         var value = _root;

@@ -12,7 +12,7 @@ namespace DaprDynamo.Core.Transactions;
 /// <param name="RejectedNumber">The number of the first operation whose condition or patch has failed; 0 for none.</param>
 public readonly record struct KeyEffect(DottedVersionVectorSet Record, Dot? Write, int RejectedNumber)
 {
-    /// <summary>The outcome of the patches; null if there is none, or if a condition was not met.</summary>
+    /// <summary>The outcome of the patches; null if no operation is a patch, or if a condition was not met.</summary>
     public PatchOutcome? Patch { get; init; }
 
     /// <summary>The part of their <see cref="PatchBudget"/> that the patches have spent.</summary>
