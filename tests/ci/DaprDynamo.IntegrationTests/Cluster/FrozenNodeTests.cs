@@ -12,7 +12,7 @@ public sealed class FrozenNodeTests(FrozenNodeTests.HedgingNodes nodes, ITestOut
     public async Task Frozen_node_blocks_no_other_node_and_serves_missed_writes_after_resuming()
     {
         var keys = NewKeys(20);
-        var clocks = await CreateAllAsync(keys);
+        await CreateAllAsync(keys);
         var frozen = Nodes.Cluster.Nodes[3];
         var others = Nodes.Running.Where(node => node != frozen).ToList();
 
@@ -24,12 +24,12 @@ public sealed class FrozenNodeTests(FrozenNodeTests.HedgingNodes nodes, ITestOut
                 await ForEachKeyAsync(keys, async (key, number) => (await Nodes.ApiOf(node).GetAsync(key)).ShouldHaveValues($"{number}"));
             }
 
-            // Write through a replica of the key, which coordinates the write itself. Another node might forward it to the frozen node.
+            // Only an idempotent write is hedged. Even a replica forwards a quorum write, to the frozen node too, if its own disk is slow.
             await ForEachKeyAsync(keys, async (key, number) =>
             {
-                var primaries = await Nodes.PrimariesAsync(key);
-                var coordinator = others.First(node => primaries.Contains(node.Id));
-                return (await Nodes.ApiOf(coordinator).PutAsync(key, "\"missed\"", clocks[number])).ShouldBeJson(200);
+                var response = await Nodes.ApiOf(others[number % others.Count]).SendAsync(
+                    HttpMethod.Put, $"{KeyApi.PathOf(key)}?overwrite=true", """{"value":"missed"}""", ("Idempotency-Key", key));
+                return response.ShouldBeJson(200);
             });
         }
         finally
