@@ -16,3 +16,6 @@ spec:
     # Also store actors and workflows here. Only one of an application's state stores may have this entry.
     - name: actorStateStore
       value: "true"
+    # Store each new workflow as one record instead of one key per event, which is cheaper.
+    - name: workflowLayout
+      value: packed

@@ -1,5 +1,4 @@
 using System.Runtime.Versioning;
-using DaprDynamo.Client;
 using DaprDynamo.StateStore.Components;
 using DaprDynamo.StateStore.Protocol;
 using DaprDynamo.StateStore.Sockets;
@@ -21,7 +20,6 @@ internal static class SidecarCall
         internal SidecarConnection Connection => context.GetHttpContext().Features.GetRequiredFeature<SidecarConnection>();
     }
 
-    /// <summary>Returns the client for the cluster of the call's component, and the location of its outbox markers.</summary>
-    internal static (DaprDynamoClient Client, OutboxMarkers Outbox) Of(this ComponentRegistry components, ServerCallContext context) =>
+    internal static ComponentUse Of(this ComponentRegistry components, ServerCallContext context) =>
         components.Use(context.ComponentName, context.Connection);
 }

@@ -8,6 +8,7 @@ using DaprDynamo.StateStore.Configuration;
 using DaprDynamo.StateStore.Sockets;
 using DaprDynamo.StateStore.State;
 using DaprDynamo.StateStore.Telemetry;
+using DaprDynamo.StateStore.Workflows;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Options;
@@ -63,6 +64,7 @@ public static class StateStoreHost
         app.MapGrpcService<StateStoreService>();
         app.MapGrpcService<TransactionService>();
         app.MapGrpcService<TransactionLimitService>();
+        app.MapGrpcService<QueryService>();
 
         // A sidecar finds out what a socket offers through gRPC reflection.
         app.MapGrpcReflectionService();
@@ -125,6 +127,7 @@ public static class StateStoreHost
         services.AddSingleton(static _ => new AbandonedWrites(TimeProvider.System));
         services.AddSingleton<ComponentRegistry>();
         services.AddHostedService(static provider => provider.GetRequiredService<ComponentRegistry>());
+        services.AddSingleton<RecentMetadata>();
         services.AddSingleton<StateStoreService>();
         services.AddSingleton<TransactionService>();
         services.AddSingleton(TimeProvider.System);

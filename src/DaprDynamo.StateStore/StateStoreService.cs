@@ -1,8 +1,10 @@
 using System.Runtime.Versioning;
+using DaprDynamo.DaprState.Packing;
 using DaprDynamo.StateStore.Components;
 using DaprDynamo.StateStore.Configuration;
 using DaprDynamo.StateStore.Protocol;
 using DaprDynamo.StateStore.State;
+using DaprDynamo.StateStore.Workflows;
 using Google.Protobuf;
 using Grpc.Core;
 
@@ -10,7 +12,7 @@ namespace DaprDynamo.StateStore;
 
 /// <summary>The gRPC service that Dapr sidecars call for the component type <c>state.daprdynamo</c>.</summary>
 [UnsupportedOSPlatform("windows")]
-internal sealed class StateStoreService(ComponentRegistry components, AbandonedWrites abandoned, LargeCallGate gate)
+internal sealed class StateStoreService(ComponentRegistry components, AbandonedWrites abandoned, LargeCallGate gate, RecentMetadata recent)
     : Protocol.StateStore.StateStoreBase
 {
     public override async Task<Empty> Init(InitRequest request, ServerCallContext context)
@@ -35,15 +37,21 @@ internal sealed class StateStoreService(ComponentRegistry components, AbandonedW
 
     public override Task<Empty> Ping(Empty request, ServerCallContext context) => Task.FromResult(new Empty());
 
-    public override async Task<GetResponse> Get(GetRequest request, ServerCallContext context)
+    public override Task<GetResponse> Get(GetRequest request, ServerCallContext context)
     {
-        var (client, outbox) = components.Of(context);
-        var read = await StateReader.GetAsync(client, outbox.Move(request), context.CancellationToken);
-        return await WorkflowCleanup.ResumeAsync(client, request.Key, read);
+        var (client, outbox, _) = components.Of(context);
+        return PackableKey.Parse(request.Key)?.Slot switch
+        {
+            null => StateReader.GetAsync(client, outbox.Move(request), context.CancellationToken),
+            var slot when slot == Slot.Metadata => WorkflowGets.GetMetadataAsync(client, recent, request.Key, context.CancellationToken),
+            _ => WorkflowGets.GetEntryAsync(client, request.Key, context.CancellationToken),
+        };
     }
 
     public override Task<BulkGetResponse> BulkGet(BulkGetRequest request, ServerCallContext context) =>
-        StateReader.GetAsync(components.Of(context).Client, request, context.CancellationToken);
+        request.Items.Any(static item => PackableKey.Parse(item.Key) is not null)
+            ? WorkflowGets.GetAsync(components.Of(context).Client, request, context.CancellationToken)
+            : StateReader.GetAsync(components.Of(context).Client, request, context.CancellationToken);
 
     public override Task<Empty> Set(SetRequest request, ServerCallContext context) =>
         WriteAsync(request, () => [StateWrite.From(request)], context);
@@ -69,10 +77,11 @@ internal sealed class StateStoreService(ComponentRegistry components, AbandonedW
         await gate.RunAsync(request.CalculateSize(), SendAsync, cancelled);
         return new();
 
-        Task SendAsync()
+        async Task SendAsync()
         {
             var writes = convert();
-            return abandoned.RunAsync(writes, deadline, (limit, stop) => StateWriter.WriteAsync(client, writes, limit, stop), cancelled);
+            await WorkflowWriter.ThrowIfPackedAsync(client, writes, cancelled);
+            await abandoned.RunAsync(writes, deadline, (limit, stop) => StateWriter.WriteAsync(client, writes, limit, stop), cancelled);
         }
     }
 }

@@ -7,9 +7,6 @@ using Kind = DaprDynamo.DaprState.Events.WorkflowEventKind;
 
 namespace DaprDynamo.DaprState.Events;
 
-/// <summary>The numbers of events that an instance has.</summary>
-internal sealed record WorkflowLengths(int History, int Inbox);
-
 /// <summary>Decodes the protobuf values of workflows with the Dapr SDK's types. No bytes make it throw.</summary>
 internal static class WorkflowCodec
 {
@@ -19,8 +16,8 @@ internal static class WorkflowCodec
     // No ID can be longer than a key.
     private const int MaxIdLength = 1024;
 
-    // Dapr rejects metadata with greater lengths too.
-    private const ulong MaxEventCount = 1_000_000;
+    // Dapr ends the description of a stall with this advice, which would make the instance too large to load from this store.
+    private const string AdviceToRaiseLimit = "; increase daprd --max-body-size";
 
     // A wait without a timeout is recorded as a timer that fires in this year.
     private const int YearOfNever = 9999;
@@ -31,8 +28,14 @@ internal static class WorkflowCodec
         : new(Kind.Corrupt);
 
     /// <returns>Null if the metadata is corrupt.</returns>
-    internal static WorkflowLengths? ToLengths(ReadOnlySpan<byte> value) =>
-        ParseMetadata(value) is { } stored ? new((int)stored.HistoryLength, (int)stored.InboxLength) : null;
+    internal static WorkflowLengths? ToLengths(ReadOnlySpan<byte> value) => ParseMetadata(value) is { } stored
+        ? new(
+            (int)stored.HistoryLength,
+            (int)stored.InboxLength,
+            (int)stored.SignatureLength,
+            (int)stored.SigningCertificateLength,
+            (int)stored.ExternalSigningCertificateLength)
+        : null;
 
     /// <returns>Null if the workflow has set no custom status, or the value is corrupt.</returns>
     internal static Payload? ToCustomStatus(ReadOnlySpan<byte> value, int maxTextLength) =>
@@ -70,7 +73,14 @@ internal static class WorkflowCodec
     // Dapr counts generations from 1.
     private static BackendWorkflowStateMetadata? ParseMetadata(ReadOnlySpan<byte> value) =>
         Parse(BackendWorkflowStateMetadata.Parser, value) is
-        { Generation: > 0, HistoryLength: <= MaxEventCount, InboxLength: <= MaxEventCount } stored
+        {
+            Generation: > 0,
+            HistoryLength: <= WorkflowEntry.MaxCount,
+            InboxLength: <= WorkflowEntry.MaxCount,
+            SignatureLength: <= WorkflowEntry.MaxCount,
+            SigningCertificateLength: <= WorkflowEntry.MaxCount,
+            ExternalSigningCertificateLength: <= WorkflowEntry.MaxCount,
+        } stored
             ? stored
             : null;
 
@@ -109,7 +119,10 @@ internal static class WorkflowCodec
             { ExecutionTerminated: { } it } => Named(Kind.TerminationRequested, "", it.Input),
             { ExecutionSuspended: { } it } => Named(Kind.Suspended, "", it.Input),
             { ExecutionResumed: { } it } => Named(Kind.Resumed, "", it.Input),
-            { ExecutionStalled: { } it } => Named(Kind.Stalled, it.HasDescription ? it.Description : $"{it.Reason}", text: null),
+            { ExecutionStalled: { } it } => Named(Kind.Stalled, CauseOf(it), text: null) with
+            {
+                IsStallBySize = it.Reason == StalledReason.PayloadSizeExceeded,
+            },
             { TaskScheduled: { } it } => Named(Kind.ActivityScheduled, it.Name, it.Input),
             { TaskCompleted: { } it } => Completed(it.TaskScheduledId, it.Result),
             { TaskFailed: { } it } => Failed(it.TaskScheduledId, it.FailureDetails),
@@ -147,6 +160,9 @@ internal static class WorkflowCodec
             Payload.Of(NullIfEmpty(details.StackTrace), maxTextLength),
             FailureOf(details.InnerFailure, depth + 1));
     }
+
+    private static string CauseOf(ExecutionStalledEvent stall) =>
+        stall.HasDescription ? stall.Description.Split(AdviceToRaiseLimit)[0] : $"{stall.Reason}";
 
     private static RelatedWorkflow Related(string id, string? appId, string? ns) =>
         new(Truncate(id, MaxIdLength), NullIfEmpty(Truncate(appId, MaxIdLength)), NullIfEmpty(Truncate(ns, MaxIdLength)));

@@ -81,6 +81,9 @@ public sealed record WorkflowEvent(WorkflowEventKind Kind)
     /// <summary>Whether this is the first turn after <c>ContinueAsNew</c>, which has replaced the history.</summary>
     public bool FollowsContinueAsNew { get; init; }
 
+    /// <summary>Whether Dapr has stalled the workflow because its history or an activity's input is too large.</summary>
+    internal bool IsStallBySize { get; init; }
+
     public bool IsUnreadable => Kind is WorkflowEventKind.Missing or WorkflowEventKind.Corrupt;
 }
 

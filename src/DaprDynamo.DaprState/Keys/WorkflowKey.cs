@@ -8,9 +8,13 @@ public sealed record WorkflowKey(WorkflowId Instance, string Name) : DaprKey(Ins
 {
     public const string MetadataName = "metadata";
     public const string CustomStatusName = "customStatus";
+    public const string PropagatedHistoryName = "propagated-history";
 
     internal const string HistoryPrefix = "history-";
     internal const string InboxPrefix = "inbox-";
+    internal const string SignaturePrefix = "signature-";
+    internal const string CertificatePrefix = "sigcert-";
+    internal const string ExternalCertificatePrefix = "ext-sigcert-";
 
     public bool IsEvent => WorkflowEntry.Parse(Name) is { List: HistoryPrefix or InboxPrefix };
 
@@ -35,7 +39,7 @@ public sealed record WorkflowId(WorkflowApp App, string InstanceId)
 /// <summary>An application that has workflows. Applications with one ID in different namespaces can share a store.</summary>
 public sealed record WorkflowApp(string AppId, string Namespace)
 {
-    private const string ActorTypeStart = "dapr.internal.";
+    internal const string ActorTypeStart = "dapr.internal.";
 
     /// <summary>The prefix of the keys of all its instances.</summary>
     public string KeyPrefix => $"{KeyPrefixOfAllNamespaces(AppId)}{Namespace}{ActorTypeEnd(AppId)}{DaprKey.Delimiter}";

@@ -29,6 +29,12 @@ public sealed class ClientStateSource(IDaprDynamoClient client) : IStateSource
         IReadOnlyList<string> keys, Func<string, Versioned<RawJson>, T> convert, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(convert);
+        if (keys is [var only] && CanStartKey(only))
+        {
+            // A single request goes to the key's proposer, and can share a batch with concurrent requests.
+            return [convert(only, await client.GetAsync<RawJson>(only, ReadConsistency.Strong, quorum: null, cancellationToken))];
+        }
+
         var batch = new KeyBatch { RetriesRejectedOperations = true };
         var reads = keys
             .Select(key => CanStartKey(key)

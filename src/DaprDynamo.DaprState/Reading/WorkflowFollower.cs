@@ -20,6 +20,7 @@ public sealed class WorkflowFollower(WorkflowReader reader, WorkflowId id, int m
     private const int TargetReadSizeBytes = 1024 * 1024;
 
     private long _sizeBytes;
+    private long _loadedSizeBytes;
     private int _eventsPerRead = MinEventsPerRead;
 
     /// <summary>Null before the first refresh, and if there is no such instance.</summary>
@@ -33,7 +34,7 @@ public sealed class WorkflowFollower(WorkflowReader reader, WorkflowId id, int m
     /// <summary>Empty if the workflow has ended, or if its history could not be read completely.</summary>
     public IReadOnlyList<WorkflowWait> Waits { get; private set; } = [];
 
-    /// <summary>Why the timeline is incomplete or unreliable, in sentences; null if it is neither.</summary>
+    /// <summary>Why the timeline is incomplete or Dapr cannot use the instance, in sentences; null if neither applies.</summary>
     public string? Warning { get; private set; }
 
     private bool IsAtLimit => Timeline.EventCount >= MaxEvents || _sizeBytes >= MaxSizeMiB * 1024L * 1024;
@@ -110,6 +111,7 @@ public sealed class WorkflowFollower(WorkflowReader reader, WorkflowId id, int m
 
         var sizeBytes = events.Sum(value => (long)value.SizeBytes);
         _sizeBytes += sizeBytes;
+        _loadedSizeBytes += events.Sum(value => (long)value.LoadedSizeBytes);
         _eventsPerRead = sizeBytes < TargetReadSizeBytes ? Math.Min(4 * _eventsPerRead, MaxEventsPerRead) : MinEventsPerRead;
     }
 
@@ -125,9 +127,10 @@ public sealed class WorkflowFollower(WorkflowReader reader, WorkflowId id, int m
         {
             _ when unreadable is not null =>
                 $"The key {WorkflowKey.HistoryName(unreadable.FirstEvent)} is missing or corrupt, so Dapr cannot load this instance.",
-            { Status: WorkflowStatus.Unreadable, End: null } => "The key metadata is corrupt, or the latest events are.",
+            { Status: WorkflowStatus.Unreadable, End: null } => summary.Problem ?? "The key metadata is corrupt, or the latest events are.",
             _ when !isWhole => FormattableString.Invariant(
-                $"The timeline has the first {Timeline.EventCount:N0} of {summary.HistoryLength:N0} events. The history is too large."),
+                $"The timeline has the first {Timeline.EventCount:N0} of {summary.HistoryLength:N0} events. {LoadLimit.Advice}"),
+            _ when _loadedSizeBytes > LoadLimit.MaxSizeBytes || summary.Latest is { IsStallBySize: true } => LoadLimit.Advice,
             _ => null,
         };
     }
@@ -139,6 +142,7 @@ public sealed class WorkflowFollower(WorkflowReader reader, WorkflowId id, int m
         Waits = [];
         Warning = null;
         _sizeBytes = 0;
+        _loadedSizeBytes = 0;
         _eventsPerRead = MinEventsPerRead;
     }
 }

@@ -1,8 +1,7 @@
 using DaprDynamo.Client;
-using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.DaprState.Events;
 using DaprDynamo.DaprState.Keys;
-using DaprDynamo.DaprState.Values;
+using DaprDynamo.DaprState.Packing;
 using DaprDynamo.DaprState.Workflows;
 
 namespace DaprDynamo.DaprState.Reading;
@@ -15,6 +14,11 @@ public sealed class WorkflowReader(IStateSource source)
 {
     /// <summary>How often a read starts if new executions keep overtaking it.</summary>
     internal const int MaxAttempts = 3;
+
+    // The events of one read are converted as they arrive, so this limits only by how much a measurement can overshoot.
+    private const int KeysPerMeasurement = 200;
+
+    private readonly UnpackingSource _source = new(source);
 
     /// <summary>Reads summaries together, in a few requests for all of them.</summary>
     /// <param name="maxTextLength">The length at which payloads, error messages and stack traces are truncated.</param>
@@ -54,28 +58,63 @@ public sealed class WorkflowReader(IStateSource source)
         WorkflowSummary summary, IEnumerable<string> names, int maxTextLength, CancellationToken cancellationToken)
     {
         var prefix = summary.Id.KeyPrefix;
-        var values = await ReadAsync([.. names.Select(name => prefix + name)], maxTextLength, cancellationToken);
-        var first = await ReadAsync([prefix + SummaryProbe.ExecutionName], maxTextLength: 0, cancellationToken);
-        return first[0].ETag == summary.Execution ? values : null;
+        var values = await _source.ReadAsync(
+            [.. names.Select(name => prefix + name)], (key, entry) => Decode(key, entry, maxTextLength), IsUnpacked, cancellationToken);
+        var current = await _source.ReadAsync(
+            [prefix + SummaryProbe.ExecutionName], static (_, entry) => ExecutionOf(entry), IsUnpacked, cancellationToken);
+        return current[0] == summary.Execution ? values : null;
+
+        bool IsUnpacked(WorkflowId _) => summary.Execution is { IsPacked: false };
+    }
+
+    /// <returns>False also if the execution has been replaced or purged.</returns>
+    internal async Task<bool> ExceedsLoadLimitAsync(WorkflowSummary summary, CancellationToken cancellationToken)
+    {
+        var sizeBytes = 0L;
+        foreach (var names in (summary.Lengths?.LoadedNames ?? []).Chunk(KeysPerMeasurement))
+        {
+            var values = await ReadInExecutionAsync(summary, names, maxTextLength: 0, cancellationToken);
+            sizeBytes += values?.Sum(static value => (long)value.LoadedSizeBytes) ?? 0;
+            if (values is null || sizeBytes > LoadLimit.MaxSizeBytes)
+            {
+                break;
+            }
+        }
+
+        return sizeBytes > LoadLimit.MaxSizeBytes;
     }
 
     // An instance that began an execution during each attempt is running. Nothing that depends on the history's length is reliable.
     private static WorkflowSummary? ResultOf(SummaryProbe probe) => probe is { WasOvertaken: true, Summary: { } mixed }
-        ? new(probe.Id, WorkflowStatus.Running) { Start = mixed.Start, HasContinuedAsNew = mixed.HasContinuedAsNew, Execution = "" }
+        ? new(probe.Id, WorkflowStatus.Running)
+        {
+            Start = mixed.Start,
+            HasContinuedAsNew = mixed.HasContinuedAsNew,
+            Execution = new(Text: "", IsPacked: true),
+        }
         : probe.Summary;
 
-    private static WorkflowValue Decode(string key, Versioned<RawJson> read, int maxTextLength)
+    private static ExecutionId? ExecutionOf(StateEntry firstEvent) => firstEvent switch
     {
-        if (!read.Exists)
-        {
-            return WorkflowValue.Absent;
-        }
+        { Execution: { } number } => new($"{number}", IsPacked: true),
+        { ETag: { } etag } => new(etag, IsPacked: firstEvent.Problem is not null),
+        _ => null,
+    };
 
-        // The state store gives Dapr the last of several siblings too.
-        var bytes = StateValue.Decode(read.Siblings[^1]).Span;
-        var value = new WorkflowValue(read.ETag ?? "", bytes.Length);
+    private static WorkflowValue Decode(string key, StateEntry entry, int maxTextLength)
+    {
+        var bytes = entry.Value.Span;
+        var value = new WorkflowValue(entry.ETag, bytes.Length)
+        {
+            Execution = ExecutionOf(entry),
+            IsPackedRecord = PackedCodec.IsPacked(bytes),
+            LoadedSizeBytes = LoadLimit.SizeOf(key, bytes.Length, entry.ETag),
+            Problem = entry.Problem,
+        };
         return key[(key.LastIndexOf('|') + 1)..] switch
         {
+            _ when entry is { ETag: null } or { Problem: not null } => value,
+
             // The state store leaves the metadata empty while it purges a long history, and Dapr takes that for absent.
             WorkflowKey.MetadataName when bytes.IsEmpty => WorkflowValue.Absent,
             WorkflowKey.MetadataName => value with { Lengths = WorkflowCodec.ToLengths(bytes) },
@@ -91,14 +130,16 @@ public sealed class WorkflowReader(IStateSource source)
         {
             runs.RemoveAll(run => !run.Rounds.MoveNext());
             var wanted = runs.SelectMany(run => run.Rounds.Current.Select(name => (run.Probe, Name: name))).ToList();
-            var values = await ReadAsync(wanted.ConvertAll(read => read.Probe.Id.KeyPrefix + read.Name), maxTextLength, cancellationToken);
+            var unpacked = probes.Where(probe => !probe.NeedsUnpacking).Select(probe => probe.Id).ToHashSet();
+            var values = await _source.ReadAsync(
+                wanted.ConvertAll(read => read.Probe.Id.KeyPrefix + read.Name),
+                (key, entry) => Decode(key, entry, maxTextLength),
+                unpacked.Contains,
+                cancellationToken);
             foreach (var ((probe, name), value) in wanted.Zip(values))
             {
                 probe.Receive(name, value);
             }
         }
     }
-
-    private async Task<IReadOnlyList<WorkflowValue>> ReadAsync(List<string> keys, int maxTextLength, CancellationToken cancellationToken) =>
-        keys.Count == 0 ? [] : await source.ReadAsync(keys, (key, read) => Decode(key, read, maxTextLength), cancellationToken);
 }

@@ -9,7 +9,11 @@ namespace DaprDynamo.DaprState.Reading;
 /// <param name="Matches">The instances that match the filter, in the order of their metadata keys.</param>
 /// <param name="ExaminedCount">The number of instances that were read.</param>
 /// <param name="Position">The key up to which the scan is complete. Pass it as <c>after</c> to continue.</param>
-public sealed record ScanStep(IReadOnlyList<WorkflowSummary> Matches, int ExaminedCount, string Position);
+public sealed record ScanStep(IReadOnlyList<WorkflowSummary> Matches, int ExaminedCount, string Position)
+{
+    /// <summary>The instances whose metadata key was listed, but which no longer exist. Their purge may be incomplete.</summary>
+    public IReadOnlyList<WorkflowId> Purged { get; init; } = [];
+}
 
 /// <summary>A bounded part of the search for applications.</summary>
 /// <param name="App">The application that was found; null if only other keys were passed.</param>
@@ -149,7 +153,7 @@ public sealed class WorkflowScanner(IStateSource source)
     private async IAsyncEnumerable<ScanStep> ScanAppAsync(
         WorkflowApp app, WorkflowFilter filter, string after, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var prefix = app.KeyPrefix + filter.IdPrefix;
+        var prefix = app.KeyPrefix + filter.IdPrefix + (filter.IsWholeId ? DaprKey.Delimiter : "");
         var isInRange = after.StartsWith(prefix, StringComparison.Ordinal);
         if (!isInRange && Order.Compare(after, prefix) > 0)
         {
@@ -184,7 +188,10 @@ public sealed class WorkflowScanner(IStateSource source)
         async Task<ScanStep> ExamineAsync()
         {
             var summaries = await _reader.ReadSummariesAsync(ids, maxTextLength: 0, cancellationToken);
-            return new([.. summaries.Where(filter.Includes)], ids.Count, position);
+            return new([.. summaries.Where(filter.Includes)], ids.Count, position)
+            {
+                Purged = [.. ids.Except(summaries.Select(summary => summary.Id))],
+            };
         }
     }
 }

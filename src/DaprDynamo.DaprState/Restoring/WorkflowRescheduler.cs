@@ -1,6 +1,7 @@
 using DaprDynamo.Client;
 using DaprDynamo.DaprState.Events;
 using DaprDynamo.DaprState.Keys;
+using DaprDynamo.DaprState.Packing;
 using DaprDynamo.DaprState.Reading;
 using DaprDynamo.DaprState.Values;
 using DaprDynamo.DaprState.Workflows;
@@ -21,11 +22,12 @@ public sealed record RescheduleResult(int StepCount, bool NeedsWaking, string? P
 /// </summary>
 public sealed class WorkflowRescheduler(IDaprDynamoClient client)
 {
-    private const string FirstSignatureName = "signature-000000";
+    private const string FirstSignatureName = WorkflowKey.SignaturePrefix + "000000";
 
     private static readonly RescheduleResult Changed = Failure("It has changed meanwhile. Stop its application, and repeat the command.");
 
     private readonly WorkflowReader _reader = new(new ClientStateSource(client));
+    private readonly UnpackingSource _source = new(new ClientStateSource(client));
 
     /// <exception cref="DaprDynamoException">A request failed.</exception>
     public async Task<RescheduleResult> RescheduleAsync(WorkflowId id, DateTimeOffset now, CancellationToken cancellationToken)
@@ -43,6 +45,8 @@ public sealed class WorkflowRescheduler(IDaprDynamoClient client)
     }
 
     private static RescheduleResult Failure(string problem) => new(StepCount: 0, NeedsWaking: false, problem);
+
+    private static byte[] FillerOf(WorkflowStep step) => WorkflowCodec.EncodeEmptyTurn(step.StartedAt ?? DateTimeOffset.UnixEpoch);
 
     private async Task<RescheduleResult> RescheduleAsync(
         WorkflowSummary summary, WorkflowTimeline history, CancellationToken cancellationToken)
@@ -65,19 +69,61 @@ public sealed class WorkflowRescheduler(IDaprDynamoClient client)
             return Failure("Its history is signed, so Dapr would reject any change to it.");
         }
 
-        foreach (var step in plan.LostSteps)
+        var isErased = plan.LostSteps.Count > 0 && summary.Execution is { IsPacked: true }
+            ? await TryErasePackedAsync(summary, plan.LostSteps, cancellationToken)
+            : await TryEraseUnpackedAsync(summary, plan.LostSteps, cancellationToken);
+        return isErased ? new(plan.LostSteps.Count, plan.NeedsWaking) : Changed;
+    }
+
+    /// <returns>False if the instance has changed since its summary was read.</returns>
+    private async Task<bool> TryErasePackedAsync(WorkflowSummary summary, IEnumerable<WorkflowStep> steps, CancellationToken stop)
+    {
+        var metadata = await _source.ReadMetadataAsync(summary.Id, stop);
+        if (metadata is not { Head: { } head, Entry.ETag: { } etag } || etag != summary.MetadataETag)
         {
-            var isErased = await TryEraseAsync(summary, step, cancellationToken);
-            if (!isErased)
+            return false;
+        }
+
+        var fillers = steps.ToDictionary(step => Slot.FirstEvent.Plus(step.FirstEvent), step => (ReadOnlyMemory<byte>?)FillerOf(step));
+        var writes = await _source.PlanAsync(summary.Id, new(head, fillers), stop);
+        if (writes is null)
+        {
+            return false;
+        }
+
+        var transaction = new KeyTransaction();
+        transaction.Check(summary.Id.MetadataKey, etag);
+        foreach (var (name, record) in writes)
+        {
+            if (record is null)
             {
-                return Changed;
+                transaction.Delete(summary.Id.KeyPrefix + name);
+            }
+            else
+            {
+                transaction.Overwrite(summary.Id.KeyPrefix + name, StateValue.Encode(PackedCodec.Encode(record)));
             }
         }
 
-        return new(plan.LostSteps.Count, plan.NeedsWaking);
+        var result = await client.TransactAsync(transaction, stop);
+        return result.Committed;
     }
 
-    /// <returns>False if another execution has replaced the step.</returns>
+    /// <returns>False if another execution has replaced a step.</returns>
+    private async Task<bool> TryEraseUnpackedAsync(WorkflowSummary summary, IEnumerable<WorkflowStep> steps, CancellationToken stop)
+    {
+        foreach (var step in steps)
+        {
+            var isErased = await TryEraseAsync(summary, step, stop);
+            if (!isErased)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
     private async Task<bool> TryEraseAsync(WorkflowSummary summary, WorkflowStep step, CancellationToken cancellationToken)
     {
         var name = WorkflowKey.HistoryName(step.FirstEvent);
@@ -86,7 +132,7 @@ public sealed class WorkflowRescheduler(IDaprDynamoClient client)
             return false;
         }
 
-        var filler = StateValue.Encode(WorkflowCodec.EncodeEmptyTurn(step.StartedAt ?? DateTimeOffset.UnixEpoch));
+        var filler = StateValue.Encode(FillerOf(step));
         var write = await client.TryReplaceAsync(summary.Id.KeyPrefix + name, filler, etag, cancellationToken: cancellationToken);
         return write.Replaced;
     }

@@ -5,6 +5,7 @@ using System.Text.Unicode;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.DaprState.Events;
 using DaprDynamo.DaprState.Keys;
+using DaprDynamo.DaprState.Packing;
 
 namespace DaprDynamo.DaprState.Values;
 
@@ -20,11 +21,18 @@ public static class StateDecoder
     public static RawJson Decode(string key, RawJson stored) =>
         DecodeWorkflowValue(key, stored) ?? UnwrapJson(stored) ?? UnwrapText(key, stored) ?? stored;
 
-    /// <summary>Returns a workflow's event, metadata or custom status as JSON; null for any other key, and for a corrupt value.</summary>
-    public static RawJson? DecodeWorkflowValue(string key, RawJson stored) =>
-        DaprKey.Parse(key) is WorkflowKey workflowKey && WorkflowCodec.ToJson(workflowKey, StateValue.Decode(stored).Span) is { } json
-            ? Compact(Encoding.UTF8.GetBytes(json))
-            : null;
+    /// <summary>Returns a workflow's event, metadata, custom status or packed record as JSON.</summary>
+    /// <returns>Null for any other key, and for a corrupt value.</returns>
+    public static RawJson? DecodeWorkflowValue(string key, RawJson stored)
+    {
+        if (DaprKey.Parse(key) is not WorkflowKey workflowKey)
+        {
+            return null;
+        }
+
+        var value = StateValue.Decode(stored);
+        return PackedCodec.Decode(value) is { } record ? Unpack(workflowKey.Instance, record) : DecodeEntry(workflowKey, value);
+    }
 
     /// <summary>Returns the JSON in an envelope, if storing that instead would give an application the same JSON; otherwise null.</summary>
     public static RawJson? UnwrapJson(RawJson stored)
@@ -33,6 +41,41 @@ public static class StateDecoder
 
         // A value that itself looks like an envelope must keep its own, or the application would read the inner one's contents.
         return json is { } unwrapped && !StateValue.IsEnvelope(unwrapped.Utf8.Span) ? json : null;
+    }
+
+    private static RawJson? DecodeEntry(WorkflowKey key, ReadOnlyMemory<byte> value) =>
+        WorkflowCodec.ToJson(key, value.Span) is { } json ? Compact(Encoding.UTF8.GetBytes(json)) : null;
+
+    /// <summary>Returns an object with each entry as its own key would show it, and the names of the keys that hold the others.</summary>
+    private static RawJson? Unpack(WorkflowId instance, PackedRecord record)
+    {
+        var json = new ArrayBufferWriter<byte>();
+        using var writer = new Utf8JsonWriter(json);
+        writer.WriteStartObject();
+        foreach (var (slot, value) in record.Entries.OrderBy(static entry => entry.Key, Slot.Order))
+        {
+            var name = slot.ToString();
+            var shown = DecodeEntry(new(instance, name), value) ?? StateValue.Encode(value);
+            writer.WritePropertyName(name);
+            writer.WriteRawValue(shown.Utf8.Span, skipInputValidation: true);
+        }
+
+        if (record.IsHead)
+        {
+            writer.WriteStartArray("segments");
+            foreach (var segment in record.Segments)
+            {
+                writer.WriteStringValue(segment.First.ToString());
+            }
+
+            writer.WriteEndArray();
+        }
+
+        writer.WriteEndObject();
+        writer.Flush();
+
+        // The object adds a level, which can exceed the maximum depth.
+        return Compact(json.WrittenMemory);
     }
 
     private static RawJson? UnwrapText(string key, RawJson stored)

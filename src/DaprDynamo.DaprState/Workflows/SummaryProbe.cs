@@ -3,12 +3,28 @@ using DaprDynamo.DaprState.Keys;
 
 namespace DaprDynamo.DaprState.Workflows;
 
+/// <summary>Identifies an execution, within which the history only grows.</summary>
+/// <param name="Text">The ETag of the first event or, in a packed instance, the number in its head.</param>
+internal sealed record ExecutionId(string Text, bool IsPacked);
+
 /// <summary>A workflow key's decoded value.</summary>
 /// <param name="ETag">Null if the key has no value.</param>
 /// <param name="SizeBytes">The size of the stored value.</param>
 internal sealed record WorkflowValue(string? ETag, int SizeBytes)
 {
     internal static WorkflowValue Absent { get; } = new(ETag: null, SizeBytes: 0);
+
+    /// <summary>Meaningful only for the first event of the history; null if there is none.</summary>
+    internal ExecutionId? Execution { get; init; }
+
+    /// <summary>Whether the key was read without unpacking, and holds a head or a segment.</summary>
+    internal bool IsPackedRecord { get; init; }
+
+    /// <summary>What the key counts towards the <see cref="LoadLimit"/>.</summary>
+    internal int LoadedSizeBytes { get; init; }
+
+    /// <summary>Why the value cannot be unpacked; null if it can.</summary>
+    internal string? Problem { get; init; }
 
     internal WorkflowEvent Event { get; init; } = new(WorkflowEventKind.Missing);
 
@@ -21,7 +37,7 @@ internal sealed record WorkflowValue(string? ETag, int SizeBytes)
 /// Decides which keys to read for an instance's summary, without I/O. Dapr's transactions continue between the rounds of reads, and a busy
 /// workflow's metadata never stays the same for that long. But within one execution, the history only grows; and whatever begins another
 /// execution, or purges the instance, rewrites or deletes the first event. So the probe reads that event before the metadata and again at
-/// the end. If its ETag is the same, all events that the metadata counts were read as they were then. This needs linearizable reads.
+/// the end. If it was not rewritten, all events that the metadata counts were read as they were then. This needs linearizable reads.
 /// </summary>
 internal sealed class SummaryProbe(WorkflowId id)
 {
@@ -38,10 +54,13 @@ internal sealed class SummaryProbe(WorkflowId id)
     private readonly Dictionary<string, WorkflowValue> _values = new(StringComparer.Ordinal);
     private long _sizeBytes;
 
-    /// <summary>The name of the key whose ETag identifies the execution.</summary>
+    /// <summary>The name of the key that identifies the execution.</summary>
     internal static string ExecutionName { get; } = WorkflowKey.HistoryName(0);
 
     internal WorkflowId Id => id;
+
+    /// <summary>Whether the next round needs unpacking. That costs a read, so the probe first tries without.</summary>
+    internal bool NeedsUnpacking { get; private set; }
 
     /// <summary>The result; null if there is no such instance.</summary>
     internal WorkflowSummary? Summary { get; private set; }
@@ -58,14 +77,23 @@ internal sealed class SummaryProbe(WorkflowId id)
     /// <summary>Yields the names to read in each round. Pass all of their values to <see cref="Receive"/> before continuing.</summary>
     internal IEnumerable<IReadOnlyList<string>> Run()
     {
+        string[] secondRound = [WorkflowKey.MetadataName, WorkflowKey.HistoryName(UsualStartIndex)];
         yield return [ExecutionName];
-        var execution = _values[ExecutionName].ETag;
+        yield return _values[ExecutionName] is { ETag: not null, IsPackedRecord: false } ? secondRound : [];
+        NeedsUnpacking = _values.GetValueOrDefault(WorkflowKey.MetadataName) is null or { IsPackedRecord: true };
+        if (NeedsUnpacking)
+        {
+            yield return [ExecutionName];
+            yield return secondRound;
+        }
 
-        yield return [WorkflowKey.MetadataName, WorkflowKey.HistoryName(UsualStartIndex)];
+        var execution = _values[ExecutionName].Execution;
         var metadata = _values[WorkflowKey.MetadataName];
         if (metadata.Lengths is not { } lengths)
         {
-            Summary = metadata.ETag is null ? null : new(id, WorkflowStatus.Unreadable) { Start = FindStart(), Execution = execution };
+            Summary = metadata.ETag is null
+                ? null
+                : new(id, WorkflowStatus.Unreadable) { Start = FindStart(), Execution = execution, Problem = metadata.Problem };
             yield break;
         }
 
@@ -85,15 +113,16 @@ internal sealed class SummaryProbe(WorkflowId id)
         }
 
         yield return [ExecutionName];
-        WasOvertaken = _values[ExecutionName].ETag != execution;
+        WasOvertaken = _values[ExecutionName].Execution != execution;
         Summary = new(id, status ?? WorkflowStatus.Unfinished)
         {
             Start = FindStart(),
             End = tail.Find(entry => entry.Kind == WorkflowEventKind.Ended),
             HasContinuedAsNew = _values[ExecutionName].Event.FollowsContinueAsNew,
-            HistoryLength = lengths.History,
-            InboxLength = lengths.Inbox,
+            Latest = tail.FirstOrDefault(),
+            Lengths = lengths,
             Execution = execution,
+            MetadataETag = metadata.ETag,
         };
     }
 

@@ -9,7 +9,13 @@ public sealed record WorkflowFilter
     /// <summary>Null for all applications.</summary>
     public string? AppId { get; init; }
 
+    /// <summary>Null for all namespaces.</summary>
+    public string? Namespace { get; init; }
+
     public string IdPrefix { get; init; } = "";
+
+    /// <summary>Whether the ID must equal <see cref="IdPrefix"/>.</summary>
+    public bool IsWholeId { get; init; }
 
     /// <summary>Text that the workflow's name contains, in any case.</summary>
     public string Name { get; init; } = "";
@@ -32,7 +38,8 @@ public sealed record WorkflowFilter
     public bool Includes(WorkflowId id)
     {
         ArgumentNullException.ThrowIfNull(id);
-        return (AppId is null || AppId == id.App.AppId) && id.InstanceId.StartsWith(IdPrefix, StringComparison.Ordinal);
+        var hasId = IsWholeId ? id.InstanceId == IdPrefix : id.InstanceId.StartsWith(IdPrefix, StringComparison.Ordinal);
+        return hasId && (AppId is null || AppId == id.App.AppId) && (Namespace is null || Namespace == id.App.Namespace);
     }
 
     /// <summary>An instance that is either running or suspended matches both, so that no filter hides it.</summary>

@@ -15,13 +15,25 @@ public sealed record WorkflowSummary(WorkflowId Id, WorkflowStatus Status)
     /// <summary>Whether the workflow has continued as new. Its start and history are then those of the current execution.</summary>
     public bool HasContinuedAsNew { get; init; }
 
-    public int HistoryLength { get; init; }
+    public int HistoryLength => Lengths?.History ?? 0;
 
     /// <summary>The number of events that the application has not processed yet.</summary>
-    public int InboxLength { get; init; }
+    public int InboxLength => Lengths?.Inbox ?? 0;
 
-    /// <summary>Identifies the execution, within which the history only grows; null if the history is empty.</summary>
-    internal string? Execution { get; init; }
+    /// <summary>The last event of the history; null if there is none.</summary>
+    internal WorkflowEvent? Latest { get; init; }
+
+    /// <summary>Null if the metadata is unreadable, or new executions kept overtaking the read.</summary>
+    internal WorkflowLengths? Lengths { get; init; }
+
+    /// <summary>Null if the history is empty.</summary>
+    internal ExecutionId? Execution { get; init; }
+
+    /// <summary>While the metadata key has this ETag, the summary is current. Null without <see cref="Lengths"/>.</summary>
+    internal string? MetadataETag { get; init; }
+
+    /// <summary>Why the instance cannot be unpacked; null if it can.</summary>
+    internal string? Problem { get; init; }
 
     public string Name => Start?.Name ?? "";
 

@@ -48,9 +48,8 @@ internal static class RescheduleCommand
     {
         var rescheduler = new WorkflowRescheduler(client);
         var instances = new WorkflowScanner(new ClientStateSource(client))
-            .ScanAsync(new WorkflowFilter { AppId = app.AppId }, after: "", run.Stopping)
-            .SelectMany(static step => step.Matches)
-            .Where(summary => summary.Id.App == app);
+            .ScanAsync(new WorkflowFilter { AppId = app.AppId, Namespace = app.Namespace }, after: "", run.Stopping)
+            .SelectMany(static step => step.Matches);
         var instanceCount = 0L;
         var stepCount = 0L;
         var problemCount = 0L;

@@ -9,16 +9,19 @@ using DaprDynamo.LocalCluster.Workflows;
 
 namespace DaprDynamo.LocalCluster.Commands;
 
-/// <summary>The <c>workflows</c> commands: list, show and reschedule Dapr's workflow instances. They need no sidecar.</summary>
+/// <summary>The <c>workflows</c> commands: list, show, purge and reschedule Dapr's workflows. They need no sidecar.</summary>
 internal static class WorkflowsCommand
 {
-    internal static Command Create(CommandSet set) => new("workflows", "Lists, shows and reschedules Dapr workflows.")
+    internal static Command Create(CommandSet set) => new("workflows", "Lists, shows, purges and reschedules Dapr workflows.")
     {
-        CreateList(set), CreateShow(set), RescheduleCommand.Create(set),
+        CreateList(set), CreateShow(set), PurgeCommand.Create(set), RescheduleCommand.Create(set),
     };
 
-    private static Option<string?> CreateAppOption() =>
+    internal static Option<string?> CreateAppOption() =>
         CreateKeyPartOption("--app", "app-id", "The Dapr app ID. Default: all applications.");
+
+    internal static Option<string?> CreateNamespaceOption() =>
+        CreateKeyPartOption("--namespace", "name", "The application's namespace. Default: any.");
 
     private static Option<string?> CreateKeyPartOption(string name, string helpName, string description) =>
         new(name) { Description = description, HelpName = helpName, CustomParser = KeyArguments.ParseKey };
@@ -52,7 +55,7 @@ internal static class WorkflowsCommand
     }
 
     /// <summary>Returns the matches of a scan. Progress appears only between them, so that it never shares their lines.</summary>
-    private static async IAsyncEnumerable<WorkflowSummary> ShowProgressAsync(Terminal terminal, IAsyncEnumerable<ScanStep> scan)
+    internal static async IAsyncEnumerable<WorkflowSummary> ShowProgressAsync(Terminal terminal, IAsyncEnumerable<ScanStep> scan)
     {
         await using var steps = scan.GetAsyncEnumerator();
         var examinedCount = 0L;
@@ -81,7 +84,7 @@ internal static class WorkflowsCommand
         }
     }
 
-    private static async Task PrintListAsync(Invocation run, IAsyncEnumerable<WorkflowSummary> summaries)
+    internal static async Task PrintListAsync(Invocation run, IAsyncEnumerable<WorkflowSummary> summaries)
     {
         var now = TimeProvider.System.GetUtcNow();
         if (run.IsJson)
@@ -107,7 +110,7 @@ internal static class WorkflowsCommand
     {
         var id = new Argument<string>("id") { Description = "The instance's ID.", CustomParser = KeyArguments.ParseKey };
         var app = CreateAppOption();
-        var ns = CreateKeyPartOption("--namespace", "name", "The application's namespace. Default: any.");
+        var ns = CreateNamespaceOption();
         var command = new Command("show", "Shows an instance's input, result and steps, and what it waits for.") { id, app, ns };
         return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
@@ -117,7 +120,7 @@ internal static class WorkflowsCommand
             {
                 var found = await new WorkflowScanner(source).FindAsync(run.ValueOf(id), run.ValueOf(app), run.ValueOf(ns), run.Stopping);
                 return SingleOrNull(found) is { } only ? await WorkflowReport.ReadAsync(new(source), only, progress, run.Stopping) : null;
-            }) ?? throw new ToolException($"No workflow instance has the ID {KeyText.Format(run.ValueOf(id))}.", ExitCodes.NotFound);
+            }) ?? throw NotFound(run.ValueOf(id));
             var now = TimeProvider.System.GetUtcNow();
             await run.Terminal.Out.WriteLineAsync(
                 run.IsJson ? JsonOutput.ToSingleLineJson(new WorkflowDetailsJson(report, now)) : WorkflowText.Describe(report, now));
@@ -130,7 +133,9 @@ internal static class WorkflowsCommand
         });
     }
 
-    private static WorkflowId? SingleOrNull(IReadOnlyList<WorkflowId> found) => found.Count <= 1
+    internal static ToolException NotFound(string id) => new($"No workflow instance has the ID {KeyText.Format(id)}.", ExitCodes.NotFound);
+
+    internal static WorkflowId? SingleOrNull(IReadOnlyList<WorkflowId> found) => found.Count <= 1
         ? found.SingleOrDefault()
         : throw new ToolException(
             "Several applications have an instance with this ID. Add one of: "

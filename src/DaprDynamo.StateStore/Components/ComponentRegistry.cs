@@ -91,12 +91,12 @@ internal sealed partial class ComponentRegistry(
 
     /// <summary>Returns what serves a request, and records that the connection uses the component.</summary>
     /// <exception cref="RpcException">No sidecar has initialized the component.</exception>
-    internal (DaprDynamoClient Client, OutboxMarkers Outbox) Use(string name, SidecarConnection connection)
+    internal ComponentUse Use(string name, SidecarConnection connection)
     {
         var component = _components.GetValueOrDefault(name) ?? throw StateErrors.Misconfigured(
             $"The state store has no settings for the component '{name}'. Restart the sidecar, so that it sends them again.");
         connection.RecordUse(name);
-        return (component.Client.Keys, new(component.Saved.Settings.OutboxKeyPrefix));
+        return new(component.Client.Keys, new(component.Saved.Settings.OutboxKeyPrefix), component.Saved.PacksWorkflows);
     }
 
     internal bool IsActorStore(string name) => _components.GetValueOrDefault(name)?.Saved.IsActorStore ?? false;
@@ -106,7 +106,7 @@ internal sealed partial class ComponentRegistry(
     internal async Task InitAsync(
         string name, ComponentEntries entries, SidecarConnection connection, CancellationToken cancellationToken)
     {
-        var (settings, maxWait, isActorStore) = entries;
+        var (settings, maxWait, isActorStore, packsWorkflows) = entries;
 
         // Probe outside the lock, so that an unreachable cluster does not delay the sidecars of other clusters.
         var probes = await WaitForClusterAsync(name, settings, maxWait, cancellationToken);
@@ -128,10 +128,15 @@ internal sealed partial class ComponentRegistry(
             var saved = new SavedComponent(name, chosen, sidecar is null ? otherSidecars : [.. otherSidecars, sidecar])
             {
                 IsActorStore = isActorStore || IsActorStore(name),
+                PacksWorkflows = packsWorkflows ?? current?.Saved.PacksWorkflows ?? false,
             };
             Save(new Component(saved, client));
             connection.RecordUse(name);
             LogInitialized(name, chosen.Nodes);
+            if (current is { Saved.IsActorStore: true } && current.Saved.PacksWorkflows != saved.PacksWorkflows)
+            {
+                LogLayoutChanged(name, saved.PacksWorkflows ? ClusterSettings.PackedLayout : ClusterSettings.UnpackedLayout);
+            }
         }
         finally
         {
@@ -285,6 +290,12 @@ internal sealed partial class ComponentRegistry(
 
     [LoggerMessage(EventName = "ComponentInitialized", Level = LogLevel.Information, Message = "Component {Component} uses {Nodes}")]
     private partial void LogInitialized(string component, string nodes);
+
+    [LoggerMessage(
+        EventName = "ComponentLayoutChanged",
+        Level = LogLevel.Information,
+        Message = "New workflows of component {Component} are now {Layout}, for all sidecars that use the name")]
+    private partial void LogLayoutChanged(string component, string layout);
 
     [LoggerMessage(
         EventName = "ComponentSettingsCorrupt",

@@ -4,7 +4,8 @@ namespace DaprDynamo.StateStore.Configuration;
 
 /// <summary>The entries of a component file. Only the settings must be the same for all sidecars that use its name.</summary>
 /// <param name="InitWait">How long Init may wait for a node.</param>
-internal sealed record ComponentEntries(ClusterSettings Settings, TimeSpan InitWait, bool IsActorStore);
+/// <param name="PacksWorkflows">Null if the file is not for workflows, and chooses no layout.</param>
+internal sealed record ComponentEntries(ClusterSettings Settings, TimeSpan InitWait, bool IsActorStore, bool? PacksWorkflows);
 
 /// <summary>The cluster that a component file names. Two files with equal settings can share one client.</summary>
 /// <param name="Nodes">The nodes' URLs, normalized, sorted and separated by commas.</param>
@@ -13,6 +14,9 @@ internal sealed record ComponentEntries(ClusterSettings Settings, TimeSpan InitW
 internal sealed record ClusterSettings(string Nodes, string? ApiToken, string OutboxKeyPrefix = "")
 {
     internal const string OutboxKeyPrefixName = "outboxKeyPrefix";
+    internal const string PackedLayout = "packed";
+    internal const string UnpackedLayout = "unpacked";
+    private const string LayoutName = "workflowLayout";
     private const string NodesName = "nodes";
     private const string ApiTokenName = "apiToken";
     private const string InitWaitName = "initWaitSeconds";
@@ -52,7 +56,9 @@ internal sealed record ClusterSettings(string Nodes, string? ApiToken, string Ou
         var token = ParseToken(entries.GetValueOrDefault(ApiTokenName, ""));
         var outboxKeyPrefix = entries.GetValueOrDefault(OutboxKeyPrefixName, "");
         var isActorStore = DaprSpellingsOfTrue.Contains(entries.GetValueOrDefault(ActorStoreName, ""), NameComparer);
-        return new(new(nodes, token, outboxKeyPrefix), ParseInitWait(entries.GetValueOrDefault(InitWaitName, "0")), isActorStore);
+        var initWait = ParseInitWait(entries.GetValueOrDefault(InitWaitName, "0"));
+        var layout = entries.GetValueOrDefault(LayoutName) ?? (isActorStore ? UnpackedLayout : null);
+        return new(new(nodes, token, outboxKeyPrefix), initWait, isActorStore, layout is null ? null : IsPacked(layout));
     }
 
     /// <summary>Returns the nodes only, so that the token cannot end up in a log.</summary>
@@ -60,11 +66,11 @@ internal sealed record ClusterSettings(string Nodes, string? ApiToken, string Ou
 
     private static void ThrowIfUnknown(string name)
     {
-        if (!SidecarNames.Concat([NodesName, ApiTokenName, InitWaitName, OutboxKeyPrefixName]).Contains(name, NameComparer))
+        if (!SidecarNames.Concat([NodesName, ApiTokenName, InitWaitName, OutboxKeyPrefixName, LayoutName]).Contains(name, NameComparer))
         {
             throw new FormatException(
                 $"The metadata entry '{name}' is unknown. "
-                + $"This component takes '{NodesName}', '{ApiTokenName}', '{InitWaitName}' and '{OutboxKeyPrefixName}'.");
+                + $"This component takes '{NodesName}', '{ApiTokenName}', '{InitWaitName}', '{OutboxKeyPrefixName}' and '{LayoutName}'.");
         }
     }
 
@@ -93,6 +99,13 @@ internal sealed record ClusterSettings(string Nodes, string? ApiToken, string Ou
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var seconds) && seconds <= MaxInitWaitSeconds
             ? TimeSpan.FromSeconds(seconds)
             : throw new FormatException($"'{InitWaitName}' must be a whole number from 0 to {MaxInitWaitSeconds}.");
+
+    private static bool IsPacked(string layout) => layout switch
+    {
+        _ when NameComparer.Equals(layout, PackedLayout) => true,
+        _ when NameComparer.Equals(layout, UnpackedLayout) => false,
+        _ => throw new FormatException($"'{LayoutName}' must be '{PackedLayout}' or '{UnpackedLayout}'."),
+    };
 
     private static string? ParseToken(string text)
     {

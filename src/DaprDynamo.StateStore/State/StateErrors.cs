@@ -59,8 +59,23 @@ internal static class StateErrors
         _ => Unavailable(context + failure.Message),
     };
 
+    /// <summary>Awaits a read from the cluster, and converts its failure.</summary>
+    internal static async Task<T> TranslateAsync<T>(Task<T> read)
+    {
+        try
+        {
+            return await read;
+        }
+        catch (DaprDynamoException failure)
+        {
+            throw From(failure);
+        }
+    }
+
     /// <summary>Returns whether an exception shows that none of its call's writes can still take effect.</summary>
     internal static bool IsOutcomeKnown(Exception? failure) => failure is RpcException { StatusCode: not StatusCode.DeadlineExceeded };
+
+    internal static bool IsETagMismatch(RpcException failure) => failure.StatusCode == StatusCode.FailedPrecondition;
 
     // A node's message advises a retry with the same idempotency key. An application has none, so its retry would be a second write.
     private static string CauseOf(DaprDynamoException unknownOutcome) =>

@@ -1,6 +1,7 @@
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.DaprState.Values;
+using DaprDynamo.DaprState.Reading;
+using DaprDynamo.DaprState.Workflows;
 using DaprDynamo.StateStore.Protocol;
 using Google.Protobuf;
 using Grpc.Core;
@@ -13,9 +14,6 @@ namespace DaprDynamo.StateStore.State;
 /// </summary>
 internal static class StateReader
 {
-    // The largest message that a sidecar accepts from a component. The sidecar's --max-body-size does not change it.
-    private const int MaxResponseSizeBytes = 4 * 1024 * 1024;
-
     /// <summary>Reads one key.</summary>
     /// <exception cref="RpcException">The key is invalid, or cannot be read.</exception>
     internal static async Task<GetResponse> GetAsync(DaprDynamoClient client, GetRequest request, CancellationToken cancellationToken)
@@ -23,7 +21,8 @@ internal static class StateReader
         StateKey.ThrowIfInvalid(request.Key);
         try
         {
-            return ToResponse(await client.GetAsync<RawJson>(request.Key, ConsistencyOf(request), quorum: null, cancellationToken));
+            var stored = await client.GetAsync<RawJson>(request.Key, ConsistencyOf(request), quorum: null, cancellationToken);
+            return ToResponse(request.Key, StateEntry.Of(stored));
         }
         catch (DaprDynamoException failure)
         {
@@ -63,38 +62,47 @@ internal static class StateReader
         // Check the size as each value arrives, so that a bulk get of many large values never has them all in memory.
         BulkGetItem ToCountedItem(string key, Versioned<RawJson> stored)
         {
-            var item = ToItem(key, ToResponse(stored));
-            sizeBytes += new BulkGetResponse { Items = { item } }.CalculateSize();
-            return sizeBytes <= MaxResponseSizeBytes
+            var item = ToItem(key, StateEntry.Of(stored));
+            sizeBytes += SizeOf(item);
+            return sizeBytes <= LoadLimit.MaxSizeBytes
                 ? item
                 : throw StateErrors.ResponseTooLarge(
                     "The keys and values of this bulk get exceed 4 MiB, Dapr's limit for a component's response. Read fewer keys.");
         }
     }
 
-    private static ReadConsistency ConsistencyOf(GetRequest request) =>
-        request.Consistency == Consistency.Eventual ? ReadConsistency.Eventual : ReadConsistency.Strong;
-
-    /// <summary>
-    /// Converts the result of a read. A key has siblings only after unconditional writes through the HTTP API. Every node returns them in
-    /// the same order, so every application sees the same one. The ETag covers them all, so the next write replaces them all.
-    /// </summary>
-    private static GetResponse ToResponse(Versioned<RawJson> stored)
+    /// <exception cref="RpcException">The value cannot be unpacked.</exception>
+    internal static GetResponse ToResponse(string key, StateEntry entry)
     {
-        if (!stored.Exists)
-        {
-            return new();
-        }
-
-        var response = new GetResponse
-        {
-            Value = UnsafeByteOperations.UnsafeWrap(StateValue.Decode(stored.Siblings[^1])),
-            Etag = StateETag.FromHttp(stored.ETag),
-        };
-        StateExpiry.AddTo(response.Metadata, stored.ExpiresAt);
+        ThrowIfUnreadable(key, entry);
+        var response = new GetResponse { Value = UnsafeByteOperations.UnsafeWrap(entry.Value), Etag = StateETag.FromHttp(entry.ETag) };
+        StateExpiry.AddTo(response.Metadata, entry.ExpiresAt);
         return response;
     }
 
-    private static BulkGetItem ToItem(string key, GetResponse read) =>
-        new() { Key = key, Value = read.Value, Etag = read.Etag, Metadata = { read.Metadata } };
+    /// <exception cref="RpcException">The value cannot be unpacked.</exception>
+    internal static BulkGetItem ToItem(string key, StateEntry entry)
+    {
+        ThrowIfUnreadable(key, entry);
+        var value = UnsafeByteOperations.UnsafeWrap(entry.Value);
+        var item = new BulkGetItem { Key = key, Value = value, Etag = StateETag.FromHttp(entry.ETag) };
+        StateExpiry.AddTo(item.Metadata, entry.ExpiresAt);
+        return item;
+    }
+
+    /// <summary>Returns the bytes that an item adds to its response.</summary>
+    internal static int SizeOf(BulkGetItem item) =>
+        CodedOutputStream.ComputeTagSize(BulkGetResponse.ItemsFieldNumber) + CodedOutputStream.ComputeMessageSize(item);
+
+    /// <summary>Keeps Dapr from taking an unreadable workflow for an absent one, which it would overwrite.</summary>
+    internal static void ThrowIfUnreadable(string key, StateEntry entry)
+    {
+        if (entry.Problem is { } problem)
+        {
+            throw StateErrors.Unavailable($"Cannot read '{key}'. {problem}");
+        }
+    }
+
+    private static ReadConsistency ConsistencyOf(GetRequest request) =>
+        request.Consistency == Consistency.Eventual ? ReadConsistency.Eventual : ReadConsistency.Strong;
 }

@@ -15,6 +15,8 @@ internal static class StateTransaction
     /// <summary>The most operations that fit into a transaction even if the outbox adds a marker for each.</summary>
     internal const int MaxOperations = KeyApi.MaxTransactionOperations / 2;
 
+    internal const string NoEffect = " No operation of the transaction took effect.";
+
     private const string OutboxAdvice =
         $"The outbox's keys have no prefix: set '{ClusterSettings.OutboxKeyPrefixName}' to a prefix that the token may write. ";
 
@@ -22,7 +24,7 @@ internal static class StateTransaction
     internal static async Task ExecuteAsync(
         DaprDynamoClient client, List<StateWrite> writes, WriteLimit limit, CancellationToken cancellationToken)
     {
-        if (writes.Count == 1)
+        if (writes is [{ IsCheck: false }])
         {
             // Many actor turns write one key. As a single write, it can share a batch with the turns of other actors.
             await StateWriter.WriteAsync(client, writes, limit, cancellationToken);
@@ -48,7 +50,7 @@ internal static class StateTransaction
 
         if (result.RejectedKey is { } key)
         {
-            throw StateErrors.ETagMismatch(key, " No operation of the transaction took effect.");
+            throw StateErrors.ETagMismatch(key, NoEffect);
         }
     }
 }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.DaprState.Packing;
 using DaprDynamo.DaprState.Values;
 using DaprDynamo.StateStore.Protocol;
 
@@ -19,39 +20,50 @@ internal sealed class StateWrite
     // Null for a delete.
     private readonly RawJson? _value;
     private readonly string? _etag;
-    private readonly bool _isFirstWrite;
+    private readonly bool _requiresAbsence;
     private readonly ValueExpiry _expiry;
 
-    private StateWrite(string key, string? etag, RawJson? value = null, bool isFirstWrite = false, ValueExpiry expiry = default)
+    private StateWrite(string key, string? etag, RawJson? value = null, bool requiresAbsence = false, ValueExpiry expiry = default)
     {
         Key = key;
         _etag = etag;
         _value = value;
-        _isFirstWrite = isFirstWrite;
+        _requiresAbsence = requiresAbsence;
         _expiry = expiry;
     }
 
     internal string Key { get; }
 
+    /// <summary>Whether this is a delete that requires the key to have no value, which only a transaction can check.</summary>
+    internal bool IsCheck => _value is null && _requiresAbsence;
+
     // False for an overwrite, and for a delete without an ETag, which also succeeds if the key has no value.
-    private bool HasCondition => _etag is not null || _isFirstWrite;
+    private bool HasCondition => _etag is not null || _requiresAbsence;
 
     /// <summary>Validates and converts a set.</summary>
     /// <exception cref="Grpc.Core.RpcException">The key, value, ETag or TTL is invalid.</exception>
     internal static StateWrite From(SetRequest request)
     {
-        var key = request.Key;
+        ThrowIfInvalid(request.Key, request.Value.Length);
+        var expiry = StateExpiry.Parse(request.Metadata);
+        var isFirstWrite = request.Options?.Concurrency == Concurrency.FirstWrite;
+        return new(request.Key, StateETag.ToHttp(request.Etag), StateValue.Encode(request.Value.Memory), isFirstWrite, expiry);
+    }
+
+    /// <summary>Converts a write of a head or a segment. Their headers fit into the space that values leave for the key.</summary>
+    internal static StateWrite From(string keyPrefix, RecordWrite write) =>
+        new(keyPrefix + write.Key, etag: null, write.Record is null ? null : StateValue.Encode(PackedCodec.Encode(write.Record)));
+
+    /// <exception cref="Grpc.Core.RpcException">The key is invalid, or the value is too large.</exception>
+    internal static void ThrowIfInvalid(string key, int valueSizeBytes)
+    {
         StateKey.ThrowIfInvalid(key);
-        if (request.Value.Length > MaxValueSizeBytes)
+        if (valueSizeBytes > MaxValueSizeBytes)
         {
             throw StateErrors.InvalidRequest(
                 $"A value can have at most {MaxValueSizeBytes} bytes, because Dapr reads at most 4 MiB from a component. "
-                + $"The value of '{key}' has {request.Value.Length}.");
+                + $"The value of '{key}' has {valueSizeBytes}.");
         }
-
-        var expiry = StateExpiry.Parse(request.Metadata);
-        var isFirstWrite = request.Options?.Concurrency == Concurrency.FirstWrite;
-        return new(key, StateETag.ToHttp(request.Etag), StateValue.Encode(request.Value.Memory), isFirstWrite, expiry);
     }
 
     /// <summary>Validates and converts a delete.</summary>
@@ -71,24 +83,31 @@ internal sealed class StateWrite
         _ => throw StateErrors.InvalidRequest("A transaction can contain only sets and deletes."),
     };
 
+    /// <summary>Returns this write with another condition.</summary>
+    /// <param name="etag">The ETag that the key must have; null if it must have no value.</param>
+    internal StateWrite OnlyIf(string? etag) => new(Key, etag, _value, requiresAbsence: etag is null, _expiry);
+
     internal BatchOperation AddTo(KeyBatch batch) => (_value, _etag) switch
     {
         (null, _) => batch.TryDelete(Key, _etag ?? EntityTagHeaderValue.Any.Tag),
         ({ } value, { } etag) => batch.TryReplace(Key, value, etag, _expiry),
-        ({ } value, null) => _isFirstWrite ? batch.TryCreate(Key, value, _expiry) : batch.Overwrite(Key, value, _expiry),
+        ({ } value, null) => _requiresAbsence ? batch.TryCreate(Key, value, _expiry) : batch.Overwrite(Key, value, _expiry),
     };
 
     internal void AddTo(KeyTransaction transaction)
     {
         switch (_value, _etag)
         {
+            case (null, null) when _requiresAbsence:
+                transaction.Check(Key, etag: null);
+                break;
             case (null, _):
                 transaction.Delete(Key, _etag);
                 break;
             case ({ } value, { } etag):
                 transaction.Replace(Key, value, etag, _expiry);
                 break;
-            case ({ } value, null) when _isFirstWrite:
+            case ({ } value, null) when _requiresAbsence:
                 transaction.Create(Key, value, _expiry);
                 break;
             case ({ } value, null):

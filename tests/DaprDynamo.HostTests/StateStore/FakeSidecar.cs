@@ -95,6 +95,10 @@ internal sealed class FakeSidecar : IDisposable
     internal async Task InitAsync(IEnumerable<Uri> nodes, string? apiToken = null) => await Grpc.InitAsync(
         new() { Metadata = new() { Entries = { ["nodes"] = string.Join(',', nodes), ["apiToken"] = apiToken ?? "" } } });
 
+    /// <param name="layout">The value of <c>workflowLayout</c>.</param>
+    internal async Task InitForWorkflowsAsync(Uri node, string layout) => await Grpc.InitAsync(
+        new() { Metadata = new() { Entries = { ["nodes"] = $"{node}", ["actorStateStore"] = "true", ["workflowLayout"] = layout } } });
+
     internal async Task<GetResponse> GetAsync(string key, Consistency consistency = Consistency.Unspecified) =>
         await Grpc.GetAsync(new() { Key = key, Consistency = consistency });
 

@@ -4,6 +4,7 @@ using DaprDynamo.Client;
 using DaprDynamo.DaprState.Keys;
 using DaprDynamo.StateStore.Protocol;
 using DaprDynamo.StateStore.State;
+using DaprDynamo.StateStore.Workflows;
 using DaprDynamo.TestKit.Fakes;
 using DaprDynamo.TestKit.Processes;
 using Google.Protobuf;

@@ -37,7 +37,7 @@ public partial class LayerTests
             RootFolder, "Caching", "Admin", "Hosting",
         ],
         ["DaprDynamo.Backup"] = ["Text", "Edits", "Entries", "Transfer", "Consistency", "Usage", "Files", "Formats"],
-        ["DaprDynamo.DaprState"] = ["Keys", "Events", "Values", "Workflows", "Reading", "Restoring"],
+        ["DaprDynamo.DaprState"] = ["Keys", "Packing", "Events", "Values", "Workflows", "Reading", "Restoring", "Purging"],
         ["DaprDynamo.ServiceDefaults"] = ["Options", "Credentials", "Startup", "Health", "Telemetry", "Logging", "Guard", "Refusals"],
         ["DaprDynamo.HttpApi"] = ["Health", "Guard", "Problems", "Watches", "Requests", "Docs"],
         ["DaprDynamo.Node"] =
@@ -50,7 +50,7 @@ public partial class LayerTests
             "Configuration", "Http", "Nodes", "Polling", "Live", "History", "Audit", "Access", "Proxy", "Keys", "Transfers", "Restarts",
             "Workflows", "Hubs", "Components.Shared", "Components.Charts", "Components.Pages", "Components.Layout", "Components",
         ],
-        ["DaprDynamo.StateStore"] = ["Protocol", "Configuration", "Sockets", "State", "Components", "Telemetry"],
+        ["DaprDynamo.StateStore"] = ["Protocol", "Configuration", "Sockets", "State", "Workflows", "Components", "Telemetry"],
         ["DaprDynamo.LocalCluster"] =
         [
             "Configuration", "Nodes", "Output", "Control", "Portal", "Settings", "Clients", "Changes", "Keys", "Load", "Transfers",

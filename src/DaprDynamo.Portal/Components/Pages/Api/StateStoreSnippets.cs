@@ -38,7 +38,9 @@ internal static class StateStoreSnippets
                 - name: nodes
                   value: {string.Join(',', addresses.Take(MaxListedNodes).Select(static address => address.AbsoluteUri.TrimEnd('/')))}
                 - name: actorStateStore
-                  value: "true"{(requiresToken ? TokenEntries : "")}
+                  value: "true"
+                - name: workflowLayout
+                  value: packed{(requiresToken ? TokenEntries : "")}
             """),
         new("Start the state store, unless this host runs one", "daprdynamo state-store"),
         new("Then start your application", "dapr run --app-id my-app --resources-path resources -- dotnet run"),

@@ -1,25 +1,25 @@
 using DaprDynamo.Client;
 using DaprDynamo.DaprState.Keys;
+using DaprDynamo.DaprState.Purging;
 using DaprDynamo.StateStore.Protocol;
+using DaprDynamo.StateStore.State;
 using Grpc.Core;
+using static DaprDynamo.DaprState.Purging.StaleEntries;
 
-namespace DaprDynamo.StateStore.State;
+namespace DaprDynamo.StateStore.Workflows;
 
 /// <summary>
-/// Deletes a long workflow history in parts, because Dapr purges or restarts a workflow in one transaction, which no node could hold. Dapr
+/// Deletes a long unpacked history in parts, because Dapr purges or restarts a workflow in one transaction, which no node could hold. Dapr
 /// reads only as many numbered entries as the workflow's metadata counts, so the transaction still appears atomic:
 /// <list type="number">
 /// <item>The transaction commits without its deletes of entries, and leaves a <see cref="CleanupMark"/> in the metadata.</item>
-/// <item>Further transactions delete the entries. Each checks that the metadata is unchanged, so a late one deletes nothing new.</item>
+/// <item>Further transactions delete the entries; see <see cref="StaleEntries"/>.</item>
 /// <item>A purge deletes the metadata last.</item>
 /// </list>
 /// Every read of marked metadata repeats the last two steps. Dapr reads it again after a failure, so an interrupted cleanup resumes.
 /// </summary>
 internal static class WorkflowCleanup
 {
-    // Each part locks the metadata, and so delays status queries.
-    private const int DeletesPerPart = 1000;
-
     /// <summary>Takes the deletes of entries out of a workflow's large transaction.</summary>
     /// <returns>The operations that must be atomic, and the workflow to pass to <see cref="RunAsync"/>; null if there is none.</returns>
     internal static (IReadOnlyList<TransactOperation> Atomic, WorkflowId? Instance) Split(IReadOnlyList<TransactOperation> operations)
@@ -35,9 +35,9 @@ internal static class WorkflowCleanup
             return (operations, null);
         }
 
-        var ofMetadata = operations.Single(operation => KeyOf(operation) == instance.MetadataKey);
+        var ofMetadata = operations.Single(operation => operation.Key == instance.MetadataKey);
         var set = ofMetadata.Set?.Clone() ?? new() { Key = instance.MetadataKey, Etag = ofMetadata.Delete.Etag };
-        set.Value = CleanupMark.Write(set.Value, isEntryDelete[true].Select(delete => EntryOf(instance, KeyOf(delete))!));
+        set.Value = CleanupMark.Write(set.Value, isEntryDelete[true].Select(delete => EntryOf(instance, delete.Key)!));
         return ([.. isEntryDelete[false].Select(each => ReferenceEquals(each, ofMetadata) ? new() { Set = set } : each)], instance);
     }
 
@@ -68,7 +68,10 @@ internal static class WorkflowCleanup
 
         try
         {
-            await DeleteAsync(client, instance, mark, StateETag.ToHttp(read.Etag)!);
+            var etag = StateETag.ToHttp(read.Etag)!;
+            await (mark.IsPurge
+                ? FinishPurgeAsync(client, instance, etag, CancellationToken.None)
+                : DeleteAsync(client, instance, mark.IsStale, etag, CancellationToken.None));
         }
         catch (DaprDynamoException failure)
         {
@@ -81,34 +84,8 @@ internal static class WorkflowCleanup
     /// <returns>Null unless the operations write one workflow's metadata, and no key twice, as those of Dapr's engine do.</returns>
     private static WorkflowId? FindWorkflowOf(IReadOnlyList<TransactOperation> operations)
     {
-        var keys = operations.Select(KeyOf).ToHashSet(StringComparer.Ordinal);
+        var keys = operations.Select(static operation => operation.Key).ToHashSet(StringComparer.Ordinal);
         var instances = keys.Select(WorkflowKey.InstanceOfMetadata).OfType<WorkflowId>().ToList();
         return keys.Count == operations.Count && instances is [var only] ? only : null;
-    }
-
-    private static string KeyOf(TransactOperation operation) => operation.Set?.Key ?? operation.Delete?.Key ?? "";
-
-    private static WorkflowEntry? EntryOf(WorkflowId instance, string key) =>
-        DaprKey.Parse(key) is WorkflowKey parsed && parsed.Instance == instance ? WorkflowEntry.Parse(parsed.Name) : null;
-
-    private static async Task DeleteAsync(DaprDynamoClient client, WorkflowId instance, CleanupMark mark, string metadataETag)
-    {
-        var staleKeys = client.ListAsync(instance.KeyPrefix).Where(key => EntryOf(instance, key) is { } entry && mark.IsStale(entry));
-        await foreach (var keys in staleKeys.Chunk(DeletesPerPart))
-        {
-            var transaction = new KeyTransaction();
-            transaction.Check(instance.MetadataKey, metadataETag);
-            Array.ForEach(keys, key => transaction.Delete(key));
-            var result = await client.TransactAsync(transaction);
-            if (!result.Committed)
-            {
-                return;
-            }
-        }
-
-        if (mark.IsPurge)
-        {
-            await client.TryDeleteAsync(instance.MetadataKey, metadataETag);
-        }
     }
 }

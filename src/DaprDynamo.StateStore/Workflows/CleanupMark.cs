@@ -2,7 +2,7 @@ using System.Text;
 using DaprDynamo.DaprState.Keys;
 using Google.Protobuf;
 
-namespace DaprDynamo.StateStore.State;
+namespace DaprDynamo.StateStore.Workflows;
 
 /// <summary>
 /// Records in a workflow's metadata which entries are still to be deleted. After a purge, the metadata is empty, which Dapr takes for
@@ -46,6 +46,5 @@ internal sealed record CleanupMark(ByteString Metadata, IReadOnlyList<WorkflowEn
         return new(ByteString.CopyFrom(bytes[end..]), [.. names.Select(WorkflowEntry.Parse).OfType<WorkflowEntry>()]);
     }
 
-    internal bool IsStale(WorkflowEntry entry) =>
-        IsPurge || FirstStale.Any(first => first.List == entry.List && first.Index <= entry.Index);
+    internal bool IsStale(WorkflowEntry entry) => FirstStale.Any(first => first.List == entry.List && first.Index <= entry.Index);
 }

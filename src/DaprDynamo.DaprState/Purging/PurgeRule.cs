@@ -1,0 +1,56 @@
+using DaprDynamo.DaprState.Events;
+using DaprDynamo.DaprState.Workflows;
+
+namespace DaprDynamo.DaprState.Purging;
+
+/// <summary>Whether a purge removes an instance, or why it does not.</summary>
+public enum PurgeVerdict
+{
+    Remove,
+
+    /// <summary>Its status, age or size is not one that the rule selects.</summary>
+    NotSelected,
+
+    NotEnded,
+
+    /// <summary>It is too large to load, but so recent that a sidecar may still run it from memory.</summary>
+    MayBeRunning,
+
+    /// <summary>It was selected, but was saved, restarted or purged before it could be removed.</summary>
+    Changed,
+}
+
+/// <summary>Selects the instances that a purge removes.</summary>
+/// <param name="Status">Null for any.</param>
+/// <param name="MinAge">The time that must have passed since the last event; null for none.</param>
+/// <param name="SelectsTooLarge">Selects the instances that exceed the <see cref="LoadLimit"/>, instead of those that have ended.</param>
+public sealed record PurgeRule(WorkflowStatus? Status, TimeSpan? MinAge, bool SelectsTooLarge)
+{
+    /// <summary>How long an unfinished instance that is too large, but not stalled, must have been without an event.</summary>
+    public static readonly TimeSpan MinIdleTime = TimeSpan.FromMinutes(10);
+
+    public static IReadOnlyList<WorkflowStatus> EndedStatuses { get; } =
+        [WorkflowStatus.Completed, WorkflowStatus.Failed, WorkflowStatus.Terminated, WorkflowStatus.Canceled];
+
+    /// <param name="exceedsLoadLimit">Matters only with <see cref="SelectsTooLarge"/>.</param>
+    internal PurgeVerdict Judge(WorkflowSummary summary, bool exceedsLoadLimit, DateTimeOffset now)
+    {
+        var hasEnded = EndedStatuses.Contains(summary.Status);
+        if (!hasEnded && !SelectsTooLarge)
+        {
+            return PurgeVerdict.NotEnded;
+        }
+
+        var age = now - (summary.End ?? summary.Latest ?? summary.Start)?.At;
+        var isStalledBySize = summary.Latest is { IsStallBySize: true };
+        var isSelected = (Status is null || Status == summary.Status)
+            && (MinAge is null || age >= MinAge)
+            && (!SelectsTooLarge || exceedsLoadLimit || isStalledBySize);
+        if (!isSelected)
+        {
+            return PurgeVerdict.NotSelected;
+        }
+
+        return hasEnded || isStalledBySize || age >= MinIdleTime ? PurgeVerdict.Remove : PurgeVerdict.MayBeRunning;
+    }
+}

@@ -1,0 +1,21 @@
+using System.Text;
+using Google.Protobuf;
+
+namespace DaprDynamo.DaprState.Workflows;
+
+/// <summary>The largest response that a sidecar accepts from a pluggable component. Dapr loads a whole instance with one.</summary>
+public static class LoadLimit
+{
+    public const int MaxSizeBytes = 4 * 1024 * 1024;
+
+    public const string Advice =
+        "Dapr loads at most 4 MiB of a workflow from this store, even with a higher --max-body-size. Remove the instance with "
+        + "'daprdynamo workflows purge ID --too-large'. Keep histories smaller with ContinueAsNew, child workflows or smaller payloads.";
+
+    /// <summary>Returns the size of a key's item in that response.</summary>
+    /// <param name="etag">Null if the key has no value.</param>
+    internal static int SizeOf(string key, int valueSizeBytes, string? etag) => FieldSize(
+        FieldSize(Encoding.UTF8.GetByteCount(key)) + FieldSize(valueSizeBytes) + FieldSize(FieldSize(etag.AsSpan().Trim('"').Length)));
+
+    private static int FieldSize(int sizeBytes) => sizeBytes == 0 ? 0 : 1 + CodedOutputStream.ComputeLengthSize(sizeBytes) + sizeBytes;
+}
