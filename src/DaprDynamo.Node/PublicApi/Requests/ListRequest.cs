@@ -56,7 +56,7 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
             return (null, Problem.BadRequest($"{OptionProblems.Quote(repeated)} must not be specified more than once."));
         }
 
-        if (FindUnknownParameter(parameters, endpoint) is { } unknown)
+        if (CheckParameterNames(parameters, endpoint) is { } unknown)
         {
             return (null, unknown);
         }
@@ -149,16 +149,15 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
     /// Returns an error if a watch or a delete by prefix has an unknown query parameter; otherwise null. A list request ignores unknown
     /// parameters. A delete must not, because the parameter could be a filter that was meant to protect some keys.
     /// </summary>
-    private static Problem? FindUnknownParameter(Dictionary<string, string> parameters, KeyEndpoint endpoint)
+    private static Problem? CheckParameterNames(Dictionary<string, string> parameters, KeyEndpoint endpoint)
     {
         if (endpoint == KeyEndpoint.List)
         {
             return null;
         }
 
-        var valid =
-            KeyApiOptions.All.Where(option => option.EndpointsAcceptingInQuery.HasFlag(endpoint)).Select(static option => option.Name);
-        return parameters.Keys.Except(valid, StringComparer.OrdinalIgnoreCase).FirstOrDefault() switch
+        var valid = KeyApiOptions.All.Where(option => option.EndpointsAcceptingInQuery.HasFlag(endpoint));
+        return OptionValidator.FindUnknownParameter(parameters.Keys, valid) switch
         {
             null => null,
             _ when endpoint == KeyEndpoint.Watch => UnknownWatchParameter,

@@ -115,7 +115,7 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
             return (null, PatchProblems.NotOneDocument);
         }
 
-        var (initialExpiresAtMs, invalid) = timeToLive.ComputeInitialExpiry(write, options);
+        var (initialExpiresAtMs, invalid) = timeToLive.ComputeInitialExpiry(options);
         if ((CheckSize(json, options) ?? invalid) is { } problem)
         {
             return (null, problem);

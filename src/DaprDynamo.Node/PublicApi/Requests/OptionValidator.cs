@@ -48,8 +48,15 @@ internal static class OptionValidator
             }
         }
 
-        return endpoint == KeyEndpoint.Patch ? FindUnknownParameter(request) : null;
+        // An ignored "max" or "initial_ttl" would lift a limit. Older endpoints must keep ignoring unknown names.
+        return endpoint == KeyEndpoint.Patch && FindUnknownParameter(request.Query.Keys, KeyApiOptions.All) is { } unknown
+            ? PatchProblems.UnknownParameter(unknown)
+            : null;
     }
+
+    /// <returns>Null if each name is that of a known option.</returns>
+    internal static string? FindUnknownParameter(IEnumerable<string> names, IEnumerable<KeyApiOption> known) =>
+        names.Except(known.Select(static option => option.Name), StringComparer.OrdinalIgnoreCase).FirstOrDefault();
 
     /// <summary>Checks one property of a request body.</summary>
     /// <param name="value">The first token of the property's value.</param>
@@ -120,12 +127,6 @@ internal static class OptionValidator
         var isUnrelated = option.SharesNameWithUnrelatedHeader && name.Equals(option.Name, StringComparison.OrdinalIgnoreCase);
         return isUnrelated || (option.EndpointsIgnoringInHeader & endpoint) != 0;
     }
-
-    /// <summary>An ignored <c>max</c> or <c>initial_ttl</c> would lift a limit. Older endpoints must keep ignoring unknown names.</summary>
-    private static Problem? FindUnknownParameter(HttpRequest request) => request.Query.Keys
-        .Where(static name => !name.Equals(KeyApiOptions.Find(name)?.Name, StringComparison.OrdinalIgnoreCase))
-        .Select(PatchProblems.UnknownParameter)
-        .FirstOrDefault();
 
     private static Problem? CheckJsonBodyProperties(ReadOnlySpan<byte> json, KeyEndpoint endpoint)
     {

@@ -27,8 +27,7 @@ internal sealed class TimeToLive(RunningNode running, NodeOptions options)
     /// <param name="operation">The operation, which is replaced by a copy with the expiry.</param>
     /// <param name="problem">Why the TTL cannot be applied.</param>
     /// <returns>False if the TTL is invalid, or if the cluster time is not known yet.</returns>
-    internal bool TryApply(
-        string? text, ref KeyOperation operation, [NotNullWhen(false)] out Problem? problem, string name = KeyApi.TimeToLiveParameter)
+    internal bool TryApply(string? text, ref KeyOperation operation, [NotNullWhen(false)] out Problem? problem)
     {
         problem = null;
         if (text is null || (text == KeyApi.KeepEnd && operation.Verb == Verb.Patch))
@@ -50,28 +49,9 @@ internal sealed class TimeToLive(RunningNode running, NodeOptions options)
             return false;
         }
 
-        var isValidDuration = TryParseDuration(text, out var seconds);
-        var absoluteMs = write is null || isValidDuration ? null : ExpiryTime.ParseMs(text);
-        if (!isValidDuration && absoluteMs is null)
+        (var expiryMs, problem) = ComputeExpiry(KeyApi.TimeToLiveParameter, text, allowsAbsolute: write is not null);
+        if (problem is not null)
         {
-            problem = Problem.BadTimeToLive;
-            return false;
-        }
-
-        if (running.Node.ClusterTimeMs is not { } nowMs)
-        {
-            problem = Problem.ClusterTimeUnknown;
-            return false;
-        }
-
-        var expiryMs = absoluteMs ?? nowMs + (seconds * 1000);
-
-        // Accept an expiry that has passed within the idempotency window. The request may be a retry of a write that succeeded, and a
-        // rejection would tell the client that it did not.
-        var oldestAcceptedMs = (running.Node.ExpiredUpToMs ?? nowMs) - (options.IdempotencyWindowSeconds * 1000L);
-        if (expiryMs < oldestAcceptedMs || expiryMs > nowMs + MaxExpiryAheadMs)
-        {
-            problem = ExpiryOutOfRange(name, expiryMs, nowMs);
             return false;
         }
 
@@ -83,20 +63,13 @@ internal sealed class TimeToLive(RunningNode running, NodeOptions options)
 
     /// <summary>Converts a patch's <c>initialTtl</c> by the rules of a put's <c>ttl</c>.</summary>
     /// <returns>Either the expiry, which is 0 for none, or the problem.</returns>
-    internal (long ExpiresAtMs, Problem? Problem) ComputeInitialExpiry(WriteKey write, OperationOptions requested)
+    internal (long ExpiresAtMs, Problem? Problem) ComputeInitialExpiry(OperationOptions requested) => requested.InitialTimeToLive switch
     {
-        switch (requested.InitialTimeToLive)
-        {
-            case not null when !requested.MayCreate:
-                return (0, PatchProblems.InitialTimeToLiveWithoutCreate);
-            case { } text when text == KeyApi.KeepEnd || !IsWellFormedForWrite(text):
-                return (0, PatchProblems.BadInitialTimeToLive);
-            case var text:
-                KeyOperation put = write;
-                var isValid = TryApply(text, ref put, out var problem, PatchApi.InitialTimeToLiveParameter);
-                return isValid ? (((WriteKey)put).ExpiresAtMs, null) : (0, problem);
-        }
-    }
+        null => (0, null),
+        _ when !requested.MayCreate => (0, PatchProblems.InitialTimeToLiveWithoutCreate),
+        var text when text == KeyApi.KeepEnd || !IsWellFormedForWrite(text) => (0, PatchProblems.BadInitialTimeToLive),
+        var text => ComputeExpiry(PatchApi.InitialTimeToLiveParameter, text, allowsAbsolute: true),
+    };
 
     /// <summary>
     /// Decides whether a read must be followed by a second read that extends the key's expiry. This applies if the <c>ttl</c> option is a
@@ -153,6 +126,29 @@ internal sealed class TimeToLive(RunningNode running, NodeOptions options)
 
     internal static bool IsWellFormedForWrite(string text) =>
         text == KeyApi.KeepEnd || TryParseDuration(text, out _) || ExpiryTime.ParseMs(text) is not null;
+
+    private (long ExpiresAtMs, Problem? Problem) ComputeExpiry(string name, string text, bool allowsAbsolute)
+    {
+        var isValidDuration = TryParseDuration(text, out var seconds);
+        var absoluteMs = allowsAbsolute && !isValidDuration ? ExpiryTime.ParseMs(text) : null;
+        if (!isValidDuration && absoluteMs is null)
+        {
+            return (0, Problem.BadTimeToLive);
+        }
+
+        if (running.Node.ClusterTimeMs is not { } nowMs)
+        {
+            return (0, Problem.ClusterTimeUnknown);
+        }
+
+        var expiryMs = absoluteMs ?? nowMs + (seconds * 1000);
+
+        // Accept an expiry that has passed within the idempotency window. The request may be a retry of a write that succeeded, and a
+        // rejection would tell the client that it did not.
+        var oldestAcceptedMs = (running.Node.ExpiredUpToMs ?? nowMs) - (options.IdempotencyWindowSeconds * 1000L);
+        var isInRange = expiryMs >= oldestAcceptedMs && expiryMs <= nowMs + MaxExpiryAheadMs;
+        return isInRange ? (expiryMs, null) : (0, ExpiryOutOfRange(name, expiryMs, nowMs));
+    }
 
     private static bool TryParseDuration(string text, out long seconds) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out seconds)
