@@ -6,6 +6,7 @@ using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.StateStore.Workflows;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Costs;
@@ -53,6 +54,12 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
         var idleCost = Cost.TypicalOf(sampleCount: 3, () => meter.Measure(() => meter.Advance(TimeSpan.FromMinutes(1))));
         yield return new("Idle cluster, one minute", idleCost);
 
+        // The clock can outrun a disk probe, after which the nodes avoid that disk. With the clock stopped, they would do so forever.
+        while (!ArePrimariesProposing())
+        {
+            meter.Advance(TimeSpan.FromSeconds(1));
+        }
+
         meter.Complete(WarmUpAsync());
         yield return Row("Get", PrepareGetAsync);
         yield return Row("Get of an absent key", PrepareAbsentGetAsync);
@@ -84,8 +91,42 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
         meter.Complete(OverwriteRepeatedlyAsync(hotKey));
         yield return Row("Overwrite after 5,000 of the same key", () => PrepareOverwriteAsync(_client, hotKey, earlierCount: 1));
 
+        using var recent = new RecentMetadata();
+        yield return new("Packed workflow: sixth step", Cost.TypicalOf(BulkSampleCount, () => meter.Measure(RunWorkflow(recent, 5).Step)));
+        var queried = RunWorkflow(recent, steps: 51);
+        yield return new("Packed workflow: status after 51 steps", Cost.TypicalOf(BulkSampleCount, () => meter.Measure(queried.Load)));
+        yield return new("Packed workflow: purge", Cost.TypicalOf(BulkSampleCount, () => meter.Measure(RunWorkflow(recent, 11).Purge)));
+
         // Measure the watch last, because it advances the clock, which would undo the warm-up.
         yield return new("Watch event, without its write", MeasureWatchEvent());
+    }
+
+    private bool ArePrimariesProposing()
+    {
+        var keys = Enumerable.Range(0, 100).Select(number => $"probe/{number}").DistinctBy(cluster.PrimaryOf);
+        var checks = Task.WhenAll(keys.SelectMany(_ => cluster.Engines, async (key, engine) =>
+        {
+            var read = new ReadKey(Key.FromText(key), Quorum: null) { IsLinearizable = true };
+            var result = await engine.Keys.ExecuteAsync(read, Deadline.After(TimeSpan.FromSeconds(5), meter.Clock), CancellationToken.None);
+            return result.Coordinator == cluster.PrimaryOf(key);
+        }));
+        meter.Complete(checks);
+        return !checks.Result.Contains(false);
+    }
+
+    private WorkflowReplay RunWorkflow(RecentMetadata recent, int steps)
+    {
+        var workflow = new WorkflowReplay(_client, recent, meter.Clock, NewKey(), call =>
+        {
+            meter.Complete(Task.Run(call));
+            meter.Complete(SendCommitsAsync());
+        });
+        for (var step = 0; step < steps; step++)
+        {
+            workflow.Step();
+        }
+
+        return workflow;
     }
 
     /// <summary>Executes many operations for a setup. It calls a node's engine directly, which is much faster than HTTP.</summary>
