@@ -1,3 +1,4 @@
+using System.Globalization;
 using DaprDynamo.DaprState.Keys;
 
 namespace DaprDynamo.DaprState.Packing;
@@ -8,6 +9,8 @@ namespace DaprDynamo.DaprState.Packing;
 /// </summary>
 public readonly record struct Slot(int List, int Index)
 {
+    private const int IndexDigits = 6;
+
     // Packed records store positions in this array, so any change needs a new format number.
     private static readonly string[] Lists =
     [
@@ -23,23 +26,40 @@ public readonly record struct Slot(int List, int Index)
     public static IComparer<Slot> Order { get; } =
         Comparer<Slot>.Create(static (left, right) => (left.List, left.Index).CompareTo((right.List, right.Index)));
 
-    internal bool IsValid => (uint)List < Lists.Length && Index >= 0 && Index <= (IsNumbered ? WorkflowEntry.MaxCount : 0);
+    internal bool IsValid => (uint)List < Lists.Length && Index >= 0 && Index < (IsNumbered ? WorkflowEntry.MaxCount : 1);
 
     private bool IsNumbered => Lists[List].EndsWith('-');
 
     /// <param name="name">The last part of a workflow's key.</param>
     /// <returns>Null for a name that packing does not know, including another spelling of a number.</returns>
-    public static Slot? Parse(string name)
+    public static Slot? Parse(ReadOnlySpan<char> name)
     {
-        var entry = WorkflowEntry.Parse(name);
-        var slot = new Slot(Array.IndexOf(Lists, entry?.List ?? name), entry?.Index ?? 0);
-        return slot.IsValid && slot.ToString() == name ? slot : null;
+        for (var list = 0; list < Lists.Length; list++)
+        {
+            if (name.StartsWith(Lists[list], StringComparison.Ordinal))
+            {
+                return new Slot(list, Index: 0).WithNumber(name[Lists[list].Length..]);
+            }
+        }
+
+        return null;
     }
 
     /// <summary>Returns the last part of the key.</summary>
     public override string ToString() => IsNumbered ? new WorkflowEntry(Lists[List], Index).ToString() : Lists[List];
 
     internal Slot Plus(int count) => new(List, Index + count);
+
+    private Slot? WithNumber(ReadOnlySpan<char> digits)
+    {
+        if (!IsNumbered)
+        {
+            return digits.IsEmpty ? this : null;
+        }
+
+        var isIndex = digits.Length == IndexDigits && !digits.ContainsAnyExceptInRange('0', '9');
+        return isIndex ? Plus(int.Parse(digits, CultureInfo.InvariantCulture)) : null;
+    }
 }
 
 /// <summary>Consecutive entries of one list.</summary>
@@ -49,21 +69,4 @@ public readonly record struct SlotRange(Slot First, int Count)
 
     /// <summary>The slot after the last one.</summary>
     internal Slot End => First.Plus(Count);
-}
-
-/// <summary>A key of Dapr's whose value is in a head or a segment if its instance is packed.</summary>
-public sealed record PackableKey(WorkflowId Instance, Slot Slot)
-{
-    /// <returns>Null for a key that is always stored as it is.</returns>
-    public static PackableKey? Parse(string key)
-    {
-        ArgumentNullException.ThrowIfNull(key);
-
-        // Every key that the state store receives passes here, and the first test allocates nothing.
-        return key.Contains(WorkflowApp.ActorTypeStart, StringComparison.Ordinal)
-            && DaprKey.Parse(key) is WorkflowKey parsed
-            && Slot.Parse(parsed.Name) is { } slot
-                ? new(parsed.Instance, slot)
-                : null;
-    }
 }

@@ -30,30 +30,4 @@ public sealed record StoredMetadata(StateEntry Entry, PackedRecord? Head = null)
 
         StoredMetadata Unreadable(string problem) => new(plain with { Problem = problem });
     }
-
-    /// <summary>Returns the last part of the key that holds an entry; null if <see cref="ReadOwn"/> knows the entry.</summary>
-    internal Slot? Locate(Slot slot) => this switch
-    {
-        { Head: { } head } => head.FindSegment(slot)?.First,
-        { Entry.Problem: null } when slot != Slot.Metadata => slot,
-        _ => null,
-    };
-
-    internal StateEntry ReadOwn(Slot slot) => Head is null ? Entry : Find(Head, slot) ?? StateEntry.Absent;
-
-    /// <summary>Takes entries from the key that <see cref="Locate"/> has returned for them.</summary>
-    /// <returns>Null for each entry that is not there in this layout and execution.</returns>
-    internal IEnumerable<StateEntry?> ReadFrom(StateEntry located, IEnumerable<Slot> slots)
-    {
-        if (Head is null)
-        {
-            return slots.Select(_ => PackedCodec.IsPacked(located.Value.Span) ? (StateEntry?)null : located);
-        }
-
-        var segment = PackedCodec.Decode(located.Value);
-        return slots.Select(slot => segment?.Execution == Head.Execution ? Find(segment, slot) : null);
-    }
-
-    private StateEntry? Find(PackedRecord record, Slot slot) =>
-        record.Entries.TryGetValue(slot, out var value) ? Entry with { Value = value } : null;
 }

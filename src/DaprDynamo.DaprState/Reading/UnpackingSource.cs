@@ -38,19 +38,35 @@ public sealed class UnpackingSource(IStateSource source)
     {
         ArgumentNullException.ThrowIfNull(keys);
         ArgumentNullException.ThrowIfNull(convert);
+        ArgumentNullException.ThrowIfNull(isUnpacked);
         var results = new T[keys.Count];
-        var byNeed = keys.Select(static (key, index) => (Index: index, Parsed: PackableKey.Parse(key)))
-            .ToLookup(key => key.Parsed is { Instance: var id } && !isUnpacked(id) ? id : null);
-
-        var plain = await ReadStoredAsync([.. byNeed[null].Select(key => keys[key.Index])], convert, stop);
-        foreach (var (key, result) in byNeed[null].Zip(plain))
+        List<int> plainIndexes = [];
+        var readById = new Dictionary<WorkflowId, InstanceRead>();
+        InstanceRead? current = null;
+        foreach (var (index, key) in PackableKey.ParseAll(keys).Index())
         {
-            results[key.Index] = result;
+            if (key is null || isUnpacked(key.Instance))
+            {
+                plainIndexes.Add(index);
+                continue;
+            }
+
+            if (key.Instance != current?.Id)
+            {
+                readById.TryAdd(key.Instance, new(key.Instance, Deliver));
+                current = readById[key.Instance];
+            }
+
+            current.Add(new(keys[index], key.Slot, index));
         }
 
-        var instances = byNeed.Where(static group => group.Key is not null)
-            .Select(group => new InstanceRead(group.Key!, [.. group.Select(key => new Wanted(key.Parsed!.Slot, key.Index))], Deliver))
-            .ToList();
+        var plain = await ReadStoredAsync(plainIndexes.ConvertAll(index => keys[index]), convert, stop);
+        foreach (var (index, result) in plainIndexes.Zip(plain))
+        {
+            results[index] = result;
+        }
+
+        var instances = readById.Values.ToList();
         for (var round = 0; round < MaxRounds && instances.Count > 0; round++)
         {
             await RunRoundAsync(instances, stop);
@@ -66,8 +82,13 @@ public sealed class UnpackingSource(IStateSource source)
     private async Task RunRoundAsync(List<InstanceRead> instances, CancellationToken cancellationToken)
     {
         var metadata = await source.ReadAsync(
-            instances.ConvertAll(static instance => instance.MetadataKey), static (_, read) => StoredMetadata.Of(read), cancellationToken);
-        var receiverByKey = instances.Zip(metadata).SelectMany(static pair => pair.First.Locate(pair.Second)).ToDictionary();
+            instances.ConvertAll(static each => each.Id.MetadataKey), static (_, read) => StoredMetadata.Of(read), cancellationToken);
+        var receiverByKey = new Dictionary<string, Action<StateEntry>>(StringComparer.Ordinal);
+        foreach (var (key, receive) in instances.Zip(metadata).SelectMany(static pair => pair.First.Locate(pair.Second)))
+        {
+            receiverByKey[key] = receiverByKey.GetValueOrDefault(key) + receive;
+        }
+
         await ReadStoredAsync([.. receiverByKey.Keys], Receive, cancellationToken);
 
         ValueTuple Receive(string key, StateEntry located)
@@ -80,65 +101,4 @@ public sealed class UnpackingSource(IStateSource source)
     private async Task<IReadOnlyList<T>> ReadStoredAsync<T>(
         List<string> keys, Func<string, StateEntry, T> convert, CancellationToken stop) =>
         keys.Count == 0 ? [] : await source.ReadAsync(keys, (key, stored) => convert(key, StateEntry.Of(stored)), stop);
-
-    /// <param name="Index">The position among the caller's keys.</param>
-    private sealed record Wanted(Slot Slot, int Index);
-
-    /// <summary>Tracks which entries of one instance are still to be found.</summary>
-    private sealed class InstanceRead(WorkflowId id, List<Wanted> all, Action<int, StateEntry> deliver)
-    {
-        private readonly string _prefix = id.KeyPrefix;
-        private List<Wanted> _missed = [];
-        private StateEntry? _previous;
-
-        internal string MetadataKey => _prefix + WorkflowKey.MetadataName;
-
-        internal bool IsComplete => _missed.Count == 0;
-
-        /// <summary>Begins a round, and delivers what the metadata key itself holds.</summary>
-        /// <returns>The other keys to read, each with the receiver of its value.</returns>
-        internal List<(string Key, Action<StateEntry> Receive)> Locate(StoredMetadata metadata)
-        {
-            if (_previous is { } unchanged && unchanged.ETag == metadata.Entry.ETag)
-            {
-                // No save has moved the entries, so their segment is lost. Readers report that as they do for a lost key.
-                CompleteWith(StateEntry.Absent);
-                return [];
-            }
-
-            var isSameExecution = _previous is { } earlier && earlier.Execution == metadata.Entry.Execution;
-            var byKey = (isSameExecution ? _missed : all).ToLookup(wanted => metadata.Locate(wanted.Slot));
-            _previous = metadata.Entry;
-            _missed = [];
-            foreach (var wanted in byKey[null])
-            {
-                deliver(wanted.Index, metadata.ReadOwn(wanted.Slot));
-            }
-
-            return [.. byKey.Where(static group => group.Key is not null).Select(group => (_prefix + group.Key, ReceiverOf(group)))];
-
-            Action<StateEntry> ReceiverOf(IEnumerable<Wanted> group) => located => Receive(metadata, located, group);
-        }
-
-        internal void CompleteWith(StateEntry entry)
-        {
-            _missed.ForEach(wanted => deliver(wanted.Index, entry));
-            _missed = [];
-        }
-
-        private void Receive(StoredMetadata metadata, StateEntry located, IEnumerable<Wanted> group)
-        {
-            foreach (var (wanted, entry) in group.Zip(metadata.ReadFrom(located, group.Select(static wanted => wanted.Slot))))
-            {
-                if (entry is { } found)
-                {
-                    deliver(wanted.Index, found);
-                }
-                else
-                {
-                    _missed.Add(wanted);
-                }
-            }
-        }
-    }
 }

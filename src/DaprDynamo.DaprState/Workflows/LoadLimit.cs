@@ -10,7 +10,8 @@ public static class LoadLimit
 
     public const string Advice =
         "Dapr loads at most 4 MiB of a workflow from this store, even with a higher --max-body-size. Remove the instance with "
-        + "'daprdynamo workflows purge ID --too-large'. Keep histories smaller with ContinueAsNew, child workflows or smaller payloads.";
+        + "'daprdynamo workflows purge ID --too-large', and restart its application before you reuse the ID. "
+        + "Keep histories smaller with ContinueAsNew, child workflows or smaller payloads.";
 
     /// <summary>Returns the size of a key's item in that response.</summary>
     /// <param name="etag">Null if the key has no value.</param>

@@ -40,7 +40,7 @@ internal static class RescheduleCommand
                     $"Unfinished activities will run again. Are all sidecars of {KeyText.Format(application.AppId)} stopped?");
             }
 
-            return await RescheduleAllAsync(run, cluster.Keys, application);
+            return await RescheduleAllAsync(run, cluster.Keys.ExtendLimits(), application);
         });
     }
 

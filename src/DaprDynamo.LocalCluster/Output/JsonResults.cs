@@ -38,7 +38,7 @@ internal static class JsonResults
             [{Workflow},...]
             'status' is one of the values of --status, canceled, or unfinished if a list cannot tell running from suspended.
             """,
-        "workflows purge" => """{"examined","removed"}. With --dry-run: the same as 'workflows list'.""",
+        "workflows purge" => $$"""{"examined","removed"}. With --dry-run: [{{Workflow}},...]""",
         "workflows reschedule" => """One line per unfinished instance: {"id","steps","resume","problem"}""",
         "workflows show" => $$"""
             {{Workflow}}, plus

@@ -24,7 +24,7 @@ internal static class StateTransaction
     internal static async Task ExecuteAsync(
         DaprDynamoClient client, List<StateWrite> writes, WriteLimit limit, CancellationToken cancellationToken)
     {
-        if (writes is [{ IsCheck: false }])
+        if (writes is [{ NeedsTransaction: false }])
         {
             // Many actor turns write one key. As a single write, it can share a batch with the turns of other actors.
             await StateWriter.WriteAsync(client, writes, limit, cancellationToken);

@@ -35,7 +35,7 @@ internal sealed class StateWrite
     internal string Key { get; }
 
     /// <summary>Whether this is a delete that requires the key to have no value, which only a transaction can check.</summary>
-    internal bool IsCheck => _value is null && _requiresAbsence;
+    internal bool NeedsTransaction => _value is null && _requiresAbsence;
 
     // False for an overwrite, and for a delete without an ETag, which also succeeds if the key has no value.
     private bool HasCondition => _etag is not null || _requiresAbsence;
@@ -100,6 +100,7 @@ internal sealed class StateWrite
         {
             case (null, null) when _requiresAbsence:
                 transaction.Check(Key, etag: null);
+                transaction.Delete(Key);
                 break;
             case (null, _):
                 transaction.Delete(Key, _etag);

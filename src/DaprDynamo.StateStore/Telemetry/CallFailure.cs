@@ -44,7 +44,7 @@ internal static class CallFailure
         BulkGetRequest bulk => bulk.Items.SelectMany(KeysOf),
         BulkSetRequest bulk => bulk.Items.SelectMany(KeysOf),
         BulkDeleteRequest bulk => bulk.Items.SelectMany(KeysOf),
-        TransactRequest transaction => transaction.Operations.Select(static each => each.Set?.Key ?? each.Delete?.Key).OfType<string>(),
+        TransactRequest transaction => transaction.Operations.Select(static each => each.Key),
         _ => [],
     };
 }

@@ -38,9 +38,9 @@ internal sealed record WorkflowSave(
         var instance = WorkflowKey.InstanceOfMetadata(ofMetadata.Key)!;
         var changes = new Dictionary<Slot, ReadOnlyMemory<byte>?>(operations.Count);
         var others = new List<TransactOperation>();
-        foreach (var operation in operations)
+        foreach (var (operation, key) in operations.Zip(PackableKey.ParseAll(operations.Select(static each => each.Key))))
         {
-            if (PackableKey.Parse(operation.Key) is not { } key)
+            if (key is null)
             {
                 others.Add(operation);
                 continue;

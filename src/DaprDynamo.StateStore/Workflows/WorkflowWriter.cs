@@ -35,11 +35,11 @@ internal sealed class WorkflowWriter(DaprDynamoClient client, RecentMetadata rec
 
         var keys = writes.Select(static write => PackableKey.Parse(write.Key)?.Instance.MetadataKey).OfType<string>().Distinct().ToList();
         var reading = new ClientStateSource(client).ReadAsync(
-            keys, static (key, stored) => StoredMetadata.Of(stored) is { Head: null, Entry.Problem: null } ? null : key, stop);
-        var packedKeys = await StateErrors.TranslateAsync(reading);
-        if (packedKeys.OfType<string>().FirstOrDefault() is { } packed)
+            keys, static (_, stored) => StoredMetadata.Of(stored) is { Head: null, Entry.Problem: null }, stop);
+        var areUnpacked = await StateErrors.TranslateAsync(reading);
+        if (areUnpacked.Contains(false))
         {
-            throw StateErrors.InvalidRequest($"The workflow in '{packed}' is packed, and accepts only {WorkflowSave.Form}.");
+            throw StateErrors.InvalidRequest($"The workflow is packed, and accepts only {WorkflowSave.Form}.");
         }
     }
 

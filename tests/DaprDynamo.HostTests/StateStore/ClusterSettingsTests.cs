@@ -22,6 +22,7 @@ public sealed class ClusterSettingsTests
     [InlineData("nodes=http://a|apiToken=secreté", "not ASCII")]
     [InlineData("nodes=http://a|initWaitSeconds=60s", "a whole number from 0 to 3600")]
     [InlineData("nodes=http://a|initWaitSeconds=3601", "a whole number from 0 to 3600")]
+    [InlineData("nodes=http://a|workflowLayout=true", "must be 'packed' or 'unpacked'")]
     [InlineData("nodes=http://a|outboxTopic=orders", "'outboxTopic' is unknown")]
     public void Wrong_metadata_is_rejected_with_its_cause_and_without_secrets(string metadata, string expected)
     {
@@ -74,10 +75,11 @@ public sealed class ClusterSettingsTests
         var apps = run.Items("apps");
         var component = YamlFile.Read($"{apps[1]["resourcesPaths[0]"]}/statestore.yaml");
 
-        var (settings, _, _) = ClusterSettings.Parse(
+        var (settings, _, _, packsWorkflows) = ClusterSettings.Parse(
             component.Items("spec.metadata").Select(item => KeyValuePair.Create(item["name"], item["value"])));
 
         Assert.Equal(("state.daprdynamo", "http://127.0.0.1:5081,http://127.0.0.1:5082"), (component["spec.type"], settings.Nodes));
+        Assert.True(packsWorkflows);
         Assert.True(File.Exists(Path.Combine(run.Folder, run["common.configFilePath"])));
         Assert.All(apps.Take(2), app => Assert.Single(Directory.GetFiles(Path.Combine(run.Folder, "..", app["command[3]"]), "*.csproj")));
         Assert.Equal(("components", "--state-store"), (apps[0]["resourcesPaths[0]"], apps[0]["command[5]"]));

@@ -15,8 +15,12 @@ public sealed class StateStoreFixture : IAsyncLifetime, IDisposable
     private TestStateStore? _store;
     private ChildProcess? _nativeStore;
     private FakeSidecar? _sidecar;
+    private FakeSidecar? _packingSidecar;
 
     internal FakeSidecar Sidecar => _sidecar!;
+
+    /// <summary>The sidecar of a second component, which packs new workflows.</summary>
+    internal FakeSidecar PackingSidecar => _packingSidecar!;
 
     internal Uri NodeAddress => AddressOf(1);
 
@@ -40,11 +44,14 @@ public sealed class StateStoreFixture : IAsyncLifetime, IDisposable
         _cluster = await TestCluster.StartAsync(3);
         _sidecar = new(Path.Combine(_folder.Path, "daprdynamo.sock"), "statestore");
         await _sidecar.InitAsync(NodeAddress);
+        _packingSidecar = new(Path.Combine(_folder.Path, "daprdynamo.sock"), "packing");
+        await _packingSidecar.InitForWorkflowsAsync(NodeAddress, "packed");
     }
 
     public async Task DisposeAsync()
     {
         _sidecar?.Dispose();
+        _packingSidecar?.Dispose();
         await (_store?.DisposeAsync() ?? default);
         await (_nativeStore?.DisposeAsync() ?? default);
         await (_cluster?.DisposeAsync() ?? default);

@@ -1,7 +1,7 @@
 using Dapr.DurableTask.Protobuf;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.DaprState.Keys;
-using DaprDynamo.DaprState.Values;
+using DaprDynamo.DaprState.Reading;
 using DaprDynamo.HostTests.Client;
 using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.LocalCluster.Output;
@@ -19,10 +19,14 @@ public sealed class RescheduleCommandTests(RunningStore store) : IClassFixture<R
 
     private readonly ToolRun _tool = new([(ClusterConnectionSettings.AddressVariable, store.Address.ToString())]);
     private readonly string _app = $"app{Guid.NewGuid():N}";
+    private WorkflowPacker? _packer;
 
-    [Fact]
-    public async Task Only_activities_and_timers_without_a_result_are_replaced_and_only_once()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Only_activities_and_timers_without_a_result_are_replaced_and_only_once(bool isPacked)
     {
+        _packer = isPacked ? new() : null;
         var never = Timestamp.FromDateTimeOffset(DateTimeOffset.MaxValue);
         var workflow = Create(
             "a b/'c",
@@ -100,11 +104,7 @@ public sealed class RescheduleCommandTests(RunningStore store) : IClassFixture<R
 
     private async Task SaveAsync(TestWorkflow workflow, HistoryEvent? inbox = null)
     {
-        foreach (var (key, value) in workflow.Save())
-        {
-            await store.Client().OverwriteAsync(key, value!.Value);
-        }
-
+        await WriteAsync(workflow.Save());
         if (inbox is not null)
         {
             await SaveInboxAsync(workflow.Id, workflow.History.Count, inbox);
@@ -114,8 +114,15 @@ public sealed class RescheduleCommandTests(RunningStore store) : IClassFixture<R
     private async Task SaveInboxAsync(WorkflowId id, int historyLength, HistoryEvent only)
     {
         var metadata = new BackendWorkflowStateMetadata { Generation = 1, HistoryLength = (ulong)historyLength, InboxLength = 1 };
-        await store.Client().OverwriteAsync(id.KeyPrefix + WorkflowKey.InboxName(0), ToStored(only));
-        await store.Client().OverwriteAsync(id.MetadataKey, ToStored(metadata));
+        await WriteAsync(new() { [id.KeyPrefix + WorkflowKey.InboxName(0)] = ToStored(only), [id.MetadataKey] = ToStored(metadata) });
+    }
+
+    private async Task WriteAsync(Dictionary<string, RawJson?> writes)
+    {
+        foreach (var (key, value) in _packer?.Pack(writes) ?? writes)
+        {
+            await store.Client().OverwriteAsync(key, value!.Value);
+        }
     }
 
     private async Task<List<int>> FindReplacedTasksAsync(TestWorkflow workflow)
@@ -123,8 +130,9 @@ public sealed class RescheduleCommandTests(RunningStore store) : IClassFixture<R
         var replaced = new List<int>();
         foreach (var (index, original) in workflow.History.Index())
         {
-            var read = await store.Client().GetAsync<RawJson>(workflow.KeyOf(index));
-            var stored = HistoryEvent.Parser.ParseFrom(StateValue.Decode(read.Value).Span);
+            var read = await new UnpackingSource(new ClientStateSource(store.Client()))
+                .ReadAsync([workflow.KeyOf(index)], (_, entry) => entry.Value, _ => false, default);
+            var stored = HistoryEvent.Parser.ParseFrom(read[0].Span);
             if (!stored.Equals(original))
             {
                 Assert.Equal(new HistoryEvent { EventId = -1, Timestamp = original.Timestamp, WorkflowStarted = new() }, stored);

@@ -32,6 +32,13 @@ public sealed record RecordedWorkflows(IReadOnlyList<ReportedWorkflow> Reports, 
 
     public void Save(string sdk) => File.WriteAllText(PathOf(sdk), JsonSerializer.Serialize(this, Options) + "\n");
 
+    /// <summary>Returns the same instances in the packed layout.</summary>
+    public RecordedWorkflows Pack() => this with
+    {
+        Keys = new WorkflowPacker().Pack(Keys.Select(stored => KeyValuePair.Create(stored.Key, (RawJson?)stored.Value)))
+            .ToDictionary(write => write.Key, write => write.Value!.Value),
+    };
+
     public FakeStateSource AddTo(FakeStateSource source)
     {
         ArgumentNullException.ThrowIfNull(source);

@@ -13,6 +13,7 @@ public sealed class TestWorkflow
     private static readonly DateTimeOffset Epoch = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
 
     private readonly List<HistoryEvent> _history = [];
+    private readonly WorkflowPacker _packer = new(headLimitBytes: 60);
     private int _savedLength;
     private int _storedLength;
     private int _clock;
@@ -26,6 +27,9 @@ public sealed class TestWorkflow
     }
 
     public WorkflowId Id { get; }
+
+    /// <summary>Whether <see cref="Save"/> returns writes of a head and segments.</summary>
+    public bool IsPacked { get; init; }
 
     public IReadOnlyList<HistoryEvent> History => _history;
 
@@ -83,7 +87,7 @@ public sealed class TestWorkflow
         writes[Id.MetadataKey] = ToStored(new BackendWorkflowStateMetadata { Generation = 1, HistoryLength = (ulong)_history.Count });
         _savedLength = _history.Count;
         _storedLength = _history.Count;
-        return writes;
+        return IsPacked ? _packer.Pack(writes) : writes;
     }
 
     public string KeyOf(int eventIndex) => Id.KeyPrefix + WorkflowKey.HistoryName(eventIndex);

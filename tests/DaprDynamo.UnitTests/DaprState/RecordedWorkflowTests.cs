@@ -19,6 +19,7 @@ public sealed class RecordedWorkflowTests
         Assert.Equal(
             ["COMPLETED", "FAILED", "RUNNING", "SUSPENDED", "TERMINATED"], recorded.Reports.Select(it => it.Status).Distinct().Order());
         await WorkflowAssertions.MatchDaprAsync(recorded.AddTo(new()), recorded.Reports);
+        await WorkflowAssertions.MatchDaprAsync(recorded.Pack().AddTo(new()), recorded.Reports);
     }
 
     [Theory]

@@ -26,7 +26,7 @@ public sealed class WorkflowReaderTests
         var seen = new HashSet<WorkflowStatus>();
         for (var run = 0; run < 300; run++)
         {
-            var workflow = new TestWorkflow($"w{run}");
+            var workflow = new TestWorkflow($"w{run}") { IsPacked = run % 2 == 0 };
             var expected = WorkflowStatus.Running;
             var follower = new WorkflowFollower(new(_source), workflow.Id, 0);
             for (var turn = 0; turn < 8 && expected != WorkflowStatus.Completed; turn++)
@@ -56,7 +56,7 @@ public sealed class WorkflowReaderTests
         {
             // Only an execution that is named "held" is ever suspended, so a mixture of two executions shows.
             var source = new FakeStateSource();
-            var workflow = new TestWorkflow("w", "free");
+            var workflow = new TestWorkflow("w", "free") { IsPacked = run % 2 == 0 };
             source.Apply(workflow.Save());
             var odds = random.Next(2, 30);
             source.BeforeKey = () =>
@@ -86,13 +86,15 @@ public sealed class WorkflowReaderTests
         }
     }
 
-    [Fact]
-    public async Task Purge_at_any_moment_shows_the_instance_whole_or_not_at_all()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Purge_at_any_moment_shows_the_instance_whole_or_not_at_all(bool isPacked)
     {
         for (var purgeAt = 1; purgeAt < 25; purgeAt++)
         {
             var source = new FakeStateSource();
-            var workflow = new TestWorkflow("w", events: Schedule(0)).Turn(Complete(0), End());
+            var workflow = new TestWorkflow("w", events: Schedule(0)) { IsPacked = isPacked }.Turn(Complete(0), End());
             var keys = workflow.Save();
             source.Apply(keys);
             source.BeforeKey = () => source.Apply(source.ReadCount == purgeAt ? keys.ToDictionary(it => it.Key, _ => (RawJson?)null) : []);

@@ -36,6 +36,7 @@ internal static partial class CommandSpecs
         ["watch"] = Watch(),
         ["workflows list"] = ListWorkflows(),
         ["workflows show"] = ShowWorkflow(),
+        ["workflows purge"] = PurgeWorkflows(),
         ["workflows reschedule"] = new(
             ForKeys(new() { ["--namespace"] = new(_ => "default", t => t.Prints("early")), ["--yes"] = Yes }),
             new CommandForm(_ => ["one"], t => t.Prints("early")) { Always = ["--yes"] }),
@@ -182,6 +183,22 @@ internal static partial class CommandSpecs
             ["--limit"] = new(_ => "1", t => t.Prints("early") != t.Prints("late")),
         }),
         new CommandForm(_ => [], t => t.Prints("late") || t.Has("--limit")));
+
+    // Each filter excludes the only instance that has ended. Other commands need it, so it is never really removed.
+    private static CommandSpec PurgeWorkflows()
+    {
+        OptionTable filters = new()
+        {
+            ["--app"] = new(_ => "one", t => !t.Prints("late")),
+            ["--namespace"] = new(_ => "other", t => !t.Prints("late")),
+            ["--status"] = new(_ => "completed", t => !t.Prints("late")),
+            ["--older-than"] = new(_ => "3650d", t => !t.Prints("late")),
+            ["--too-large"] = Flag(t => !t.Prints("late")),
+        };
+        return new(
+            ForKeys(new(filters) { ["--dry-run"] = FaultFlag, ["--yes"] = Yes }),
+            new CommandForm(_ => [], t => t.Prints("late") || filters.Keys.Any(t.Has)) { Always = ["--dry-run"] });
+    }
 
     private static CommandSpec ShowWorkflow() => new(
         ForKeys(new()

@@ -27,12 +27,13 @@ public sealed class WorkflowsPageTests : PortalTestContext
     }
 
     [Theory]
-    [InlineData(RecordedWorkflows.DotNet)]
-    [InlineData(RecordedWorkflows.JavaScript)]
-    public void List_shows_the_status_that_Dapr_has_reported(string sdk)
+    [InlineData(RecordedWorkflows.DotNet, false)]
+    [InlineData(RecordedWorkflows.DotNet, true)]
+    [InlineData(RecordedWorkflows.JavaScript, false)]
+    public void List_shows_the_status_that_Dapr_has_reported(string sdk, bool isPacked)
     {
         var recorded = RecordedWorkflows.Load(sdk);
-        recorded.AddTo(State);
+        (isPacked ? recorded.Pack() : recorded).AddTo(State);
 
         var page = Open<WorkflowsPage>("workflows");
 
