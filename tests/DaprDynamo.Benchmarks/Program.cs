@@ -24,6 +24,7 @@ using DaprDynamo.Benchmarks.Tail;
 using DaprDynamo.Benchmarks.Transactions;
 using DaprDynamo.Benchmarks.WarmUp;
 using DaprDynamo.Benchmarks.Watchers;
+using DaprDynamo.Benchmarks.Workflows;
 
 if (args is [SingleInvocationNode.Command, .. var settings])
 {
@@ -342,7 +343,7 @@ RootCommand root = new("Benchmarks and load tests of DaprDynamo, against real no
 {
     load, compare, growth, replication, overload, tail, rates, deletes, expiry, absent, pages, cpuComparison, peers, routing, watchers,
     listing, neighbours, coldStart, backup, consistentBackup, codecs, bare,
-    RestoreCpuRun.CreateCommand(valueSize),
+    RestoreCpuRun.CreateCommand(valueSize), WorkflowsRun.CreateCommand(threeNodes),
     ActorsRun.CreateCommand(), NamedClientsRun.CreateCommand(), FairnessRun.CreateCommand(), BlockingCacheRun.CreateCommand(),
     StateStoreRun.CreateCommand(), ScaleRun.CreateCommand(), FailoverRun.CreateCommand(threeNodes, etcdPrograms),
     TransactionSizesRun.CreateCommand(), TransactionLatencyRun.CreateCommand(etcdPrograms), SoakRun.CreateCommand(),

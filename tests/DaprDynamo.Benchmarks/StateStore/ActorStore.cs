@@ -1,3 +1,4 @@
+using DaprDynamo.Benchmarks.Load;
 using DaprDynamo.TestKit.Processes;
 
 namespace DaprDynamo.Benchmarks.StateStore;
@@ -24,6 +25,7 @@ internal sealed class ActorStore : IAsyncDisposable
     private readonly Stack<IAsyncDisposable> _started = [];
     private Func<TimeSpan> _readProcessorTime = static () => TimeSpan.Zero;
     private DaprApplication? _application;
+    private ThreadClocks? _services;
 
     private ActorStore(string name) => Name = name;
 
@@ -36,6 +38,9 @@ internal sealed class ActorStore : IAsyncDisposable
 
     /// <summary>The CPU time of the sidecar, which includes the components of the other stores.</summary>
     public TimeSpan SidecarProcessorTime => Application.Sidecar.Process.Usage.ProcessorTime;
+
+    /// <summary>The CPU time of Dapr's scheduler and placement.</summary>
+    public TimeSpan ServicesProcessorTime => _services!.Read();
 
     /// <summary>Starts three durable nodes and a state store.</summary>
     /// <param name="baselineFolder">The folder of another build, with the subfolders <c>node</c> and <c>state-store</c>; or null.</param>
@@ -66,7 +71,7 @@ internal sealed class ActorStore : IAsyncDisposable
         try
         {
             var component = await startServersAsync(store);
-            store._application = store.Own(await DaprApplication.StartAsync(["DaprDynamo.ActorApp.dll"], store._folder.Path, [component]));
+            store._services = await ThreadClocks.OfStartedAsync(() => store.StartApplicationAsync(component), "scheduler", "placement");
             Console.WriteLine($"Started {store.Name}");
             return store;
         }
@@ -77,17 +82,23 @@ internal sealed class ActorStore : IAsyncDisposable
         }
     }
 
-    private static string Component(string type, string entry, string value, string version = "v1") => StateSidecar.Component(
-        "statestore", type, $"{{name: {entry}, value: '{value}'}}, {DaprApplication.ActorStateStoreEntry}", version);
+    private static string Entry(string name, string value) => $"{{name: {name}, value: '{value}'}}";
+
+    private static string Component(string type, string[] entries, string version = "v1") =>
+        StateSidecar.Component("statestore", type, string.Join(", ", entries.Append(DaprApplication.ActorStateStoreEntry)), version);
+
+    private async Task StartApplicationAsync(string component) =>
+        _application = Own(await DaprApplication.StartAsync(["DaprDynamo.ActorApp.dll"], _folder.Path, [component]));
 
     private async Task<string> StartNodesAsync(int count, string? baselineFolder)
     {
-        string? Published(string name) => baselineFolder is null ? null : Path.GetFullPath(Path.Combine(baselineFolder, name));
-        var node = Path.Combine(Published("node") ?? "", NodeClusterOptions.CurrentNodeProgram[0]);
-        var cluster = Own(await NodeCluster.StartAsync(new() { Nodes = count, Program = [node] }));
-        var component = Own(await StateStoreProcess.StartAsync(_folder.Path, publishedFolder: Published("state-store")));
-        _readProcessorTime = () => cluster.Nodes.Aggregate(component.Usage.ProcessorTime, static (sum, each) => sum + each.ProcessorTime);
-        return Component("state.daprdynamo", "nodes", $"{cluster.Nodes[0].Address}");
+        var servers = Own(new DynamoServers());
+        await servers.StartAsync(count, _folder.Path, baselineFolder);
+        _readProcessorTime = () => servers.ProcessorTime;
+
+        // Release 0.5.0 rejects the entry.
+        string[] layout = baselineFolder is null ? [Entry("workflowLayout", "packed")] : [];
+        return Component("state.daprdynamo", [Entry("nodes", $"{servers.Cluster.Nodes[0].Address}"), .. layout]);
     }
 
     private async Task<string> StartPostgresAsync()
@@ -95,7 +106,7 @@ internal sealed class ActorStore : IAsyncDisposable
         var cluster = Own(await PostgresCluster.StartAsync());
         Name = cluster.Name;
         _readProcessorTime = () => cluster.ProcessorTime;
-        return Component("state.postgresql", "connectionString", cluster.ConnectionString, "v2");
+        return Component("state.postgresql", [Entry("connectionString", cluster.ConnectionString)], "v2");
     }
 
     private async Task<string> StartRedisAsync()
@@ -103,7 +114,7 @@ internal sealed class ActorStore : IAsyncDisposable
         var port = LoopbackPorts.FindFreeRange(1);
         var redis = Own(await RedisProcess.StartAsync(port, _folder.Path));
         _readProcessorTime = () => redis.Usage.ProcessorTime;
-        return Component("state.redis", "redisHost", $"127.0.0.1:{port}");
+        return Component("state.redis", [Entry("redisHost", $"127.0.0.1:{port}")]);
     }
 
     private T Own<T>(T started)

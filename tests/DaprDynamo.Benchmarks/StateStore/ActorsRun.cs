@@ -13,7 +13,8 @@ internal sealed record ActorsOptions(
 
 /// <summary>
 /// Compares the rate and the CPU time of actors and workflows of Dapr's .NET SDK on several state stores, which take turns. A store's CPU
-/// time includes the work that it defers to the turns of the others, but not what it would have used there while idle.
+/// time includes the work that it defers to the turns of the others, but not what it would have used there while idle. The total
+/// adds Dapr's processes and the application, because together they limit the rate that a user gets.
 /// </summary>
 internal sealed class ActorsRun(ActorsOptions options)
 {
@@ -36,11 +37,7 @@ internal sealed class ActorsRun(ActorsOptions options)
             AllowMultipleArgumentsPerToken = true,
             DefaultValueFactory = _ => [],
         };
-        Option<DirectoryInfo> baseline = new("--baseline")
-        {
-            Description = "Another build to measure too, published to this folder's subfolders 'node' and 'state-store'",
-        };
-        baseline.AcceptExistingOnly();
+        var baseline = DynamoServers.CreateBaselineOption();
         Option<int> connections = new("--connections") { Description = "How many connections send", DefaultValueFactory = _ => 16 };
         Option<int> seconds = new("--seconds")
         {
@@ -128,6 +125,8 @@ internal sealed class ActorsRun(ActorsOptions options)
         // Work that the preparation or the previous workload left behind would count as idle use, and then be subtracted.
         if (options.WarmsUp)
         {
+            // The flush of the prepared workflows would otherwise count towards these cheap requests.
+            await Task.Delay(workload is ActorWorkload.Status or ActorWorkload.Purges ? DynamoServers.IdleFlushDelay : TimeSpan.Zero);
             await JitWarmUp.WaitUntilIdleAsync(ReadTotalProcessorTime);
         }
 
@@ -147,42 +146,49 @@ internal sealed class ActorsRun(ActorsOptions options)
         Console.WriteLine($"Per {unit}");
         foreach (var result in results)
         {
+            double Ms(Func<Usage, TimeSpan> part) => result.MsPerRequest(part) / perRequest;
             Console.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,
                 $"  {result.Store}: {result.Requests.RequestsPerSecond * perRequest:N0} per second, "
-                + $"CPU {result.StoreMs / perRequest:0.00} ms, sidecar {result.SidecarMs / perRequest:0.00} ms, "
-                + $"idle {result.Idle.Store / result.Idle.Time:0.000} cores ({result.Requests})"));
+                + $"CPU of all processes {Ms(static used => used.All):0.00} ms (store {Ms(static used => used.Store):0.00}, "
+                + $"sidecar {Ms(static used => used.Sidecar):0.00}, scheduler and placement {Ms(static used => used.Services):0.00}, "
+                + $"application {Ms(static used => used.App):0.00})\n"
+                + $"    idle store {result.Idle.Store / result.Idle.Time:0.000} cores; {result.Requests}"));
         }
 
         var ours = results[0];
         foreach (var other in results.Skip(1))
         {
+            double Ratio(Func<Usage, TimeSpan> part) => ours.MsPerRequest(part) / other.MsPerRequest(part);
             Console.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,
                 $"  Relative to {other.Store}: rate {ours.Requests.RequestsPerSecond / other.Requests.RequestsPerSecond:0.00}, "
-                + $"CPU {ours.StoreMs / other.StoreMs:0.00}, "
-                + $"CPU with sidecar {(ours.StoreMs + ours.SidecarMs) / (other.StoreMs + other.SidecarMs):0.00}"));
+                + $"CPU of all processes {Ratio(static used => used.All):0.00}, of the store {Ratio(static used => used.Store):0.00}, "
+                + $"of store and sidecar {Ratio(static used => used.Store + used.Sidecar):0.00}"));
         }
     }
 
-    /// <summary>The time and the CPU times of a store and its sidecar, as a reading or as the difference of two.</summary>
-    private readonly record struct Usage(TimeSpan Time, TimeSpan Store, TimeSpan Sidecar)
+    /// <summary>The time and the CPU times of a store and the processes that use it, as a reading or as the difference of two.</summary>
+    private readonly record struct Usage(TimeSpan Time, TimeSpan Store, TimeSpan Sidecar, TimeSpan Services, TimeSpan App)
     {
-        public static Usage operator -(Usage later, Usage earlier) =>
-            new(later.Time - earlier.Time, later.Store - earlier.Store, later.Sidecar - earlier.Sidecar);
+        internal TimeSpan All => Store + Sidecar + Services + App;
 
-        internal static Usage Of(ActorStore store) => new(Stopwatch.GetElapsedTime(0), store.ProcessorTime, store.SidecarProcessorTime);
+        public static Usage operator -(Usage to, Usage from) =>
+            new(to.Time - from.Time, to.Store - from.Store, to.Sidecar - from.Sidecar, to.Services - from.Services, to.App - from.App);
+
+        internal static Usage Of(ActorStore store) => new(
+            Stopwatch.GetElapsedTime(0),
+            store.ProcessorTime,
+            store.SidecarProcessorTime,
+            store.ServicesProcessorTime,
+            store.Application.App.Usage.ProcessorTime);
     }
 
     /// <param name="Idle">The usage without requests.</param>
     /// <param name="Total">The usage during the turns of all stores, and the pause after them.</param>
     private sealed record Result(string Store, RequestStatistics Requests, Usage Idle, Usage Total)
     {
-        internal double StoreMs => MsPerRequest(Total.Store, Idle.Store);
-
-        internal double SidecarMs => MsPerRequest(Total.Sidecar, Idle.Sidecar);
-
-        private double MsPerRequest(TimeSpan total, TimeSpan idle) =>
-            (total - (idle * ((Total.Time - Requests.Duration) / Idle.Time))).TotalMilliseconds / Requests.Requests;
+        internal double MsPerRequest(Func<Usage, TimeSpan> part) =>
+            (part(Total) - (part(Idle) * ((Total.Time - Requests.Duration) / Idle.Time))).TotalMilliseconds / Requests.Requests;
     }
 }

@@ -70,7 +70,7 @@ internal sealed class PostgresCluster : IAsyncDisposable
     }
 
     // Debian does not put the server's programs on the path.
-    private static string FindPrograms() => Directory.Exists(DebianFolder)
+    private static string FindPrograms() => Programs.Find("initdb") is null && Directory.Exists(DebianFolder)
         ? Path.Combine(Directory.GetDirectories(DebianFolder).Max(StringComparer.Ordinal)!, "bin")
         : Path.GetDirectoryName(Needs.Program("initdb"))!;
 
