@@ -12,8 +12,8 @@ builder.Logging.SetMinimumLevel(LogLevel.Warning);
 builder.Services.AddDaprClient();
 builder.Services.AddActors(static options => options.Actors.RegisterActor<CounterActor>());
 
-// The SDK's source generator registers the workflows and activities.
-builder.Services.AddDaprWorkflow();
+// The SDK's source generator registers the workflows and activities. The limit lets a history outgrow what a sidecar can load.
+builder.Services.AddDaprWorkflowBuilder(configureRuntime: null).WithGrpcMessageSizeLimits(maxReceiveMessageSize: 16 * 1024 * 1024);
 var app = builder.Build();
 app.UseCloudEvents();
 app.MapActorsHandlers();
@@ -34,6 +34,8 @@ app.MapPost("/fan-outs/{id}/finish", async (string id, DaprWorkflowClient workfl
     return await ResultOfAsync(workflows, id, cancellationToken);
 });
 app.MapPost("/fan-outs/{id}/purge", (string id, DaprWorkflowClient workflows) => workflows.PurgeInstanceAsync(id));
+app.MapPost("/reruns/{id}", (string id, uint eventId, DaprWorkflowClient workflows) => workflows.RerunWorkflowFromEventAsync(id, eventId));
+app.MapGet("/instances", async (DaprWorkflowClient workflows) => await workflows.ListInstanceIdsAsync());
 app.MapPost("/sequences", async (int activities, DaprWorkflowClient workflows, CancellationToken cancellationToken) =>
 {
     var id = await workflows.ScheduleNewWorkflowAsync(nameof(SequenceWorkflow), input: activities);

@@ -1,4 +1,4 @@
-// OrderWorkflow.cs and WaitingWorkflow.cs for Dapr's JavaScript SDK. NODE_PATH must name a node_modules folder with @dapr/dapr.
+// The order, waiting and growing workflows for Dapr's JavaScript SDK. NODE_PATH must name a node_modules folder with @dapr/dapr.
 const fs = require("node:fs");
 const http = require("node:http");
 const { WorkflowRuntime } = require("@dapr/dapr");
@@ -57,6 +57,24 @@ async function* WaitingWorkflow(context, wait) {
     return yield context.callActivity(AddOne, count);
 }
 
+const Fill = async (_, size) => "x".repeat(size);
+
+async function* GrowingWorkflow(context, growth) {
+    let sum = 0;
+    for (let step = 0; step < growth.steps; step++) sum += (yield context.callActivity(Fill, growth.size)).length;
+    if (growth.repeats > 0) {
+        context.continueAsNew({ ...growth, steps: Math.floor(growth.steps / 2), repeats: growth.repeats - 1 }, true);
+        return 0;
+    }
+
+    for (let received = 0; received < growth.events; received++) {
+        context.setCustomStatus(`${sum}`);
+        sum += yield context.waitForExternalEvent("add");
+    }
+
+    return sum;
+}
+
 // The sidecar becomes healthy only once the application's port is open.
 const app = new URL(process.env.ASPNETCORE_URLS);
 http.createServer((_, response) => response.writeHead(404).end()).listen(app.port, app.hostname);
@@ -65,4 +83,5 @@ const sidecar = new URL(process.env.DAPR_GRPC_ENDPOINT);
 new WorkflowRuntime({ daprHost: sidecar.hostname, daprPort: sidecar.port })
     .registerWorkflow(OrderWorkflow).registerWorkflow(PackWorkflow).registerActivity(ReserveStock).registerActivity(ChargeCard)
     .registerWorkflow(WaitingWorkflow).registerActivity(AddOne).registerActivity(PassGate)
+    .registerWorkflow(GrowingWorkflow).registerActivity(Fill)
     .start();

@@ -10,9 +10,12 @@ public sealed class DaprApplication : IAsyncDisposable
 
     private const string Host = "127.0.0.1";
 
+    // A certificate from Sentry names a namespace.
+    private static readonly Dictionary<string, string> ServiceVariables = new(StringComparer.Ordinal) { ["NAMESPACE"] = "default" };
+
     private readonly TempFolder _folder = new();
     private readonly List<ChildProcess> _services = [];
-    private readonly int _port = LoopbackPorts.FindFreeRange(8);
+    private readonly int _port = LoopbackPorts.FindFreeRange(10);
     private readonly IReadOnlyList<string> _command;
     private StateSidecar? _sidecar;
     private ChildProcess? _app;
@@ -44,18 +47,16 @@ public sealed class DaprApplication : IAsyncDisposable
     /// <param name="components">The text of each component file.</param>
     /// <param name="hasServices">False to run without placement and scheduler.</param>
     public static async Task<DaprApplication> StartAsync(
-        IReadOnlyList<string> command, string socketsFolder, IReadOnlyList<string> components, bool hasServices = true)
+        IReadOnlyList<string> command,
+        string socketsFolder,
+        IReadOnlyList<string> components,
+        bool hasServices = true,
+        DaprOptions? options = null)
     {
         var application = new DaprApplication(command);
         try
         {
-            string[] arguments =
-            [
-                "--app-port", $"{application._port}", "--app-channel-address", Host,
-                "--placement-host-address", hasServices ? application.StartPlacement() : "",
-                "--scheduler-host-address", hasServices ? application.StartScheduler() : "",
-            ];
-            application._sidecar = await StateSidecar.StartAsync(socketsFolder, components, appArguments: arguments);
+            await application.StartDaprAsync(socketsFolder, components, hasServices, options ?? new());
             await application.StartAppAsync();
             return application;
         }
@@ -97,27 +98,58 @@ public sealed class DaprApplication : IAsyncDisposable
         _folder.Dispose();
     }
 
-    private string StartPlacement() => StartService("placement", _port + 1, "--initial-cluster", $"dapr-placement-0={Host}:{_port + 3}");
+    private async Task StartDaprAsync(string socketsFolder, IReadOnlyList<string> components, bool hasServices, DaprOptions options)
+    {
+        List<string> arguments = ["--app-port", $"{_port}", "--app-channel-address", Host, .. options.SidecarArguments];
+        var variables = options.SidecarVariables.Concat(ServiceVariables).ToDictionary();
+        string[] tls = [];
+        if (options.SignsHistories)
+        {
+            var (sentry, anchorsPath) = await StartSentryAsync();
+            tls = ["--tls-enabled", "--sentry-address", sentry, "--trust-anchors-file", anchorsPath];
+            arguments.AddRange("--enable-mtls", "--sentry-address", sentry);
+            variables["DAPR_TRUST_ANCHORS"] = await File.ReadAllTextAsync(anchorsPath);
+        }
 
-    private string StartScheduler() => StartService(
-        "scheduler",
+        arguments.AddRange("--placement-host-address", hasServices ? StartPlacement(tls) : "");
+        arguments.AddRange("--scheduler-host-address", hasServices ? StartScheduler(tls) : "");
+        string[] features = options.SignsHistories ? ["WorkflowHistorySigning"] : [];
+        _sidecar = await StateSidecar.StartAsync(socketsFolder, components, variables, arguments, features);
+    }
+
+    private async Task<(string Address, string AnchorsPath)> StartSentryAsync()
+    {
+        var issuer = Directory.CreateDirectory(Path.Combine(_folder.Path, "issuer")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(_folder.Path, "sentry.yaml"), StateSidecar.Configuration);
+        var address = StartService(Needs.DaprSentry(), _port + 8, ["--config", "sentry.yaml", "--issuer-credentials", issuer]);
+        var health = new Uri($"http://{Host}:{_port + 9}/healthz");
+        await Poll.UntilAsync(async () => await StatusOfAsync(health) == HttpStatusCode.OK, _services[^1].Output.ToString);
+        return (address, Path.Combine(issuer, "ca.crt"));
+    }
+
+    private string StartPlacement(string[] tls) =>
+        StartService(Needs.DaprService("placement"), _port + 1, ["--initial-cluster", $"dapr-placement-0={Host}:{_port + 3}", .. tls]);
+
+    private string StartScheduler(string[] tls) => StartService(
+        Needs.DaprService("scheduler"),
         _port + 4,
-        $"--override-broadcast-host-port={Host}:{_port + 4}",
-        $"--etcd-client-listen-address={Host}",
-        $"--etcd-client-port={_port + 6}",
-        $"--etcd-initial-cluster=dapr-scheduler-server-0=http://{Host}:{_port + 7}");
+        [
+            $"--override-broadcast-host-port={Host}:{_port + 4}", $"--identity-directory-write={Path.Combine(_folder.Path, "identity")}",
+            $"--etcd-client-listen-address={Host}", $"--etcd-client-port={_port + 6}",
+            $"--etcd-initial-cluster=dapr-scheduler-server-0=http://{Host}:{_port + 7}", .. tls,
+        ]);
 
     /// <summary>Starts a service on the given port, with its health checks on the next one.</summary>
     /// <remarks>Dapr 1.18.3 ignores the address for the health checks, and serves them on all interfaces.</remarks>
     /// <returns>The service's address.</returns>
-    private string StartService(string name, int port, params string[] moreArguments)
+    private string StartService(string program, int port, string[] moreArguments)
     {
         string[] arguments =
         [
             "--listen-address", Host, "--port", $"{port}", "--healthz-listen-address", Host, "--healthz-port", $"{port + 1}",
             "--enable-metrics=false", .. moreArguments,
         ];
-        _services.Add(ChildProcess.StartProgram(name, Needs.DaprService(name), arguments, _folder.Path));
+        _services.Add(ChildProcess.StartProgram(Path.GetFileName(program), program, arguments, _folder.Path, ServiceVariables));
         return $"{Host}:{port}";
     }
 

@@ -70,6 +70,11 @@ public static class Needs
             : throw new InvalidOperationException($"{SkipEvenInCiMessagePrefix}There is no '{name}' beside daprd: run 'dapr init --slim'.");
     }
 
+    /// <summary>Returns the path of Dapr's certificate authority, or skips the test, in CI too.</summary>
+    public static string DaprSentry() => Environment.GetEnvironmentVariable("SENTRY_PATH") is { Length: > 0 } path
+        ? path
+        : throw new InvalidOperationException(SkipEvenInCiMessagePrefix + "Set SENTRY_PATH to Dapr's 'sentry'.");
+
     /// <summary>Skips the test, in CI too, if Node.js cannot find Dapr's JavaScript SDK.</summary>
     public static void DaprJavaScriptSdk()
     {

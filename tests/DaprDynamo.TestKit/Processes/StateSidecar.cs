@@ -19,7 +19,11 @@ public sealed class StateSidecar : IAsyncDisposable
     private readonly int _components;
 
     private StateSidecar(
-        string socketsFolder, IReadOnlyList<string> components, Dictionary<string, string>? variables, IReadOnlyList<string>? appArguments)
+        string socketsFolder,
+        IReadOnlyList<string> components,
+        Dictionary<string, string>? variables,
+        IReadOnlyList<string>? appArguments,
+        IReadOnlyList<string> features)
     {
         var resources = Directory.CreateDirectory(Path.Combine(_folder.Path, "resources")).FullName;
         foreach (var (index, text) in components.Index())
@@ -27,7 +31,7 @@ public sealed class StateSidecar : IAsyncDisposable
             File.WriteAllText(Path.Combine(resources, $"{index}.yaml"), text);
         }
 
-        File.WriteAllText(Path.Combine(_folder.Path, "config.yaml"), Configuration);
+        File.WriteAllText(Path.Combine(_folder.Path, "config.yaml"), ConfigurationWith(features));
         var port = LoopbackPorts.FindFreeRange(3);
         HttpAddress = new($"http://127.0.0.1:{port}");
         GrpcAddress = new($"http://127.0.0.1:{port + 1}");
@@ -66,15 +70,17 @@ public sealed class StateSidecar : IAsyncDisposable
     /// <param name="components">The text of each component file, or of another resource.</param>
     /// <param name="variables">More environment variables.</param>
     /// <param name="appArguments">The arguments that name an application and Dapr's services; null for a sidecar without them.</param>
+    /// <param name="features">Dapr's preview features to enable, besides those in <c>DYNAMO_TEST_DAPR_FEATURES</c>.</param>
     /// <exception cref="InvalidOperationException">There is no <c>daprd</c>, or it exited. The message contains its output.</exception>
     public static async Task<StateSidecar> StartAsync(
         string socketsFolder,
         IReadOnlyList<string> components,
         Dictionary<string, string>? variables = null,
-        IReadOnlyList<string>? appArguments = null)
+        IReadOnlyList<string>? appArguments = null,
+        IReadOnlyList<string>? features = null)
     {
         Needs.Daprd();
-        var sidecar = new StateSidecar(socketsFolder, components, variables, appArguments);
+        var sidecar = new StateSidecar(socketsFolder, components, variables, appArguments, features ?? []);
         try
         {
             await sidecar.WaitUntilReadyAsync();
@@ -101,6 +107,15 @@ public sealed class StateSidecar : IAsyncDisposable
     {
         await Process.DisposeAsync();
         _folder.Dispose();
+    }
+
+    private static string ConfigurationWith(IReadOnlyList<string> features)
+    {
+        var entries = (Environment.GetEnvironmentVariable("DYNAMO_TEST_DAPR_FEATURES") ?? "")
+            .Split(',', StringSplitOptions.RemoveEmptyEntries)
+            .Concat(features)
+            .Select(static name => $"{{name: {name}, enabled: true}}");
+        return Configuration.Replace("spec: {", $"spec: {{features: [{string.Join(", ", entries)}], ", StringComparison.Ordinal);
     }
 
     private async Task WaitUntilReadyAsync()

@@ -11,7 +11,7 @@ namespace DaprDynamo.TestKit.Releases;
 public static class ReleasedBuilds
 {
     /// <summary>
-    /// The environment variable that names a folder of existing builds: <c>{version}/node</c> and <c>{version}/portal</c>.
+    /// The environment variable that names a folder of existing builds: <c>{version}/node</c>, <c>portal</c> and <c>tool</c>.
     /// </summary>
     public const string FolderVariable = "DYNAMO_TEST_RELEASES";
 
@@ -21,6 +21,10 @@ public static class ReleasedBuilds
     /// <exception cref="FileNotFoundException"><see cref="FolderVariable"/> names a folder without this program.</exception>
     /// <exception cref="InvalidOperationException">The clone lacks the commit, or the build failed.</exception>
     public static Task<string> PortalAsync(Release release) => GetAsync(release, "DaprDynamo.Portal", "portal");
+
+    /// <summary>Returns the path of the assembly of a release's tool, which includes its state store.</summary>
+    /// <inheritdoc cref="PortalAsync" path="/exception"/>
+    public static Task<string> ToolAsync(Release release) => GetAsync(release, "DaprDynamo.LocalCluster", "tool");
 
     internal static async Task<string> GetAsync(Release release, string project, string folderName)
     {

@@ -1,5 +1,3 @@
-using System.Net.Http.Json;
-using System.Text.Json;
 using DaprDynamo.HostTests.Tool;
 using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.TestKit.Processes;
@@ -14,26 +12,39 @@ public sealed class DaprBackupTests(ITestOutputHelper output) : IDisposable
 {
     // So many steps that no workflow ends before the backup does.
     private const int StepCount = 100_000;
+    private const string Workflow = "SequenceWorkflow";
 
     private static readonly string[] Ids = [.. Enumerable.Range(0, 100).Select(static number => $"run-{number}")];
 
     private readonly ToolRun _tool = new((ClusterConnectionSettings.ApiTokenVariable, DaprStateFixture.Token));
 
-    [Fact]
-    public async Task Backup_during_100_workflows_restores_and_every_instance_loads()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Backup_during_100_workflows_restores_and_every_instance_loads(bool isPacked)
     {
         DaprApplication.CheckPrerequisites();
         await OnNewClusterAsync(async dapr =>
         {
-            await using var app = await dapr.StartApplicationAsync(["DaprDynamo.ActorApp.dll"]);
+            await using var app = await dapr.StartApplicationAsync(WorkflowApi.Command(), isPacked: isPacked);
+            await app.StartWorkflowAsync(Ids[0], StepCount, Workflow);
+            Assert.All(await Task.WhenAll(Ids[1..].Select(id => app.TryStartAsync(id, StepCount, Workflow))), Assert.Null);
 
-            // The sidecar rejects workflows until the application has registered.
-            await Poll.UntilAsync(async () => await TryStartAsync(app, Ids[0]), app.Output);
-            Assert.All(await Task.WhenAll(Ids[1..].Select(id => TryStartAsync(app, id))), Assert.True);
+            // A packed instance needs a transaction only to add a segment, so wait until the instances begin to do that.
+            var length = 0;
+            await Poll.UntilAsync(
+                async () =>
+                {
+                    length = (await dapr.Stored.SummarizeAsync(Ids[^1]))!.HistoryLength;
+                    return (await dapr.Stored.ReadAsync(Ids[^1])).Count > 1;
+                },
+                app.Output,
+                progress: () => length);
 
             // The rate spreads the scan over many turns of each workflow. A plain backup shows that transactions run meanwhile.
-            var plain = (await _tool.RunAsync("backup", "-", "--rate", "500")).ShouldSucceed();
-            var backup = (await _tool.RunAsync("backup", _tool.Folder, "--consistent", "--rate", "500", "--timeout", "3m")).ShouldSucceed();
+            var rate = isPacked ? "20" : "500";
+            var plain = (await _tool.RunAsync("backup", "-", "--rate", rate)).ShouldSucceed();
+            var backup = (await _tool.RunAsync("backup", _tool.Folder, "--consistent", "--rate", rate, "--timeout", "3m")).ShouldSucceed();
             output.WriteLine(backup.ToString());
             Assert.Contains("Transactions ran", plain.Messages, StringComparison.Ordinal);
             Assert.Contains("It is consistent", backup.Output, StringComparison.Ordinal);
@@ -41,30 +52,15 @@ public sealed class DaprBackupTests(ITestOutputHelper output) : IDisposable
         await OnNewClusterAsync(async dapr =>
         {
             (await _tool.RunAsync("restore", _tool.Folder, "--fast")).ShouldSucceed();
-            await using var app = await dapr.StartApplicationAsync(["DaprDynamo.ActorApp.dll"]);
-            await Poll.UntilAsync(async () => await TryStartAsync(app, "new", stepCount: 1), app.Output);
+            await using var app = await dapr.StartApplicationAsync(WorkflowApi.Command(), isPacked: isPacked);
+            await app.StartWorkflowAsync("new", 1, Workflow);
 
-            Assert.All(await Task.WhenAll(Ids.Select(id => ReadStatusAsync(app, id))), status => Assert.Equal("RUNNING", status));
+            Assert.All(await Task.WhenAll(Ids.Select(app.ReportAsync)), report => Assert.Equal("RUNNING", report.Status));
+            await dapr.Stored.AssertLayoutAsync(isPacked, Ids);
         });
     }
 
     public void Dispose() => _tool.Dispose();
-
-    private static Uri UrlOf(DaprApplication app, string path) => new(app.Sidecar.HttpAddress, $"/v1.0/workflows/dapr/{path}");
-
-    private static async Task<bool> TryStartAsync(DaprApplication app, string id, int stepCount = StepCount)
-    {
-        using var response = await app.Http.PostAsJsonAsync(UrlOf(app, $"SequenceWorkflow/start?instanceID={id}"), stepCount);
-        return response.IsSuccessStatusCode;
-    }
-
-    /// <returns>The error, if the sidecar cannot load the instance.</returns>
-    private static async Task<string> ReadStatusAsync(DaprApplication app, string id)
-    {
-        using var response = await app.Http.GetAsync(UrlOf(app, id));
-        var report = await response.Content.ReadFromJsonAsync<JsonElement>();
-        return report.TryGetProperty("runtimeStatus", out var status) ? status.ToString() : report.ToString();
-    }
 
     private async Task OnNewClusterAsync(Func<DaprStateFixture, Task> run)
     {

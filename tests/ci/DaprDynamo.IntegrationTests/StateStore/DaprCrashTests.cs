@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
-using DaprDynamo.Client;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
 using Xunit.Abstractions;
@@ -22,16 +21,21 @@ public sealed class DaprCrashTests(DaprStateFixture dapr, ITestOutputHelper outp
     private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(15);
 
     private DaprApplication _app = null!;
+    private bool _isPacked;
     private int _acknowledgedTurns;
 
-    [Fact]
-    public async Task Actor_reminder_workflow_purge_and_outbox_survive_each_killed_process()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Actor_reminder_workflow_purge_and_outbox_survive_each_killed_process(bool isPacked)
     {
-        DaprApplication.CheckPrerequisites();
+        var command = WorkflowApi.Command();
+        _isPacked = isPacked;
+        await dapr.ClearAsync();
         using var redisFolder = new TempFolder();
         var redisPort = LoopbackPorts.FindFreeRange(1);
         await using var redis = await RedisProcess.StartAsync(redisPort, redisFolder.Path);
-        await using var app = _app = await dapr.StartApplicationAsync(["DaprDynamo.ActorApp.dll"], OutboxComponents(redisPort));
+        await using var app = _app = await dapr.StartApplicationAsync(command, OutboxComponents(redisPort), isPacked: isPacked);
         await PostUntilSuccessfulAsync("/reminders/clock");
         await StartWorkflowAsync("first");
         await FinishWorkflowAsync("first");
@@ -141,7 +145,8 @@ public sealed class DaprCrashTests(DaprStateFixture dapr, ITestOutputHelper outp
     private async Task StartWorkflowAsync(string id)
     {
         await PostUntilSuccessfulAsync($"/fan-outs/{id}?activities={FanOut}");
-        await WaitAsync(async () => await CountKeysOfWorkflowAsync(id) > FanOut, "the fan-out");
+        await WaitAsync(async () => (await dapr.Stored.SummarizeAsync(id))?.HistoryLength > FanOut, "the fan-out");
+        await dapr.Stored.AssertLayoutAsync(_isPacked, id);
     }
 
     private Task WaitForActivitiesAsync(string id) =>
@@ -158,18 +163,9 @@ public sealed class DaprCrashTests(DaprStateFixture dapr, ITestOutputHelper outp
         async () =>
         {
             await TryPostAsync($"/fan-outs/{id}/purge");
-            return await CountKeysOfWorkflowAsync(id) == 0;
+            return (await dapr.Stored.ReadAsync(id)).Count == 0;
         },
         "the purge");
-
-    private async Task<int> CountKeysOfWorkflowAsync(string id)
-    {
-        const string AppId = StateSidecar.AppId;
-        var client = new DaprDynamoClient(
-            dapr.Cluster.Http,
-            LongTimeouts.Client with { BaseAddress = dapr.Cluster.Nodes[1].Address, BearerToken = DaprStateFixture.Token });
-        return await client.ListAsync($"{AppId}||dapr.internal.default.{AppId}.workflow||{id}||").CountAsync();
-    }
 
     private Task<string> PostUntilSuccessfulAsync(string path) => SendUntilSuccessfulAsync(HttpMethod.Post, path);
 

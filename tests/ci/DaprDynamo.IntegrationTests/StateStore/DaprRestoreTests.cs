@@ -1,5 +1,3 @@
-using System.Net.Http.Json;
-using System.Text.Json;
 using DaprDynamo.IntegrationTests.Backups;
 using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.TestKit.Documentation;
@@ -26,25 +24,17 @@ public sealed class DaprRestoreTests : IDisposable
 
     private string Gate => Path.Combine(_shell.Folder, "gate");
 
-    [Fact]
-    public Task Restored_workflows_of_the_dotnet_SDK_complete() => RunAsync("DaprDynamo.ActorApp.dll");
-
-    [Fact]
-    public Task Restored_workflows_of_the_JavaScript_SDK_complete()
-    {
-        Needs.DaprJavaScriptSdk();
-        return RunAsync(Path.Combine(Programs.RepositoryRoot, "tests", "DaprDynamo.ActorApp", "orders.js"));
-    }
-
     public void Dispose() => _shell.Dispose();
 
-    private async Task RunAsync(string program)
+    [Theory]
+    [MemberData(nameof(WorkflowApi.SdksAndLayouts), MemberType = typeof(WorkflowApi))]
+    public async Task Restored_workflows_complete(string sdk, bool isPacked)
     {
-        DaprApplication.CheckPrerequisites();
+        var command = WorkflowApi.Command(sdk);
         Needs.Program("curl");
         await OnNewClusterAsync(async dapr =>
         {
-            await using var app = _app = await dapr.StartApplicationAsync([program]);
+            await using var app = _app = await dapr.StartApplicationAsync(command, isPacked: isPacked);
             await BackUpRunningWorkflowsAsync();
         });
         await File.WriteAllTextAsync(Gate, "");
@@ -52,18 +42,19 @@ public sealed class DaprRestoreTests : IDisposable
         await OnNewClusterAsync(async dapr =>
         {
             await _shell.RunAsync($"set -e\n{blocks[0].Code}");
-            await using var app = _app = await dapr.StartApplicationAsync([program]);
-            await WaitForAsync("suspended", "SUSPENDED");
-            Assert.All(await Task.WhenAll(Waiting.Select(ReportAsync)), report => Assert.Matches("RUNNING|SUSPENDED", report.Status));
+            await using var app = _app = await dapr.StartApplicationAsync(command, isPacked: isPacked);
+            await _app.WaitForAsync("suspended", "SUSPENDED");
+            Assert.All(await Task.WhenAll(Waiting.Select(app.ReportAsync)), report => Assert.Matches("RUNNING|SUSPENDED", report.Status));
 
             var sidecar = app.Sidecar.HttpAddress.Authority;
             await _shell.RunAsync(blocks[1].Code.Replace("127.0.0.1:3500", sidecar, StringComparison.Ordinal));
 
             await ExpectResultsAsync([.. Busy, "pending", .. Waiting.Except(["event", "suspended"])]);
-            Assert.Equal(("RUNNING", "SUSPENDED"), ((await ReportAsync("event")).Status, (await ReportAsync("suspended")).Status));
-            await SendAsync("event/raiseEvent/go");
-            await SendAsync("suspended/resume");
+            Assert.Equal(("RUNNING", "SUSPENDED"), ((await app.ReportAsync("event")).Status, (await app.ReportAsync("suspended")).Status));
+            await _app.SendAsync("event/raiseEvent/go");
+            await _app.SendAsync("suspended/resume");
             await ExpectResultsAsync(["event", "suspended"]);
+            await dapr.Stored.AssertLayoutAsync(isPacked, [.. Busy, "pending", .. Waiting]);
         });
     }
 
@@ -94,18 +85,18 @@ public sealed class DaprRestoreTests : IDisposable
         Assert.True(await TryStartAsync("timer", "timer"));
         foreach (var id in Waiting)
         {
-            await Poll.UntilAsync(async () => (await ReportAsync(id)).IsWaiting, _app.Output);
+            await _app.WaitForAsync(id, static report => report.CustomStatus is not null);
         }
 
-        await SendAsync("suspended/pause");
-        await WaitForAsync("suspended", "SUSPENDED");
+        await _app.SendAsync("suspended/pause");
+        await _app.WaitForAsync("suspended", "SUSPENDED");
         Assert.All(await Task.WhenAll(Busy.Select(id => TryStartAsync(id, "steps"))), Assert.True);
 
         // A frozen application leaves the event and the start in their inboxes. The request to start never gets a response.
         _app.App.Freeze();
-        await SendAsync("inbox/raiseEvent/go");
+        await _app.SendAsync("inbox/raiseEvent/go");
         Task starting = TryStartAsync("pending", "nothing");
-        await WaitForAsync("pending", "PENDING");
+        await _app.WaitForAsync("pending", "PENDING");
 
         await _shell.RunAsync(BackupCommand);
 
@@ -117,38 +108,10 @@ public sealed class DaprRestoreTests : IDisposable
     {
         foreach (var id in ids)
         {
-            await WaitForAsync(id, "COMPLETED");
-            Assert.Equal(Busy.Contains(id) ? "4" : "2", (await ReportAsync(id)).Output);
+            await _app.ExpectResultAsync(id, Busy.Contains(id) ? 4 : 2);
         }
     }
 
-    private Uri UrlOf(string path) => new(_app.Sidecar.HttpAddress, $"/v1.0/workflows/dapr/{path}");
-
-    private async Task<bool> TryStartAsync(string id, string wait)
-    {
-        using var response = await _app.Http.PostAsJsonAsync(UrlOf($"WaitingWorkflow/start?instanceID={id}"), new { For = wait, Gate });
-        return response.IsSuccessStatusCode;
-    }
-
-    private async Task SendAsync(string path)
-    {
-        using var response = await _app.Http.PostAsJsonAsync(UrlOf(path), new { });
-        response.EnsureSuccessStatusCode();
-    }
-
-    private Task WaitForAsync(string id, string status) =>
-        Poll.UntilAsync(async () => (await ReportAsync(id)).Status == status, () => $"{id} is not {status}.\n{_app.Output()}");
-
-    private async Task<(string Status, bool IsWaiting, string Output)> ReportAsync(string id)
-    {
-        using var response = await _app.Http.GetAsync(UrlOf(id));
-        var report = await response.Content.ReadFromJsonAsync<JsonElement>();
-        var properties = report.TryGetProperty("properties", out var found) ? found : JsonElement.Parse("{}");
-        return (
-            TextOf(report, "runtimeStatus"),
-            TextOf(properties, "dapr.workflow.custom_status").Length > 0,
-            TextOf(properties, "dapr.workflow.output"));
-
-        static string TextOf(JsonElement json, string property) => json.TryGetProperty(property, out var text) ? text.ToString() : "";
-    }
+    private async Task<bool> TryStartAsync(string id, string wait) =>
+        await _app.TryStartAsync(id, new { For = wait, Gate }, "WaitingWorkflow") is null;
 }

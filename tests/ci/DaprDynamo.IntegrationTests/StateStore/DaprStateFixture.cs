@@ -1,4 +1,7 @@
 using Dapr.Client;
+using DaprDynamo.Client;
+using DaprDynamo.HostTests.Tool;
+using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
 
@@ -14,6 +17,8 @@ public sealed class DaprStateFixture : IAsyncLifetime, IDisposable
 
     /// <summary>The token of applications. It grants only the keys that start with their app ID.</summary>
     internal const string AppToken = "app-token";
+
+    private const string LayoutEntry = "    - name: workflowLayout\n      value: packed\n";
 
     private const string TokenEntry = """
             - name: apiToken
@@ -31,6 +36,18 @@ public sealed class DaprStateFixture : IAsyncLifetime, IDisposable
     internal DaprClient Dapr { get; private set; } = null!;
 
     internal HttpClient Http { get; } = new() { Timeout = TestTimeout.Max };
+
+    /// <summary>A client of the second node, because tests kill the first.</summary>
+    internal DaprDynamoClient Client =>
+        new(Cluster.Http, LongTimeouts.Client with { BaseAddress = Cluster.Nodes[1].Address, BearerToken = Token });
+
+    internal StoredWorkflows Stored => new(Client);
+
+    internal Dictionary<string, string> ToolVariables => new(StringComparer.Ordinal)
+    {
+        [ClusterConnectionSettings.AddressVariable] = Cluster.Nodes[1].Address.ToString(),
+        [ClusterConnectionSettings.ApiTokenVariable] = Token,
+    };
 
     internal IStateApi Api(string protocol) => protocol == "HTTP" ? new HttpStateApi(Http) : new SdkStateApi(Dapr);
 
@@ -59,10 +76,39 @@ public sealed class DaprStateFixture : IAsyncLifetime, IDisposable
         new() { ["STATE_TOKEN"] = token });
 
     /// <summary>Starts an application with a sidecar of its own, which loads the repository's component file and the given ones.</summary>
-    internal Task<DaprApplication> StartApplicationAsync(string[] command, string[]? moreComponents = null, bool hasServices = true)
+    /// <param name="isPacked">False to remove the file's <c>workflowLayout</c>.</param>
+    /// <param name="socketsFolder">The folder of another state store; null for the fixture's.</param>
+    /// <param name="moreEntries">YAML to append to the file.</param>
+    internal Task<DaprApplication> StartApplicationAsync(
+        string[] command,
+        string[]? moreComponents = null,
+        bool hasServices = true,
+        bool isPacked = true,
+        DaprOptions? options = null,
+        string? socketsFolder = null,
+        string moreEntries = "")
     {
-        var component = $"{ShippedComponent(Cluster.Nodes[0].Address)}    - {{name: apiToken, value: {AppToken}}}";
-        return DaprApplication.StartAsync(command, _sockets.Path, [component, .. moreComponents ?? []], hasServices);
+        var component = $"{ShippedComponent(Cluster.Nodes[0].Address)}    - {{name: apiToken, value: {AppToken}}}\n{moreEntries}";
+        string[] components = [isPacked ? component : component.Replace(LayoutEntry, ""), .. moreComponents ?? []];
+        return DaprApplication.StartAsync(command, socketsFolder ?? _sockets.Path, components, hasServices, options);
+    }
+
+    /// <summary>Runs one of the tool's commands against the cluster.</summary>
+    internal async Task<ToolResult> RunToolAsync(params string[] arguments)
+    {
+        using var tool = new ToolRun(ToolVariables.Select(static variable => (variable.Key, variable.Value)));
+        return await tool.RunAsync(arguments);
+    }
+
+    /// <summary>Deletes every key, so that the cases of a theory can use the same IDs.</summary>
+    internal async Task ClearAsync()
+    {
+        foreach (var keys in (await Client.ListAsync().ToListAsync()).Chunk(50))
+        {
+            var transaction = new KeyTransaction();
+            Array.ForEach(keys, key => transaction.Delete(key));
+            Assert.True((await Client.TransactAsync(transaction)).Committed);
+        }
     }
 
     /// <summary>Kills the state store, which leaves a stale socket, and starts it again. The sidecar keeps running.</summary>

@@ -19,6 +19,17 @@ public sealed class DaprStateTests(DaprStateFixture dapr) : IClassFixture<DaprSt
 
     public static TheoryData<string> Protocols => ["HTTP", "SDK"];
 
+    [Fact]
+    public async Task Query_fails_and_says_that_the_store_has_no_queries()
+    {
+        var query = new { page = new { limit = 1 } };
+
+        using var response = await dapr.Http.PostAsJsonAsync($"/v1.0-alpha1/state/{IStateApi.Store}/query", query);
+
+        Assert.False(response.IsSuccessStatusCode);
+        Assert.Contains("no queries", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
     [Theory]
     [MemberData(nameof(Protocols))]
     public async Task Values_are_set_overwritten_and_deleted(string protocol)

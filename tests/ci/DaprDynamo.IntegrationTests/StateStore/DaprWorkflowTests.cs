@@ -1,6 +1,3 @@
-using System.Net.Http.Json;
-using System.Text.Json;
-using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.DaprState.Reading;
 using DaprDynamo.TestKit.Processes;
@@ -19,22 +16,13 @@ public sealed class DaprWorkflowTests(DaprStateFixture dapr) : IClassFixture<Dap
     private DaprApplication _app = null!;
     private string _sdk = "";
 
-    [Fact]
-    public Task Workflows_of_the_dotnet_SDK_have_the_status_that_Dapr_reports() =>
-        RunAsync(RecordedWorkflows.DotNet, "DaprDynamo.ActorApp.dll");
-
-    [Fact]
-    public Task Workflows_of_the_JavaScript_SDK_have_the_status_that_Dapr_reports()
+    [Theory]
+    [MemberData(nameof(WorkflowApi.SdksAndLayouts), MemberType = typeof(WorkflowApi))]
+    public async Task Workflows_have_the_status_that_Dapr_reports(string sdk, bool isPacked)
     {
-        Needs.DaprJavaScriptSdk();
-        return RunAsync(RecordedWorkflows.JavaScript, Path.Combine(Programs.RepositoryRoot, "tests", "DaprDynamo.ActorApp", "orders.js"));
-    }
-
-    private async Task RunAsync(string sdk, string program)
-    {
-        DaprApplication.CheckPrerequisites();
         _sdk = sdk;
-        await using var app = _app = await dapr.StartApplicationAsync([program]);
+        await dapr.ClearAsync();
+        await using var app = _app = await dapr.StartApplicationAsync(WorkflowApi.Command(sdk), isPacked: isPacked);
         await StartAsync("completed", new { item = "milk", needsApproval = true });
         await StartAsync("failed", new { item = "gold" });
         await StartAsync("continued", new { item = "tea", needsApproval = true, repeats = 2 });
@@ -54,13 +42,10 @@ public sealed class DaprWorkflowTests(DaprStateFixture dapr) : IClassFixture<Dap
         await SendAsync("resumed", "pause", "SUSPENDED");
         await SendAsync("resumed", "resume", "RUNNING");
         await SendAsync("suspended", "pause", "SUSPENDED");
-        await WaitForStatusAsync("failed", "FAILED");
+        await app.WaitForAsync($"{sdk}-failed", "FAILED");
 
         // A suspended workflow records an event, so that its suspension is no longer the last one.
-        var client = new DaprDynamoClient(
-            dapr.Cluster.Http,
-            LongTimeouts.Client with { BaseAddress = dapr.Cluster.Nodes[1].Address, BearerToken = DaprStateFixture.Token });
-        var source = new ClientStateSource(client);
+        var source = dapr.Stored.Source;
         await SendAsync("suspended", "raiseEvent/approval", "SUSPENDED");
         var suspended = new WorkflowFollower(new(source), RecordedWorkflows.IdOf($"{sdk}-suspended"), maxTextLength: 0);
         await Poll.UntilAsync(
@@ -74,49 +59,21 @@ public sealed class DaprWorkflowTests(DaprStateFixture dapr) : IClassFixture<Dap
         string[] names = ["completed", "completed-pack", "failed", "continued", .. held];
         var reports = await Task.WhenAll(names.Select(ReportAsync));
         await WorkflowAssertions.MatchDaprAsync(source, reports);
-        if (Environment.GetEnvironmentVariable("DYNAMO_ACCEPT") == "1")
+        await dapr.Stored.AssertLayoutAsync(isPacked, [.. reports.Select(static report => report.Id)]);
+        if (!isPacked && Environment.GetEnvironmentVariable("DYNAMO_ACCEPT") == "1")
         {
-            var keys = client.ListAsync<RawJson>(RecordedWorkflows.IdOf("").App.KeyPrefix + sdk);
+            var keys = dapr.Client.ListAsync<RawJson>(RecordedWorkflows.IdOf("").App.KeyPrefix + sdk);
             new RecordedWorkflows(reports, await keys.ToDictionaryAsync(key => key.Key, key => key.Value.Value)).Save(sdk);
         }
     }
 
-    private Uri UrlOf(string path) => new(_app.Sidecar.HttpAddress, $"/v1.0/workflows/dapr/{path}");
-
-    // The sidecar rejects workflows until the application has registered.
-    private Task StartAsync(string name, object order) => Poll.UntilAsync(
-        async () =>
-        {
-            using var response = await _app.Http.PostAsJsonAsync(UrlOf($"OrderWorkflow/start?instanceID={_sdk}-{name}"), order);
-            return response.IsSuccessStatusCode;
-        },
-        _app.Output);
+    private Task StartAsync(string name, object order) => _app.StartWorkflowAsync($"{_sdk}-{name}", order, "OrderWorkflow");
 
     private async Task SendAsync(string name, string action, string expectedStatus)
     {
-        using var response = await _app.Http.PostAsJsonAsync(UrlOf($"{_sdk}-{name}/{action}"), new { });
-        response.EnsureSuccessStatusCode();
-        await WaitForStatusAsync(name, expectedStatus);
+        await _app.SendAsync($"{_sdk}-{name}/{action}");
+        await _app.WaitForAsync($"{_sdk}-{name}", expectedStatus);
     }
 
-    private Task WaitForStatusAsync(string name, string status) =>
-        Poll.UntilAsync(async () => (await ReportAsync(name)).Status == status, () => $"{name} is not {status}.\n{_app.Output()}");
-
-    private async Task<ReportedWorkflow> ReportAsync(string name)
-    {
-        using var response = await _app.Http.GetAsync(UrlOf($"{_sdk}-{name}"));
-        var report = await response.Content.ReadFromJsonAsync<JsonElement>();
-        var properties = report.TryGetProperty("properties", out var found) ? found : JsonElement.Parse("{}");
-        return new(
-            $"{_sdk}-{name}",
-            TextOf(report, "workflowName") ?? "",
-            TextOf(report, "runtimeStatus") ?? "",
-            TextOf(properties, "dapr.workflow.input"),
-            TextOf(properties, "dapr.workflow.output"),
-            TextOf(properties, "dapr.workflow.custom_status"),
-            TextOf(properties, "dapr.workflow.failure.error_message"));
-
-        static string? TextOf(JsonElement json, string property) =>
-            json.TryGetProperty(property, out var text) && text.GetString() is { Length: > 0 } value ? value : null;
-    }
+    private Task<ReportedWorkflow> ReportAsync(string name) => _app.ReportAsync($"{_sdk}-{name}");
 }
