@@ -257,6 +257,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         if (!_stopping.IsCancellationRequested)
         {
             _stopping.Cancel();
+            _proposer.StopSweeping();
             await _runningLoops;
             _stopping.Dispose();
         }

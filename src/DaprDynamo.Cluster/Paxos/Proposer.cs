@@ -54,6 +54,15 @@ internal sealed class Proposer(ProposerServices services, Random random)
     /// <param name="inquiry">The inquiry, with the intents that are still uncommitted.</param>
     internal void EndInquiry(Inquiry inquiry) => DriverOf(inquiry.Key).EndInquiry(inquiry);
 
+    /// <inheritdoc cref="ProposerDriver.StopSweeping"/>
+    internal void StopSweeping()
+    {
+        foreach (var driver in _drivers)
+        {
+            driver.StopSweeping();
+        }
+    }
+
     /// <inheritdoc cref="ProposerDriver.WhenIdleAsync"/>
     internal async Task WhenIdleAsync()
     {

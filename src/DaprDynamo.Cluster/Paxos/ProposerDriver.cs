@@ -46,6 +46,7 @@ internal sealed class ProposerDriver : IProposerHost
     private Deadline _nextWake = Deadline.Never;
     private Deadline _timerDueAt = Deadline.Never;
     private Deadline _sweepAt = Deadline.Never;
+    private volatile bool _isStopping;
 
     internal ProposerDriver(ProposerServices services, int number, Random random)
     {
@@ -66,6 +67,9 @@ internal sealed class ProposerDriver : IProposerHost
     internal void Enqueue(QueuedOperation operation) => Post(operation);
 
     internal void EndInquiry(Inquiry inquiry) => Post(inquiry);
+
+    /// <summary>A key can stay locked when its node stops, and further sweeps would keep the stopped engine in memory.</summary>
+    internal void StopSweeping() => _isStopping = true;
 
     /// <summary>Sends the deferred commits, and completes when no key has work left.</summary>
     internal Task WhenIdleAsync()
@@ -313,7 +317,7 @@ internal sealed class ProposerDriver : IProposerHost
 
     private void ScheduleSweepFor(KeyProposer proposer)
     {
-        if (proposer.State.Held is { HasValue: true } && _sweepAt == Deadline.Never)
+        if (proposer.State.Held is { HasValue: true } && _sweepAt == Deadline.Never && !_isStopping)
         {
             _sweepAt = Deadline.After(SweepInterval, Node.Time);
         }
