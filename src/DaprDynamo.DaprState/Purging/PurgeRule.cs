@@ -8,10 +8,12 @@ public enum PurgeVerdict
 {
     Remove,
 
-    /// <summary>Its status, age or size is not one that the rule selects.</summary>
+    /// <summary>Its status or age is not one that the rule selects.</summary>
     NotSelected,
 
     NotEnded,
+
+    Unreadable,
 
     /// <summary>It is too large to load, but so recent that a sidecar may still run it from memory.</summary>
     MayBeRunning,
@@ -23,7 +25,7 @@ public enum PurgeVerdict
 /// <summary>Selects the instances that a purge removes.</summary>
 /// <param name="Status">Null for any.</param>
 /// <param name="MinAge">The time that must have passed since the last event; null for none.</param>
-/// <param name="SelectsTooLarge">Selects the instances that exceed the <see cref="LoadLimit"/>, instead of those that have ended.</param>
+/// <param name="SelectsTooLarge">Also selects an unfinished instance that is stalled by its size, or cannot be loaded.</param>
 public sealed record PurgeRule(WorkflowStatus? Status, TimeSpan? MinAge, bool SelectsTooLarge)
 {
     /// <summary>How long an unfinished instance that is too large, but not stalled, must have been without an event.</summary>
@@ -35,22 +37,16 @@ public sealed record PurgeRule(WorkflowStatus? Status, TimeSpan? MinAge, bool Se
     /// <param name="exceedsLoadLimit">Matters only with <see cref="SelectsTooLarge"/>.</param>
     internal PurgeVerdict Judge(WorkflowSummary summary, bool exceedsLoadLimit, DateTimeOffset now)
     {
-        var hasEnded = EndedStatuses.Contains(summary.Status);
-        if (!hasEnded && !SelectsTooLarge)
-        {
-            return PurgeVerdict.NotEnded;
-        }
-
         var age = now - (summary.End ?? summary.Latest ?? summary.Start)?.At;
-        var isStalledBySize = summary.Latest is { IsStallBySize: true };
-        var isSelected = (Status is null || Status == summary.Status)
-            && (MinAge is null || age >= MinAge)
-            && (!SelectsTooLarge || exceedsLoadLimit || isStalledBySize);
-        if (!isSelected)
+        var isSelected = (Status is null || Status == summary.Status) && (MinAge is null || age >= MinAge);
+        return summary switch
         {
-            return PurgeVerdict.NotSelected;
-        }
-
-        return hasEnded || isStalledBySize || age >= MinIdleTime ? PurgeVerdict.Remove : PurgeVerdict.MayBeRunning;
+            { Status: WorkflowStatus.Unreadable } => PurgeVerdict.Unreadable,
+            _ when !isSelected => PurgeVerdict.NotSelected,
+            _ when EndedStatuses.Contains(summary.Status) => PurgeVerdict.Remove,
+            { Latest.IsStallBySize: true } when SelectsTooLarge => PurgeVerdict.Remove,
+            _ when SelectsTooLarge && exceedsLoadLimit => age >= MinIdleTime ? PurgeVerdict.Remove : PurgeVerdict.MayBeRunning,
+            _ => PurgeVerdict.NotEnded,
+        };
     }
 }

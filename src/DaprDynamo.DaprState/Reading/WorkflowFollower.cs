@@ -19,6 +19,9 @@ public sealed class WorkflowFollower(WorkflowReader reader, WorkflowId id, int m
     private const int MaxEventsPerRead = 500;
     private const int TargetReadSizeBytes = 1024 * 1024;
 
+    // The inbox is read again at each refresh, and only for its size. A few large results are what makes it exceed the load limit.
+    private const int MaxInboxEventsPerRead = 32;
+
     private long _sizeBytes;
     private long _loadedSizeBytes;
     private int _eventsPerRead = MinEventsPerRead;
@@ -91,14 +94,15 @@ public sealed class WorkflowFollower(WorkflowReader reader, WorkflowId id, int m
             }
         }
 
-        var custom = await reader.ReadInExecutionAsync(summary, [WorkflowKey.CustomStatusName], maxTextLength, cancellationToken);
-        if (custom is null)
+        var inbox = Enumerable.Range(0, Math.Min(summary.InboxLength, MaxInboxEventsPerRead)).Select(WorkflowKey.InboxName);
+        var rest = await reader.ReadInExecutionAsync(summary, [WorkflowKey.CustomStatusName, .. inbox], maxTextLength, cancellationToken);
+        if (rest is null)
         {
             return false;
         }
 
-        CustomStatus = custom[0].CustomStatus;
-        Conclude(summary);
+        CustomStatus = rest[0].CustomStatus;
+        Conclude(summary, _loadedSizeBytes + rest.Sum(value => (long)value.LoadedSizeBytes));
         return true;
     }
 
@@ -115,7 +119,7 @@ public sealed class WorkflowFollower(WorkflowReader reader, WorkflowId id, int m
         _eventsPerRead = sizeBytes < TargetReadSizeBytes ? Math.Min(4 * _eventsPerRead, MaxEventsPerRead) : MinEventsPerRead;
     }
 
-    private void Conclude(WorkflowSummary summary)
+    private void Conclude(WorkflowSummary summary, long loadedSizeBytes)
     {
         var isWhole = Timeline.EventCount == summary.HistoryLength;
         var unreadable = Timeline.Steps.FirstOrDefault(step => step.Kind == StepKind.UnreadableEvent);
@@ -130,7 +134,7 @@ public sealed class WorkflowFollower(WorkflowReader reader, WorkflowId id, int m
             { Status: WorkflowStatus.Unreadable, End: null } => summary.Problem ?? "The key metadata is corrupt, or the latest events are.",
             _ when !isWhole => FormattableString.Invariant(
                 $"The timeline has the first {Timeline.EventCount:N0} of {summary.HistoryLength:N0} events. {LoadLimit.Advice}"),
-            _ when _loadedSizeBytes > LoadLimit.MaxSizeBytes || summary.Latest is { IsStallBySize: true } => LoadLimit.Advice,
+            _ when loadedSizeBytes > LoadLimit.MaxSizeBytes || summary.Latest is { IsStallBySize: true } => LoadLimit.Advice,
             _ => null,
         };
     }

@@ -9,8 +9,8 @@ public static class LoadLimit
     public const int MaxSizeBytes = 4 * 1024 * 1024;
 
     public const string Advice =
-        "Dapr loads at most 4 MiB of a workflow from this store, even with a higher --max-body-size. Remove the instance with "
-        + "'daprdynamo workflows purge ID --too-large', and restart its application before you reuse the ID. "
+        "Dapr loads at most 4 MiB of a workflow from this store, so a higher --max-body-size helps only one that stays below that. "
+        + "Remove any other with 'daprdynamo workflows purge ID --app APP --too-large', and restart its application to reuse the ID. "
         + "Keep histories smaller with ContinueAsNew, child workflows or smaller payloads.";
 
     /// <summary>Returns the size of a key's item in that response.</summary>

@@ -21,7 +21,8 @@ internal static class WaitRules
         WorkflowStatus.Pending when summary.Start?.DueAt is { } dueAt => [new("its start time, and then its application", dueAt)],
         WorkflowStatus.Pending => [new("its application to start it")],
         WorkflowStatus.Suspended => [new("a request to resume it")],
-        WorkflowStatus.Stalled when summary.Latest is { IsStallBySize: true } => [new("a purge, because it is too large")],
+        WorkflowStatus.Stalled when summary.Latest is { IsStallBySize: true } =>
+            [new("a higher size limit if it will stay below 4 MiB, or else a purge")],
         WorkflowStatus.Stalled => [new($"its application to resolve this: {steps.LastOrDefault(IsStall)?.Name}")],
         WorkflowStatus.Running => OfRunning(summary.InboxLength, steps),
         _ => [],

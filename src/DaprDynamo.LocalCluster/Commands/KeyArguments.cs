@@ -93,7 +93,7 @@ internal static class KeyArguments
         return time;
     }
 
-    private static TimeSpan? ParseDuration(ArgumentResult result)
+    internal static TimeSpan? ParseDuration(ArgumentResult result)
     {
         var text = result.Tokens[0].Value;
         var (digits, secondsPerUnit) = text switch

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using DaprDynamo.Backup.Text;
+using DaprDynamo.Client;
 using DaprDynamo.DaprState.Events;
 using DaprDynamo.DaprState.Purging;
 using DaprDynamo.DaprState.Reading;
@@ -30,12 +31,17 @@ internal sealed class PurgeCommand
         .Require(StatusByName.ContainsKey, text => $"--status must be one of {string.Join(", ", StatusByName.Keys)}, not '{text}'. "
             + "Terminate an unfinished instance first, or use --too-large.");
 
-    private readonly Option<TimeSpan?> _olderThan =
-        KeyArguments.CreateDurationOption("--older-than", "Remove only those whose last event is at least this old.");
+    // Other durations default to seconds, but here a forgotten "d" would remove almost everything.
+    private readonly Option<TimeSpan?> _olderThan = new Option<TimeSpan?>("--older-than")
+    {
+        Description = "Remove only those whose last event is at least this old: 90s, 15m, 12h, 30d.",
+        HelpName = "time",
+        CustomParser = KeyArguments.ParseDuration,
+    }.Require(text => text is not [.., >= '0' and <= '9'], text => $"--older-than needs a unit, as in 30d, but '{text}' has none.");
 
     private readonly Option<bool> _tooLarge = new("--too-large")
     {
-        Description = "Remove only those that Dapr cannot load or has stalled because of their size, even if they have not ended.",
+        Description = "Remove the named instance even if it has not ended, provided that its size keeps Dapr from running or loading it.",
     };
 
     private readonly Option<bool> _dryRun = new("--dry-run") { Description = "List what would be removed, and change nothing." };
@@ -49,28 +55,50 @@ internal sealed class PurgeCommand
         {
             purge._id, purge._app, purge._namespace, purge._status, purge._olderThan, purge._tooLarge, purge._dryRun, purge._yes,
         };
+        command.Validators.Add(result =>
+        {
+            // Such an instance may still finish, from memory or with a higher limit, so the user must decide about each.
+            if (result.WasSpecified(purge._tooLarge) && !result.WasSpecified(purge._id))
+            {
+                result.AddError("--too-large needs an instance's ID. 'workflows list --status stalled' finds stalled ones.");
+            }
+        });
         return set.ConfigureKeyApiCommand(command, isMutating: true, purge.RunAsync);
     }
 
     private static string ReasonFor(PurgeVerdict kept) => kept switch
     {
-        PurgeVerdict.NotEnded => "not ended. Terminate it first or, if Dapr cannot because of its size, add --too-large.",
+        PurgeVerdict.NotEnded => "not ended. Terminate it first. --too-large removes only one that has outgrown Dapr's limits.",
+        PurgeVerdict.Unreadable => "unreadable. 'workflows show' says why, and 'delete --prefix' removes an instance's keys.",
         PurgeVerdict.MayBeRunning => "too large to load, but a sidecar may still run it from memory. "
             + $"Repeat the command {WorkflowWording.Of(PurgeRule.MinIdleTime)} after its last event.",
         PurgeVerdict.Changed => "changed during the purge.",
-        _ => "not matched by --status, --older-than or --too-large.",
+        _ => "not matched by --status or --older-than.",
     };
 
-    private static Task<long> RemoveAsync(Invocation run, PurgeRun purge, IAsyncEnumerable<ScanStep> steps) =>
-        run.Terminal.ShowProgressAsync("Purging", async report =>
+    private static async Task RemoveAsync(Invocation run, PurgeRun purge, IAsyncEnumerable<ScanStep> steps)
+    {
+        try
+        {
+            var summary = await run.Terminal.ShowProgressAsync("Purging", ReportStepsAsync);
+            await run.PrintAsync(new { examined = purge.ExaminedCount, removed = purge.CountOf(PurgeVerdict.Remove) }, summary);
+        }
+        catch (Exception failure) when (failure is OperationCanceledException or DaprDynamoException && purge.ExaminedCount > 0)
+        {
+            await run.Terminal.WriteMessageAsync($"Stopped after removing at least {purge.Describe()}. Repeat the command to continue.");
+            throw;
+        }
+
+        async Task<string> ReportStepsAsync(Action<string> report)
         {
             await foreach (var step in steps)
             {
                 report($"Removed {purge.Describe()}, up to {KeyText.Format(step.Position)}");
             }
 
-            return purge.CountOf(PurgeVerdict.Remove);
-        });
+            return $"Removed {purge.Describe()}.";
+        }
+    }
 
     private async Task<int> RunAsync(Invocation run)
     {
@@ -87,24 +115,23 @@ internal sealed class PurgeCommand
             purge.ApplyAsync(step, run.Stopping));
         if (isDryRun)
         {
-            await WorkflowsCommand.PrintListAsync(run, WorkflowsCommand.ShowProgressAsync(run.Terminal, steps));
+            await WorkflowsCommand.PrintListAsync(run, WorkflowsCommand.ShowProgressAsync(run.Terminal, steps), messageIfEmpty: null);
             await run.Terminal.WriteMessageAsync($"Would remove {purge.Describe()}.");
         }
         else
         {
-            var removedCount = await RemoveAsync(run, purge, steps);
-            await run.PrintAsync(new { examined = purge.ExaminedCount, removed = removedCount }, $"Removed {purge.Describe()}.");
+            await RemoveAsync(run, purge, steps);
         }
 
         return await ExplainKeptAsync(run, purge);
     }
 
-    /// <summary>Explains the instances that the user expected to go: a named one, or those that were selected.</summary>
+    /// <summary>Explains the instances that the user expected to go: a named one, or those that the rule could not remove.</summary>
     private async Task<int> ExplainKeptAsync(Invocation run, PurgeRun purge)
     {
         var isNamed = run.ValueOf(_id) is not null;
         var verdicts = Enum.GetValues<PurgeVerdict>()
-            .Where(verdict => isNamed ? verdict != PurgeVerdict.Remove : verdict is PurgeVerdict.MayBeRunning or PurgeVerdict.Changed)
+            .Where(verdict => isNamed ? verdict != PurgeVerdict.Remove : verdict is PurgeVerdict.Unreadable or PurgeVerdict.Changed)
             .Where(verdict => purge.CountOf(verdict) > 0)
             .ToList();
         foreach (var verdict in verdicts)
@@ -145,8 +172,7 @@ internal sealed class PurgeCommand
         string?[] words =
         [
             run.ValueOf(_id) is null ? "every" : "the",
-            run.ValueOf(_tooLarge) ? "too large" : null,
-            run.ValueOf(_status) ?? (run.ValueOf(_tooLarge) ? null : "ended"),
+            run.ValueOf(_status) ?? (run.ValueOf(_tooLarge) ? "ended or too large" : "ended"),
             "instance",
             run.ValueOf(_id) is { } id ? KeyText.Format(id) : null,
             run.ValueOf(_app) is { } app ? $"of {KeyText.Format(app)}" : "of any application",

@@ -84,7 +84,8 @@ internal static class WorkflowsCommand
         }
     }
 
-    internal static async Task PrintListAsync(Invocation run, IAsyncEnumerable<WorkflowSummary> summaries)
+    internal static async Task PrintListAsync(
+        Invocation run, IAsyncEnumerable<WorkflowSummary> summaries, string? messageIfEmpty = "No workflow instance was found.")
     {
         var now = TimeProvider.System.GetUtcNow();
         if (run.IsJson)
@@ -100,9 +101,9 @@ internal static class WorkflowsCommand
             isEmpty = false;
         }
 
-        if (isEmpty)
+        if (isEmpty && messageIfEmpty is not null)
         {
-            await run.Terminal.WriteMessageAsync("No workflow instance was found.");
+            await run.Terminal.WriteMessageAsync(messageIfEmpty);
         }
     }
 

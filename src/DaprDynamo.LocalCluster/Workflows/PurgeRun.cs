@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using DaprDynamo.Backup.Text;
 using DaprDynamo.DaprState.Purging;
 using DaprDynamo.DaprState.Reading;
@@ -10,7 +11,7 @@ internal sealed class PurgeRun(WorkflowPurger purger, bool isDryRun)
     // Enough for the nodes to share their fsyncs, and too few to crowd out the applications.
     private const int Concurrency = 8;
 
-    private readonly Dictionary<PurgeVerdict, long> _countByVerdict = [];
+    private readonly ConcurrentDictionary<PurgeVerdict, long> _countByVerdict = [];
 
     internal long ExaminedCount => _countByVerdict.Values.Sum();
 
@@ -29,13 +30,13 @@ internal sealed class PurgeRun(WorkflowPurger purger, bool isDryRun)
         {
             var summary = step.Matches[index];
             verdicts[index] = await (isDryRun ? purger.JudgeAsync(summary, now, stop) : purger.PurgeAsync(summary, now, stop));
+            _countByVerdict.AddOrUpdate(verdicts[index], 1, static (_, count) => count + 1);
         });
         foreach (var id in isDryRun ? [] : step.Purged)
         {
             await purger.FinishAsync(id, cancellationToken);
         }
 
-        Array.ForEach(verdicts, verdict => _countByVerdict[verdict] = CountOf(verdict) + 1);
         return step with { Matches = [.. step.Matches.Where((_, index) => verdicts[index] == PurgeVerdict.Remove)] };
     }
 }

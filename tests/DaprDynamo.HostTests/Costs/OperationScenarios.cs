@@ -55,8 +55,9 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
         yield return new("Idle cluster, one minute", idleCost);
 
         // The clock can outrun a disk probe, after which the nodes avoid that disk. With the clock stopped, they would do so forever.
-        while (!ArePrimariesProposing())
+        for (var seconds = 0; !ArePrimariesProposing(); seconds++)
         {
+            Assert.True(seconds < 600, "The nodes keep avoiding a healthy proposer.");
             meter.Advance(TimeSpan.FromSeconds(1));
         }
 

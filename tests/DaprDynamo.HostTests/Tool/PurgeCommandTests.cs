@@ -33,6 +33,7 @@ public sealed class PurgeCommandTests(RunningStore store) : IClassFixture<Runnin
         var dryRun = (await PurgeAsync("--dry-run", "--json")).ShouldSucceed();
         (await _tool.RunAsync("workflows", "purge", "--app", _app)).ShouldEndWith(ExitCodes.BadArguments);
         (await PurgeAsync("--status", "running")).ShouldEndWith(ExitCodes.BadArguments);
+        (await PurgeAsync("--older-than", "30")).ShouldEndWith(ExitCodes.BadArguments);
         var purge = (await PurgeAsync("--status", "completed", "--older-than", "1d", "--json")).ShouldSucceed();
 
         Assert.Equal(["a", "failed", "recent"], dryRun.Json.EnumerateArray().Select(row => row.GetProperty("id").GetString()));
@@ -102,15 +103,25 @@ public sealed class PurgeCommandTests(RunningStore store) : IClassFixture<Runnin
         await SaveAsync(Create("outdated", isPacked: true, new HistoryEvent { ExecutionStalled = new() }));
         await SaveAsync(Create("stuck", isPacked: true, Schedule(0, input: half), Schedule(1, input: half)));
         await SaveAsync(MakeRecent(Create("active", isPacked: false, Schedule(0, input: half), Schedule(1, input: half))));
-        await SaveAsync(Create("small", isPacked: true, End()));
-        foreach (var id in new[] { "stalled", "stuck" })
+        await SaveAsync(Create("small", isPacked: true));
+        var flooded = Create("flooded", isPacked: false, Schedule(0, input: half));
+        var lengths = new BackendWorkflowStateMetadata { Generation = 1, HistoryLength = 3, InboxLength = 1 };
+        await SaveAsync(flooded);
+        await store.Client().ExtendLimits().OverwriteAsync(flooded.Id.KeyPrefix + WorkflowKey.InboxName(0), ToStored(Complete(0, half)));
+        await store.Client().OverwriteAsync(flooded.Id.MetadataKey, ToStored(lengths));
+        foreach (var id in new[] { "stalled", "stuck", "flooded" })
         {
             var shown = (await _tool.RunAsync("workflows", "show", id, "--app", _app)).ShouldSucceed();
             Assert.Contains("--too-large", shown.Messages, StringComparison.Ordinal);
             Assert.DoesNotContain("increase", shown.Output, StringComparison.Ordinal);
         }
 
-        (await PurgeAsync("--too-large")).ShouldSucceed();
+        (await PurgeAsync("--too-large")).ShouldEndWith(ExitCodes.BadArguments);
+        foreach (var id in await ListIdsOfKeysAsync())
+        {
+            (await PurgeAsync(id)).ShouldEndWith(ExitCodes.ConditionNotMet);
+            await PurgeAsync(id, "--too-large");
+        }
 
         Assert.Equal(["active", "outdated", "small"], await ListIdsOfKeysAsync());
     }

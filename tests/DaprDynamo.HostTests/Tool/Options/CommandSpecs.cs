@@ -193,11 +193,15 @@ internal static partial class CommandSpecs
             ["--namespace"] = new(_ => "other", t => !t.Prints("late")),
             ["--status"] = new(_ => "completed", t => !t.Prints("late")),
             ["--older-than"] = new(_ => "3650d", t => !t.Prints("late")),
-            ["--too-large"] = Flag(t => !t.Prints("late")),
         };
         return new(
-            ForKeys(new(filters) { ["--dry-run"] = FaultFlag, ["--yes"] = Yes }),
-            new CommandForm(_ => [], t => t.Prints("late") || filters.Keys.Any(t.Has)) { Always = ["--dry-run"] });
+            ForKeys(new(filters) { ["--too-large"] = FaultFlag, ["--dry-run"] = FaultFlag, ["--yes"] = Yes }),
+            new CommandForm(_ => [], t => t.Prints("late") || filters.Keys.Any(t.Has))
+            {
+                Always = ["--dry-run"],
+                Rejects = ["--too-large"],
+            },
+            new CommandForm(_ => ["late"], t => t.Prints("late")) { Always = ["--dry-run"], Omits = [.. filters.Keys] });
     }
 
     private static CommandSpec ShowWorkflow() => new(

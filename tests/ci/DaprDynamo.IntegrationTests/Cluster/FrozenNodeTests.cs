@@ -13,6 +13,8 @@ public sealed class FrozenNodeTests(FrozenNodeTests.HedgingNodes nodes, ITestOut
     {
         var keys = NewKeys(20);
         await CreateAllAsync(keys);
+        var quorumKeys = NewKeys(20);
+        var clocks = await CreateAllAsync(quorumKeys);
         var frozen = Nodes.Cluster.Nodes[3];
         var others = Nodes.Running.Where(node => node != frozen).ToList();
 
@@ -24,12 +26,22 @@ public sealed class FrozenNodeTests(FrozenNodeTests.HedgingNodes nodes, ITestOut
                 await ForEachKeyAsync(keys, async (key, number) => (await Nodes.ApiOf(node).GetAsync(key)).ShouldHaveValues($"{number}"));
             }
 
-            // Only an idempotent write is hedged. Even a replica forwards a quorum write, to the frozen node too, if its own disk is slow.
             await ForEachKeyAsync(keys, async (key, number) =>
             {
                 var response = await Nodes.ApiOf(others[number % others.Count]).SendAsync(
                     HttpMethod.Put, $"{KeyApi.PathOf(key)}?overwrite=true", """{"value":"missed"}""", ("Idempotency-Key", key));
                 return response.ShouldBeJson(200);
+            });
+
+            // A quorum write cannot be hedged, so send it to a replica. If that finds its own disk slow, it may still forward the write
+            // to the frozen node, and then reports an unknown outcome without any response.
+            await ForEachKeyAsync(quorumKeys, async (key, number) =>
+            {
+                var primaries = await Nodes.PrimariesAsync(key);
+                var replica = Nodes.ApiOf(others.First(node => primaries.Contains(node.Id)));
+                var first = await replica.PutAsync(key, "1", clocks[number]);
+                var wasForwarded = $"{first}".Contains("0 of 3 replicas", StringComparison.Ordinal);
+                return (wasForwarded ? await replica.PutAsync(key, "1", clocks[number]) : first).ShouldBeJson(200);
             });
         }
         finally

@@ -76,13 +76,13 @@ public sealed class DaprRestoreTests : IDisposable
     private async Task BackUpRunningWorkflowsAsync()
     {
         // The sidecar rejects workflows until the application has registered.
-        await Poll.UntilAsync(async () => await TryStartAsync("event", "event"), _app.Output);
+        await Poll.UntilAsync(async () => await TryStartAsync("event", "event") is null, _app.Output);
         foreach (var (id, wait) in new[] { ("inbox", "event"), ("suspended", "activity"), ("activity", "activity"), ("child", "child") })
         {
-            Assert.True(await TryStartAsync(id, wait));
+            Assert.Null(await TryStartAsync(id, wait));
         }
 
-        Assert.True(await TryStartAsync("timer", "timer"));
+        Assert.Null(await TryStartAsync("timer", "timer"));
         foreach (var id in Waiting)
         {
             await _app.WaitForAsync(id, static report => report.CustomStatus is not null);
@@ -90,7 +90,7 @@ public sealed class DaprRestoreTests : IDisposable
 
         await _app.SendAsync("suspended/pause");
         await _app.WaitForAsync("suspended", "SUSPENDED");
-        Assert.All(await Task.WhenAll(Busy.Select(id => TryStartAsync(id, "steps"))), Assert.True);
+        Assert.All(await Task.WhenAll(Busy.Select(id => TryStartAsync(id, "steps"))), static error => Assert.True(error is null, error));
 
         // A frozen application leaves the event and the start in their inboxes. The request to start never gets a response.
         _app.App.Freeze();
@@ -112,6 +112,5 @@ public sealed class DaprRestoreTests : IDisposable
         }
     }
 
-    private async Task<bool> TryStartAsync(string id, string wait) =>
-        await _app.TryStartAsync(id, new { For = wait, Gate }, "WaitingWorkflow") is null;
+    private Task<string?> TryStartAsync(string id, string wait) => _app.TryStartAsync(id, new { For = wait, Gate }, "WaitingWorkflow");
 }
