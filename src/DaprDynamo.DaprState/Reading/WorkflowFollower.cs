@@ -24,6 +24,7 @@ public sealed class WorkflowFollower(WorkflowReader reader, WorkflowId id, int m
 
     private long _sizeBytes;
     private long _loadedSizeBytes;
+    private bool _isTooLarge;
     private int _eventsPerRead = MinEventsPerRead;
 
     /// <summary>Null before the first refresh, and if there is no such instance.</summary>
@@ -38,7 +39,10 @@ public sealed class WorkflowFollower(WorkflowReader reader, WorkflowId id, int m
     public IReadOnlyList<WorkflowWait> Waits { get; private set; } = [];
 
     /// <summary>Why the timeline is incomplete or Dapr cannot use the instance, in sentences; null if neither applies.</summary>
-    public string? Warning { get; private set; }
+    public string? Warning => TimelineProblem ?? (_isTooLarge ? LoadLimit.Advice : null);
+
+    /// <summary>Why the timeline is incomplete or unreliable, in sentences; null if it is neither.</summary>
+    internal string? TimelineProblem { get; private set; }
 
     private bool IsAtLimit => Timeline.EventCount >= MaxEvents || _sizeBytes >= MaxSizeMiB * 1024L * 1024;
 
@@ -58,7 +62,7 @@ public sealed class WorkflowFollower(WorkflowReader reader, WorkflowId id, int m
         }
 
         Reset();
-        Warning = "The workflow continues as new faster than its history can be read.";
+        TimelineProblem = "The workflow continues as new faster than its history can be read.";
     }
 
     /// <returns>False if another execution has overtaken the reads.</returns>
@@ -127,14 +131,14 @@ public sealed class WorkflowFollower(WorkflowReader reader, WorkflowId id, int m
             ? summary with { Status = Timeline.IsSuspended ? WorkflowStatus.Suspended : WorkflowStatus.Running }
             : summary;
         Waits = isWhole && unreadable is null ? WaitRules.Of(Summary, Timeline.Steps) : [];
-        Warning = summary switch
+        _isTooLarge = loadedSizeBytes > LoadLimit.MaxSizeBytes || summary.Latest is { IsStallBySize: true };
+        TimelineProblem = summary switch
         {
             _ when unreadable is not null =>
                 $"The key {WorkflowKey.HistoryName(unreadable.FirstEvent)} is missing or corrupt, so Dapr cannot load this instance.",
             { Status: WorkflowStatus.Unreadable, End: null } => summary.Problem ?? "The key metadata is corrupt, or the latest events are.",
             _ when !isWhole => FormattableString.Invariant(
                 $"The timeline has the first {Timeline.EventCount:N0} of {summary.HistoryLength:N0} events. {LoadLimit.Advice}"),
-            _ when loadedSizeBytes > LoadLimit.MaxSizeBytes || summary.Latest is { IsStallBySize: true } => LoadLimit.Advice,
             _ => null,
         };
     }
@@ -144,9 +148,10 @@ public sealed class WorkflowFollower(WorkflowReader reader, WorkflowId id, int m
         Timeline = new();
         CustomStatus = null;
         Waits = [];
-        Warning = null;
+        TimelineProblem = null;
         _sizeBytes = 0;
         _loadedSizeBytes = 0;
+        _isTooLarge = false;
         _eventsPerRead = MinEventsPerRead;
     }
 }

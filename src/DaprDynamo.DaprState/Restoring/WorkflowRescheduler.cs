@@ -37,7 +37,7 @@ public sealed class WorkflowRescheduler(IDaprDynamoClient client)
         return instance.Summary switch
         {
             null or { End: not null } => new(StepCount: 0, NeedsWaking: false),
-            _ when instance.Warning is { } unreadable => Failure(unreadable),
+            _ when instance.TimelineProblem is { } unreadable => Failure(unreadable),
             { Status: WorkflowStatus.Pending, Start.DueAt: { } dueAt } when dueAt > now =>
                 Failure($"It was to start at {dueAt.UtcDateTime:s}Z. Resume it at that time."),
             var summary => await RescheduleAsync(summary, instance.Timeline, cancellationToken),

@@ -6,6 +6,7 @@ namespace DaprDynamo.DaprState.Workflows;
 /// <summary>The largest response that a sidecar accepts from a pluggable component. Dapr loads a whole instance with one.</summary>
 public static class LoadLimit
 {
+    // The sidecar's --max-body-size does not change it.
     public const int MaxSizeBytes = 4 * 1024 * 1024;
 
     public const string Advice =
