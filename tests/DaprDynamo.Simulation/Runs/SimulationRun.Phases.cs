@@ -213,11 +213,17 @@ internal sealed partial class SimulationRun
 
     private bool Audit(TransactionClients clients)
     {
+        // As in the progress check, a request must succeed in time only on a network that delays no message by seconds.
+        var conditions = _cluster.Network.Conditions;
+        var hadStragglers = conditions.HasStragglers;
+        conditions.HasStragglers = false;
+
         // The preceding reads of all keys may still occupy the few background tasks that a seed allows, and a busy node rejects requests.
         var busyIds = TrackBusyNodes();
         _simulator.RunUntil(() => busyIds.Count == 0, IdleTime, _options.MaxEvents);
         clients.StartAudit();
         var hasEnded = _simulator.RunUntil(() => clients.RequestsInFlight == 0, MaxStartTime, _options.MaxEvents);
+        conditions.HasStragglers = hadStragglers;
         return Require(hasEnded, "The read of the transactions' keys did not complete.");
     }
 
