@@ -1,4 +1,5 @@
 using System.Net.Http.Headers;
+using DaprDynamo.Contracts.Connections;
 
 namespace DaprDynamo.TestKit.Processes;
 
@@ -35,7 +36,9 @@ public sealed class NodeCluster : IAsyncDisposable
     public TimeSpan ProcessorTime => Nodes.Aggregate(TimeSpan.Zero, static (sum, node) => sum + node.ProcessorTime);
 
     /// <summary>An HTTP client for requests to the nodes.</summary>
-    public HttpClient Http { get; } = new() { Timeout = TestTimeout.Max };
+    /// <remarks>With the default handler, a connection that a stopping node resets can throw a bare socket exception.</remarks>
+    public HttpClient Http { get; } =
+        new(new SocketsHttpHandler { ConnectCallback = HappyEyeballs.ConnectCallback }) { Timeout = TestTimeout.Max };
 
     /// <summary>An HTTP client for requests to the sidecars.</summary>
     public HttpClient SidecarHttp { get; } = new() { Timeout = TestTimeout.Max };
