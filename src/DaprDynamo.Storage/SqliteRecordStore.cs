@@ -56,6 +56,9 @@ public sealed class SqliteRecordStore : IRecordStore
     /// </summary>
     public long CommitCount => _components.RecordWriter.CommitCount;
 
+    /// <inheritdoc cref="Database.ReadPool.IsBusy"/>
+    internal bool IsReadingDatabase => _components.Readers.IsBusy;
+
     /// <inheritdoc/>
     public string? PermanentFailureReason => _components.Log.FsyncFailure?.Message;
 

@@ -12,6 +12,7 @@ internal sealed class ReadPool : IThreadPoolWorkItem, IAsyncDisposable
     private readonly StoreExceptionFactory _exceptions;
     private readonly TaskCompletionSource _allThreadsExited = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _runningThreadCount;
+    private int _waitingThreadCount;
     private bool _isClosed;
     private bool _isWakeUpScheduled;
 
@@ -22,6 +23,18 @@ internal sealed class ReadPool : IThreadPoolWorkItem, IAsyncDisposable
         foreach (var session in sessions)
         {
             new Thread(() => Run(session)) { IsBackground = true, Name = "database reader" }.Start();
+        }
+    }
+
+    /// <summary>Whether a read is queued or running.</summary>
+    public bool IsBusy
+    {
+        get
+        {
+            lock (_queue)
+            {
+                return _queue.Count > 0 || _waitingThreadCount < _runningThreadCount;
+            }
         }
     }
 
@@ -114,7 +127,9 @@ internal sealed class ReadPool : IThreadPoolWorkItem, IAsyncDisposable
                     return read;
                 }
 
+                _waitingThreadCount++;
                 Monitor.Wait(_queue);
+                _waitingThreadCount--;
             }
 
             return null;

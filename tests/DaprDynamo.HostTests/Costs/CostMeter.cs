@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage;
 using DaprDynamo.Storage.Configuration;
@@ -24,6 +25,7 @@ internal sealed class CostMeter
 
     private readonly Func<bool> _isQuiet;
     private readonly LockstepClock _storeClock;
+    private ImmutableArray<SqliteRecordStore> _stores = [];
 
     internal CostMeter()
     {
@@ -31,8 +33,9 @@ internal sealed class CostMeter
         Assert.True(ThreadPool.SetMaxThreads(1, 1));
         DiskMeter.InterceptSqlite();
 
-        // A request that is awaited but not being handled is in transit, and may still add a change to the commit.
-        _storeClock = new LockstepClock(Clock, mayContinue: () => IsComputingFinished(Peers.HandlingCount));
+        // A request that is awaited but not being handled is in transit, and may still add a change to the commit. So may a read of the
+        // database, which the thread pool both starts and continues.
+        _storeClock = new LockstepClock(Clock, mayContinue: () => !IsReading && IsComputingFinished(Peers.HandlingCount) && !IsReading);
         _isQuiet = () => IsComputingFinished(Peers.LongPollCount) && !DiskMeter.IsSyncing && !_storeClock.IsBlockingWriter;
     }
 
@@ -41,9 +44,15 @@ internal sealed class CostMeter
 
     internal PeerMeter Peers { get; } = new();
 
+    private bool IsReading => _stores.Any(static store => store.IsReadingDatabase);
+
     /// <summary>Opens a store whose disk access is metered. Any thread may call this.</summary>
-    internal SqliteRecordStore OpenStore(SqliteStoreOptions options, PartitionSpace space) =>
-        SqliteStoreFactory.Open(options, space, _storeClock, NullLogger.Instance, DiskMeter.OpenLog);
+    internal SqliteRecordStore OpenStore(SqliteStoreOptions options, PartitionSpace space)
+    {
+        var store = SqliteStoreFactory.Open(options, space, _storeClock, NullLogger.Instance, DiskMeter.OpenLog);
+        ImmutableInterlocked.Update(ref _stores, stores => stores.Add(store));
+        return store;
+    }
 
     /// <summary>Waits for a task, and then until the process is quiet.</summary>
     internal void Complete(Task task)

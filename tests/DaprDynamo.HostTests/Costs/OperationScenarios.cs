@@ -55,7 +55,7 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
         yield return new("Idle cluster, one minute", idleCost);
 
         // The clock can outrun a disk probe, after which the nodes avoid that disk. With the clock stopped, they would do so forever.
-        for (var seconds = 0; !ArePrimariesProposing(); seconds++)
+        for (var seconds = 0; !AreAllNodesHealthy(); seconds++)
         {
             Assert.True(seconds < 600, "The nodes keep avoiding a healthy proposer.");
             meter.Advance(TimeSpan.FromSeconds(1));
@@ -102,18 +102,9 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
         yield return new("Watch event, without its write", MeasureWatchEvent());
     }
 
-    private bool ArePrimariesProposing()
-    {
-        var keys = Enumerable.Range(0, 100).Select(number => $"probe/{number}").DistinctBy(cluster.PrimaryOf);
-        var checks = Task.WhenAll(keys.SelectMany(_ => cluster.Engines, async (key, engine) =>
-        {
-            var read = new ReadKey(Key.FromText(key), Quorum: null) { IsLinearizable = true };
-            var result = await engine.Keys.ExecuteAsync(read, Deadline.After(TimeSpan.FromSeconds(5), meter.Clock), CancellationToken.None);
-            return result.Coordinator == cluster.PrimaryOf(key);
-        }));
-        meter.Complete(checks);
-        return !checks.Result.Contains(false);
-    }
+    private bool AreAllNodesHealthy() => cluster.Engines
+        .SelectMany(static engine => engine.Membership.Current.MemberIds.Select(engine.Admin.GetHealth))
+        .All(static health => health is { IsDiskFaulty: false, IsDiskSlow: false, HasBrokenLink: false });
 
     private WorkflowReplay RunWorkflow(RecentMetadata recent, int steps)
     {
