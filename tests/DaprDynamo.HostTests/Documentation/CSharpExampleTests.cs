@@ -7,7 +7,7 @@ namespace DaprDynamo.HostTests.Documentation;
 /// <summary>Compiles every C# block of every Markdown file.</summary>
 public sealed class CSharpExampleTests
 {
-    private const string AppHostExamples = "tests/ci/DaprDynamo.Aspire.Tests/ReadmeExampleTests.cs";
+    private const string AppHostExamples = "tests/slow/DaprDynamo.Aspire.Tests/ReadmeExampleTests.cs";
 
     public static TheoryData<string> Pages => [.. MarkdownPage.All.Where(page => BlocksOf(page).Any()).Select(page => page.Path)];
 

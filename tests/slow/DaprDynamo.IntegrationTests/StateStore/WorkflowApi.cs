@@ -1,0 +1,89 @@
+using System.Net.Http.Json;
+using System.Text.Json;
+using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Workflows;
+using Xunit;
+
+namespace DaprDynamo.IntegrationTests.StateStore;
+
+/// <summary>A sidecar's HTTP API for workflows, which is the same for every SDK.</summary>
+internal static class WorkflowApi
+{
+    /// <summary>Each SDK, with and without packing.</summary>
+    public static TheoryData<string, bool> SdksAndLayouts => new()
+    {
+        { RecordedWorkflows.DotNet, true },
+        { RecordedWorkflows.DotNet, false },
+        { RecordedWorkflows.JavaScript, true },
+        { RecordedWorkflows.JavaScript, false },
+    };
+
+    /// <summary>Returns the command of an SDK's application, or skips the test if it cannot run.</summary>
+    internal static string[] Command(string sdk = RecordedWorkflows.DotNet)
+    {
+        DaprApplication.CheckPrerequisites();
+        if (sdk == RecordedWorkflows.DotNet)
+        {
+            return ["DaprDynamo.ActorApp.dll"];
+        }
+
+        Needs.DaprJavaScriptSdk();
+        return [Path.Combine(Programs.RepositoryRoot, "tests", "support", "DaprDynamo.ActorApp", "orders.js")];
+    }
+
+    /// <returns>The sidecar's error; null after a success.</returns>
+    internal static async Task<string?> TrySendAsync(this DaprApplication app, string path, object? body = null)
+    {
+        using var response = await app.Http.PostAsJsonAsync(UrlOf(app, path), body ?? new { });
+        return response.IsSuccessStatusCode ? null : await response.Content.ReadAsStringAsync();
+    }
+
+    internal static async Task SendAsync(this DaprApplication app, string path, object? body = null) =>
+        Assert.Null(await app.TrySendAsync(path, body));
+
+    /// <inheritdoc cref="TrySendAsync"/>
+    internal static Task<string?> TryStartAsync(this DaprApplication app, string id, object input, string name = "GrowingWorkflow") =>
+        app.TrySendAsync($"{name}/start?instanceID={id}", input);
+
+    /// <summary>Repeats the request, because the sidecar rejects workflows until the application has registered.</summary>
+    internal static Task StartWorkflowAsync(this DaprApplication app, string id, object input, string name = "GrowingWorkflow") =>
+        Poll.ForValueAsync(() => app.TryStartAsync(id, input, name), static error => error is null, $"{id} does not start.");
+
+    internal static Task<ReportedWorkflow> WaitForAsync(this DaprApplication app, string id, string status) =>
+        app.WaitForAsync(id, report => report.Status == status);
+
+    internal static async Task<ReportedWorkflow> WaitForAsync(this DaprApplication app, string id, Func<ReportedWorkflow, bool> condition)
+    {
+        ReportedWorkflow? report = null;
+        await Poll.UntilAsync(async () => condition(report = await app.ReportAsync(id)), () => $"{report}\n{app.Output()}");
+        return report!;
+    }
+
+    /// <summary>Waits until a growing workflow awaits an event, and has this sum.</summary>
+    internal static Task<ReportedWorkflow> WaitForSumAsync(this DaprApplication app, string id, int sum) =>
+        app.WaitForAsync(id, report => report.CustomStatus?.Trim('"') == $"{sum}");
+
+    internal static async Task ExpectResultAsync(this DaprApplication app, string id, int result) =>
+        Assert.Equal($"{result}", (await app.WaitForAsync(id, "COMPLETED")).Output);
+
+    /// <returns>A report whose status is the whole response if the sidecar cannot load the instance.</returns>
+    internal static async Task<ReportedWorkflow> ReportAsync(this DaprApplication app, string id)
+    {
+        using var response = await app.Http.GetAsync(UrlOf(app, id));
+        var report = await response.Content.ReadFromJsonAsync<JsonElement>();
+        var properties = report.TryGetProperty("properties", out var found) ? found : JsonElement.Parse("{}");
+        return new(
+            id,
+            TextOf(report, "workflowName") ?? "",
+            TextOf(report, "runtimeStatus") ?? report.ToString(),
+            TextOf(properties, "dapr.workflow.input"),
+            TextOf(properties, "dapr.workflow.output"),
+            TextOf(properties, "dapr.workflow.custom_status"),
+            TextOf(properties, "dapr.workflow.failure.error_message"));
+
+        static string? TextOf(JsonElement json, string property) =>
+            json.TryGetProperty(property, out var text) && text.GetString() is { Length: > 0 } value ? value : null;
+    }
+
+    private static Uri UrlOf(DaprApplication app, string path) => new(app.Sidecar.HttpAddress, $"/v1.0/workflows/dapr/{path}");
+}
