@@ -294,7 +294,7 @@ internal sealed class RingChangeCoordinator(
                 : new RingChangeRejected($"A ring change for {changing.NodeId} is already in progress.");
         }
 
-        if (leases.FindNextJoiner(view) is { } first && first != node.SelfId)
+        if (leases.FindEarlierJoiner(view, own) is { } first)
         {
             return new RingChangeRejected($"Nodes join one at a time, and {first} must join first.");
         }

@@ -92,7 +92,7 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
             return Approval.Denied($"{table.SelfId} has a different version of the ring.");
         }
 
-        if (proposed.State == MemberState.Pending && FindNextJoiner(view) is { } first && first != proposed.NodeId)
+        if (proposed.State == MemberState.Pending && FindEarlierJoiner(view, proposed) is { } first)
         {
             return Approval.Denied($"Nodes join one at a time, and {first} must join first.");
         }
@@ -142,12 +142,19 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
     private bool MayBeRecoveringLeaver(MemberRecord running) => running.State == MemberState.Leaving
         && (running.NodeId == table.SelfId ? table.Recovery.State.HasLostData : IsAlive(running.NodeId));
 
-    /// <summary>Returns the new member that joins next: the one with the lowest ID among those that respond and are not blocked.</summary>
-    /// <returns>The member's ID; null if no new member can join.</returns>
-    internal string? FindNextJoiner(ClusterView view) => view.Members.Values
-        .Where(record => record.State == MemberState.New && IsAlive(record.NodeId) && !IsReplacementImpossible(view, record))
-        .Where(view.Upgrade.IsCompatible)
-        .Select(record => record.NodeId).FirstOrDefault();
+    /// <summary>
+    /// New members that respond and are not blocked join in the order of their IDs. A replacement skips that queue, because the joins
+    /// before it may be waiting for the dead member.
+    /// </summary>
+    /// <returns>The ID of the member that must join first; null if there is none.</returns>
+    internal string? FindEarlierJoiner(ClusterView view, MemberRecord joiner)
+    {
+        var nextId = view.Members.Values
+            .Where(record => record.State == MemberState.New && IsAlive(record.NodeId) && !IsReplacementImpossible(view, record))
+            .Where(view.Upgrade.IsCompatible)
+            .Select(record => record.NodeId).FirstOrDefault();
+        return nextId == joiner.NodeId || joiner.Replaces is not null ? null : nextId;
+    }
 
     /// <summary>Returns whether a new member should replace one that is alive or was never in the ring, so that it cannot join.</summary>
     private bool IsReplacementImpossible(ClusterView view, MemberRecord newcomer) => newcomer.Replaces is { } replacedId

@@ -26,6 +26,23 @@ public class BlockedJoinTests
     }
 
     [Fact]
+    public void Replacement_does_not_wait_for_a_join_that_cannot_start()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 4);
+        var dead = scenario.Cluster.Nodes[3];
+        scenario.Destroy(dead);
+        var blocked = scenario.Join();
+        scenario.Cluster.Network.Conditions.Block(
+            (from, _, request) => from == blocked.NodeId && request is PrepareChange, isUnreachable: true);
+        scenario.RunUntil(() => scenario.Cluster.View.Members.ContainsKey(blocked.NodeId), "the others know the blocked node");
+
+        var replacement = scenario.Join(replaces: dead.NodeId);
+
+        scenario.RunUntil(() => IsReady(scenario, replacement), "the replacement has joined");
+        Assert.Equal(MemberState.New, scenario.Cluster.View.Members[blocked.NodeId].State);
+    }
+
+    [Fact]
     public void Dead_joining_nodes_do_not_block_a_leave()
     {
         using var scenario = Scenario.Start(Engine, nodes: 4);
