@@ -157,7 +157,7 @@ internal sealed class RequestExchange(
     private void DeliverResponse(PeerResponse response)
     {
         network.MessagesInFlight--;
-        network.Trace("answer", to, from, response.GetType().Name);
+        network.Trace("answer", to, from, response is PeerFailure failure ? failure.Kind.ToString() : response.GetType().Name);
         simulator.Schedule(
             TimeSpan.Zero, sender, () => Complete(_isSerialized ? PeerResponse.Decode(response.Encode().ToArray()) : response));
     }

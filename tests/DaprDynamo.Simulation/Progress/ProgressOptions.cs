@@ -25,16 +25,19 @@ internal sealed record ProgressOptions(bool AfterFaults, bool AfterReaping)
         return run with
         {
             Disks = run.Disks with { HasReserve = random.Chance(0.5) },
-            Progress = progress with { OnExpiringKeys = random.Chance(0.2) && mayExpire && AllowsLargeTransactions(run) },
+            Progress = progress with { OnExpiringKeys = random.Chance(0.25) && mayExpire && AllowsLargeTransactions(run) },
         };
     }
 
-    /// <summary>A node that handles only a few keys at a time rejects hundreds of them, or exceeds the timeout.</summary>
+    /// <summary>
+    /// A node that handles only a few keys at a time rejects hundreds of them, or exceeds the timeout. So does one whose message lifetime
+    /// is shorter than an attempt, because it must prepare every locked key again. The product's lifetime is two minutes.
+    /// </summary>
     private static bool AllowsLargeTransactions(RunOptions run) => run is
     {
         Engine.Capacity: { ConcurrentBatchOperations: >= 100, MaxSmallRecordSizeBytes: >= 100, MaxBundleResponseSizeBytes: >= 100 },
         Engine.Capacity.MaxForwardedResultsSizeBytes: >= 100_000,
-        Engine.MaxBackgroundTasks: >= 1_000,
+        Engine: { MaxBackgroundTasks: >= 1_000, MessageLifetimeMs: >= 2_000 },
         Disks.MaxChanges: >= 100,
     };
 }
