@@ -34,14 +34,14 @@ internal sealed class Acceptor(NodeContext node, LocalRecords records, RegisterS
         var (changes, diskReads) = Begin(message, responses, await IsDiskFullAsync());
         if (changes is not null)
         {
-            votes.Begin(message);
+            var isListed = votes.Begin(message);
             try
             {
                 await registers.ChangeAllAsync(changes);
             }
             finally
             {
-                votes.End(message);
+                votes.End(message, isListed);
             }
 
             foreach (var change in changes)

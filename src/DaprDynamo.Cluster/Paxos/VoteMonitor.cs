@@ -22,32 +22,46 @@ internal sealed class VoteMonitor(WriteGate gate, RegisterStore registers, TimeP
     private WritePause? _markedPause;
     private long _mark;
 
+    // Messages that began outside a pause are only counted, which needs no lock. A pause waits for all of them.
+    private int _unlistedCount;
+
     /// <summary>Call it before a message changes any register.</summary>
-    internal void Begin(PeerRequest message)
+    /// <returns>Whether the message is listed, for <see cref="End"/>.</returns>
+    internal bool Begin(PeerRequest message)
     {
+        if (gate.Current is null)
+        {
+            Interlocked.Increment(ref _unlistedCount);
+            return false;
+        }
+
         lock (_lock)
         {
             _messagesInStore.Add(message);
+            return true;
         }
     }
 
     /// <summary>Call it after the message's changes are logged, and before its votes are sent.</summary>
-    internal void End(PeerRequest message)
+    internal void End(PeerRequest message, bool isListed)
     {
-        WritePause? pause;
-        lock (_lock)
+        // The mark must change while the message still counts as in the store.
+        var pause = gate.Current;
+        if (pause is not null && HasPart(message, pause.IsVoteForChange))
         {
-            pause = gate.Current;
-            _mark += pause is not null && HasPart(message, pause.IsVoteForChange) ? 1 : 0;
-
-            // Requests are records, whose equality would compare their values.
-            var index = 0;
-            while (!ReferenceEquals(_messagesInStore[index], message))
+            lock (_lock)
             {
-                index++;
+                _mark++;
             }
+        }
 
-            _messagesInStore.RemoveAt(index);
+        if (isListed)
+        {
+            RemoveFromList(message);
+        }
+        else
+        {
+            Interlocked.Decrement(ref _unlistedCount);
         }
 
         if (pause is not null)
@@ -80,6 +94,15 @@ internal sealed class VoteMonitor(WriteGate gate, RegisterStore registers, TimeP
     private static bool HasPart(PeerRequest message, Func<PeerRequest, bool> predicate) =>
         message is RequestBundle bundle ? bundle.Requests.Any(predicate) : predicate(message);
 
+    private void RemoveFromList(PeerRequest message)
+    {
+        lock (_lock)
+        {
+            // Requests are records, whose equality would compare their values.
+            _messagesInStore.RemoveAt(_messagesInStore.FindIndex(listed => ReferenceEquals(listed, message)));
+        }
+    }
+
     /// <summary>Each pause starts with a new mark, because votes between two pauses are not counted.</summary>
     private long ReadMark(WritePause pause)
     {
@@ -110,7 +133,8 @@ internal sealed class VoteMonitor(WriteGate gate, RegisterStore registers, TimeP
     {
         lock (_lock)
         {
-            return _messagesInStore.Exists(message => HasPart(message, pause.IsVoteForChange) || HasPart(message, pause.IsCommitOfChange));
+            return Volatile.Read(ref _unlistedCount) > 0 || _messagesInStore.Exists(
+                message => HasPart(message, pause.IsVoteForChange) || HasPart(message, pause.IsCommitOfChange));
         }
     }
 }
