@@ -57,7 +57,9 @@ public sealed record TransactionPlan(KeyOperations Anchor, ImmutableArray<KeyOpe
         }
 
         var anchorKey = AnchorOf(operations);
-        var patchedKeyCount = operations.Where(static each => each.Patch is not null).DistinctBy(static each => each.Key).Count();
+        var patchedKeyCount = operations.Any(static each => each.Patch is not null)
+            ? operations.Where(static each => each.Patch is not null).DistinctBy(static each => each.Key).Count()
+            : 0;
         var keys = operations
             .Select((operation, index) => operation with { Number = index + 1, Patch = WithShareOfSize(operation.Patch, patchedKeyCount) })
             .GroupBy(static operation => operation.Key, static (key, ofKey) => new KeyOperations(key, [.. ofKey]))

@@ -72,10 +72,10 @@ internal sealed class TransactionParser(OperationRules rules)
     }
 
     /// <summary>A key's one receipt holds the results of all its increments.</summary>
-    private static bool HasTooManyIncrements(ImmutableArray<TransactionOperation> operations) => operations
-        .Where(static operation => operation.Patch is not null)
-        .GroupBy(static operation => operation.Key)
-        .Any(static ofKey => ofKey.Sum(static operation => operation.Patch?.IncrementCount) > Patch.MaxIncrements);
+    private static bool HasTooManyIncrements(ImmutableArray<TransactionOperation> operations) =>
+        operations.Any(static operation => operation.Patch is not null) && operations
+            .GroupBy(static operation => operation.Key)
+            .Any(static ofKey => ofKey.Sum(static operation => operation.Patch?.IncrementCount) > Patch.MaxIncrements);
 
     private static Problem? FindUnsupportedOption(BatchItem item, OperationOptions withDefaults) => item.Options switch
     {
