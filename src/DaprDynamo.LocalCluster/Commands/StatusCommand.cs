@@ -1,9 +1,9 @@
 using System.CommandLine;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.LocalCluster.Output;
-using DaprDynamo.Portal.Live.Health;
 
 namespace DaprDynamo.LocalCluster.Commands;
 
@@ -119,7 +119,7 @@ internal static class StatusCommand
         }
         catch (DaprDynamoException failure)
         {
-            return NodeProblems.Of(nodeId, failure);
+            return NodeProblems.Down(nodeId, ReportFailures.Classify(failure, failure.Status, failure.ProblemType), failure.Message);
         }
         catch (ToolException)
         {

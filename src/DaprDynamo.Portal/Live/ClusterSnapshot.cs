@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 
 namespace DaprDynamo.Portal.Live;
 

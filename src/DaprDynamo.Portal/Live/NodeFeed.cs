@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Polling;
 
@@ -127,7 +128,7 @@ internal sealed class NodeFeed(PortalOptions options, DaprDynamoAdminClient api,
             Feed = feed,
             FeedSince = feed == current.Feed ? current.FeedSince : time.GetUtcNow(),
             Error = failure?.Message,
-            Failure = failure is null ? null : ReportFailures.Classify(failure),
+            Failure = failure is null ? null : ReportFailures.Classify(failure, failure.Status, failure.ProblemType),
         };
     }
 

@@ -1,5 +1,6 @@
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.History;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;

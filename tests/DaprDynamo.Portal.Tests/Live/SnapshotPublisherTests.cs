@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
 using DaprDynamo.TestKit.Traces;

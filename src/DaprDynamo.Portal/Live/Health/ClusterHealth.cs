@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 
 namespace DaprDynamo.Portal.Live.Health;
 
@@ -89,7 +90,7 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
         }
 
         // One node that has failed quickly says nothing about those whose first response is still awaited.
-        var nodes = NodeProblems.ListOf(cluster);
+        var nodes = cluster.ListNodeProblems();
         var isPremature = nodes.Count < cluster.Nodes.Count && nodes.TrueForAll(node => node.IsDown);
         return ClusterStatus.Of(isPremature ? [] : nodes, cluster.Members, cluster.Ring, errors.ListProblemsOfPortal());
     }

@@ -1,5 +1,6 @@
 using DaprDynamo.Backup.Text;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 
 namespace DaprDynamo.Portal.Live.Health;
 
@@ -106,7 +107,7 @@ public sealed record DataSafety(SafetyLevel Level, string Headline, string Detai
         // Readers take every node that the sentence omits as safe to stop, so it also names the nodes whose verdict is unknown.
         var combined = StopVerdicts.Of(evidence.Cluster);
         var nodeIds = evidence.ResponsiveIds.FindAll(nodeId => combined[nodeId] != SafetyVerdict.Safe);
-        var subject = nodeIds.Count > 1 && nodeIds.Count == evidence.ResponsiveIds.Count ? "any node" : HealthWording.List(nodeIds, "or");
+        var subject = nodeIds.Count > 1 && nodeIds.Count == evidence.ResponsiveIds.Count ? "any node" : ProblemText.ListNodes(nodeIds, "or");
         var (worstId, worst) = verdicts.MaxBy(node => node.Safety.Stop.PartitionsAtRisk.Count);
         var isUniform = verdicts.Count == nodeIds.Count
             && verdicts.TrueForAll(node => node.Safety.Stop.PartitionsAtRisk.Count == worst.Stop.PartitionsAtRisk.Count);

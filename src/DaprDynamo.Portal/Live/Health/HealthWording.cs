@@ -1,13 +1,11 @@
-using DaprDynamo.Backup.Text;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 
 namespace DaprDynamo.Portal.Live.Health;
 
 /// <summary>Builds the phrases that the messages about the cluster's health share.</summary>
 internal static class HealthWording
 {
-    private const int MaxListedNodes = 4;
-
     /// <summary>Formats a number of copies: "no copy", "one copy" or "2 copies".</summary>
     internal static string Copies(int count) => count switch
     {
@@ -16,19 +14,9 @@ internal static class HealthWording
         _ => FormattableString.Invariant($"{count} copies"),
     };
 
-    /// <summary>Lists nodes, such as "a, b and c". A long list is shortened to "a, b, c and 9 other nodes".</summary>
-    /// <param name="nodeIds">The nodes; at least one.</param>
-    /// <param name="conjunction">The word before the last item.</param>
-    internal static string List(IReadOnlyList<string> nodeIds, string conjunction = "and")
-    {
-        var namedCount = nodeIds.Count > MaxListedNodes ? MaxListedNodes - 1 : nodeIds.Count - 1;
-        var last = nodeIds.Count > MaxListedNodes ? CountText.Of(nodeIds.Count - namedCount, "other node") : nodeIds[^1];
-        return namedCount == 0 ? last : $"{string.Join(", ", nodeIds.Take(namedCount))} {conjunction} {last}";
-    }
-
     /// <summary>Lists nodes as the subject of a verb, such as "a is" or "a and b are".</summary>
     internal static string Subject(IReadOnlyList<string> nodeIds, string singularVerb, string pluralVerb) =>
-        $"{List(nodeIds)} {(nodeIds.Count == 1 ? singularVerb : pluralVerb)}";
+        $"{ProblemText.ListNodes(nodeIds)} {(nodeIds.Count == 1 ? singularVerb : pluralVerb)}";
 
     /// <summary>Returns the relative URL of a node's page.</summary>
     internal static string PathOf(string nodeId) => $"cluster/{Uri.EscapeDataString(nodeId)}";

@@ -1,3 +1,5 @@
+using DaprDynamo.HttpApi.Health;
+
 namespace DaprDynamo.Portal.Live.Health;
 
 /// <summary>What an incident is about. Incidents of different kinds can overlap.</summary>

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Health;
 using DaprDynamo.Portal.Live;

@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Node.Health;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;

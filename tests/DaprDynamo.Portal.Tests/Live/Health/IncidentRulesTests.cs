@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.Components.Pages.Events;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;

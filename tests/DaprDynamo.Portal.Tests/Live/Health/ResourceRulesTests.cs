@@ -1,6 +1,5 @@
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
-using DaprDynamo.Portal.Live;
-using DaprDynamo.Portal.Live.Health;
 using DaprDynamo.Portal.Tests.Components.Pages.Cluster;
 using Xunit;
 using static DaprDynamo.Portal.Tests.Components.Pages.Cluster.TestDiagnostics;

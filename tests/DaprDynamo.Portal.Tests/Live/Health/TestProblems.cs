@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Node.Health;
 using DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
 using DaprDynamo.Portal.Live;
@@ -40,7 +41,7 @@ internal static class TestProblems
         .WithProblems(facts => facts with { Diagnostics = reports.Single(report => report.NodeId == facts.NodeId).Diagnostics! });
 
     internal static ClusterStatus Merge(this ClusterSnapshot cluster) =>
-        ClusterStatus.Of(NodeProblems.ListOf(cluster), cluster.Members, cluster.Ring);
+        ClusterStatus.Of(cluster.ListNodeProblems(), cluster.Members, cluster.Ring);
 
     /// <summary>Returns the verdict and the problems, such as "Degraded: member-down node-2 node-3".</summary>
     internal static string Summarize(this ClusterSnapshot cluster)

@@ -1,3 +1,4 @@
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live.Health;
 
@@ -79,7 +80,7 @@ public sealed record TimelineEvent
         {
             Kind = EventKind.Change,
             Tone = incident.State == IncidentState.Ongoing ? Tone.Busy : Tone.Good,
-            Message = $"Planned restart of {HealthWording.List(entry.NodeIds)}, down {DescribePeriod(incident)}.",
+            Message = $"Planned restart of {ProblemText.ListNodes(entry.NodeIds)}, down {DescribePeriod(incident)}.",
         };
     }
 

@@ -1,6 +1,6 @@
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
-using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;
 

@@ -1,5 +1,6 @@
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.Components.Pages.Events;
 using DaprDynamo.Portal.Components.Pages.Metrics;
 using DaprDynamo.Portal.Components.Shared;

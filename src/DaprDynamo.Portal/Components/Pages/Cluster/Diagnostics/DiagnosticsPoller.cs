@@ -1,4 +1,5 @@
 using DaprDynamo.Client;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Polling;
 
@@ -106,7 +107,8 @@ public sealed class DiagnosticsPoller(LiveCluster cluster, DaprDynamoAdminClient
         }
         catch (DaprDynamoException failure)
         {
-            return new NodeReport(nodeId, Diagnostics: null, ReportFailures.Classify(failure), failure.Message);
+            var cause = ReportFailures.Classify(failure, failure.Status, failure.ProblemType);
+            return new NodeReport(nodeId, Diagnostics: null, cause, failure.Message);
         }
     }
 }

@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
 
@@ -8,7 +9,7 @@ namespace DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
 internal static class SlownessCauses
 {
     /// <summary>Returns the titles of those problems, by node ID.</summary>
-    internal static ILookup<string, string> Of(ClusterSnapshot cluster) => ClusterStatus.SelectCredible(NodeProblems.ListOf(cluster))
+    internal static ILookup<string, string> Of(ClusterSnapshot cluster) => ClusterStatus.SelectCredible(cluster.ListNodeProblems())
         .Where(problem => problem.NodeId is not null && IsCause(problem.Kind))
         .DistinctBy(problem => (problem.NodeId, problem.Title))
         .ToLookup(problem => problem.NodeId!, problem => problem.Title, StringComparer.Ordinal);

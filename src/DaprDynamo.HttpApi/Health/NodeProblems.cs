@@ -1,7 +1,6 @@
-using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 
-namespace DaprDynamo.Portal.Live.Health;
+namespace DaprDynamo.HttpApi.Health;
 
 /// <summary>The result of asking one node for its problems: its list, or the reason why the list is unavailable.</summary>
 public sealed record NodeProblems
@@ -18,7 +17,7 @@ public sealed record NodeProblems
 
     internal ClusterProblem? Obstacle { get; private init; }
 
-    internal bool IsDown => Obstacle?.Kind == ClusterProblemKinds.MemberDown;
+    public bool IsDown => Obstacle?.Kind == ClusterProblemKinds.MemberDown;
 
     public static NodeProblems Of(string nodeId, IReadOnlyList<ClusterProblem> problems) => new(nodeId) { Reported = problems };
 
@@ -30,13 +29,6 @@ public sealed record NodeProblems
             ? Of(nodeId, problems)
             : Unchecked(
                 nodeId, $"{nodeId} runs release {stats.Version}. The tool and the portal need 0.5.0 or later.", "Upgrade the node.");
-    }
-
-    /// <summary>Describes a node whose statistics could not be read.</summary>
-    public static NodeProblems Of(string nodeId, DaprDynamoException failure)
-    {
-        ArgumentNullException.ThrowIfNull(failure);
-        return Down(nodeId, ReportFailures.Classify(failure), failure.Message);
     }
 
     /// <summary>Describes a node that cannot be asked. Its unknown problems must not pass for health.</summary>
@@ -54,21 +46,8 @@ public sealed record NodeProblems
         },
     };
 
-    /// <summary>Returns what the portal knows of each node, except those for whose first response it still waits.</summary>
-    internal static List<NodeProblems> ListOf(ClusterSnapshot cluster) =>
-    [
-        .. cluster.Nodes.Where(node => node.Value.Feed != FeedState.Connecting).Select(node => node.Value switch
-        {
-            { Feed: FeedState.Lost } lost => Down(node.Key, lost.Failure, lost.Error),
-            { Stats: { } stats } => Of(node.Key, stats),
-            _ => new NodeProblems(node.Key) { Reported = [] },
-        }),
-    ];
-
-    /// <summary>Describes a node that cannot be asked, and that does not respond to its peers.</summary>
-    public static NodeProblems Down(string nodeId) => Down(nodeId, failure: null, error: null);
-
-    private static NodeProblems Down(string nodeId, ReportFailure? failure, string? error)
+    /// <summary>Describes a node whose statistics could not be read, or that cannot be asked and does not respond to its peers.</summary>
+    public static NodeProblems Down(string nodeId, ReportFailure? failure = null, string? error = null)
     {
         var (title, remedy) = failure switch
         {

@@ -1,7 +1,6 @@
 using DaprDynamo.Contracts.Admin;
-using DaprDynamo.HttpApi.Health;
 
-namespace DaprDynamo.Portal.Live.Health;
+namespace DaprDynamo.HttpApi.Health;
 
 /// <summary>
 /// The nodes' lists of problems as one, for the portal and <c>daprdynamo status</c>. The nodes decide what a problem is. Merging only
@@ -53,11 +52,11 @@ public sealed record ClusterStatus(HealthLevel Level, IReadOnlyList<MergedProble
         ]);
 
     /// <summary>Returns the problems of one node, including those that its peers report, most severe first.</summary>
-    internal static List<MergedProblem> ListAbout(IReadOnlyList<NodeProblems> nodes, string nodeId) =>
+    public static List<MergedProblem> ListAbout(IReadOnlyList<NodeProblems> nodes, string nodeId) =>
         Group(SelectCredible(nodes).Where(problem => problem.NodeId == nodeId));
 
     /// <summary>Returns the single reports that remain after the comparison of the nodes' views.</summary>
-    internal static IEnumerable<ClusterProblem> SelectCredible(IReadOnlyList<NodeProblems> nodes)
+    public static IEnumerable<ClusterProblem> SelectCredible(IReadOnlyList<NodeProblems> nodes)
     {
         var responding = nodes.Where(node => !node.IsDown).ToList();
         var isAnyServing = !responding.TrueForAll(HasOutage);

@@ -1,9 +1,8 @@
 using System.Net;
-using DaprDynamo.Client;
 
-namespace DaprDynamo.Portal.Live;
+namespace DaprDynamo.HttpApi.Health;
 
-/// <summary>The reason why the portal did not get a report from a node.</summary>
+/// <summary>The reason why the portal or the tool did not get a report from a node.</summary>
 public enum ReportFailure
 {
     /// <summary>The request got no response in time.</summary>
@@ -26,7 +25,7 @@ public enum ReportFailure
 /// Classifies a failed request for a node's report. If the portal calls the node through Dapr, the node cannot report an outage of its
 /// own sidecar, so the only evidence is the error message of the portal's sidecar.
 /// </summary>
-internal static class ReportFailures
+public static class ReportFailures
 {
     // Excerpts from the messages of Dapr 1.17, which returns all these errors with status 500.
     private static readonly (string Excerpt, ReportFailure Failure)[] DaprErrors =
@@ -40,10 +39,12 @@ internal static class ReportFailures
         ("couldn't find service", ReportFailure.NotFoundByDapr),
     ];
 
-    internal static ReportFailure Classify(DaprDynamoException failure) => failure switch
+    /// <param name="status">The status of the response; null if there was none.</param>
+    /// <param name="problemType">The type of the response's problem details, which only a node sends.</param>
+    public static ReportFailure Classify(Exception failure, HttpStatusCode? status, string? problemType) => failure switch
     {
         { InnerException: OperationCanceledException } => ReportFailure.TimedOut,
-        { Status: HttpStatusCode.InternalServerError, ProblemType: null } => DaprErrors
+        not null when status == HttpStatusCode.InternalServerError && problemType is null => DaprErrors
             .Where(error => failure.Message.Contains(error.Excerpt, StringComparison.Ordinal))
             .Select(error => error.Failure)
             .FirstOrDefault(ReportFailure.Failed),

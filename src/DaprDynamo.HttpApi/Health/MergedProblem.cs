@@ -1,6 +1,6 @@
 using DaprDynamo.Contracts.Admin;
 
-namespace DaprDynamo.Portal.Live.Health;
+namespace DaprDynamo.HttpApi.Health;
 
 /// <summary>All reports of a <see cref="ClusterProblem"/> that have the same kind and title.</summary>
 /// <param name="NodeIds">The nodes that have the problem; empty if it concerns the whole cluster.</param>
@@ -9,5 +9,5 @@ public sealed record MergedProblem(
     string Kind, ProblemSeverity Severity, string Title, IReadOnlyList<string> NodeIds, string? Detail, string Impact, string Remedy)
 {
     /// <summary>Returns the title with the nodes, such as "Disk nearly full: node-1 and node-2".</summary>
-    public string FormatHeadline() => NodeIds.Count == 0 ? Title : $"{Title}: {HealthWording.List(NodeIds)}";
+    public string FormatHeadline() => NodeIds.Count == 0 ? Title : $"{Title}: {ProblemText.ListNodes(NodeIds)}";
 }

@@ -1,4 +1,4 @@
-namespace DaprDynamo.Portal.Live.Health;
+namespace DaprDynamo.HttpApi.Health;
 
 /// <summary>The overall health of the cluster, ordered from best to worst.</summary>
 public enum HealthLevel
