@@ -174,7 +174,8 @@ public sealed record ExchangeResponse(
 /// The number of tombstones that cannot be reaped yet, grouped by reason. The reasons are: <c>grace</c> (the grace period has not passed,
 /// or another replica is responsible for reaping), <c>memberAway</c> (a member is unreachable), <c>replicaDiffers</c> (a replica has a
 /// different record), <c>hintPending</c> (a hint for the key is undelivered), <c>memberBusy</c> (a member cannot handle more tombstones
-/// right now), and <c>inFlight</c> (all members have confirmed the delete, but older messages may still be in flight).
+/// right now), and <c>inFlight</c> (all members have confirmed the delete, but older messages may still be in flight). Keys with
+/// a TTL count as <c>grace</c> even before they expire.
 /// </param>
 /// <param name="Reaped">The number of tombstones reaped since the node started.</param>
 public sealed record TombstoneStatsResponse(IReadOnlyDictionary<string, int> Waiting, long Reaped);

@@ -44,6 +44,9 @@ public enum Feature
 /// <param name="CommonFeature">The lowest feature among the members with which this release exchanges data.</param>
 public readonly record struct UpgradeState(bool IsFinal, Feature OldestFeature, Feature CommonFeature)
 {
+    /// <summary>The release that introduced the newest <see cref="Feature"/>.</summary>
+    public const string CurrentRelease = "0.6.0";
+
     /// <summary>The only other release that can run in one cluster with this one.</summary>
     public const string PreviousRelease = "0.5.0";
 

@@ -16,8 +16,11 @@ internal static class UpgradeReport
 
     private static IEnumerable<string> Describe(ClusterView view)
     {
+        // A new cluster is final too, and has never run the previous release.
         var isFinal = view.Upgrade.IsFinal;
-        yield return $"The cluster {(isFinal ? "cannot" : "can still")} go back to release {UpgradeState.PreviousRelease}.";
+        yield return isFinal
+            ? $"The cluster uses the formats of release {UpgradeState.CurrentRelease}."
+            : $"The cluster can still go back to release {UpgradeState.PreviousRelease}.";
 
         var outdatedIds = JoinIds(view, static member => !UpgradeState.IsUpgraded(member));
         if (outdatedIds.Length > 0)
