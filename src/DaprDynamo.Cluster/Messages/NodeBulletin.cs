@@ -6,7 +6,11 @@ namespace DaprDynamo.Cluster.Messages;
 /// <param name="Requests">The key requests that the node received in the last minute.</param>
 /// <param name="Failures">Those that got a 5xx.</param>
 /// <param name="Rejections">Those that got 401, 403 or 429.</param>
-public sealed record NodeBulletin(ReportedBackup? LastBackup, bool IsLowOnSpace, long Requests, long Failures, long Rejections);
+public sealed record NodeBulletin(ReportedBackup? LastBackup, bool IsLowOnSpace, long Requests, long Failures, long Rejections)
+{
+    /// <summary>How full the volume of the node's data directory is; null if that is unknown.</summary>
+    public int? DiskUsedPercent { get; init; }
+}
 
 /// <summary>A client's report of a complete backup.</summary>
 /// <param name="StartedAtMs">When the backup began, in milliseconds since 1970.</param>

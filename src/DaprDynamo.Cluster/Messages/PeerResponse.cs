@@ -160,7 +160,11 @@ public abstract record PeerResponse
         f.Flag(2, m?.IsLowOnSpace),
         f.Number(3, m?.Requests),
         f.Number(4, m?.Failures),
-        f.Number(5, m?.Rejections));
+        f.Number(5, m?.Rejections))
+    {
+        // An absent field reads as 0, which must not mean an empty disk.
+        DiskUsedPercent = f.Number(6, m?.DiskUsedPercent + 1) is > 0 and var encoded ? encoded - 1 : null,
+    };
 
     private static ReportedBackup ReportedBackupFields(ref FieldCodec f, ReportedBackup? m) =>
         new(f.Number(1, m?.StartedAtMs), f.Number(2, m?.Sequence));

@@ -28,10 +28,19 @@ public sealed class ReportExchange
         ListBulletinsOfPeers().Append(Reporter?.ReadBulletin()).Any(static bulletin => bulletin is { IsLowOnSpace: true });
 
     /// <summary>Returns the latest bulletins of the peers that respond.</summary>
-    public IEnumerable<NodeBulletin> ListBulletinsOfPeers() => _node.Members.Current.MemberIds
-        .Where(nodeId => nodeId != _node.SelfId && !_detector.IsSuspect(nodeId))
-        .Select(nodeId => _statuses.LatestOf(nodeId)?.Bulletin)
-        .OfType<NodeBulletin>();
+    public IEnumerable<NodeBulletin> ListBulletinsOfPeers() =>
+        _node.Members.Current.MemberIds.Where(nodeId => nodeId != _node.SelfId).Select(FindBulletinOf).OfType<NodeBulletin>();
+
+    /// <summary>Returns the latest bulletin of this node or a peer; null if there is none, or the peer does not respond.</summary>
+    public NodeBulletin? FindBulletinOf(string nodeId)
+    {
+        if (nodeId == _node.SelfId)
+        {
+            return Reporter?.ReadBulletin();
+        }
+
+        return _detector.IsSuspect(nodeId) ? null : _statuses.LatestOf(nodeId)?.Bulletin;
+    }
 
     /// <summary>Asks every peer for the result of <see cref="INodeReporter.EncodeProblemsAsync"/>.</summary>
     /// <returns>The lists by node ID, without the peers that have not responded in time.</returns>

@@ -96,6 +96,12 @@ public sealed record MemberResponse
     public MemberDisk? Disk { get; init; }
 
     /// <summary>
+    /// How full the volume of the member's data directory is, from 0 to 100. Null if the member does not respond or stores its data in
+    /// memory, or if the member or the responding node runs a release before 0.6.0.
+    /// </summary>
+    public int? DiskUsedPercent { get; init; }
+
+    /// <summary>
     /// Why the member's join, or another ring change that it leads, is waiting. Null if no change is waiting, if the member does not
     /// respond, or if the member or the responding node runs a release before 0.4.0.
     /// </summary>

@@ -12,4 +12,9 @@ public static class ProblemLimits
     public const double NearLimitShare = 0.9;
 
     public static bool IsNearLimit(ResourceUsage? usage) => usage is { Limit: > 0 } && usage.Used >= NearLimitShare * usage.Limit;
+
+    public static bool IsDiskNearlyFull(MemberResponse member) => member?.DiskUsedPercent >= 100 * NearLimitShare;
+
+    /// <summary>Rounds down, so that a percentage is near its limit only if the exact share is.</summary>
+    public static int PercentOf(double used, double limit) => (int)Math.Clamp(100 * used / limit, 0, 100);
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.LocalCluster.Output;
 using Spectre.Console;
 
@@ -62,11 +63,13 @@ internal static class MembersCommand
 
     private static Table CreateMemberTable(IReadOnlyList<MemberResponse> members)
     {
-        var table = new Table().Border(TableBorder.Rounded).AddColumn("Node").AddColumn("State").AddColumn("Zone").AddColumn("Address");
+        var table = new Table().Border(TableBorder.Rounded).AddColumns("Node", "State", "Zone", "Address")
+            .AddColumn("Disk", column => column.RightAligned().NoWrap());
         foreach (var member in members)
         {
             var zone = member.ConfiguredZone is { } configured ? $"{member.Zone} (configured: {configured})" : member.Zone;
-            table.AddRow(Cell(member.NodeId), new Markup(StateOf(member)), Cell(zone), Cell(member.Address.TrimEnd('/')));
+            var disk = member.DiskUsedPercent is { } percent ? $"{percent} %" : "-";
+            table.AddRow(Cell(member.NodeId), new Markup(StateOf(member)), Cell(zone), Cell(member.Address.TrimEnd('/')), Cell(disk));
         }
 
         return table;
@@ -81,6 +84,7 @@ internal static class MembersCommand
         { Disk: MemberDisk.Failing } => "[red]Disk failing[/]",
         { Disk: MemberDisk.Full } => "[red]Disk full[/]",
         { State: MemberState.Ready, Transfer: null, IsReady: false } => "[yellow]Not ready[/]",
+        { State: MemberState.Ready, Transfer: null } when ProblemLimits.IsDiskNearlyFull(member) => "[yellow]Ready (disk nearly full)[/]",
         { State: MemberState.Ready, Transfer: null } => "[green]Ready[/]",
         { Transfer: { } transfer } =>
             $"[yellow]{member.State}, {transfer.PartitionsDone} of {transfer.PartitionsTotal} partitions copied[/]",
@@ -91,11 +95,11 @@ internal static class MembersCommand
 
     private sealed record MemberLine(
         string Node, string State, bool Answers, string Zone, string Address, bool Removed, bool? Ready, string? Disk, bool? CanRollBack,
-        string? ConfiguredZone, bool? SurvivesZoneLoss)
+        string? ConfiguredZone, bool? SurvivesZoneLoss, int? DiskUsedPercent)
     {
         internal static MemberLine Of(MemberResponse member, MembersResponse cluster) => new(
             member.NodeId, member.State.ToString(), member.Health != MemberHealth.Suspect, member.Zone, member.Address.TrimEnd('/'),
             member.IsRemoved, member.IsReady, member.Disk?.ToString(), cluster.Upgrade?.CanRollBack, member.ConfiguredZone,
-            cluster.Zones?.SurvivesZoneLoss);
+            cluster.Zones?.SurvivesZoneLoss, member.DiskUsedPercent);
     }
 }

@@ -69,7 +69,8 @@ internal static class JsonResults
             'health' is Healthy, Degraded, AtRisk, Unavailable or Unreachable. 'severity' is Info, Warning, Critical or Outage.
             """,
         "members" => """
-            [{"node","state","answers","zone","address","removed","ready","disk","canRollBack","configuredZone","survivesZoneLoss"},...]
+            [{"node","state","answers","zone","address","removed","ready","disk","canRollBack","configuredZone","survivesZoneLoss",
+              "diskUsedPercent"},...]
             """,
         "ok-to-stop" => """
             {"nodeId","stop":{"verdict","partitionsAtRisk","reasons","needsMoreNodes"},"loseDisk":{...}}

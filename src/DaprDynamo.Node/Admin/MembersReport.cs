@@ -58,6 +58,7 @@ internal static class MembersReport
         ChangeWaitsFor = health?.RingChangeWaitReason,
         Warning = member.IsRemoved ? running.Node.Admin.RemovedMemberWarnings.GetValueOrDefault(member.NodeId) : null,
         Disk = health is null ? null : ContractEnumMap<DiskState, MemberDisk>.Of(health.Disk, MemberDisk.Unknown),
+        DiskUsedPercent = health is null ? null : running.Node.Admin.Reports.FindBulletinOf(member.NodeId)?.DiskUsedPercent,
         IsSelf = member.NodeId == running.Membership.SelfId,
         Transfer = status is { Transfer: { PartitionsTotal: > 0 } transfer } ? Of(transfer) : null,
         IncompleteCopies = status is { IncompletePartitionCount: > 0 }

@@ -7,6 +7,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Node.Access;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Diagnostics;
@@ -70,8 +71,13 @@ internal sealed class ProblemReport(
             lastBackup.AdoptReportsOfPeers();
             var (count, failures) = requests.CountRequests();
             var minute = _history.CountLastMinute(new(count, failures, requests.CountRejections()));
-            sample = new(
-                time.GetTimestamp(), new(lastBackup.ReadLatest(), IsLowOnSpace(), minute.Requests, minute.Failures, minute.Rejections));
+            var bulletin = new NodeBulletin(lastBackup.ReadLatest(), IsLowOnSpace(), minute.Requests, minute.Failures, minute.Rejections)
+            {
+                DiskUsedPercent = store.LatestUsage?.Volume is (var freeBytes, > 0 and var sizeBytes)
+                    ? ProblemLimits.PercentOf(sizeBytes - freeBytes, sizeBytes)
+                    : null,
+            };
+            sample = new(time.GetTimestamp(), bulletin);
             _bulletin = sample;
         }
 

@@ -171,7 +171,10 @@ internal sealed class MessageGenerator(ulong seed)
         new ProblemsRead(Value()),
         new Pong(Echo(), new MemberStatus(0, 0, 0, 0, TransferProgress.None))
         {
-            Bulletin = new(Maybe(new ReportedBackup(Small(), Small())), Flag(), Small(), Small(), Small()),
+            Bulletin = new(Maybe(new ReportedBackup(Small(), Small())), Flag(), Small(), Small(), Small())
+            {
+                DiskUsedPercent = Flag() ? Small() % 101 : null,
+            },
         },
         new ConfirmTombstones(ListOf(Tombstone)) { Cutoff = new(Echo(), Small()) },
         new ReapTombstones(ListOf(Tombstone)) { Cutoff = new(Echo(), Small()) },

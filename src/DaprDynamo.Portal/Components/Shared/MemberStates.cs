@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Components.Shared;
@@ -20,6 +21,7 @@ public static class MemberStates
         { State: MemberState.Pending or MemberState.New } => (Tone.Busy, "joining"),
         { State: MemberState.Unknown } => (Tone.Unknown, "unknown"),
         { Phase: not ChangePhase.None } => (Tone.Busy, "rebalancing"),
+        _ when ProblemLimits.IsDiskNearlyFull(member) => (Tone.Warn, "nearly full"),
         _ => (Tone.Good, "ready"),
     };
 }

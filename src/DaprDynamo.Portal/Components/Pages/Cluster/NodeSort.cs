@@ -13,6 +13,7 @@ internal sealed record NodeSort(string? Column, bool IsDescending)
         ["load"] = static view => view.StoredPartitionCount,
         ["keys"] = static view => view.Node?.Stats?.Store.LiveKeys ?? 0,
         ["disk"] = static view => view.Node?.Stats?.Store.SizeBytes ?? 0,
+        ["full"] = static view => view.Member.DiskUsedPercent ?? 0,
         ["p99"] = static view => view.P99Ms ?? 0,
         ["hints"] = static view => view.IncomingHints + (view.OutgoingHints ?? 0),
     };

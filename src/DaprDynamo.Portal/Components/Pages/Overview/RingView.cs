@@ -19,6 +19,9 @@ public sealed record RingNode(
 {
     /// <summary>Whether the node can stop, according to <see cref="StopVerdicts"/>; unknown if the node does not respond.</summary>
     public SafetyVerdict StopVerdict { get; init; } = SafetyVerdict.Unknown;
+
+    /// <inheritdoc cref="MemberResponse.DiskUsedPercent"/>
+    public int? DiskUsedPercent { get; init; }
 }
 
 /// <summary>The view model of the overview's ring, derived from a cluster snapshot.</summary>
@@ -128,6 +131,9 @@ public sealed record RingView
 
         return new RingNode(
             member.NodeId, tone, state, !member.IsResponsive(node), load?.Primaries ?? 0, load?.ReplicaPartitions ?? 0,
-            node?.Stats?.Store.LiveKeys, node?.Stats?.Store.SizeBytes, hints);
+            node?.Stats?.Store.LiveKeys, node?.Stats?.Store.SizeBytes, hints)
+        {
+            DiskUsedPercent = member.DiskUsedPercent,
+        };
     }
 }
