@@ -21,10 +21,10 @@ public sealed record ClusterProblem
     /// <summary>The evidence, as sentences; null if the title says everything.</summary>
     public string? Detail { get; init; }
 
-    /// <summary>The effect on applications, or the risk to them, as sentences.</summary>
+    /// <summary>The effect on applications, or the risk to them, as sentences. The first one can stand alone.</summary>
     public required string Impact { get; init; }
 
-    /// <summary>The steps that resolve the problem, as sentences. Commands are in single quotes.</summary>
+    /// <summary>The steps that resolve the problem, as sentences, starting with the first. Commands are in single quotes.</summary>
     public required string Remedy { get; init; }
 }
 

@@ -57,8 +57,8 @@ internal static class AvailabilityRules
             (false, true) when readerCount < writeQuorum => Describe("Writes fail", "write", writeQuorum, writerCount),
             (false, true) => Describe("Writes fail for lack of space", "write", writeQuorum, writerCount) with
             {
-                Impact = "Overwrites, conditional writes and transactions fail. Other writes succeed only while they fit into the last "
-                    + "free space. Reads and deletes work.",
+                Impact = "Reads and deletes work, but overwrites, conditional writes and transactions fail. "
+                    + "Other writes succeed only while they fit into the last free space.",
                 Remedy = "Free space on the members whose disk is full, and start any that are down.",
             },
             _ => null,
@@ -145,7 +145,7 @@ internal static class AvailabilityRules
         NodeId = facts.NodeId,
         Title = "Cluster time unknown",
         Impact = "Requests for values with a TTL, such as locks, fail there.",
-        Remedy = "A node learns the time from a majority of members whose clocks agree. "
-            + "Start the members that are down, and synchronize the system clocks.",
+        Remedy = "Start the members that are down, and synchronize the system clocks. "
+            + "A node learns the time from a majority of members whose clocks agree.",
     };
 }

@@ -16,13 +16,17 @@ public static class ClusterRules
             : [.. AvailabilityRules.ListRisks(facts), .. MemberRules.List(facts, hasOutage: false)];
     }
 
+    /// <summary>Returns the remedy for a member that will not return.</summary>
+    public static string DescribeHowToReplace(string nodeId) =>
+        $"If {nodeId} is permanently lost, start a new node with Dynamo:Replaces={nodeId}, or run 'daprdynamo remove {nodeId}'.";
+
     /// <summary>Returns the remedy for a disk that is full or nearly so.</summary>
     public static string DescribeHowToFreeSpace(ClusterFacts facts)
     {
         ArgumentNullException.ThrowIfNull(facts);
         var delay = facts.ReapsEarlyForSpace ? "within about two minutes" : "after Dynamo:TombstoneGraceSeconds";
-        return "Enlarge the volume, or add nodes. Or find the largest folders with 'daprdynamo du', and delete what you can spare with "
-            + "'daprdynamo delete --prefix PREFIX'. Large values free their space within seconds. Deleting small ones first takes more "
-            + $"space, and can fill the disk. That space comes back {delay} if all members are up.";
+        return "Enlarge the volume, or find data to delete with 'daprdynamo du'. Adding nodes helps too. "
+            + "To delete a folder, run 'daprdynamo delete --prefix PREFIX'. Large values free their space within seconds. "
+            + $"Deleting small ones first takes more space, and can fill the disk. That space comes back {delay} if all members are up.";
     }
 }

@@ -65,7 +65,7 @@ public sealed record ClusterStatus(HealthLevel Level, IReadOnlyList<MergedProble
             from node in responding
             from problem in node.Reported ?? []
             where problem.NodeId == node.NodeId || !(isAnyConnected && IsCutOff(node))
-            select Rate(problem, isAnyServing)).ToList();
+            select isAnyServing && IsUnconfirmed(problem, responding) ? AsDisagreement(problem) : Rate(problem, isAnyServing)).ToList();
 
         // The observer's own error says more about a node than its peers' missed heartbeats.
         var downIds = nodes.Where(node => node.IsDown).Select(node => node.NodeId).ToList();
@@ -75,9 +75,9 @@ public sealed record ClusterStatus(HealthLevel Level, IReadOnlyList<MergedProble
             .Select(obstacle => Combine(obstacle, byIsObserved[true].FirstOrDefault(problem => problem.NodeId == obstacle.NodeId)));
         List<ClusterProblem> all = [.. obstacles, .. byIsObserved[false]];
 
-        // Heartbeats to a node that does not run are slow, whatever the network does.
-        var stalledIds = all.Where(problem => problem.Kind
-            is ClusterProblemKinds.ProcessStalled or ClusterProblemKinds.MemberDown or ClusterProblemKinds.SidecarUnavailable)
+        // Heartbeats to a node that does not run, or waits for a processor, are slow whatever the network does.
+        var stalledIds = all.Where(problem => problem.Kind is ClusterProblemKinds.ProcessStalled or ClusterProblemKinds.HostBusy
+            or ClusterProblemKinds.MemberDown or ClusterProblemKinds.SidecarUnavailable)
             .Select(problem => problem.NodeId).ToList();
         var fullIds = all.Where(problem => problem.Kind == ClusterProblemKinds.DiskFull).Select(problem => problem.NodeId).ToList();
         return all.Where(problem => problem.Kind switch
@@ -119,15 +119,38 @@ public sealed record ClusterStatus(HealthLevel Level, IReadOnlyList<MergedProble
     private static bool IsCutOff(NodeProblems node) =>
         HasOutage(node) || node.Reported?.Any(problem => problem.Kind == ClusterProblemKinds.MostMembersDown) == true;
 
+    /// <summary>
+    /// Whether a node lacks a quorum although no peer sees a fault in it. It may then be the survivor: the lists of nodes that have just
+    /// frozen say that all is well until the next request to them times out.
+    /// </summary>
+    private static bool IsUnconfirmed(ClusterProblem problem, List<NodeProblems> nodes) => problem.Kind == ClusterProblemKinds.NoQuorum
+        && !nodes.SelectMany(node => node.Reported ?? [])
+            .Any(other => other.NodeId == problem.NodeId && other.Kind is ClusterProblemKinds.MemberDown or ClusterProblemKinds.NotReady);
+
+    private static ClusterProblem AsDisagreement(ClusterProblem outage) => outage with
+    {
+        Severity = ProblemSeverity.Warning,
+        NodeId = null,
+        Title = "The nodes disagree about their quorum",
+        Detail = $"{outage.NodeId} reports: {outage.Detail}",
+        Impact = "Requests may fail.",
+        Remedy = "Wait a few seconds for the nodes' next reports. If this lasts, check the network between the nodes.",
+    };
+
     /// <summary>One node's outage is the cluster's only if clients have no other node to fail over to.</summary>
     private static ClusterProblem Rate(ClusterProblem problem, bool isAnyServing) =>
         problem.Severity == ProblemSeverity.Unknown || (problem.Severity == ProblemSeverity.Outage && isAnyServing)
             ? problem with { Severity = ProblemSeverity.Warning }
             : problem;
 
-    private static ClusterProblem Combine(ClusterProblem obstacle, ClusterProblem? ofPeer) => ofPeer is null
-        ? obstacle
-        : obstacle with { Impact = ofPeer.Impact, Remedy = ofPeer.Title == obstacle.Title ? ofPeer.Remedy : obstacle.Remedy };
+    /// <summary>An observer that knows a more specific cause replaces the first step of the peer's remedy.</summary>
+    private static ClusterProblem Combine(ClusterProblem obstacle, ClusterProblem? ofPeer) => ofPeer is null ? obstacle : obstacle with
+    {
+        Impact = ofPeer.Impact,
+        Remedy = ofPeer.Title == obstacle.Title
+            ? ofPeer.Remedy
+            : string.Join(' ', ProblemText.SplitSentences(ofPeer.Remedy).Skip(1).Prepend(obstacle.Remedy)),
+    };
 
     private static List<MergedProblem> Group(IEnumerable<ClusterProblem> problems) =>
     [
@@ -149,6 +172,11 @@ public sealed record ClusterStatus(HealthLevel Level, IReadOnlyList<MergedProble
             .Distinct(StringComparer.Ordinal).ToList();
         var rest = details.Count > MaxDetails ? $" And {details.Count - MaxDetails} more." : "";
         var detail = details.Count == 0 ? null : string.Join(' ', details.Take(MaxDetails)) + rest;
-        return new(worst.Kind, worst.Severity, worst.Title, [.. nodeIds.Order(StringComparer.Ordinal)], detail, worst.Impact, worst.Remedy);
+
+        // The remedies differ in the sentences that name a node.
+        var steps = worstFirst.DistinctBy(problem => problem.NodeId).Take(isClusterWide ? 1 : MaxDetails)
+            .SelectMany(problem => ProblemText.SplitSentences(problem.Remedy));
+        var remedy = string.Join(' ', steps.Distinct(StringComparer.Ordinal));
+        return new(worst.Kind, worst.Severity, worst.Title, [.. nodeIds.Order(StringComparer.Ordinal)], detail, worst.Impact, remedy);
     }
 }

@@ -45,8 +45,7 @@ internal static class MemberRules
         Title = "Not responding",
         Detail = $"{facts.NodeId} gets no response from {member.NodeId}.",
         Impact = FewerCopies,
-        Remedy = "Start the node, or repair its network. If it is permanently lost, start a new node with Dynamo:Replaces, "
-            + "or run 'daprdynamo remove NODE'.",
+        Remedy = $"Start the node, or repair its network. {ClusterRules.DescribeHowToReplace(member.NodeId)}",
     };
 
     private static ClusterProblem DescribeFaultyDisk(ClusterFacts facts, MemberResponse member) => new()
@@ -79,7 +78,7 @@ internal static class MemberRules
         Title = "Copying missing data",
         Detail = member.IsSelf ? $"{member.NodeId} lacks data of {Count(partitionCount, "partition")}." : null,
         Impact = "These copies count towards no majority.",
-        Remedy = "Keep the other replicas running. Start those that are down, or run 'daprdynamo remove NODE' if they are lost.",
+        Remedy = "Keep the other replicas running. Start those that are down, or remove them if they are lost.",
     };
 
     private static ClusterProblem DescribeNotReady(ClusterFacts facts, MemberResponse member) => new()
@@ -130,7 +129,8 @@ internal static class MemberRules
     {
         var voters = facts.Members.Members
             .Where(member => member is { IsRemoved: false, State: MemberState.Ready or MemberState.Leaving }).ToList();
-        var upCount = voters.Count(member => member.Health == MemberHealth.Up);
+        var downIds = voters.Where(member => member.Health != MemberHealth.Up).Select(member => member.NodeId).ToList();
+        var upCount = voters.Count - downIds.Count;
         return upCount * 2 >= voters.Count ? null : new()
         {
             Kind = ClusterProblemKinds.MostMembersDown,
@@ -138,7 +138,8 @@ internal static class MemberRules
             Title = "Most members are down",
             Detail = $"Responding: {upCount} of {voters.Count}.",
             Impact = "No node can join, leave or be replaced.",
-            Remedy = "Start them. If they are permanently lost, make sure that they cannot start again. Then run "
+            Remedy = $"Start {ListNodes(downIds)}, or repair their network. "
+                + "If they are permanently lost, make sure that they cannot start again. Then run "
                 + $"'daprdynamo recover --address {DescribeOwnUrl(facts)}', with --cluster-token if there is one, and add new nodes.",
         };
     }
@@ -163,7 +164,7 @@ internal static class MemberRules
             Impact = "The failure of one node makes keys unavailable.",
             Remedy = facts.IsLocalCluster
                 ? "To try out failures, add nodes with 'daprdynamo join'."
-                : "Start more nodes with the cluster's seeds. 'daprdynamo join NODE' waits for each.",
+                : "Start more nodes with the cluster's seeds. 'daprdynamo members' shows their progress.",
         };
     }
 

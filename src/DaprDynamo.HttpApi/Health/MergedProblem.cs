@@ -9,5 +9,9 @@ public sealed record MergedProblem(
     string Kind, ProblemSeverity Severity, string Title, IReadOnlyList<string> NodeIds, string? Detail, string Impact, string Remedy)
 {
     /// <summary>Returns the title with the nodes, such as "Disk nearly full: node-1 and node-2".</summary>
-    public string FormatHeadline() => NodeIds.Count == 0 ? Title : $"{Title}: {ProblemText.ListNodes(NodeIds)}";
+    public string FormatHeadline() => NodeIds.Count == 0 || IsSymptom() ? Title : $"{Title}: {ProblemText.ListNodes(NodeIds)}";
+
+    // The nodes that receive such requests are rarely their cause. After an outage, they are the survivors.
+    private bool IsSymptom() =>
+        Kind is ClusterProblemKinds.RequestsFailing or ClusterProblemKinds.RequestsSlow or ClusterProblemKinds.RequestsRejected;
 }

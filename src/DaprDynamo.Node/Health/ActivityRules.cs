@@ -43,7 +43,7 @@ internal static class ActivityRules
             Title = "Requests fail",
             Detail = $"On {facts.NodeId}, {last.Failures:N0} of {Count(last.Requests, "request")} failed in the last minute.",
             Impact = "Applications get errors, unless a retry succeeds.",
-            Remedy = "Mend the other problems first. The portal's traces and the node's log give each cause. "
+            Remedy = "Mend any other problem, or find the cause in the portal's traces and the node's log. "
                 + "If the node is overloaded, reduce the load or add nodes.",
         };
     }
@@ -59,8 +59,8 @@ internal static class ActivityRules
             Title = "Requests are rejected",
             Detail = $"{facts.NodeId} rejected {Count(last.Rejections, "request")} in the last minute.",
             Impact = "An application cannot use the cluster.",
-            Remedy = "The portal's traces and the node's log give the status. Give the caller a valid token (401) "
-                + "or the missing right (403), or slow it down (429).",
+            Remedy = "Give the caller a valid token (401) or the missing right (403), or slow it down (429). "
+                + "The portal's traces and the node's log give the status.",
         };
     }
 

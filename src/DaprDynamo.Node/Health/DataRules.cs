@@ -36,7 +36,7 @@ internal static class DataRules
         NodeId = facts.NodeId,
         Title = "Records lost",
         Detail = $"{facts.NodeId} has lost {Count(facts.UnacknowledgedLostRecords, "corrupt record")}.",
-        Impact = "No replica could restore them. The keys read as absent, backups need --allow-degraded, and the node cannot leave.",
+        Impact = "The keys read as absent, as no replica could restore them. Backups need --allow-degraded, and the node cannot leave.",
         Remedy = "Run 'daprdynamo lost-records' for the keys. Write them again, or run 'daprdynamo restore BACKUP'. "
             + "Then run 'daprdynamo lost-records --acknowledge', and check the disks.",
     };
@@ -68,7 +68,7 @@ internal static class DataRules
             Severity = ProblemSeverity.Warning,
             NodeId = facts.NodeId,
             Title = "Disk nearly full",
-            Detail = $"The volume of {facts.NodeId} is {Percent(used / size)} full, and has {Size(size - used)} left.",
+            Detail = $"The volume of {facts.NodeId} is {ProblemLimits.PercentOf(used, size)} % full, and has {Size(size - used)} left.",
             Impact = "Once it is full, the node rejects the writes that need more space.",
             Remedy = ClusterRules.DescribeHowToFreeSpace(facts),
         };
@@ -102,7 +102,7 @@ internal static class DataRules
         Title = "A transaction does not finish",
         Detail = $"A key on {facts.NodeId} has been locked for {Count((long)facts.OldestIntentAge.TotalSeconds, "second")}.",
         Impact = "Conditional writes, transactions and strong reads of its keys wait or fail.",
-        Remedy = "It ends once each of its keys has a majority, so start the members that are down. "
+        Remedy = "Start the members that are down, because each of its keys needs a majority. "
             + "If all are up, make the transactions smaller.",
     };
 
@@ -114,7 +114,7 @@ internal static class DataRules
         Title = "Missed writes are pending",
         Detail = $"{facts.NodeId} holds {Count(count, "hint")} for {ownerId}.",
         Impact = "These writes are not on all their replicas yet.",
-        Remedy = "They are delivered once the member responds and has disk space. If it is down, start or replace it.",
+        Remedy = "Wait for their delivery, which needs the member to respond and to have disk space.",
     };
 
     private static ClusterProblem DescribeOverdue(NodeFacts facts, string memberId, int count) => new()
@@ -125,6 +125,6 @@ internal static class DataRules
         Title = "Holding up the removal of deleted keys",
         Detail = $"{Count(count, "key")} on {facts.NodeId} wait for {memberId}.",
         Impact = "Deleted and expired keys fill the disks of all nodes.",
-        Remedy = "Start or repair the member. If it is permanently lost, replace it, or run 'daprdynamo remove NODE'.",
+        Remedy = $"Start or repair the member. {ClusterRules.DescribeHowToReplace(memberId)}",
     };
 }

@@ -32,9 +32,11 @@ internal static class ResourceRules
         var node = facts.Diagnostics;
 
         // While a process does not run, its fsyncs and heartbeats also take long, so they say nothing about the disk or the network.
-        ClusterProblem?[] causes = FindStall(node) is { } stall ? [stall] : [FindSlowDisk(node), .. ListSlowLinks(node)];
-        ClusterProblem?[] problems =
-            [FindSidecarOutage(node), FindLowMemory(node), FindLowDescriptors(node), .. causes, FindBusyHost(node)];
+        // On a busy host, heartbeats wait for a processor.
+        var busyHost = FindBusyHost(node);
+        var slowLinks = busyHost is null ? ListSlowLinks(node) : [];
+        ClusterProblem?[] causes = FindStall(node) is { } stall ? [stall] : [FindSlowDisk(node), .. slowLinks];
+        ClusterProblem?[] problems = [FindSidecarOutage(node), FindLowMemory(node), FindLowDescriptors(node), .. causes, busyHost];
         return problems.OfType<ClusterProblem>();
     }
 
@@ -175,7 +177,8 @@ internal static class ResourceRules
             Title = "Slow link",
             Detail = $"A heartbeat from {node.NodeId} to {peer.NodeId} takes {Milliseconds(peer.RoundTrip!.P50Ms)}.",
             Impact = SlowerRequests,
-            Remedy = "Check the network, and any proxy or Dapr sidecar on the path. Give distant nodes their own Dynamo:Zone.",
+            Remedy = "Check the CPU load at both ends, then the network and any proxy or Dapr sidecar on the path. "
+                + "Give distant nodes their own Dynamo:Zone.",
         };
     }
 

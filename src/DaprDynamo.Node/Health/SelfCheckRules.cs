@@ -20,7 +20,7 @@ internal static class SelfCheckRules
             CultureInfo.InvariantCulture,
             $"{violations.Count} since the start. The latest, at {violations.LatestAt:u}: {violations.Latest}"),
         Impact = "The operation failed instead of storing a wrong state. Further operations may fail too.",
-        Remedy = "This is a bug. Report it with the node's log, then restart the node.",
+        Remedy = "Report this bug with the node's log, then restart the node.",
     };
 
     private static ClusterProblem? FindStalledLoops(NodeFacts facts)

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text.RegularExpressions;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.HostTests.ServiceDefaults;
 using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.LocalCluster.Output;
@@ -32,8 +33,17 @@ public sealed partial class StatusCommandTests
         Assert.Equal("node-4", (await tool.WaitForProblemAsync("member-down")).GetProperty("nodeIds")[0].GetString());
         var text = (await tool.RunAsync("status")).ShouldEndWith(ExitCodes.Unhealthy).Output;
         Assert.StartsWith("Degraded", text, StringComparison.Ordinal);
-        (await tool.RunAsync("members")).ShouldSucceed();
         await Task.WhenAll(Enumerable.Range(1, 3).Select(number => WaitUntilMetricIsOneAsync(cluster, number, "dynamo_members_suspect")));
+        Assert.Contains("'daprdynamo remove node-4'", (await tool.RunAsync("status")).Output, StringComparison.Ordinal);
+        var table = "";
+        await Poll.UntilAsync(
+            async () =>
+            {
+                table = (await tool.RunAsync("members")).ShouldSucceed().Output;
+                return table.Count(character => character == '%') == 3;
+            },
+            () => $"Only the three nodes that respond must show how full their disks are. {table}");
+        Assert.DoesNotContain(UpgradeState.PreviousRelease, table, StringComparison.Ordinal);
         (await tool.RunAsync("remove", "node-4", "--yes")).ShouldSucceed();
         await tool.WaitUntilHealthyAsync();
 

@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Node.Health;
 using DaprDynamo.Portal.Live;
 using Xunit;
@@ -127,6 +128,25 @@ public sealed class ProblemRulesTests
         Assert.Equal("Unavailable: no-quorum, most-members-down, member-down node-2 node-3", cluster.Summarize());
         Assert.Contains(
             "'daprdynamo recover --address http://10.0.0.1:5081'", cluster.Merge().Problems[1].Remedy, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Remedy_has_a_command_for_each_dead_node()
+    {
+        var down = OneOfFiveDown.WithDead("node-3").WithProblems().Merge().Problems[^1];
+
+        Assert.Equal(["daprdynamo remove node-2", "daprdynamo remove node-3"], down.Remedy.Split('\'').Where((_, index) => index % 2 == 1));
+    }
+
+    [Fact]
+    public void Survivor_is_not_blamed_while_the_lists_of_frozen_nodes_are_stale()
+    {
+        var view = Three.WithDead("node-2", "node-3").Members!;
+
+        var status = Three.WithProblems("node-1", facts => facts with { Members = view, Minutes = [new(10, 10, 0)] }).Merge();
+
+        Assert.Equal(HealthLevel.Degraded, status.Level);
+        Assert.All(status.Problems, problem => Assert.DoesNotContain("node-", problem.FormatHeadline(), StringComparison.Ordinal));
     }
 
     [Fact]

@@ -28,6 +28,13 @@ public sealed class ResourceRulesTests
         AssertCauses(causes, Healthy(3).WithProcess("node-2", process => process with { HostCpuShare = share }));
 
     [Theory]
+    [InlineData(null)]
+    [InlineData("node-3")]
+    public void Saturated_host_is_not_mistaken_for_a_slow_link(string? onlyPeerId) => AssertCauses(
+        "node-2 Host CPU saturated",
+        Healthy(3).WithLinks("node-2", 80, onlyPeerId).WithProcess("node-2", process => process with { HostCpuShare = 0.97 }));
+
+    [Theory]
     [InlineData(3, 60.0)]
     [InlineData(4, 60.0)]
     [InlineData(50, 60.0)]
