@@ -42,13 +42,16 @@ public sealed record HealthReason(string Text, string Href)
 
     public ProblemSeverity Severity { get; init; }
 
-    /// <summary>The evidence and the impact, as sentences; null in the history of earlier portals.</summary>
+    /// <summary>The effect on applications, as sentences; null in the history of earlier portals.</summary>
+    public string? Impact { get; init; }
+
+    /// <summary>The evidence, as sentences. In the history of earlier portals, it is null or includes the impact.</summary>
     public string? Explanation { get; init; }
 }
 
 /// <summary>A kind of request that does not work as clients expect.</summary>
 /// <param name="Headline">What fails and where, without a final period.</param>
-/// <param name="Detail">What the requests lack, as sentences.</param>
+/// <param name="Detail">The affected requests and what they lack, as sentences.</param>
 public sealed record Impact(string Headline, string Detail);
 
 /// <summary>
@@ -101,7 +104,8 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
             new(TokenError.TrimEnd('.'), ClusterPagePath)
             {
                 Kind = ReasonKind.Fault,
-                Remedy = "Set it to the nodes' Dynamo:ClusterToken, and restart the portal. Applications are not affected.",
+                Impact = "Applications are not affected.",
+                Remedy = "Set it to the nodes' Dynamo:ClusterToken, and restart the portal.",
             },
         ]);
 
@@ -110,7 +114,7 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
         var byIsImpact = status.Problems.Where(problem => problem.Severity > ProblemSeverity.Info).ToLookup(IsImpact);
         return new(status.Level, [.. byIsImpact[false].Select(problem => ToReason(problem, cluster, errors))])
         {
-            Impacts = [.. byIsImpact[true].Select(problem => new Impact(problem.Title, $"{problem.Detail} {problem.Impact}"))],
+            Impacts = [.. byIsImpact[true].Select(problem => new Impact(problem.Title, $"{problem.Impact} {problem.Detail}"))],
         };
     }
 
@@ -118,6 +122,7 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
     private static bool IsImpact(MergedProblem problem) => problem is
     {
         Kind: ClusterProblemKinds.NoQuorum or ClusterProblemKinds.TooFewCopies or ClusterProblemKinds.NoMajority, NodeIds.Count: 0,
+        Severity: > ProblemSeverity.Warning,
     };
 
     private static HealthReason ToReason(MergedProblem problem, ClusterSnapshot cluster, RecentErrors errors)
@@ -129,7 +134,8 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
             NodeIds = problem.Kind == ClusterStatus.UnreachableKind ? [.. cluster.Nodes.Keys] : problem.NodeIds,
             ProblemKind = problem.Kind,
             Severity = problem.Severity,
-            Explanation = string.Join(' ', new[] { problem.Detail, callers, problem.Impact }.OfType<string>()),
+            Explanation = string.Join(' ', new[] { problem.Detail, callers }.OfType<string>()),
+            Impact = problem.Impact,
             Remedy = problem.Remedy,
         };
         var isPlanned = problem is { Kind: ClusterProblemKinds.MemberDown, NodeIds: [var nodeId] } && nodeId == cluster.RestartingNodeId;
@@ -138,6 +144,7 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
             Text = $"Restarting as planned: {cluster.RestartingNodeId}",
             Kind = ReasonKind.PlannedRestart,
             Explanation = null,
+            Impact = null,
             Remedy = "The rolling restart continues when the node is ready again.",
         };
     }

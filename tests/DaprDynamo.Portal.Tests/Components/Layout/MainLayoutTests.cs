@@ -1,5 +1,8 @@
 using Bunit;
 using DaprDynamo.Portal.Components.Layout;
+using DaprDynamo.Portal.Components.Pages.Overview;
+using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.Portal.Tests.Live.Health;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Components.Layout;
@@ -13,6 +16,26 @@ public sealed class MainLayoutTests : PortalTestContext
     {
         Cluster.Update(cluster => cluster with { Ring = cluster.Ring! with { ClusterName = name } });
         Assert.Equal(count, Render<ClusterName>().FindAll(".cluster-name").Count);
+    }
+
+    [Fact]
+    public void Header_and_banner_agree_in_every_render()
+    {
+        var healthy = Cluster.Current;
+        var layout = Render<MainLayout>(parameters => parameters.Add<OverviewPage>(it => it.Body));
+        HashSet<(bool, bool)> seen = [];
+        layout.OnMarkupUpdated += (_, _) => seen.Add(ReadAlarms());
+
+        Cluster.Update(_ => healthy.WithDead("node-3").WithProblems());
+        layout.WaitForState(() => ReadAlarms() == (true, true));
+        Cluster.Update(_ => healthy);
+        layout.WaitForState(() => ReadAlarms() == (false, false));
+
+        layout.WaitForAssertion(() => Assert.Equal([(false, false), (true, true)], seen.Order()));
+
+        (bool Header, bool Banner) ReadAlarms() => (
+            layout.Markup.Contains("Cluster health: Degraded", StringComparison.Ordinal),
+            layout.Markup.Contains("statement reason", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -9,6 +9,8 @@ namespace DaprDynamo.Portal.Tests.Components.Layout;
 
 public sealed class OutageNoticeTests : PortalTestContext
 {
+    public OutageNoticeTests() => RenderTree.Add<LiveHealth>();
+
     [Fact]
     public void Error_and_time_of_the_last_update_are_separate_sentences()
     {

@@ -1,6 +1,7 @@
 using Bunit;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Telemetry;
+using DaprDynamo.Portal.Components.Layout;
 using DaprDynamo.Portal.Components.Pages.Overview;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
@@ -15,7 +16,11 @@ namespace DaprDynamo.Portal.Tests.Components.Pages.Overview;
 
 public sealed class OverviewPageTests : PortalTestContext
 {
-    public OverviewPageTests() => Render<MudPopoverProvider>();
+    public OverviewPageTests()
+    {
+        Render<MudPopoverProvider>();
+        RenderTree.Add<LiveHealth>();
+    }
 
     [Fact]
     public void Overview_shows_a_connecting_message_before_the_first_response()
@@ -166,6 +171,41 @@ public sealed class OverviewPageTests : PortalTestContext
         Assert.Equal(["impact", "reason", "reason", "stop-check"], statements.Select(statement => statement.ClassList[1]));
         Assert.Contains("daprdynamo recover", statements[1].TextContent, StringComparison.Ordinal);
         Assert.Equal([false, false, true, false], statements.Select(statement => statement.Closest("details:not([open])") is not null));
+    }
+
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(2, 0)]
+    [InlineData(0, 1)]
+    [InlineData(0, 3)]
+    public void Banner_is_short_until_it_is_unfolded(int deadCount, int fullCount)
+    {
+        string[] ids = ["node-1", "node-2", "node-3"];
+        Cluster.Update(cluster => ids[..fullCount]
+            .Aggregate(cluster.WithDead(ids[..deadCount]), (all, id) => all.With(id, member => member with { Disk = MemberDisk.Full }))
+            .WithProblems());
+
+        var reason = Open("").Find(".safety .reason");
+
+        var shown = reason.QuerySelectorAll("h2, p").Where(line => line.Closest("details") is null).ToList();
+        Assert.Equal(3, shown.Count);
+        Assert.InRange(shown.Sum(line => line.TextContent.Split(' ', StringSplitOptions.RemoveEmptyEntries).Length), 10, 35);
+        Assert.NotEmpty(reason.QuerySelectorAll("details code"));
+        Assert.All(
+            reason.QuerySelectorAll("code"), code => Assert.Equal(code.TextContent, code.ParentElement!.GetAttribute("data-copies-text")));
+    }
+
+    [Theory]
+    [InlineData(null, "–", "Good")]
+    [InlineData(89, "89 %", "Good")]
+    [InlineData(90, "90 %", "Warn")]
+    public void Node_table_shows_how_full_a_disk_is(int? percent, string text, string tone)
+    {
+        Cluster.Update(cluster => cluster.With("node-1", member => member with { DiskUsedPercent = percent }));
+
+        var page = Open("");
+
+        Assert.Equal((text, tone), (page.Find(".nodes .disk").TextContent, page.Find(".nodes .state-mark").GetAttribute("data-tone")));
     }
 
     [Fact]
