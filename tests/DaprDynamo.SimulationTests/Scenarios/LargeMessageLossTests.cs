@@ -68,6 +68,20 @@ public sealed class LargeMessageLossTests : IDisposable
         Assert.Empty(FindNodesWithBrokenLinks());
     }
 
+    [Fact]
+    public void Node_with_only_one_peer_does_not_blame_itself()
+    {
+        _scenario.PreferenceList[1].Crash();
+        _scenario.PreferenceList[2].Crash();
+        var lossy = _scenario.PreferenceList[0];
+        _scenario.Run(TimeSpan.FromSeconds(10));
+        _scenario.Cluster.Network.Conditions.LoseLargeMessages((_, to) => to == lossy.NodeId);
+
+        FailAndRetry(WriteKey.Put(Scenario.SomeKey, null, LargeValue, VersionVector.Empty));
+
+        Assert.False(NonReplica.Engine!.Admin.GetHealth(NonReplica.NodeId)!.HasBrokenLink);
+    }
+
     private OperationResult FailAndRetry(KeyOperation operation)
     {
         Assert.False(_scenario.Execute(NonReplica, operation).IsFinal);
