@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.ServiceDefaults.Refusals;
 using Microsoft.AspNetCore.Http;
 
@@ -52,7 +53,7 @@ public abstract record HttpProblem(int Status, string Type, string Detail)
 
     /// <summary>
     /// The latest problem that this host created for the current request, for the request's trace; null if there is none. Ordinary
-    /// results (404, 409 and 412) are not remembered.
+    /// results (404, 409 and 412) are not remembered, except failed patches.
     /// </summary>
     public static HttpProblem? Current => Activity.Current?.GetCustomProperty(nameof(HttpProblem)) as HttpProblem;
 
@@ -96,7 +97,8 @@ public abstract record HttpProblem(int Status, string Type, string Detail)
     /// <param name="requestId">The value of <c>traceId</c> if there is no current trace.</param>
     protected internal ReadOnlyMemory<byte> ToJson(string? requestId = null)
     {
-        if (Status is not (StatusCodes.Status404NotFound or StatusCodes.Status409Conflict or StatusCodes.Status412PreconditionFailed))
+        var isResult = Status is StatusCodes.Status404NotFound or StatusCodes.Status409Conflict or StatusCodes.Status412PreconditionFailed;
+        if (!isResult || Type == ProblemTypes.PatchFailed)
         {
             // The activity outlives the response, and the callback may refer to the request's values.
             Activity.Current?.SetCustomProperty(nameof(HttpProblem), this with { WriteExtraJsonProperties = null });

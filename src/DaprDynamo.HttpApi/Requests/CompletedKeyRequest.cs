@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.HttpApi.Problems;
 using DaprDynamo.ServiceDefaults.Credentials;
@@ -18,8 +19,14 @@ public readonly record struct CompletedKeyRequest(HttpContext Context, string Op
     /// <summary>Whether the request failed (5xx) or was rejected (401, 403 or 429).</summary>
     public bool IsError => ResponseStatuses.IsError(Status);
 
-    /// <summary>The problem that this host sent for an error; null if there was no error, or another host created the response.</summary>
-    public HttpProblem? Error => IsError && HttpProblem.Current is { } problem && problem.Status == Status ? problem : null;
+    /// <summary>
+    /// The problem that this host sent for an error, or for a failed patch, whose status does not give the reason. Null otherwise, and if
+    /// another host created the response.
+    /// </summary>
+    public HttpProblem? Error =>
+        HttpProblem.Current is { } problem && problem.Status == Status && (IsError || problem.Type == ProblemTypes.PatchFailed)
+            ? problem
+            : null;
 
     /// <summary>Whether the request is a list, a watch, a delete by prefix or a batch.</summary>
     public bool IsForManyKeys =>

@@ -143,7 +143,9 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
 
         if (hasOwnKey && operation is not WriteKey { IsLinearizable: true })
         {
-            return new(null, Problem.BadRequest($"'{KeyApi.IdempotencyKeyProperty}' is valid only on conditional writes and overwrites."));
+            return new(
+                null,
+                Problem.BadRequest($"'{KeyApi.IdempotencyKeyProperty}' is valid only on conditional writes, overwrites and patches."));
         }
 
         var (parsed, rejection) = operation is WriteKey write

@@ -178,6 +178,18 @@ public sealed class RequestViewTests(RequestViewTests.ThreeNodes nodes) : IClass
         Assert.Equal((403, "secret", problem.GetProperty("detail").GetString()), (rejected.HttpStatus, rejected.Key, rejected.Error));
     }
 
+    [Fact]
+    public async Task Trace_of_a_failed_patch_has_its_reason()
+    {
+        using var patch = new StringContent("""[{"op":"increment","path":"","value":-1,"min":0}]""", null, "application/json-patch+json");
+        using var response = await Node.Http.PatchAsync(new Uri("/v1/stock?create=true", UriKind.Relative), patch);
+        var problem = await response.Content.ReadFromJsonAsync<JsonElement>();
+
+        var failed = Assert.Single(await WaitForEventsAsync(Node, problem.GetProperty("traceId").GetString()!));
+
+        Assert.Equal((409, problem.GetProperty("detail").GetString()), (failed.HttpStatus, failed.Error));
+    }
+
     private static string BatchOfReads(int count) =>
         JsonSerializer.Serialize(new { operations = Enumerable.Range(0, count).Select(number => new { get = $"k{number}" }) });
 

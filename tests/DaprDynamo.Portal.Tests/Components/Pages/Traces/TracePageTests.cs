@@ -52,6 +52,15 @@ public sealed class TracePageTests()
     }
 
     [Fact]
+    public void Chart_accounts_for_the_time_outside_the_operation()
+    {
+        var (nodeId, request) = TestRequests.Forwarded().NodeReports[0];
+        Traces.Add(nodeId, [request with { HttpDurationMs = request.DurationMs + 65 }]);
+
+        Assert.Contains("65 ms", RenderPage(TestRequests.TraceId).Find(".legend .http").TextContent, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Page_for_an_unknown_trace_ID_suggests_a_query_to_search_the_logs()
     {
         var page = RenderPage("my-own-id");
