@@ -21,6 +21,7 @@ public sealed class ImportFile : IAsyncDisposable
     // The copy of an input that cannot be read twice; otherwise null.
     private readonly Stream? _copy;
 
+    private readonly List<byte?> _tags = [];
     private FileEvidence _evidence = new();
 
     // One bit per record, which is set if an earlier record has the same key.
@@ -37,15 +38,18 @@ public sealed class ImportFile : IAsyncDisposable
     /// <summary>What the file contains.</summary>
     public ImportCheck Check { get; private set; } = null!;
 
+    /// <summary>The tags of the valid entries that have one.</summary>
+    public IEnumerable<byte> Tags => _tags.Where((_, index) => !_duplicates[index]).OfType<byte>();
+
     /// <summary>Reads and checks a whole file.</summary>
     /// <param name="input">The file or pipe. The caller disposes of it after the result.</param>
     /// <param name="options">How to read the file.</param>
     /// <param name="onProgress">Called after each record with the number of records so far.</param>
-    /// <param name="onEntry">Called with every valid entry, but also with duplicates, and again in each repeated check.</param>
+    /// <param name="tagOf">Computes <see cref="Tags"/>, with which a caller can count kinds of entries without another pass.</param>
     /// <exception cref="ImportException">The file cannot be read to its end. Invalid records cause no exception.</exception>
     /// <exception cref="IOException">The file could not be read, or a temporary file could not be written.</exception>
     public static async Task<ImportFile> CheckAsync(
-        Stream input, ImportOptions options, Action<long>? onProgress = null, Action<Entry>? onEntry = null,
+        Stream input, ImportOptions options, Action<long>? onProgress = null, Func<Entry, byte?>? tagOf = null,
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(input);
@@ -54,17 +58,17 @@ public sealed class ImportFile : IAsyncDisposable
         try
         {
             var firstPass = new RecordReader(input, options, file._evidence, file._checkedAt, file._copy);
-            file.Check = await file.ReadAndCheckAsync(firstPass, onProgress, onEntry, cancellationToken);
+            file.Check = await file.ReadAndCheckAsync(firstPass, onProgress, tagOf, cancellationToken);
             if (file._evidence.Quotes.LiteralLine is not null)
             {
                 // The first pass has stopped early, and its other evidence comes from cells that it has misread.
                 file._evidence = new() { Quotes = file._evidence.Quotes };
-                file.Check = await file.ReadAndCheckAsync(file.Rewind(), onProgress, onEntry, cancellationToken);
+                file.Check = await file.ReadAndCheckAsync(file.Rewind(), onProgress, tagOf, cancellationToken);
             }
 
             if (file._evidence.HasLateEvidence)
             {
-                file.Check = await file.ReadAndCheckAsync(file.Rewind(), onProgress, onEntry, cancellationToken);
+                file.Check = await file.ReadAndCheckAsync(file.Rewind(), onProgress, tagOf, cancellationToken);
             }
 
             return file;
@@ -114,13 +118,14 @@ public sealed class ImportFile : IAsyncDisposable
     }
 
     private async Task<ImportCheck> ReadAndCheckAsync(
-        RecordReader reader, Action<long>? onProgress, Action<Entry>? onEntry, CancellationToken cancellationToken)
+        RecordReader reader, Action<long>? onProgress, Func<Entry, byte?>? tagOf, CancellationToken cancellationToken)
     {
         using var keys = new DuplicateFinder(_options.TemporaryDirectory);
         var preview = new List<(int Index, Entry Entry)>();
         var firstProblems = new SortedList<int, ImportMessage>();
         var recordCount = 0;
         var invalidCount = 0L;
+        _tags.Clear();
         await foreach (var (position, entry, problem) in reader.ReadAsync(cancellationToken))
         {
             if (entry is null)
@@ -130,11 +135,15 @@ public sealed class ImportFile : IAsyncDisposable
             else
             {
                 keys.Add(entry.Key, recordCount, position);
-                onEntry?.Invoke(entry);
                 if (preview.Count < ImportCheck.MaxPreviewEntries)
                 {
                     preview.Add((recordCount, entry));
                 }
+            }
+
+            if (tagOf is not null)
+            {
+                _tags.Add(entry is null ? null : tagOf(entry));
             }
 
             recordCount = checked(recordCount + 1);

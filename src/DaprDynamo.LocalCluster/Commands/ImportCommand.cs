@@ -64,7 +64,7 @@ internal static class ImportCommand
             return await KeyProgress.ShowAsync(
                 run.Terminal,
                 "Checking the file",
-                progress => ImportFile.CheckAsync(input, options, progress.Report, onEntry: null, run.Stopping),
+                progress => ImportFile.CheckAsync(input, options, progress.Report, tagOf: null, run.Stopping),
                 run.Stopping);
         }
         catch (ImportException unreadable)

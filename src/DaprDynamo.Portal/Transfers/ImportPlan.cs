@@ -35,18 +35,13 @@ public sealed record ImportPlan(
         UploadedFile file, ImportForm form, string temporaryDirectory, CancellationToken cancellationToken)
     {
         // The checked file needs no disposal, because it makes no copy of a stream that can seek.
-        var hasOwnedKeys = false;
         var data = await ImportFile.CheckAsync(
             file.Content, form.ToOptions(file.Name, temporaryDirectory), onProgress: null,
-            entry => hasOwnedKeys |= OwnerOf(entry) is not null, cancellationToken);
+            static entry => (byte?)OwnerOf(entry), cancellationToken);
         var plan = new ImportPlan(Describe("import", file, form.Prefix), data.Check, null, data.ReadEntriesAsync);
-        if (hasOwnedKeys)
+        foreach (var owner in data.Tags)
         {
-            // The check cannot count them, because it knows only at its end which records are valid.
-            await foreach (var entry in data.ReadEntriesAsync(cancellationToken))
-            {
-                plan.Owned.Add(OwnerOf(entry));
-            }
+            plan.Owned.Add((KeyOwner)owner);
         }
 
         return plan;

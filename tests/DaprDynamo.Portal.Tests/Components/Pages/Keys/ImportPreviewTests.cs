@@ -1,3 +1,4 @@
+using System.Text;
 using Bunit;
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Portal.Components.Pages.Keys.Transfers;
@@ -30,5 +31,27 @@ public sealed class ImportPreviewTests : PortalTestContext
         Assert.Equal(time, preview.Find("time").TextContent);
         Assert.Equal(!isConsistent, preview.Find("p").TextContent.Contains("not consistent", StringComparison.Ordinal));
         Assert.Equal(isConsistent ? [] : [Reason], preview.FindAll("li").Select(static item => item.TextContent));
+    }
+
+    [Fact]
+    public async Task File_with_owned_keys_is_read_once()
+    {
+        await using var file = new CountingStream("""{"key":"locks/a","value":1}""");
+
+        var plan = await ImportPlan.CreateAsync(new("a.jsonl", file, IsBackup: false, () => { }), new(), Path.GetTempPath(), default);
+
+        Assert.Equal((1, file.Length), (Assert.Single(plan.Owned.CountByOwner).Value, file.ReadBytes));
+    }
+
+    private sealed class CountingStream(string text) : MemoryStream(Encoding.UTF8.GetBytes(text))
+    {
+        internal long ReadBytes { get; private set; }
+
+        public override int Read(byte[] buffer, int offset, int count)
+        {
+            var read = base.Read(buffer, offset, count);
+            ReadBytes += read;
+            return read;
+        }
     }
 }
