@@ -14,6 +14,16 @@ namespace DaprDynamo.Portal.Tests.Components.Pages.Traces;
 public sealed class TracePageTests()
     : PortalTestContext(services => services.AddSingleton(new PortalOptions { SeqUrl = "http://localhost:5341" }))
 {
+    [Theory]
+    [InlineData(3, "2 of 3 responded")]
+    [InlineData(1, "1; with fallbacks or new owners, 2 nodes responded")]
+    public void Trace_never_says_that_more_replicas_responded_than_exist(int replicas, string text)
+    {
+        Traces.Add("node-1", [TestRequests.Put(1) with { Replicas = replicas, Answered = ["node-1", "node-2"] }]);
+
+        Assert.Contains(text, RenderPage(TestRequests.TraceId).Markup, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Trace_shows_every_call_with_details()
     {
