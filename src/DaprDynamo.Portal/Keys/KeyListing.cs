@@ -23,12 +23,12 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
     // The page size if the listing compares replicas. It is smaller, because each key then costs one request per replica.
     private const int ReplicaComparisonPageSize = 50;
 
-    private readonly ChangeNotifier _subscribers = new();
-    private readonly StaleRanges _stale = new();
+    // Any more ranges are replaced by one that spans them all, which only causes more reading.
+    private const int MaxStaleRanges = 1000;
 
-    // Where the last reread of each kind ended. The next one continues there, so that busy ranges do not starve later ones.
-    private readonly Dictionary<RereadKind, string> _rereadUpTo = [];
+    private readonly ChangeNotifier _subscribers = new();
     private readonly HashSet<string> _prefixMatches = new(StringComparer.Ordinal);
+    private HashSet<KeyRange> _stale = [];
     private ListedKeys _current = new();
     private CancellationTokenSource? _loadCancellation;
     private int _pauseAtCount = KeysLoadedBeforeAutoPause;
@@ -38,18 +38,14 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
     private bool _prefersSeek;
     private int _scanNumber;
 
-    private enum RereadKind
-    {
-        Visible,
-        Renewals,
-        Hidden,
-    }
+    // Where the last reread of visible rows ended. The next one continues there, so that busy ranges do not starve later ones.
+    private string _rereadUpTo = "";
 
     /// <summary>The keys and the progress. The instance changes only if something that a page shows has changed.</summary>
     internal ListedKeys Current => _current;
 
     /// <summary>Whether any loaded range waits for a reread, even if it is not visible.</summary>
-    internal bool HasStaleRanges => _stale.Within([_current.LoadedRange]).Count > 0;
+    internal bool HasStaleRanges => FindStale([_current.LoadedRange]).Count > 0;
 
     /// <inheritdoc/>
     public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
@@ -69,7 +65,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
         _pauseAtKey = null;
         _prefersSeek = prefersSeek;
         _stale.Clear();
-        _rereadUpTo.Clear();
+        _rereadUpTo = "";
         var remaining = _current.Keys.Where(listed => !listed.IsFolder() && query.Accepts(listed) && query.FolderOf(listed.Key) is null);
         return ScanAsync(new() { Query = query, Keys = query.DivergentReplicasOnly ? [] : [.. remaining] });
     }
@@ -78,6 +74,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
     internal Task ReloadAsync()
     {
         _pauseAtKey = _current.State == ListingState.Paused ? _current.ScannedUpTo : _pauseAtKey;
+        _stale.Clear();
         return ScanAsync(new() { Query = _current.Query, Keys = _current.Keys, IsSeek = _current.IsSeek, IsReload = true });
     }
 
@@ -99,39 +96,35 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
         }
     }
 
-    /// <summary>Marks the ranges of changed keys as stale. Do not call it during a reread, which may remove a listed folder.</summary>
+    /// <summary>Marks the ranges of changed keys as stale. Do not call it during a reread, which would clear the new marks.</summary>
     /// <param name="changes">Each changed key, with whether it has a value.</param>
     internal void Invalidate(IReadOnlyDictionary<string, bool> changes)
     {
-        var prefix = _current.Query.Prefix;
-        foreach (var entry in changes.Select(change => _current.FindEntryAffectedBy(change.Key, change.Value)).OfType<string>())
+        var entries = changes.Select(change => _current.FindEntryAffectedBy(change.Key, change.Value)).OfType<string>();
+        _stale.UnionWith(entries.Select(entry => KeyRange.Around(entry, _current.Query.Prefix)));
+        if (_stale.Count > MaxStaleRanges)
         {
-            _stale.Add(KeyRange.Around(entry, prefix));
+            _stale = [_stale.Aggregate(static (one, other) => one.Span(other))];
         }
     }
 
     /// <summary>Reads the stale ranges among the visible rows again. A range that cannot be read stays stale.</summary>
     /// <param name="visible">The keys and folders that are on or near the screen.</param>
-    /// <param name="isThorough">
-    /// Whether to also read a page of the visible expiries, whose renewal causes no event, and a page of the hidden stale ranges.
-    /// </param>
+    /// <param name="isThorough">Whether to also read a page of the hidden stale ranges, which the count of keys depends on.</param>
     /// <returns>Whether the visible rows are current.</returns>
     internal async Task<bool> RereadAsync(IReadOnlySet<string> visible, bool isThorough, CancellationToken cancellationToken)
     {
-        var due = FindVisibleStaleRanges();
         try
         {
-            for (var page = 0; page < MaxPagesPerReread && due.Count > 0; page++)
+            for (var page = 0; page < MaxPagesPerReread && FindDue() is { Count: > 0 } due; page++)
             {
-                await RereadPageAsync(RereadKind.Visible, due, readsFullPage: page > 0, cancellationToken);
-                due = FindVisibleStaleRanges();
+                var ahead = due.Select(new KeyRange(_rereadUpTo, UpTo: null).Intersect).Where(range => !range.IsEmpty).ToList();
+                _rereadUpTo = await RereadPageAsync(ahead.Count > 0 ? ahead : due, readsFullPage: page > 0, cancellationToken);
             }
 
-            if (isThorough)
+            if (isThorough && FindStale([_current.LoadedRange]) is { Count: > 0 } hidden)
             {
-                await RereadPageAsync(RereadKind.Renewals, FindVisibleExpiries(), readsFullPage: false, cancellationToken);
-                await RereadPageAsync(RereadKind.Hidden, _stale.Within([_current.LoadedRange]), readsFullPage: true, cancellationToken);
-                due = FindVisibleStaleRanges();
+                await RereadPageAsync(hidden, readsFullPage: true, cancellationToken);
             }
         }
         catch (DaprDynamoException)
@@ -139,60 +132,49 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
             // The next call tries again.
         }
 
-        return due.Count == 0;
+        return FindDue().Count == 0;
 
-        List<KeyRange> FindVisibleStaleRanges() => _stale.Within(_current.FindRangesAround(visible));
-
-        List<KeyRange> FindVisibleExpiries() =>
-        [
-            .. _current.Keys.Where(listed => listed.ExpiresAt is not null && visible.Contains(listed.Key))
-                .Where(listed => _current.LoadedRange.Contains(listed.Key))
-                .Select(listed => KeyRange.Around(listed.Key, _current.Query.Prefix)),
-        ];
+        List<KeyRange> FindDue() => FindStale(_current.FindRangesAround(visible));
     }
 
-    /// <summary>Reads one page, from the start of the next of some ranges, and replaces the entries that the page covers.</summary>
-    /// <param name="readsFullPage">False to request only as many entries as the ranges probably have. Each folder costs a seek.</param>
-    private async Task RereadPageAsync(RereadKind kind, List<KeyRange> due, bool readsFullPage, CancellationToken cancellationToken)
-    {
-        if (due.Count == 0)
-        {
-            return;
-        }
+    private List<KeyRange> FindStale(IEnumerable<KeyRange> within) =>
+        [.. within.SelectMany(range => _stale.Select(range.Intersect)).Where(static part => !part.IsEmpty)];
 
-        var rest = new KeyRange(_rereadUpTo.GetValueOrDefault(kind, ""), UpTo: null);
-        var ahead = due.Select(rest.Intersect).Where(range => !range.IsEmpty).ToList();
-        var span = (ahead.Count > 0 ? ahead : due).Aggregate((one, other) => one.Span(other));
+    /// <summary>Reads one page, from the start of the first of some ranges, and replaces the entries that the page covers.</summary>
+    /// <param name="readsFullPage">False to request only as many entries as the ranges probably have. Each folder costs a seek.</param>
+    /// <returns>The position at which to continue; empty to start again at the first range.</returns>
+    private async Task<string> RereadPageAsync(List<KeyRange> due, bool readsFullPage, CancellationToken cancellationToken)
+    {
+        var span = due.Aggregate((one, other) => one.Span(other));
         var expectedCount = _current.Keys.Count(listed => span.Contains(listed.Key)) + due.Count;
         var limit = readsFullPage ? KeyPageReader.PageSize : Math.Min(expectedCount, KeyPageReader.PageSize);
-        var (start, scanNumber, staleVersion) = (_current, _scanNumber, _stale.Version);
+        var (start, scanNumber) = (_current, _scanNumber);
         var page = await pages.ReadAsync(start.Scope, span.After, limit, cancellationToken);
         if (scanNumber != _scanNumber)
         {
             // A scan has started since, and may already have newer keys.
-            return;
+            return "";
         }
 
         var read = new KeyRange(span.After, page.Next).Intersect(start.LoadedRange);
-        var isSpanRead = !span.Except(read).Any();
-        _rereadUpTo[kind] = isSpanRead ? "" : read.UpTo ?? "";
-        RemoveStaleRanges(read, page, staleVersion);
+        RemoveStaleRanges(read, page);
 
         // A page that starts within a folder can list that folder, which sorts before the page's start.
         var listed = page.Keys is [var first, ..] && first.IsFolder() && span.After.StartsWith(first.Key, StringComparison.Ordinal)
             ? _current.WithRange(_current.RangeEndingAt(first.Key), page)
             : _current;
         Publish(listed.WithRange(read, page));
+        return span.Except(read).Any() ? read.UpTo ?? "" : "";
     }
 
-    private void RemoveStaleRanges(KeyRange read, KeysResponse page, long staleVersion)
+    private void RemoveStaleRanges(KeyRange read, KeysResponse page)
     {
         if (page.MissingPartitions.Count > 0)
         {
             return;
         }
 
-        _stale.Remove(read, staleVersion);
+        _stale = [.. _stale.SelectMany(range => range.Except(read))];
 
         // A page can end among the deleted keys of a folder, which then sorts within the page, but may still have later keys.
         if (page.Next is { } end && read.Contains(end) && _current.Query.FolderOf(end) is { } folder && folder != end)
@@ -240,10 +222,8 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
         var pageSize = query.DivergentReplicasOnly ? ReplicaComparisonPageSize : KeyPageReader.PageSize;
         while (_current.State == ListingState.Reading)
         {
-            var (after, staleVersion) = (_current.ScannedUpTo, _stale.Version);
-            var page = await pages.ReadAsync(query, after, pageSize, cancellationToken);
+            var page = await pages.ReadAsync(query, _current.ScannedUpTo, pageSize, cancellationToken);
             var accepted = await FilterAsync(query, page.Keys, cancellationToken);
-            _stale.Remove(new(after, page.Next), staleVersion);
             Publish(WithPage(_current, page, accepted));
         }
     }

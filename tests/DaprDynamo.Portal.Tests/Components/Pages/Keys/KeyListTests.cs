@@ -39,12 +39,14 @@ public sealed class KeyListTests : PortalTestContext
         list.WaitForAssertion(() => Assert.Equal(["cart/1", "cart/2", "user/1"], Names(list)));
     }
 
-    [Fact]
-    public void Expiry_that_was_extended_without_an_event_is_read_again_when_it_passes()
+    [Theory]
+    [InlineData("")]
+    [InlineData("art")]
+    public void Expiry_that_was_extended_without_an_event_is_read_again_when_it_passes(string search)
     {
         _keys.All[0] = _keys.All[0] with { ExpiresAt = DateTimeOffset.UtcNow };
         _watches.RejectsWatches = true;
-        var list = RenderList(KeyQuery.All);
+        var list = RenderList(new KeyQuery { Search = search });
         _keys.All[0] = _keys.All[0] with { ExpiresAt = new(2099, 1, 2, 3, 4, 5, TimeSpan.Zero) };
         list.WaitForAssertion(() => Assert.Contains("2099", list.Find(".expiry").TextContent, StringComparison.Ordinal));
     }
