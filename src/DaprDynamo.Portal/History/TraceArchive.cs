@@ -58,16 +58,19 @@ internal sealed class TraceArchive : IDisposable
     internal async Task<IReadOnlyList<RequestTrace>> ReadAsync(
         TimeRange range, bool isErrorsOnly, Func<RequestTrace, bool> filter, int limit, CancellationToken cancellationToken)
     {
-        var found = _log.Read(trace => range.Contains(trace.At) && (trace.IsError || !isErrorsOnly) && filter(trace), limit);
+        var found = _log.Read(trace => range.Contains(trace.At) && (trace.IsError || !isErrorsOnly) && Matches(trace), limit);
         foreach (var kind in isErrorsOnly ? ErrorKinds : AllKinds)
         {
             // Once the limit is reached, only traces newer than the oldest one found can change the result.
             var remaining = found.Count == limit ? range with { From = found[^1].At } : range;
-            var stored = await ScanAsync(kind, remaining, filter, limit, cancellationToken);
+            var stored = await ScanAsync(kind, remaining, Matches, limit, cancellationToken);
             found = [.. Combine(found, stored).OrderByDescending(trace => trace.At).Take(limit)];
         }
 
-        return found;
+        return [.. found.Select(Restrict)];
+
+        // A filter that saw hidden keys would reveal them through its matches.
+        bool Matches(RequestTrace trace) => filter(Restrict(trace));
     }
 
     /// <summary>Returns the traces that have a W3C trace ID, oldest first.</summary>
@@ -75,7 +78,7 @@ internal sealed class TraceArchive : IDisposable
     {
         var recent = _log.Find(traceId);
         var entries = await _database.ReadAsync(table => table.FindByTraceId(traceId, MaxTracesPerTraceId), cancellationToken) ?? [];
-        return [.. Combine(recent, Decode(entries, _cluster.Current.Scope)).OrderBy(trace => trace.At)];
+        return [.. Combine(recent, Decode(entries)).Select(Restrict).OrderBy(trace => trace.At)];
     }
 
     private static NewEntry ToEntry(SelectedTrace selected)
@@ -103,12 +106,12 @@ internal sealed class TraceArchive : IDisposable
     private static (string NodeId, long Sequence, long Ticks, string? TraceId) IdentityOf(TracePart report) =>
         (report.NodeId, report.Request.Sequence, report.Request.At.UtcTicks, report.Request.TraceId);
 
-    // Stored traces get negative IDs, which cannot collide with those that the log assigns. They may be from a wider scope.
-    private static IEnumerable<RequestTrace> Decode(IEnumerable<StoredEntry> entries, KeyScope scope) =>
+    // Stored traces get negative IDs, which cannot collide with those that the log assigns.
+    private static IEnumerable<RequestTrace> Decode(IEnumerable<StoredEntry> entries) =>
         from entry in entries
         let reports = HistoryJson.Decode<TracePart[]>(entry.Body)
         where reports is { Length: > 0 }
-        select scope.Restrict(new RequestTrace { Id = -entry.Id, NodeReports = [.. reports] });
+        select new RequestTrace { Id = -entry.Id, NodeReports = [.. reports] };
 
     /// <summary>Combines two sets of traces. If both have a request, the stored version is used only if it has more reports.</summary>
     private static List<RequestTrace> Combine(IReadOnlyList<RequestTrace> known, IEnumerable<RequestTrace> stored)
@@ -129,6 +132,8 @@ internal sealed class TraceArchive : IDisposable
         return combined;
     }
 
+    private RequestTrace Restrict(RequestTrace trace) => _cluster.Current.Scope.Restrict(trace);
+
     private async Task<List<RequestTrace>> ScanAsync(
         EntryKind kind, TimeRange range, Func<RequestTrace, bool> filter, int limit, CancellationToken cancellationToken)
     {
@@ -142,7 +147,7 @@ internal sealed class TraceArchive : IDisposable
                 table =>
                 {
                     var entries = table.Read(kind, range.From, before, PageSize, belowId);
-                    return new DecodedPage(entries, [.. Decode(entries, _cluster.Current.Scope)]);
+                    return new DecodedPage(entries, [.. Decode(entries)]);
                 },
                 cancellationToken);
 

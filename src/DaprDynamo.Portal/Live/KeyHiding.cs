@@ -27,6 +27,15 @@ internal static class KeyHiding
         ],
     };
 
+    /// <summary>Applies a scope to a snapshot's stored data, which may have been read while the scope was wider.</summary>
+    /// <param name="previous">The previous result. Its unchanged parts are reused, because pages compare them by reference.</param>
+    internal static PortalSnapshot Restrict(this KeyScope scope, PortalSnapshot next, PortalSnapshot previous) => next with
+    {
+        Cluster = scope.Equals(next.Cluster.Scope) ? next.Cluster : next.Cluster with { Scope = scope },
+        Hot = scope.Restrict(next.Hot),
+        Traces = scope.IsAll ? next.Traces : Restrict(scope, next.Traces, scope.Equals(previous.Cluster.Scope) ? previous.Traces : []),
+    };
+
     internal static RequestTrace Restrict(this KeyScope scope, RequestTrace trace) => scope.IsAll
         ? trace
         : trace with { NodeReports = [.. trace.NodeReports.Select(report => report with { Request = scope.Restrict(report.Request) })] };
@@ -72,6 +81,19 @@ internal static class KeyHiding
         Settings = report.Settings.Where(static each => !each.Key.StartsWith(ClientSettings, StringComparison.OrdinalIgnoreCase))
             .ToDictionary(StringComparer.Ordinal),
     };
+
+    // A trace gets a new ID whenever it changes, and IDs ascend, so the last one identifies the log's content.
+    private static IReadOnlyList<RequestTrace> Restrict(
+        KeyScope scope, IReadOnlyList<RequestTrace> traces, IReadOnlyList<RequestTrace> restricted)
+    {
+        if (traces.Count == restricted.Count && (traces.Count == 0 || traces[^1].Id == restricted[^1].Id))
+        {
+            return restricted;
+        }
+
+        var restrictedById = restricted.ToDictionary(static trace => trace.Id);
+        return [.. traces.Select(trace => restrictedById.GetValueOrDefault(trace.Id) ?? scope.Restrict(trace))];
+    }
 
     private static HotListResponse Restrict(KeyScope scope, HotListResponse list) =>
         list with { Items = [.. list.Items.Where(item => scope.Allows(item.Name))] };

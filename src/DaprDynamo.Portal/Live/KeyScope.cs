@@ -10,6 +10,8 @@ namespace DaprDynamo.Portal.Live;
 /// </summary>
 internal sealed class KeyScope : IEquatable<KeyScope>
 {
+    internal const string DenialMessage = "The portal's token (Portal:ApiToken) may not read these keys.";
+
     private readonly string[] _prefixes;
 
     private KeyScope(string[] prefixes, bool isKnown)
@@ -55,13 +57,16 @@ internal sealed class KeyScope : IEquatable<KeyScope>
     /// <summary>
     /// Creates the failure of a read that is not sent. Pages retry their reads, and nodes report repeated denials as a problem.
     /// </summary>
-    internal static DaprDynamoException CreateDenial() =>
-        new("The portal's token (Portal:ApiToken) may not read these keys.", HttpStatusCode.Forbidden);
+    internal static DaprDynamoException CreateDenial() => new(DenialMessage, HttpStatusCode.Forbidden);
 
     /// <summary>Whether a key may be shown, which is the same as for every key that starts with it.</summary>
     internal bool Allows(string keyOrPrefix) => Array.Exists(_prefixes, prefix => keyOrPrefix.StartsWith(prefix, StringComparison.Ordinal));
 
     /// <summary>Returns, in key order, the prefixes that cover exactly the allowed keys among those with a given prefix.</summary>
-    internal IReadOnlyList<string> Within(string prefix) =>
-        Allows(prefix) ? [prefix] : Array.FindAll(_prefixes, allowed => allowed.StartsWith(prefix, StringComparison.Ordinal));
+    /// <param name="after">The position of a listing. Prefixes whose keys all precede it are omitted.</param>
+    internal IReadOnlyList<string> Within(string prefix, string after = "") =>
+    [
+        .. (Allows(prefix) ? [prefix] : _prefixes.Where(allowed => allowed.StartsWith(prefix, StringComparison.Ordinal)))
+            .Where(allowed => after.StartsWith(allowed, StringComparison.Ordinal) || KeyOrder.Instance.Compare(after, allowed) < 0),
+    ];
 }

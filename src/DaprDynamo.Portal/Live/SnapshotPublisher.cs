@@ -121,7 +121,7 @@ public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILog
         bool differsOnlyInTraces;
         lock (_lock)
         {
-            var next = buildNext(_current);
+            var next = stores.Cluster.Current.Scope.Restrict(buildNext(_current), _current);
             if (next == _current)
             {
                 return;
@@ -158,7 +158,6 @@ public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILog
 
     private PortalSnapshot Build(PortalSnapshot previous, bool includeStatistics)
     {
-        // Read the cluster first, so that a snapshot with a new scope has no traces from before that scope was applied.
         var cluster = stores.Cluster.Current;
         var next = WithLatestLogs(previous);
         if (includeStatistics)
@@ -171,7 +170,6 @@ public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILog
             next = next with { Cluster = cluster };
         }
 
-        // The hot keys may have been read before the scope changed.
-        return WithDerivedParts(next with { Hot = cluster.Scope.Restrict(next.Hot) }, previous);
+        return WithDerivedParts(next, previous);
     }
 }

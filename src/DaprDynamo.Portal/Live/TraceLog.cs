@@ -1,11 +1,11 @@
-using System.Runtime.CompilerServices;
 using DaprDynamo.Contracts.Telemetry;
 
 namespace DaprDynamo.Portal.Live;
 
 /// <summary>
 /// A bounded log of recent request traces from all nodes. It evicts in arrival order, so clock skew between nodes does not affect
-/// retention. The reports of a forwarded request are merged into one trace. Thread-safe.
+/// retention. The reports of a forwarded request are merged into one trace. It can hold keys outside the <see cref="KeyScope"/>, so
+/// pages read it only through a snapshot or the history. Thread-safe.
 /// </summary>
 /// <param name="capacity">The maximum number of retained traces. Each row of a batch counts as one more.</param>
 /// <param name="maxMergeCandidates">
@@ -26,11 +26,7 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault, int maxMer
     // The retained traces, in ascending order of their Id.
     private readonly List<RequestTrace> _traces = new(capacity + 1);
     private readonly Dictionary<string, List<RequestTrace>> _byTraceId = new(StringComparer.Ordinal);
-
-    // The requests before their keys were hidden, because the scope can grow again, for example at the end of a token's rotation.
-    private readonly ConditionalWeakTable<RequestEvent, RequestEvent> _originalByRestricted = [];
     private volatile TraceSummary _summary = TraceSummary.Empty;
-    private KeyScope _scope = KeyScope.All;
     private RequestTrace[]? _current;
     private int _totalWeight;
     private long _lastId;
@@ -76,7 +72,7 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault, int maxMer
         {
             lock (_lock)
             {
-                addedWeight += Add(new TracePart(nodeId, Restrict(request))).Weight;
+                addedWeight += Add(new TracePart(nodeId, request)).Weight;
             }
 
             if (addedWeight >= MaxWeightBetweenNotifications)
@@ -140,29 +136,15 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault, int maxMer
         }
     }
 
-    /// <summary>Hides the keys outside a scope in the retained traces and in later ones, including the portal's own.</summary>
-    internal void RestrictTo(KeyScope scope)
-    {
-        lock (_lock)
-        {
-            _scope = scope;
-            var restricted = _traces.ConvertAll(trace => trace with
-            {
-                NodeReports = [.. trace.NodeReports.Select(report => report with { Request = Restrict(report.Request) })],
-            });
-            RemoveAll();
-            restricted.ForEach(Append);
-        }
-
-        _subscribers.Notify();
-    }
-
     /// <summary>Frees the retained traces. Their IDs are not reused, and they do not count as missed.</summary>
     internal void Clear()
     {
         lock (_lock)
         {
-            RemoveAll();
+            _traces.Clear();
+            _byTraceId.Clear();
+            _totalWeight = 0;
+            _current = null;
         }
 
         _subscribers.Notify();
@@ -175,18 +157,6 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault, int maxMer
         FirstAssignedId = Math.Min(request.FirstAssignedId, coordination.Id),
         NodeReports = request.NodeReports.Add(coordination.NodeReports[0]),
     };
-
-    private RequestEvent Restrict(RequestEvent request)
-    {
-        var original = _originalByRestricted.TryGetValue(request, out var earlier) ? earlier : request;
-        var restricted = _scope.Restrict(original);
-        if (!ReferenceEquals(restricted, original))
-        {
-            _originalByRestricted.Add(restricted, original);
-        }
-
-        return restricted;
-    }
 
     /// <summary>Adds a report, and returns the trace that contains it.</summary>
     private RequestTrace Add(TracePart part)
@@ -256,14 +226,6 @@ public sealed class TraceLog(int capacity = TraceLog.CapacityDefault, int maxMer
 
             related.Add(trace);
         }
-    }
-
-    private void RemoveAll()
-    {
-        _traces.Clear();
-        _byTraceId.Clear();
-        _totalWeight = 0;
-        _current = null;
     }
 
     // Search from the end, because the reports of one request usually arrive close together.

@@ -14,7 +14,7 @@ internal sealed class ScopedStateSource(IStateSource inner, LiveCluster cluster)
         string prefix, string delimiter, string after, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var position = after;
-        foreach (var allowed in cluster.Current.Scope.Within(prefix))
+        foreach (var allowed in cluster.Current.Scope.Within(prefix, after))
         {
             await foreach (var entry in ListPartAsync(prefix, allowed, delimiter, position, cancellationToken))
             {

@@ -1,4 +1,5 @@
 using DaprDynamo.Portal.History;
+using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Live;
 using DaprDynamo.TestKit.Traces;
 using Xunit;
@@ -10,6 +11,21 @@ public sealed class TraceHistoryTests : IDisposable
     private readonly HistoryRig _rig = new();
 
     public void Dispose() => _rig.Dispose();
+
+    [Fact]
+    public async Task Key_outside_the_scope_is_neither_shown_nor_found_by_a_filter()
+    {
+        _rig.AddRequest();
+        await _rig.RestartAsync();
+        var recent = _rig.AddRequest();
+
+        _rig.Stores.Cluster.Update(cluster => cluster with { Scope = KeyScope.None });
+
+        Assert.Equal([KeyHiding.HiddenKey, KeyHiding.HiddenKey], (await _rig.ReadAllTracesAsync()).Select(trace => trace.MainKey));
+        Assert.Equal(KeyHiding.HiddenKey, Assert.Single(await _rig.FindAsync(recent)).MainKey);
+        Assert.Empty(await _rig.History.ReadTracesAsync(
+            DateTimeOffset.MinValue, DateTimeOffset.MaxValue, trace => trace.MainKey != KeyHiding.HiddenKey, 10, CancellationToken.None));
+    }
 
     [Fact]
     public async Task Interval_keeps_its_errors_its_slowest_requests_and_a_sample()

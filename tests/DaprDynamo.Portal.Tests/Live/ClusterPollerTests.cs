@@ -122,7 +122,7 @@ public sealed class ClusterPollerTests : IDisposable
         var stores = new LiveStores(cluster, traces, new EventLog(), new ActivityLog());
         var known = new KnownNodesFile(options, TimeProvider.System, NullLogger<KnownNodesFile>.Instance);
         var file = new RightsFile(options, TimeProvider.System, NullLogger<RightsFile>.Instance);
-        var scope = new ScopeTracker(new PortalTokens(options), _rights, file, stores);
+        var scope = new ScopeTracker(new PortalTokens(options), _rights, file, stores.Cluster);
         return RunningPolls.StartAsync(
             new ClusterPoller(options, api, stores, known, scope, TimeProvider.System, NullLogger<ClusterPoller>.Instance),
             new NodeFeed(options, api, stores, TimeProvider.System));

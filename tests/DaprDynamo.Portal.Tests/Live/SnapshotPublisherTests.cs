@@ -26,6 +26,31 @@ public sealed class SnapshotPublisherTests : IDisposable
     public void Dispose() => _publisher.Dispose();
 
     [Fact]
+    public void Traces_follow_the_scope_and_keep_their_instances_while_it_is_unchanged()
+    {
+        _stores.Traces.Add("node-1", [TestRequests.Put(1) with { Key = "a/1" }]);
+        Assert.Equal(["a/1"], KeysIn(KeyScope.All));
+        var hidden = TracesIn(KeyScope.None);
+        Assert.Same(hidden, TracesIn(KeyScope.None));
+
+        _stores.Traces.Add("node-1", [TestRequests.Put(1) with { Key = "b/1" }]);
+
+        Assert.Same(hidden[0], TracesIn(KeyScope.None)[0]);
+        Assert.Equal([KeyHiding.HiddenKey, KeyHiding.HiddenKey], KeysIn(KeyScope.None));
+        Assert.Equal([KeyHiding.HiddenKey, "b/1"], KeysIn(KeyScope.Of(["b/"])));
+        Assert.Equal(["a/1", "b/1"], KeysIn(KeyScope.All));
+
+        IEnumerable<string> KeysIn(KeyScope scope) => TracesIn(scope).Select(static trace => trace.Request.Key);
+
+        IReadOnlyList<RequestTrace> TracesIn(KeyScope scope)
+        {
+            _stores.Cluster.Update(cluster => cluster with { Scope = scope });
+            _publisher.Publish();
+            return _publisher.Current.Traces;
+        }
+    }
+
+    [Fact]
     public async Task Statistics_wait_for_their_interval_and_the_last_change_is_published()
     {
         await StartAsync();

@@ -29,24 +29,6 @@ public sealed class TraceLogTests
     }
 
     [Fact]
-    public void Hidden_keys_return_when_the_scope_grows()
-    {
-        var log = new TraceLog();
-        log.Add("node-1", [Request("t1", 0) with { Key = "a/1" }]);
-        log.RestrictTo(KeyScope.None);
-        log.Add("node-1", [Request("t2", 1) with { Key = "b/1" }]);
-        Assert.Equal([KeyHiding.HiddenKey, KeyHiding.HiddenKey], Keys());
-
-        log.RestrictTo(KeyScope.Of(["b/"]));
-        Assert.Equal([KeyHiding.HiddenKey, "b/1"], Keys());
-
-        log.RestrictTo(KeyScope.All);
-        Assert.Equal(["a/1", "b/1"], Keys());
-
-        IEnumerable<string> Keys() => log.Current.Select(static trace => trace.NodeReports[0].Request.Key);
-    }
-
-    [Fact]
     public void Requests_that_share_a_trace_id_stay_separate()
     {
         var log = new TraceLog();

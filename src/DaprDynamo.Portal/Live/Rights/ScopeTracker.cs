@@ -5,7 +5,7 @@ using DaprDynamo.ServiceDefaults.Credentials;
 namespace DaprDynamo.Portal.Live.Rights;
 
 /// <summary>Decides the portal's <see cref="KeyScope"/>, and follows changes of its token's rights. Calls must not overlap.</summary>
-internal sealed class ScopeTracker(PortalTokens tokens, RightsReader nodes, RightsFile file, LiveStores stores) : IHostedLifecycleService
+internal sealed class ScopeTracker(PortalTokens tokens, RightsReader nodes, RightsFile file, LiveCluster cluster) : IHostedLifecycleService
 {
     // The fingerprint of the token whose rights the scope describes; null if none are known.
     private string? _fingerprint;
@@ -43,7 +43,7 @@ internal sealed class ScopeTracker(PortalTokens tokens, RightsReader nodes, Righ
         var scope = mayBeLimited ? await nodes.ReadAsync(node, token, cancellationToken) : KeyScope.All;
         if (scope is null)
         {
-            Apply(fingerprint == _fingerprint ? stores.Cluster.Current.Scope : KeyScope.Unknown);
+            Apply(fingerprint == _fingerprint ? cluster.Current.Scope : KeyScope.Unknown);
             return;
         }
 
@@ -54,10 +54,9 @@ internal sealed class ScopeTracker(PortalTokens tokens, RightsReader nodes, Righ
 
     private void Apply(KeyScope scope)
     {
-        if (!scope.Equals(stores.Cluster.Current.Scope))
+        if (!scope.Equals(cluster.Current.Scope))
         {
-            stores.Traces.RestrictTo(scope);
-            stores.Cluster.Update(snapshot => snapshot with { Scope = scope });
+            cluster.Update(snapshot => snapshot with { Scope = scope });
         }
     }
 }

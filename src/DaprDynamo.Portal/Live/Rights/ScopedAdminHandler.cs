@@ -3,7 +3,6 @@ using System.Net.Http.Headers;
 using System.Text.Json;
 using DaprDynamo.Client.Admin;
 using DaprDynamo.Client.Http;
-using DaprDynamo.Client.Keys;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Contracts.Telemetry;
@@ -13,15 +12,14 @@ using Microsoft.AspNetCore.WebUtilities;
 namespace DaprDynamo.Portal.Live.Rights;
 
 /// <summary>
-/// Applies the portal's <see cref="KeyScope"/> to everything that it reads with the cluster token, so that no page or hub message needs a
-/// check of its own. Unless the scope is all keys, it denies any read that is not listed here.
+/// Applies the portal's <see cref="KeyScope"/> to everything that it reads with the cluster token. Unless the scope is all keys, it
+/// denies any read that is not listed here. The scope can shrink, so snapshots, the history and the audit log also filter what they return.
 /// </summary>
 /// <param name="inner">Sends requests to the nodes' admin API.</param>
 /// <param name="cluster">Provides the current scope.</param>
 internal sealed class ScopedAdminHandler(HttpMessageHandler inner, LiveCluster cluster) : DelegatingHandler(inner)
 {
-    private static readonly Problem Denial =
-        new(StatusCodes.Status403Forbidden, ProblemTypes.MissingRight, "The portal's token (Portal:ApiToken) may not read this.");
+    private static readonly Problem Denial = new(StatusCodes.Status403Forbidden, ProblemTypes.MissingRight, KeyScope.DenialMessage);
 
     private KeyScope Scope => cluster.Current.Scope;
 
@@ -94,20 +92,15 @@ internal sealed class ScopedAdminHandler(HttpMessageHandler inner, LiveCluster c
         var after = ParameterOf(address, "after");
         var limit = int.Parse(ParameterOf(address, "limit"), CultureInfo.InvariantCulture);
         var page = new KeysResponse { Keys = [], MissingPartitions = [] };
-        foreach (var prefix in Scope.Within(ParameterOf(address, "prefix")))
+        foreach (var prefix in Scope.Within(ParameterOf(address, "prefix"), after))
         {
-            var isStarted = after.StartsWith(prefix, StringComparison.Ordinal);
-            if (!isStarted && KeyOrder.Instance.Compare(after, prefix) > 0)
-            {
-                continue;
-            }
-
             if (page.Next is not null || page.Keys.Count == limit)
             {
                 page = page with { Next = page.Next ?? page.Keys[^1].Key };
                 break;
             }
 
+            var isStarted = after.StartsWith(prefix, StringComparison.Ordinal);
             var range = $"prefix={Uri.EscapeDataString(prefix)}&after={Uri.EscapeDataString(isStarted ? after : "")}";
             var query = string.Create(CultureInfo.InvariantCulture, $"?{range}&limit={limit - page.Keys.Count}");
             using var partRequest = new HttpRequestMessage(HttpMethod.Get, new Uri(address, query));

@@ -126,7 +126,7 @@ public sealed class ScopeTrackerTests : IDisposable
         var options = new PortalOptions { ApiToken = token, DataDirectory = _folder.Path };
         var file = new RightsFile(options, _time, NullLogger<RightsFile>.Instance);
         _cluster = new();
-        _tracker = new(new PortalTokens(options), _reader, file, new LiveStores(_cluster, new(), new(), new()));
+        _tracker = new(new PortalTokens(options), _reader, file, _cluster);
         await _tracker.StartingAsync(CancellationToken.None);
         return _cluster.Current.Scope;
     }
