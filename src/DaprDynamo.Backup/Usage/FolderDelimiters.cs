@@ -1,25 +1,35 @@
+using System.Text.RegularExpressions;
+
 namespace DaprDynamo.Backup.Usage;
 
 /// <summary>
 /// The texts that end a folder's name in a key. A folder is named by its whole path, up to and including its delimiter, so its keys are
 /// contiguous in a listing.
 /// </summary>
-public sealed record FolderDelimiters
+public sealed partial record FolderDelimiters
 {
     private readonly string _first;
     private readonly string? _second;
+    private readonly bool _hasColons;
 
-    private FolderDelimiters(string first, string? second) => (_first, _second) = (first, second);
+    private FolderDelimiters(string first, string? second, bool hasColons) => (_first, _second, _hasColons) = (first, second, hasColons);
 
-    /// <summary>Dapr's <c>||</c>, and the slash.</summary>
-    public static FolderDelimiters Default { get; } = new("||", "/");
+    /// <summary>Dapr's <c>||</c> and the slash, and each colon before a key's first <c>||</c>, slash, timestamp or web address.</summary>
+    public static FolderDelimiters Default { get; } = new("||", "/", hasColons: true);
 
-    public IReadOnlyList<string> All => _second is null ? [_first] : [_first, _second];
+    /// <summary>Only <c>||</c> and the slash, which scripts expect of <c>du --json</c>.</summary>
+    public static FolderDelimiters WithoutColons { get; } = new("||", "/", hasColons: false);
+
+    public IEnumerable<string> All => new[] { _first, _second, _hasColons ? ":" : null }.OfType<string>();
+
+    // It looks no further than the colon, because all keys that start with a folder's name must be in that folder.
+    [GeneratedRegex(@"/|\|\||[0-9][T ][0-9]{2}:|\bhttps?:")]
+    private static partial Regex EndOfColonFolders { get; }
 
     public static FolderDelimiters Only(string delimiter)
     {
         ArgumentException.ThrowIfNullOrEmpty(delimiter);
-        return new(delimiter, second: null);
+        return new(delimiter, second: null, hasColons: false);
     }
 
     /// <summary>Finds the outermost folder of a key that ends after a position.</summary>
@@ -27,6 +37,11 @@ public sealed record FolderDelimiters
     public int? FindFolderEnd(string key, int start)
     {
         ArgumentNullException.ThrowIfNull(key);
+        if (_hasColons && EndOf(":") is { } colon && !EndOfColonFolders.IsMatch(key.AsSpan(0, colon)))
+        {
+            return colon;
+        }
+
         var first = EndOf(_first);
         var second = _second is null ? null : EndOf(_second);
         return first is null || second < first ? second : first;

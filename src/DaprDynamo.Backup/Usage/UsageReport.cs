@@ -7,7 +7,12 @@ namespace DaprDynamo.Backup.Usage;
 /// <param name="OmittedFolderCount">The number of smaller folders on those levels. Their keys count in the totals.</param>
 /// <param name="LargestKeys">The largest keys, largest first.</param>
 public sealed record UsageReport(
-    long KeyCount, long SizeBytes, IReadOnlyList<FolderUsage> Folders, long OmittedFolderCount, IReadOnlyList<KeyUsage> LargestKeys);
+    long KeyCount, long SizeBytes, IReadOnlyList<FolderUsage> Folders, long OmittedFolderCount, IReadOnlyList<KeyUsage> LargestKeys)
+{
+    /// <summary>Returns the totals of the keys outside some folders of one level, with which a table's shares add up.</summary>
+    public (long KeyCount, long SizeBytes) TotalOutside(IReadOnlyCollection<FolderUsage> folders) =>
+        (KeyCount - folders.Sum(static folder => folder.KeyCount), SizeBytes - folders.Sum(static folder => folder.SizeBytes));
+}
 
 /// <param name="Path">The prefix that the folder's keys share. It ends with a delimiter.</param>
 /// <param name="Depth">The level; 1 for the outermost.</param>

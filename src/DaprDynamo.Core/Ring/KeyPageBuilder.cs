@@ -20,8 +20,7 @@ public sealed class KeyPageBuilder<T>
 
     private readonly List<T> _keys = [];
     private readonly List<Key> _folders = [];
-    private readonly Key? _prefix;
-    private readonly IReadOnlyList<Key> _delimiters;
+    private readonly Func<Key, Key?>? _folderOf;
     private readonly Key? _after;
     private readonly int _limit;
     private readonly Func<T, Key> _keyOf;
@@ -36,9 +35,18 @@ public sealed class KeyPageBuilder<T>
     /// <param name="limit">The maximum number of keys and folders together.</param>
     /// <param name="keyOf">Returns a listed key's name.</param>
     public KeyPageBuilder(Key? prefix, IReadOnlyList<Key> delimiters, Key? after, int limit, Func<T, Key> keyOf)
+        : this(delimiters is [] ? null : key => FindFolder(key, prefix, delimiters), after, limit, keyOf)
+    {
+    }
+
+    /// <summary>Starts a page whose folders follow the caller's rule.</summary>
+    /// <param name="folderOf">
+    /// Returns a key's folder, if any, and the same one for all keys that start with that folder's name; null to list every key.
+    /// </param>
+    public KeyPageBuilder(Func<Key, Key?>? folderOf, Key? after, int limit, Func<T, Key> keyOf)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
-        (_prefix, _delimiters, _after, _limit, _keyOf) = (prefix, delimiters, after, limit, keyOf);
+        (_folderOf, _after, _limit, _keyOf) = (folderOf, after, limit, keyOf);
         BatchSize = limit;
         Next = after;
         if (after is not null)
@@ -99,7 +107,7 @@ public sealed class KeyPageBuilder<T>
 
         MoveTo(scannedUpTo);
         IsFinished = Count == _limit;
-        BatchSize = _delimiters.Count == 0 ? _limit - Count : Math.Max(1, Count - countBefore) * KeysReadPerEntry;
+        BatchSize = _folderOf is null ? _limit - Count : Math.Max(1, Count - countBefore) * KeysReadPerEntry;
     }
 
     private void AddEntry(T listed)
@@ -135,16 +143,18 @@ public sealed class KeyPageBuilder<T>
     private bool IsInLastFolder(Key key) => _lastFolder is not null && key.StartsWith(_lastFolder);
 
     /// <returns>Null if the key is in no folder below the prefix.</returns>
-    private Key? FolderOf(Key key)
+    private Key? FolderOf(Key key) => _folderOf?.Invoke(key);
+
+    private static Key? FindFolder(Key key, Key? listedPrefix, IReadOnlyList<Key> delimiters)
     {
-        var prefix = _prefix is null ? default : _prefix.Utf8.Span;
-        if (_delimiters.Count == 0 || !key.Utf8.Span.StartsWith(prefix))
+        var prefix = listedPrefix is null ? default : listedPrefix.Utf8.Span;
+        if (!key.Utf8.Span.StartsWith(prefix))
         {
             return null;
         }
 
         var shortest = int.MaxValue;
-        foreach (var delimiter in _delimiters)
+        foreach (var delimiter in delimiters)
         {
             var index = key.Utf8.Span[prefix.Length..].IndexOf(delimiter.Utf8.Span);
             shortest = index < 0 ? shortest : Math.Min(shortest, prefix.Length + index + delimiter.Utf8.Length);

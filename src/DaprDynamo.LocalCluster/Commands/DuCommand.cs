@@ -26,20 +26,23 @@ internal static class DuCommand
         }.InRange(1, MaxTop);
         var delimiter = new Option<string?>("--delimiter")
         {
-            Description = "The text that ends a folder's name. Default: both '||' and /.",
+            Description = "The text that ends a folder's name. Default: '||', / and the colons before them.",
             HelpName = "text",
             CustomParser = KeyArguments.ParseKey,
         };
+        var colons = new Option<bool>("--colons") { Description = "Also end folders at colons in --json, as the table does." };
         var command = new Command("du", "Shows the largest folders and keys, by the size of their values in one replica.")
         {
-            prefix, depth, top, delimiter,
+            prefix, depth, top, delimiter, colons,
         };
+        command.RejectTogether(delimiter, colons, "Use either --delimiter or --colons.");
         return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
+            var defaults = run.IsJson && !run.ValueOf(colons) ? FolderDelimiters.WithoutColons : FolderDelimiters.Default;
             var options = new UsageOptions
             {
                 Prefix = run.ValueOf(prefix),
-                Delimiters = run.ValueOf(delimiter) is { } only ? FolderDelimiters.Only(only) : FolderDelimiters.Default,
+                Delimiters = run.ValueOf(delimiter) is { } only ? FolderDelimiters.Only(only) : defaults,
                 Depth = run.ValueOf(depth),
                 MaxFoldersPerLevel = run.ValueOf(top),
                 MaxKeys = run.ValueOf(top),
@@ -83,14 +86,20 @@ internal static class DuCommand
     private static IEnumerable<string> Describe(UsageReport report, string prefix)
     {
         yield return $"{SizeText.Of(report.SizeBytes)} in {CountText.OfKeys(report.KeyCount)}{KeyText.DescribePrefix(prefix)}.";
-        if (report.Folders.Count > 0)
+
+        // A folder includes its subfolders, so shares add up only within a level.
+        foreach (var level in report.Folders.GroupBy(static folder => folder.Depth).OrderBy(static level => level.Key))
         {
             yield return "";
-            yield return $"{"Size",10}  {"Share",5}  {"Keys",11}  Folder";
-            foreach (var folder in report.Folders)
+            yield return $"{"Size",10}  {"Share",5}  {"Keys",11}  {(level.Key == 1 ? "Folder" : $"Folder on level {level.Key}")}";
+            foreach (var folder in level)
             {
-                var keyCount = folder.KeyCount.ToString("N0", CultureInfo.InvariantCulture);
-                yield return $"{SizeAndShareOf(folder.SizeBytes)}  {keyCount,11}  {KeyText.Format(folder.Path)}";
+                yield return FolderRow(folder.SizeBytes, folder.KeyCount, KeyText.Format(folder.Path));
+            }
+
+            if (report.TotalOutside([.. level]) is { KeyCount: > 0 } other)
+            {
+                yield return FolderRow(other.SizeBytes, other.KeyCount, "(other keys)");
             }
         }
 
@@ -108,6 +117,9 @@ internal static class DuCommand
                 yield return $"{SizeAndShareOf(sizeBytes)}  {KeyText.Format(key)}";
             }
         }
+
+        string FolderRow(long sizeBytes, long keyCount, string name) =>
+            string.Create(CultureInfo.InvariantCulture, $"{SizeAndShareOf(sizeBytes)}  {keyCount,11:N0}  {name}");
 
         string SizeAndShareOf(long sizeBytes) => $"{SizeText.Of(sizeBytes),10}  {SizeText.OfShare(sizeBytes, report.SizeBytes),5}";
     }

@@ -25,14 +25,13 @@ public sealed class KeyPageReader(DaprDynamoAdminClient nodes, LiveCluster clust
     /// <exception cref="DaprDynamoException">No node responded.</exception>
     internal async Task<KeysResponse> ReadAsync(KeyQuery query, string after, int limit, CancellationToken cancellationToken)
     {
-        List<Key> delimiters = [.. (query.Delimiters?.All ?? []).Select(KeyOrNull).OfType<Key>()];
-        if (delimiters.Count == 0)
+        if (query.Delimiters is null)
         {
             return await ReadAsync(query.Prefix, after, limit, cancellationToken);
         }
 
         var page = new KeyPageBuilder<ListedKeyResponse>(
-            KeyOrNull(query.Prefix), delimiters, KeyOrNull(after), limit, static listed => Key.FromText(listed.Key));
+            key => KeyOrNull(query.FolderOf(key.ToString()) ?? ""), KeyOrNull(after), limit, static listed => Key.FromText(listed.Key));
         var missingPartitions = new HashSet<int>();
         for (var requests = 0; !page.IsFinished && (requests < MaxRequestsPerPage || !page.HasAdvanced); requests++)
         {

@@ -45,5 +45,6 @@ public sealed record KeyQuery
     }
 
     /// <summary>Returns the folder that stands for a key with the prefix; null if the key is listed itself.</summary>
-    internal string? FolderOf(string key) => Delimiters?.FindFolderEnd(key, Prefix.Length) is { } end ? key[..end] : null;
+    internal string? FolderOf(string key) =>
+        key.StartsWith(Prefix, StringComparison.Ordinal) && Delimiters?.FindFolderEnd(key, Prefix.Length) is { } end ? key[..end] : null;
 }

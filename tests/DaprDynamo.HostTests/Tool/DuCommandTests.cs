@@ -16,6 +16,32 @@ public sealed class DuCommandTests(RunningStore store) : IClassFixture<RunningSt
     private readonly ToolRun _tool = new([(ClusterConnectionSettings.AddressVariable, store.Address.ToString())]);
 
     [Fact]
+    public async Task Shares_of_each_level_add_up()
+    {
+        await CreateAsync(("a/b/1", 40), ("a/2", 20), ("c/1", 10), ("visits", 30));
+
+        var lines = (await _tool.RunAsync("du", _root, "--depth", "2", "--top", "1")).ShouldSucceed().Output.Split(Environment.NewLine);
+
+        Assert.Equal([$"      60 B   60 %            2  {_root}a/", "      40 B   40 %            2  (other keys)"], lines[3..5]);
+        Assert.Equal([$"      40 B   40 %            1  {_root}a/b/", "      60 B   60 %            3  (other keys)"], lines[7..9]);
+    }
+
+    [Fact]
+    public async Task Colons_end_folders_in_the_table_and_only_on_request_in_JSON()
+    {
+        var name = _root.TrimEnd('/');
+        await store.Client().CreateAsync($"{name}:1:profile", 1);
+
+        var table = (await _tool.RunAsync("du", name)).ShouldSucceed().Output;
+        var released = (await _tool.RunAsync("du", name, "--json")).ShouldSucceed().Json;
+        var requested = (await _tool.RunAsync("du", name, "--json", "--colons")).ShouldSucceed().Json;
+
+        Assert.Contains($"  {name}:{Environment.NewLine}", table, StringComparison.Ordinal);
+        Assert.Equal(0, released.GetProperty("folders").GetArrayLength());
+        Assert.Equal($"{name}:", requested.GetProperty("folders")[0].GetProperty("name").GetString());
+    }
+
+    [Fact]
     public async Task Folders_and_keys_are_ranked_by_size()
     {
         await CreateAsync(("cart||1", 10), ("cart||2", 20), ("media/a||1", 3000), ("media/b", 400), ("tiny/1", 2), ("visits", 5));

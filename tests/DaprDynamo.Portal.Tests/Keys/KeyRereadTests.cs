@@ -13,7 +13,7 @@ namespace DaprDynamo.Portal.Tests.Keys;
 public sealed class KeyRereadTests : IDisposable
 {
     private static readonly KeyQuery Tree = new() { Delimiters = FolderDelimiters.Default };
-    private static readonly string[] Characters = ["a", "0", "/", "|", "||", "\0", "\uE000", "\U0010FFFF"];
+    private static readonly string[] Characters = ["a", "0", "/", ":", "|", "||", "\0", "\uE000", "\U0010FFFF"];
 
     private readonly FakeKeySet _keys = new();
     private readonly FakeNodes _handler = new();

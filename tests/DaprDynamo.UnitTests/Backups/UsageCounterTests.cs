@@ -1,13 +1,12 @@
 using DaprDynamo.Backup.Usage;
 using DaprDynamo.Client.Keys;
-using DaprDynamo.Core.Ring;
 using Xunit;
 
 namespace DaprDynamo.UnitTests.Backups;
 
 public sealed class UsageCounterTests
 {
-    private static readonly string[] Characters = ["a", "b", "/", "|", "||", "\uFFFF", "😀"];
+    private static readonly string[] Characters = ["a", "b", "/", ":", "1T11", "|", "||", "\uFFFF", "😀"];
 
     [Theory]
     [InlineData("", 0)]
@@ -43,26 +42,14 @@ public sealed class UsageCounterTests
     [InlineData("shop||Cart||a/b||c", "shop|| shop||Cart|| shop||Cart||a/ shop||Cart||a/b||")]
     [InlineData("a|/b|||c", "a|/ a|/b||")]
     [InlineData("//", "/ //")]
-    public void Folders_end_at_either_default_delimiter(string key, string folders) =>
+    [InlineData("user:1:profile", "user: user:1:")]
+    [InlineData("v1:files/a:b", "v1: v1:files/")]
+    [InlineData("shop||order::1", "shop||")]
+    [InlineData("log/11:20:57", "log/")]
+    [InlineData("log:2030-01-31T11:20:57/a", "log: log:2030-01-31T11:20:57/")]
+    [InlineData("page:https://a:80/b", "page: page:https:/ page:https:// page:https://a:80/")]
+    public void Folders_end_at_the_default_delimiters(string key, string folders) =>
         Assert.Equal(folders.Split(' '), FolderDelimiters.Default.FoldersOf(key));
-
-    // The portal's tree takes its folders from the one, and their sizes from the other.
-    [Fact]
-    public void Folders_end_where_those_of_a_listing_do()
-    {
-        var random = new Random(1);
-        List<Key> delimiters = [.. FolderDelimiters.Default.All.Select(delimiter => Key.FromText(delimiter))];
-        for (var round = 0; round < 2000; round++)
-        {
-            var prefix = string.Concat(random.GetItems(Characters, random.Next(1, 3)));
-            var key = prefix + string.Concat(random.GetItems(Characters, random.Next(5)));
-            var page = new KeyPageBuilder<Key>(Key.FromText(prefix), delimiters, after: null, limit: 1, static listed => listed);
-
-            page.Add([Key.FromText(key)], scannedUpTo: null);
-
-            Assert.Equal(page.Folders.SingleOrDefault()?.ToString().Length, FolderDelimiters.Default.FindFolderEnd(key, prefix.Length));
-        }
-    }
 
     [Fact]
     public void Report_during_the_scan_marks_the_folders_that_may_hold_more()

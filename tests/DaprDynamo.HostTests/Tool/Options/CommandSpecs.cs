@@ -166,8 +166,12 @@ internal static partial class CommandSpecs
             ["--depth"] = new(_ => "2", PrintsFolderOfActorType),
             ["--top"] = new(_ => "1", t => t.Result.Output.Split("||early||").Length <= 2),
             ["--delimiter"] = new(_ => "w||", PrintsFolderOfActorType),
+            ["--colons"] = new(null, t => t.Has("--top") || t.Prints("one:\"") || t.Prints($"one:{Environment.NewLine}")),
         }),
-        new CommandForm(_ => ["one"], t => t.Prints("||early||")));
+        new CommandForm(_ => ["one"], t => t.Prints("||early||")))
+    {
+        Exclusive = [["--delimiter", "--colons"]],
+    };
 
     private static bool PrintsFolderOfActorType(Trial trial) =>
         trial.Prints(".workflow||\"") || trial.Prints($".workflow||{Environment.NewLine}");

@@ -56,6 +56,8 @@ public sealed class RecordingNode : IAsyncLifetime, IStartupFilter
         {
             await Client.CreateAsync(key, value!.Value);
         }
+
+        await Client.CreateAsync("one:1", 1);
     }
 
     public async Task DisposeAsync() => await _node.DisposeAsync();

@@ -34,6 +34,20 @@ public sealed class KeySizesTests : PortalTestContext
     }
 
     [Fact]
+    public void Tree_and_sizes_find_the_folders_that_end_at_colons()
+    {
+        _keys.All.Clear();
+        _keys.All.AddRange("log/11:20 user:1:cart user:1:profile user:2:profile".Split(' ').Select(key => FakeKeySet.Of(key)));
+
+        var page = Open("keys?sizes=1");
+
+        AssertRows(page, ".largest-folders", "user: 3 30 B 75 %", "log/ 1 10 B 25 %");
+        page.WaitForAssertion(() => page.Find("button[data-row='log/']").Click());
+        page.WaitForAssertion(() => page.Find("button[data-row='user:']").Click());
+        AssertRows(page, ".key-list", "log/ 1 10 B", "11:20 10 B", "user: 3 30 B", "1: 2 20 B", "2: 1 10 B");
+    }
+
+    [Fact]
     public void Folders_show_their_keys_and_bytes_only_on_request()
     {
         var page = Open("keys");
