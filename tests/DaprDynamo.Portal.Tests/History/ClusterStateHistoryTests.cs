@@ -4,8 +4,7 @@ using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.History;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
-using DaprDynamo.Portal.Tests.Components.Pages.Cluster;
-using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Snapshots;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.History;

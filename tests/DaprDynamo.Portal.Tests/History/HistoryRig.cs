@@ -5,6 +5,7 @@ using DaprDynamo.Portal.History;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Live;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Snapshots;
 using DaprDynamo.TestKit.Traces;
 using Microsoft.Extensions.Logging.Abstractions;
 

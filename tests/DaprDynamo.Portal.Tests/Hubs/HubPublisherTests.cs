@@ -2,7 +2,7 @@ using DaprDynamo.Contracts.Hub;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Hubs;
 using DaprDynamo.Portal.Live;
-using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Snapshots;
 using DaprDynamo.TestKit.Traces;
 using Microsoft.AspNetCore.SignalR;
 using Xunit;

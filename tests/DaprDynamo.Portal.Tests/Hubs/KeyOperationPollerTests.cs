@@ -4,6 +4,7 @@ using DaprDynamo.Portal.Hubs;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Live;
 using DaprDynamo.Portal.Tests.Polling;
+using DaprDynamo.TestKit.Snapshots;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Hubs;

@@ -2,6 +2,7 @@ using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Components;
+using DaprDynamo.TestKit.Snapshots;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 

@@ -11,6 +11,7 @@ using DaprDynamo.Portal.Tests.Components;
 using DaprDynamo.Portal.Tests.Polling;
 using DaprDynamo.TestKit.Fakes;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Snapshots;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 

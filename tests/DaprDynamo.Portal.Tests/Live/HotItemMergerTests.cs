@@ -1,5 +1,6 @@
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.TestKit.Snapshots;
 using DaprDynamo.TestKit.Traces;
 using Xunit;
 

@@ -1,4 +1,5 @@
 using DaprDynamo.Portal.Live;
+using DaprDynamo.TestKit.Snapshots;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Live;

@@ -5,6 +5,7 @@ using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Polling;
+using DaprDynamo.TestKit.Snapshots;
 using DaprDynamo.TestKit.Traces;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;

@@ -4,6 +4,7 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
 using DaprDynamo.Portal.Tests.Components;
+using DaprDynamo.TestKit.Snapshots;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Live;

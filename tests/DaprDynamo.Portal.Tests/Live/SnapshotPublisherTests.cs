@@ -2,6 +2,7 @@ using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
+using DaprDynamo.TestKit.Snapshots;
 using DaprDynamo.TestKit.Traces;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;

@@ -2,7 +2,7 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Audit;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Restarts;
-using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Snapshots;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Restarts;

@@ -1,8 +1,7 @@
 using Bunit;
 using DaprDynamo.Portal.Components.Layout;
 using DaprDynamo.Portal.Components.Pages.Overview;
-using DaprDynamo.Portal.Tests.Live;
-using DaprDynamo.Portal.Tests.Live.Health;
+using DaprDynamo.TestKit.Snapshots;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Components.Layout;

@@ -1,7 +1,6 @@
 using Bunit;
 using DaprDynamo.Portal.Components.Layout;
-using DaprDynamo.Portal.Tests.Live;
-using DaprDynamo.Portal.Tests.Live.Health;
+using DaprDynamo.TestKit.Snapshots;
 using DaprDynamo.TestKit.Traces;
 using Xunit;
 

@@ -1,6 +1,6 @@
 using Bunit;
 using DaprDynamo.Portal.Components.Layout;
-using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Snapshots;
 using Microsoft.AspNetCore.Components;
 using Microsoft.AspNetCore.Components.Web;
 using Xunit;

@@ -4,6 +4,7 @@ using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.Components.Pages.Events;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
+using DaprDynamo.TestKit.Snapshots;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Live.Health;

@@ -2,8 +2,8 @@ using Bunit;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Pages.Cluster;
 using DaprDynamo.Portal.Live;
-using DaprDynamo.Portal.Tests.Live;
 using DaprDynamo.Portal.Tests.Polling;
+using DaprDynamo.TestKit.Snapshots;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;

@@ -1,7 +1,7 @@
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Pages.Cluster;
 using DaprDynamo.Portal.Live;
-using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Snapshots;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;

@@ -3,7 +3,7 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Audit;
 using DaprDynamo.Portal.Components.Pages.Cluster;
 using DaprDynamo.Portal.Live;
-using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Snapshots;
 using MudBlazor;
 using Xunit;
 

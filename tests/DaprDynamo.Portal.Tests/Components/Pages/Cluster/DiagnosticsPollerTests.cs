@@ -1,10 +1,10 @@
 using DaprDynamo.Client;
 using DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
 using DaprDynamo.Portal.Live;
-using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Snapshots;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
-using static DaprDynamo.Portal.Tests.Components.Pages.Cluster.TestDiagnostics;
+using static DaprDynamo.TestKit.Snapshots.TestDiagnostics;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;
 

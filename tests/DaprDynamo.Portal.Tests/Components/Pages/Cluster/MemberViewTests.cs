@@ -2,7 +2,7 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Pages.Cluster;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
-using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Snapshots;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;

@@ -5,12 +5,11 @@ using DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
 using DaprDynamo.Portal.Components.Pages.Metrics;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
-using DaprDynamo.Portal.Tests.Live;
-using DaprDynamo.Portal.Tests.Live.Health;
 using DaprDynamo.Portal.Tests.Polling;
+using DaprDynamo.TestKit.Snapshots;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
-using static DaprDynamo.Portal.Tests.Components.Pages.Cluster.TestDiagnostics;
+using static DaprDynamo.TestKit.Snapshots.TestDiagnostics;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;
 

@@ -3,7 +3,7 @@ using DaprDynamo.Node.Configuration;
 using DaprDynamo.Portal.Components.Pages.Cluster;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Live;
-using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Snapshots;
 using Xunit;
 using TransportKind = DaprDynamo.Portal.Configuration.TransportKind;
 

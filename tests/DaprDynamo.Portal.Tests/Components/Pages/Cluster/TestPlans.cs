@@ -1,5 +1,5 @@
 using DaprDynamo.Contracts.Admin;
-using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Snapshots;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;
 

@@ -1,7 +1,7 @@
 using Bunit;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Pages.Cluster;
-using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Snapshots;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;

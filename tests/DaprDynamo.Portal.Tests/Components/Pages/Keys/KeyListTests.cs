@@ -4,7 +4,7 @@ using DaprDynamo.Portal.Components.Pages.Keys;
 using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Keys;
-using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Snapshots;
 using Microsoft.Extensions.DependencyInjection;
 using MudBlazor;
 using Xunit;

@@ -5,7 +5,7 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Components.Pages.Keys;
 using DaprDynamo.Portal.Keys;
-using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Snapshots;
 using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
 using MudBlazor;

@@ -3,7 +3,7 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Pages.Metrics;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
-using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Snapshots;
 using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
 using MudBlazor;

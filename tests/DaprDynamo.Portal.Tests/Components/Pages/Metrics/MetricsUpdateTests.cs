@@ -2,7 +2,7 @@ using Bunit;
 using DaprDynamo.Portal.Components.Pages.Metrics;
 using DaprDynamo.Portal.History;
 using DaprDynamo.Portal.Live;
-using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Snapshots;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 using MudBlazor;

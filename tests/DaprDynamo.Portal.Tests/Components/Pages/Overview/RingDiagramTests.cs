@@ -2,7 +2,7 @@ using Bunit;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Pages.Overview;
 using DaprDynamo.Portal.Live;
-using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Snapshots;
 using Microsoft.AspNetCore.Components.Web;
 using Xunit;
 

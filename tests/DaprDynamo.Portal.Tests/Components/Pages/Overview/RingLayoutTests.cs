@@ -1,5 +1,5 @@
 using DaprDynamo.Portal.Components.Pages.Overview;
-using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Snapshots;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Overview;

@@ -9,7 +9,7 @@ using DaprDynamo.Portal.Components.Pages.Restart;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Nodes;
 using DaprDynamo.Portal.Restarts;
-using DaprDynamo.Portal.Tests.Live;
+using DaprDynamo.TestKit.Snapshots;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 

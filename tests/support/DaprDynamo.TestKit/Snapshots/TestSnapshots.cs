@@ -3,7 +3,7 @@ using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Live;
 
-namespace DaprDynamo.Portal.Tests.Live;
+namespace DaprDynamo.TestKit.Snapshots;
 
 /// <summary>Builds cluster snapshots for tests.</summary>
 internal static class TestSnapshots

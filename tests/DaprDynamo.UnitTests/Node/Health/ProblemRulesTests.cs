@@ -2,9 +2,10 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Node.Health;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.TestKit.Snapshots;
 using Xunit;
 
-namespace DaprDynamo.Portal.Tests.Live.Health;
+namespace DaprDynamo.UnitTests.Node.Health;
 
 /// <summary>Tests the nodes' rules by the merged result that an operator sees.</summary>
 public sealed class ProblemRulesTests

@@ -1,6 +1,6 @@
 using DaprDynamo.Contracts.Admin;
 
-namespace DaprDynamo.Portal.Tests.Live;
+namespace DaprDynamo.TestKit.Snapshots;
 
 /// <summary>Builds node statistics, in the form that a node's admin API returns.</summary>
 internal static class TestStats

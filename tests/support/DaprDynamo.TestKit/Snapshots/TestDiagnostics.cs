@@ -2,7 +2,7 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
 
-namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;
+namespace DaprDynamo.TestKit.Snapshots;
 
 /// <summary>Builds the diagnostics of healthy clusters, and changes them as faults would.</summary>
 internal static class TestDiagnostics

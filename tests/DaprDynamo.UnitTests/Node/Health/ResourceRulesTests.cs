@@ -1,10 +1,10 @@
 using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
-using DaprDynamo.Portal.Tests.Components.Pages.Cluster;
+using DaprDynamo.TestKit.Snapshots;
 using Xunit;
-using static DaprDynamo.Portal.Tests.Components.Pages.Cluster.TestDiagnostics;
+using static DaprDynamo.TestKit.Snapshots.TestDiagnostics;
 
-namespace DaprDynamo.Portal.Tests.Live.Health;
+namespace DaprDynamo.UnitTests.Node.Health;
 
 public sealed class ResourceRulesTests
 {

@@ -6,9 +6,10 @@ using DaprDynamo.Node.Health;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.TestKit.Snapshots;
 using Xunit;
 
-namespace DaprDynamo.Portal.Tests.Live.Health;
+namespace DaprDynamo.UnitTests.Node.Health;
 
 /// <summary>Checks that an operator without Prometheus learns of every state that has an alert.</summary>
 public sealed partial class AlertCounterpartTests

@@ -4,9 +4,8 @@ using DaprDynamo.Node.Health;
 using DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
-using DaprDynamo.Portal.Tests.Components.Pages.Cluster;
 
-namespace DaprDynamo.Portal.Tests.Live.Health;
+namespace DaprDynamo.TestKit.Snapshots;
 
 /// <summary>Gives the nodes of a test snapshot the lists that the nodes' real rules derive from it.</summary>
 internal static class TestProblems
