@@ -166,7 +166,7 @@ internal static class ApiDocument
             In = isInPath ? ParameterLocation.Path : parameter.IsHeader ? ParameterLocation.Header : ParameterLocation.Query,
             Required = isInPath,
             Description = parameter.Text,
-            Schema = new OpenApiSchema { Type = parameter.IsNumber ? JsonSchemaType.Integer : JsonSchemaType.String },
+            Schema = parameter.Schema ?? new OpenApiSchema { Type = JsonSchemaType.String },
         };
     }
 }

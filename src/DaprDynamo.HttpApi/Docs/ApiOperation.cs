@@ -1,3 +1,5 @@
+using Microsoft.OpenApi;
+
 namespace DaprDynamo.HttpApi.Docs;
 
 /// <summary>
@@ -40,9 +42,9 @@ public sealed record ApiOperation(HttpMethod Method, string Path, string Id, str
 
 /// <summary>A parameter of an operation. It is required if the path template names it, and otherwise optional.</summary>
 /// <param name="Text">The description.</param>
-/// <param name="IsNumber">Whether the value is an integer rather than a string.</param>
+/// <param name="Schema">The values that it takes; null for any string.</param>
 /// <param name="IsHeader">Whether it is a header rather than a query parameter.</param>
-public sealed record ApiParameter(string Name, string Text, bool IsNumber = false, bool IsHeader = false);
+public sealed record ApiParameter(string Name, string Text, IOpenApiSchema? Schema = null, bool IsHeader = false);
 
 /// <summary>A possible response of an operation.</summary>
 /// <param name="Text">The description.</param>

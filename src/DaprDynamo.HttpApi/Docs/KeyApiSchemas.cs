@@ -26,7 +26,7 @@ internal static class KeyApiSchemas
         new(ApiSchemas.Problem, typeof(ProblemResponse),
             $$"""{{{ExampleNotFoundJson}},"title":"Not Found","traceId":"4bf92f3577b34da6a3ce929d0e0e4736"}""",
             "type", "title", "status", "detail", "traceId"),
-        new(ApiSchemas.Values, typeof(KeyStateResponse), $$"""{{{ExampleKeyStateJson}}}""", "value", "clock"),
+        new(ApiSchemas.Values, typeof(KeyStateResponse), $$"""{{{ExampleKeyStateJson}}}""", "value", "clock", "etag"),
         new(ApiSchemas.WriteResult, typeof(KeyWriteResponse), $$"""{"message":"Written.",{{ExampleClockJson}},{{ExampleETagJson}}}"""),
         new(ApiSchemas.PatchResult, typeof(KeyPatchResponse),
             $$"""{"value":[{"count":42}],{{ExampleClockJson}},"incremented":[42],{{ExampleETagJson}}}""", "clock", "etag"),
@@ -34,9 +34,6 @@ internal static class KeyApiSchemas
         new(ApiSchemas.PutRequestBody, typeof(KeyPutRequest), $$"""{"value":{{ExampleValueJson}},{{ExampleClockJson}}}"""),
         new(ApiSchemas.SiblingsRequestBody, typeof(KeySiblingsRequest), """{"siblings":[{"value":1},{"value":2,"ttl":600}]}"""),
         new("Sibling", typeof(SiblingRequest), $$"""{"value":{{ExampleValueJson}},"ttl":"2030-01-31T12:00:00Z"}"""),
-
-        // Leave the items of a page untyped. The list operation returns either key names or keys with values, and client generators handle
-        // such unions badly.
         new(ApiSchemas.KeyPage, typeof(KeyPageResponse<RawJson>),
             """{"keys":["orders/4711","orders/4712"],"next":"orders/4712","changesFrom":"AQZub2RlLTE"}"""),
         new(ApiSchemas.KeyEntry, typeof(KeyEntryResponse), $$"""{"key":"orders/4711",{{ExampleKeyStateJson}}}""", "value", "clock", "etag"),

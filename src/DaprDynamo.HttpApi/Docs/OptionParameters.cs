@@ -1,5 +1,6 @@
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.HttpApi.Guard;
+using Microsoft.OpenApi;
 
 namespace DaprDynamo.HttpApi.Docs;
 
@@ -33,8 +34,7 @@ internal static class OptionParameters
         {
             if ((option.EndpointsAcceptingInQuery & endpoints) != 0)
             {
-                var isNumber = option.Name is KeyApi.QuorumParameter or KeyApi.WaitParameter or KeyApi.LimitParameter;
-                yield return new(option.Name, Describe(option.Name, endpoints), isNumber);
+                yield return new(option.Name, Describe(option.Name, endpoints), SchemaOf(option));
             }
 
             if ((option.EndpointsAcceptingInHeader & endpoints) != 0)
@@ -43,6 +43,18 @@ internal static class OptionParameters
             }
         }
     }
+
+    private static OpenApiSchema? SchemaOf(KeyApiOption option) => option.Name switch
+    {
+        _ when option.IsFlag => SchemaGenerator.CreateStringOr(JsonSchemaType.Boolean),
+        KeyApi.TimeToLiveParameter or PatchApi.InitialTimeToLiveParameter => SchemaGenerator.CreateStringOr(JsonSchemaType.Integer),
+        KeyApi.QuorumParameter or KeyApi.WaitParameter or KeyApi.LimitParameter => new() { Type = JsonSchemaType.Integer },
+
+        // An enum would become a type of its own in a regenerated client, to which existing code could no longer pass a string.
+        KeyApi.ConsistencyParameter => new() { Type = JsonSchemaType.String, Pattern = $"^{KeyApi.StrongConsistency}$" },
+        KeyApi.EncodingParameter => new() { Type = JsonSchemaType.String, Pattern = $"^{KeyApi.Base64UrlEncoding}$" },
+        _ => null,
+    };
 
     private static string Describe(string name, KeyEndpoint endpoint) => name switch
     {
@@ -63,7 +75,8 @@ internal static class OptionParameters
         KeyApi.EncodingParameter => "'base64url' if the key in the path is base64url-encoded",
         KeyApi.ConsistencyParameter => "'strong' for a linearizable read, which sees every completed conditional write and overwrite",
         KeyApi.OverwriteParameter =>
-            "'true' for a linearizable write that replaces all values or creates the key. Such a write needs no clock",
+            "'true' for a linearizable write that replaces all values or creates the key. Such a write needs no clock. "
+            + "For any other write, omit the option: 'false' is rejected",
         KeyApi.TimeToLiveParameter when endpoint == KeyEndpoint.Get =>
             "Extends the expiry to at least this many seconds from now. Values without an expiry are unaffected. "
             + "To take the seconds from the stored value, send a JSON Pointer (RFC 6901) such as '/seconds'",

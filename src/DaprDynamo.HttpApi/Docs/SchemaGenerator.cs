@@ -17,6 +17,13 @@ internal sealed class SchemaGenerator(OpenApiDocument document, OpenApiDocumentT
 {
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { TypeInfoResolver = ApiDocs.SchemaTypes };
 
+    /// <summary>
+    /// Creates the schema of an option that takes a string or another type. The string must come first: a generator without unions, such as
+    /// NSwag, uses only the first type, and existing code passes strings.
+    /// </summary>
+    internal static OpenApiSchema CreateStringOr(JsonSchemaType other) =>
+        new() { OneOf = [new OpenApiSchema { Type = JsonSchemaType.String }, new OpenApiSchema { Type = other }] };
+
     internal async Task AddAllAsync(CancellationToken cancellationToken)
     {
         foreach (var record in KeyApiSchemas.All)
@@ -58,9 +65,12 @@ internal sealed class SchemaGenerator(OpenApiDocument document, OpenApiDocumentT
             return reference;
         }
 
-        var schema = property.CustomConverter is NumberOrStringConverter
-            ? new() { OneOf = [new OpenApiSchema { Type = JsonSchemaType.String }, new OpenApiSchema { Type = JsonSchemaType.Number }] }
-            : CreateValueSchema(Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType);
+        var schema = property switch
+        {
+            { CustomConverter: NumberOrStringConverter } => CreateStringOr(JsonSchemaType.Number),
+            { Name: "keys" } => new() { Type = JsonSchemaType.Array, Items = CreateListedKeySchema() },
+            _ => CreateValueSchema(Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType),
+        };
         schema.Description = description;
 
         // Declare optional numbers and flags as nullable. Otherwise generated clients cannot distinguish 0 from absent, and send
@@ -72,6 +82,14 @@ internal sealed class SchemaGenerator(OpenApiDocument document, OpenApiDocumentT
 
         return schema;
     }
+
+    private OpenApiSchema CreateListedKeySchema() => new()
+    {
+        AnyOf = [new OpenApiSchema { Type = JsonSchemaType.String }, new OpenApiSchemaReference(ApiSchemas.KeyEntry, document)],
+
+        // This restricts nothing, but makes NSwag leave the item untyped. It has no unions, and could otherwise read only one kind of list.
+        OneOf = [new OpenApiSchema { Description = "A key, with or without its values" }],
+    };
 
     private OpenApiSchema CreateValueSchema(Type type) => type switch
     {

@@ -1,6 +1,7 @@
 using System.Reflection;
 using DaprDynamo.HostTests.Documentation;
 using DaprDynamo.HttpApi.Docs;
+using DaprDynamo.TestKit.Processes;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using NJsonSchema.CodeGeneration.CSharp;
@@ -10,7 +11,7 @@ using Xunit;
 
 namespace DaprDynamo.HostTests.Node.Contract;
 
-/// <summary>Generates a client from the served OpenAPI document with NSwag, compiles it, and runs it against a node.</summary>
+/// <summary>Generates C# and TypeScript clients from the served OpenAPI document, compiles them, and runs them against a node.</summary>
 [Collection(ContractNodesCollection.Name)]
 [Trait("Tier", "Second")]
 public sealed class GeneratedClientTests(ContractNodes nodes)
@@ -91,5 +92,38 @@ public sealed class GeneratedClientTests(ContractNodes nodes)
             .CreateDelegate<Func<HttpClient, string, Task<string>>>();
 
         Assert.Equal("2 201 200 404 3 a b end 2 404 1", await run(nodes.Healthy, ContractNodes.NewPrefix()));
+    }
+
+    [Fact]
+    public async Task TypeScript_client_compiles_strictly_with_typed_flags_keys_and_ETags()
+    {
+        var tests = Path.Combine(Programs.RepositoryRoot, "tests");
+        var packages = Path.Combine(tests, "slow", "DaprDynamo.BrowserTests", "node_modules");
+        foreach (var name in new[] { "openapi-fetch", "openapi-typescript", "typescript" })
+        {
+            Needs.NpmPackage(name, Path.Combine(packages, name));
+        }
+
+        Needs.Unix("symbolic links without privileges");
+        using var folder = new TempFolder();
+        Directory.CreateSymbolicLink(Path.Combine(folder.Path, "node_modules"), packages);
+        var source = Path.Combine(tests, "DaprDynamo.HostTests", "Node", "Contract", "generated-client.mts");
+        File.Copy(source, Path.Combine(folder.Path, "client.mts"));
+        await File.WriteAllTextAsync(Path.Combine(folder.Path, "api.json"), await nodes.Healthy.GetStringAsync(ApiDocs.DocumentPath));
+
+        await RunNodeAsync(folder, "node_modules/openapi-typescript/bin/cli.js", "api.json", "--output", "api.d.ts");
+        await RunNodeAsync(
+            folder, "node_modules/typescript/bin/tsc", "--strict", "--module", "nodenext", "--skipDefaultLibCheck", "client.mts");
+        var output = await RunNodeAsync(folder, "client.mjs", nodes.Healthy.BaseAddress!.ToString(), ContractNodes.NewPrefix());
+
+        Assert.Contains("200 5 a 2 2 3", output, StringComparison.Ordinal);
+    }
+
+    private static async Task<string> RunNodeAsync(TempFolder folder, params string[] arguments)
+    {
+        await using var process = ChildProcess.StartProgram("node", Needs.Program("node"), arguments, folder.Path);
+        var exitCode = await process.WaitForExitAsync(TimeSpan.FromMinutes(3));
+        Assert.True(exitCode == 0, process.Output.ToString());
+        return process.Output.ToString();
     }
 }

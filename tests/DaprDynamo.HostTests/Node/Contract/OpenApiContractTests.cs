@@ -122,9 +122,9 @@ public sealed class OpenApiContractTests(ContractNodes nodes) : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("""{"value":[1],"clock":"c","undeclared":1}""")]
-    [InlineData("""{"value":[1]}""")]
-    [InlineData("""{"value":1,"clock":"c"}""")]
+    [InlineData("""{"value":[1],"clock":"c","etag":"e","undeclared":1}""")]
+    [InlineData("""{"value":[1],"clock":"c"}""")]
+    [InlineData("""{"value":1,"clock":"c","etag":"e"}""")]
     public void Validation_fails_for_an_undeclared_missing_or_mistyped_property(string json) =>
         Assert.NotEmpty(_strict.Definitions[ApiSchemas.Values].Validate(json));
 
