@@ -245,7 +245,6 @@ public static class NodeHost
         services.AddSingleton<PublicAccess>();
         services.AddSingleton<NodesEndpoint>();
         services.AddSingleton<WatchLimiter>();
-        services.AddSingleton<LongPollHandler>();
         services.AddSingleton<ChangeStreamEndpoint>();
         services.AddSingleton<KeyEndpoints>();
         services.AddSingleton<ListPageReader>();
@@ -278,7 +277,6 @@ public static class NodeHost
         services.AddSingleton<LostRecordEndpoints>();
         services.AddApiDocs("DaprDynamo node", Version, KeyApiDescription.NodeOperations);
         services.AddSingleton(new RequestBodyReader(MemoryPlan.OfProcess[MemoryUse.RequestBodies]));
-        services.AddSingleton<RejectionPacer>();
         services.AddSingleton<AdmissionControl>();
         services.AddSingleton(provider => MemoryPlan.OfProcess.CreateResponseBudget(provider.GetRequiredService<TimeProvider>()));
         services.AddSingleton<LargeResponseSender>();

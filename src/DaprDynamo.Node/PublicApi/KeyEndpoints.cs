@@ -25,8 +25,8 @@ namespace DaprDynamo.Node.PublicApi;
 /// </list>
 /// </summary>
 internal sealed class KeyEndpoints(
-    RunningNode running, KeyRequestParser parser, AdmissionControl admission, KeyResponseWriter writer, LongPollHandler waits,
-    TimeToLive timeToLive)
+    RunningNode running, KeyRequestParser parser, AdmissionControl admission, KeyResponseWriter writer, WatchLimiter watches,
+    TimeToLive timeToLive, TimeProvider time)
 {
     /// <summary>
     /// Maps the route <c>/v1/{key}</c>. ASP.NET Core's HTTP metrics are disabled for it, because <see cref="RequestStatistics"/> records
@@ -54,14 +54,16 @@ internal sealed class KeyEndpoints(
         var description = RequestDescription.Of(context.Request);
         if (description is { IsLongPoll: false, Query.Wait: not QueryChoice.Absent })
         {
-            await LongPollHandler.InvalidWaitParameterProblem.WriteAsync(context);
+            await LongPoll.InvalidWaitParameterProblem.WriteAsync(context);
             return;
         }
 
         using var scope = admission.Begin(context);
-        if (description.IsLongPoll)
+        using var poll = description.IsLongPoll ? new LongPoll(context, parsed.Conditions, running, watches, time) : null;
+        problem = poll is null ? null : await poll.StartAsync((ReadKey)parsed.Operation, description.Wait);
+        if (problem is not null)
         {
-            await ServeLongPollAsync(context, parsed, description.Wait, scope);
+            await problem.WriteAsync(context);
             return;
         }
 
@@ -80,18 +82,20 @@ internal sealed class KeyEndpoints(
             result = TimeToLive.SelectResultAfterRenewal(result, renewal, renewed);
         }
 
+        result = poll?.WithoutValuesIfUnchanged(result) ?? result;
         scope.Response.Resize(ReservedSizeBytesOf(parsed, result));
         scope.Complete([ExecutedOperation.Of(parsed.Operation, result)]);
-        await writer.WriteAsync(context, parsed, result);
+        await (poll is null ? writer.WriteAsync(context, parsed, result) : FinishLongPollAsync(context, parsed, poll, result, scope));
     }
 
     /// <summary>
-    /// Serves a long poll, which repeats the read until the key changes or the wait is over. After a change it waits for memory with the
+    /// Repeats the read of a long poll until the key changes or the wait is over. After a change it waits for memory with the
     /// result already loaded: all polls of a key share that result, and reading again could miss the change.
     /// </summary>
-    private async Task ServeLongPollAsync(HttpContext context, ParsedOperation parsed, TimeSpan maxWait, AdmissionScope scope)
+    private async Task FinishLongPollAsync(
+        HttpContext context, ParsedOperation parsed, LongPoll poll, OperationResult first, AdmissionScope scope)
     {
-        var (result, problem) = await waits.ReadAsync(context, (ReadKey)parsed.Operation, parsed.Conditions, maxWait, scope);
+        var (result, problem) = await poll.FinishAsync(first);
         if (result is null)
         {
             await problem!.WriteAsync(context);

@@ -11,7 +11,7 @@ namespace DaprDynamo.Node.PublicApi;
 /// <see cref="CallerRights"/>. It also rejects requests while the node has no permit for their caller, before their bodies are read, so
 /// that shedding load is cheap.
 /// </summary>
-internal sealed class PublicAccess(NodeTokens tokens, AdmissionControl admission, RejectionPacer rejections) : IEndpointFilter
+internal sealed class PublicAccess(NodeTokens tokens, AdmissionControl admission) : IEndpointFilter
 {
     /// <summary>The response to a request for which <see cref="FindRights"/> finds no rights.</summary>
     internal Problem Unauthorized => tokens.HasApiCredentials ? Problem.Unauthorized : Problem.ClosedBySecretFault;
@@ -34,7 +34,7 @@ internal sealed class PublicAccess(NodeTokens tokens, AdmissionControl admission
     {
         if (problem == Problem.Overloaded)
         {
-            await rejections.WaitAsync(context);
+            await admission.PaceRejectionAsync(context);
         }
 
         await new ProblemResult(problem).ExecuteAsync(context);

@@ -7,9 +7,10 @@ namespace DaprDynamo.Node.PublicApi.Admission;
 
 /// <summary>Applies <see cref="AdmissionPolicy"/> to HTTP requests. Handlers use it through an <see cref="AdmissionScope"/>.</summary>
 internal sealed class AdmissionControl(
-    NodeOptions options, MemoryBudget responses, RejectionPacer rejections, HotSpots hotSpots, RunningNode running, TimeProvider time)
+    NodeOptions options, MemoryBudget responses, HotSpots hotSpots, RunningNode running, TimeProvider time)
 {
     private readonly AdmissionPolicy _policy = new(options.MaxConcurrentRequests, TimeSpan.FromMilliseconds(options.RequestTimeoutMs));
+    private readonly RejectionPacer _rejections = new(options, time);
     private readonly long _createdAt = time.GetTimestamp();
     private readonly Lock _lock = new();
 
@@ -38,6 +39,9 @@ internal sealed class AdmissionControl(
             return !_policy.Small.HasRoomFor(client);
         }
     }
+
+    /// <inheritdoc cref="RejectionPacer.WaitAsync"/>
+    internal ValueTask PaceRejectionAsync(HttpContext context) => _rejections.WaitAsync(context);
 
     internal Deadline NewDeadline(int extraMs = 0) => Deadline.After(TimeSpan.FromMilliseconds(options.RequestTimeoutMs + extraMs), time);
 
@@ -92,7 +96,7 @@ internal sealed class AdmissionControl(
 
     private async ValueTask<IDisposable?> RejectAsync(HttpContext context)
     {
-        await rejections.WaitAsync(context);
+        await PaceRejectionAsync(context);
         return null;
     }
 

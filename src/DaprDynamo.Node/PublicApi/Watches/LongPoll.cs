@@ -6,7 +6,6 @@ using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.Node.PublicApi.Requests;
-using DaprDynamo.Node.Telemetry;
 
 namespace DaprDynamo.Node.PublicApi.Watches;
 
@@ -15,88 +14,88 @@ namespace DaprDynamo.Node.PublicApi.Watches;
 /// waiting request holds no permit of <see cref="AdmissionControl"/>. If the node may be missing a change, it responds with 503 instead of
 /// "nothing changed", so that the client fails over.
 /// </summary>
-internal sealed class LongPollHandler(RunningNode running, WatchLimiter limiter, TimeProvider time)
+/// <param name="known">The request's preconditions, which identify the version that the client has.</param>
+internal sealed class LongPoll(HttpContext context, Preconditions known, RunningNode running, WatchLimiter limiter, TimeProvider time)
+    : IDisposable
 {
     private const long MaxWaitMs = KeyApi.MaxWaitSeconds * 1000L;
     private static readonly TimeSpan WakeUpDelayAfterExpiry = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ReadRetryDelay = TimeSpan.FromMilliseconds(500);
 
+    private WatchPermit? _permit;
+    private KeyWatch? _watch;
+    private Deadline _until;
+
     internal static Problem InvalidWaitParameterProblem { get; } = Problem.BadRequest(
         $"'wait' must be a whole number of seconds from 1 to {KeyApi.MaxWaitSeconds}. "
         + $"It is valid only on reads, and cannot be combined with 'ttl'.");
 
-    /// <summary>Serves a long poll: reads a key until it differs from the version that the client has, or the wait times out.</summary>
-    /// <param name="read">The read operation.</param>
-    /// <param name="known">The request's preconditions, which identify the version that the client has.</param>
-    /// <param name="wait">How long the request may wait.</param>
-    /// <returns>Either the result of the last read or the problem.</returns>
-    internal async Task<(OperationResult? Result, Problem? Problem)> ReadAsync(
-        HttpContext context, ReadKey read, Preconditions known, TimeSpan wait, AdmissionScope scope)
+    /// <summary>The response if the node is stopping or disconnected, or the token was revoked.</summary>
+    private Problem Interruption => limiter.InterruptionProblemOf(context);
+
+    public void Dispose()
+    {
+        _watch?.Dispose();
+        _watch = null;
+        _permit?.Dispose();
+        _permit = null;
+    }
+
+    /// <summary>Starts to watch the key. Call it before the first read, so that no change after that read is missed.</summary>
+    /// <returns>The rejection; null if the watch is active.</returns>
+    internal async Task<Problem?> StartAsync(ReadKey read, TimeSpan maxWait)
     {
         if (limiter.RejectionProblem is { } rejection)
         {
-            return (null, rejection);
+            return rejection;
         }
 
-        using var permit = limiter.TryAcquire(context);
-        if (permit is null)
+        _permit = limiter.TryAcquire(context);
+        if (_permit is null)
         {
-            return (null, Problem.Overloaded);
+            return Problem.Overloaded;
         }
 
-        var until = Deadline.After(wait, time);
-        using var watch = running.Node.Watches.Watch(read);
+        _until = Deadline.After(maxWait, time);
+        _watch = running.Node.Watches.Watch(read);
         try
         {
-            // The watch begins before the read, so that no change after the read is missed.
-            await watch.WaitUntilActiveAsync(permit.Ended);
-            if (!watch.IsDisconnectedFromCluster)
-            {
-                var first = await ReadInitialStateAsync(read, known, scope, context.RequestAborted);
-                if (first is null || !IsUnchanged(known, first))
-                {
-                    return (first, first is null ? Problem.Overloaded : null);
-                }
-
-                if (await WaitForChangeAsync(watch, first, known, until, permit.Ended) is { } last)
-                {
-                    return (last, null);
-                }
-            }
+            await _watch.WaitUntilActiveAsync(_permit.Ended);
+            return _watch.IsDisconnectedFromCluster ? Interruption : null;
         }
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
         {
-            // The node is stopping, or the token was revoked. The error response below makes the client retry at another node.
+            return Interruption;
         }
-
-        return (null, limiter.InterruptionProblemOf(context));
     }
 
-    /// <returns>Null if the node is overloaded.</returns>
-    private async Task<OperationResult?> ReadInitialStateAsync(
-        ReadKey read, Preconditions known, AdmissionScope scope, CancellationToken cancellationToken)
+    /// <summary>Waits for a change after the first read, and ends the watch, so that a slow client does not hold its permit.</summary>
+    /// <returns>Either the result of the last read or the problem.</returns>
+    internal async Task<(OperationResult? Result, Problem? Problem)> FinishAsync(OperationResult first)
     {
-        var isAdmitted = await scope.TryAdmitAsync(Demand.Of(read));
-        if (!isAdmitted)
+        try
         {
-            return null;
+            var last = await WaitForChangeAsync(_watch!, first, _until, _permit!.Ended);
+            return (last, last is null ? Interruption : null);
         }
-
-        var result = await running.Node.Keys.ExecuteAsync(read, scope.Response, scope.Deadline, cancellationToken);
-        result = WithoutValuesIfUnchanged(known, result);
-        scope.Response.Resize(result.Versions.ValuesSizeBytes);
-        scope.Complete([ExecutedOperation.Of(read, result)]);
-        return result;
+        catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
+        {
+            return (null, Interruption);
+        }
+        finally
+        {
+            Dispose();
+        }
     }
 
     /// <summary>
     /// Removes the values from a result if the client already has them. This saves memory while the request waits, because values can be
     /// large and there can be many waiting requests.
     /// </summary>
-    private static OperationResult WithoutValuesIfUnchanged(Preconditions known, OperationResult result) =>
-        IsUnchanged(known, result) ? result with { Versions = result.Versions.WithoutValues() } : result;
+    internal OperationResult WithoutValuesIfUnchanged(OperationResult result) =>
+        IsUnchanged(result) ? result with { Versions = result.Versions.WithoutValues() } : result;
 
-    private static bool IsUnchanged(Preconditions known, OperationResult result) => result.Status switch
+    private bool IsUnchanged(OperationResult result) => result.Status switch
     {
         OperationStatus.Found => known.NoneMatch?.IsMetBy(result.Versions) == false && known.Match?.IsMetBy(result.Versions) != false,
         OperationStatus.NotFound => !known.HasAnyCondition,
@@ -108,10 +107,10 @@ internal sealed class LongPollHandler(RunningNode running, WatchLimiter limiter,
     /// </summary>
     /// <returns>The result of the last read; null if the key may have changed but this node cannot report the change.</returns>
     private async Task<OperationResult?> WaitForChangeAsync(
-        KeyWatch watch, OperationResult last, Preconditions known, Deadline until, CancellationToken cancellationToken)
+        KeyWatch watch, OperationResult last, Deadline until, CancellationToken cancellationToken)
     {
         var hasReadFailed = false;
-        while (IsUnchanged(known, last) && !until.HasPassed(time))
+        while (IsUnchanged(last) && !until.HasPassed(time))
         {
             // Choose when to read the key again. After a failed read, retry after a short delay instead of waiting for a change
             // notification, because the notification that prompted the failed read is not repeated.
@@ -128,7 +127,7 @@ internal sealed class LongPollHandler(RunningNode running, WatchLimiter limiter,
             {
                 var current = await watch.ReadAsync();
                 hasReadFailed = current is null;
-                last = current is null ? last : WithoutValuesIfUnchanged(known, current);
+                last = current is null ? last : WithoutValuesIfUnchanged(current);
             }
         }
 
