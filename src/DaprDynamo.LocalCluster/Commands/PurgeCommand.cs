@@ -63,7 +63,7 @@ internal sealed class PurgeCommand
                 result.AddError("--too-large needs an instance's ID. 'workflows list --status stalled' finds stalled ones.");
             }
         });
-        return set.ConfigureKeyApiCommand(command, isMutating: true, purge.RunAsync);
+        return WorkflowsCommand.ConfigureSearch(set, command, purge._app, isMutating: true, purge.RunAsync);
     }
 
     private static string ReasonFor(PurgeVerdict kept) => kept switch

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using DaprDynamo.Backup.Text;
+using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.DaprState.Keys;
 using DaprDynamo.DaprState.Reading;
 using DaprDynamo.DaprState.Workflows;
@@ -23,6 +25,22 @@ internal static class WorkflowsCommand
     internal static Option<string?> CreateNamespaceOption() =>
         CreateKeyPartOption("--namespace", "name", "The application's namespace. Default: any.");
 
+    /// <summary>Configures a command that searches all keys for applications unless <c>--app</c> names one.</summary>
+    internal static Command ConfigureSearch(
+        CommandSet set, Command command, Option<string?> app, bool isMutating, Func<Invocation, Task<int>> runAsync) =>
+        set.ConfigureKeyApiCommand(command, isMutating, async run =>
+        {
+            try
+            {
+                return await runAsync(run);
+            }
+            catch (DaprDynamoException denied) when (denied.ProblemType == ProblemTypes.MissingRight && run.ValueOf(app) is null)
+            {
+                throw new ToolException(
+                    $"{denied.Message} If the token covers only some applications, name one with --app.", ExitCodes.Unauthorized);
+            }
+        });
+
     private static Option<string?> CreateKeyPartOption(string name, string helpName, string description) =>
         new(name) { Description = description, HelpName = helpName, CustomParser = KeyArguments.ParseKey };
 
@@ -38,7 +56,7 @@ internal static class WorkflowsCommand
         status.CompletionSources.Add(statuses);
         var limit = new Option<int?>("--limit") { Description = "Maximum number of instances. Default: no limit." }.InRange(1);
         var command = new Command("list", "Lists workflow instances, by application and ID.") { app, id, name, status, limit };
-        return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
+        return ConfigureSearch(set, command, app, isMutating: false, async run =>
         {
             using var cluster = await run.ConnectAsync();
             var filter = new WorkflowFilter
@@ -113,7 +131,7 @@ internal static class WorkflowsCommand
         var app = CreateAppOption();
         var ns = CreateNamespaceOption();
         var command = new Command("show", "Shows an instance's input, result and steps, and what it waits for.") { id, app, ns };
-        return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
+        return ConfigureSearch(set, command, app, isMutating: false, async run =>
         {
             using var cluster = await run.ConnectAsync();
             var source = new ClientStateSource(cluster.Keys);

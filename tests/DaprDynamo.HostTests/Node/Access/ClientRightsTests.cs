@@ -118,6 +118,20 @@ public sealed class ClientRightsTests(ScopedCluster cluster)
     }
 
     [Theory]
+    [InlineData("list", true)]
+    [InlineData("show a", true)]
+    [InlineData("purge --yes", true)]
+    [InlineData("list --app other", false)]
+    public async Task Denied_search_for_workflows_advises_the_app_option(string command, bool isAdvised)
+    {
+        using var tool = new ToolRun(("DAPRDYNAMO_API_TOKEN", ScopedCluster.TokenOf("reader")));
+
+        var result = await tool.RunAsync(["workflows", .. command.Split(' '), "--address", cluster.Node.Address.ToString()]);
+
+        Assert.Equal((ExitCodes.Unauthorized, isAdvised), (result.ExitCode, result.Messages.Contains("--app", StringComparison.Ordinal)));
+    }
+
+    [Theory]
     [InlineData("in/", ExitCodes.Success)]
     [InlineData("in", ExitCodes.Unauthorized)]
     [InlineData("", ExitCodes.Unauthorized)]
