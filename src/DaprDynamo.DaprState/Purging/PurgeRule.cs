@@ -34,15 +34,15 @@ public sealed record PurgeRule(WorkflowStatus? Status, TimeSpan? MinAge, bool Se
     public static IReadOnlyList<WorkflowStatus> EndedStatuses { get; } =
         [WorkflowStatus.Completed, WorkflowStatus.Failed, WorkflowStatus.Terminated, WorkflowStatus.Canceled];
 
-    /// <param name="exceedsLoadLimit">Matters only with <see cref="SelectsTooLarge"/>.</param>
+    /// <param name="exceedsLoadLimit">Matters only with <see cref="SelectsTooLarge"/>, for an instance that has not ended.</param>
     internal PurgeVerdict Judge(WorkflowSummary summary, bool exceedsLoadLimit, DateTimeOffset now)
     {
         var age = now - (summary.End ?? summary.Latest ?? summary.Start)?.At;
         var isSelected = (Status is null || Status == summary.Status) && (MinAge is null || age >= MinAge);
         return summary switch
         {
-            { Status: WorkflowStatus.Unreadable } => PurgeVerdict.Unreadable,
             _ when !isSelected => PurgeVerdict.NotSelected,
+            { Status: WorkflowStatus.Unreadable } => PurgeVerdict.Unreadable,
             _ when EndedStatuses.Contains(summary.Status) => PurgeVerdict.Remove,
             { Latest.IsStallBySize: true } when SelectsTooLarge => PurgeVerdict.Remove,
             _ when SelectsTooLarge && exceedsLoadLimit => age >= MinIdleTime ? PurgeVerdict.Remove : PurgeVerdict.MayBeRunning,

@@ -42,6 +42,15 @@ public sealed class PurgeCommandTests(RunningStore store) : IClassFixture<Runnin
     }
 
     [Fact]
+    public async Task Unreadable_instance_is_reported_only_if_no_filter_excludes_it()
+    {
+        await store.Client().OverwriteAsync(Create("a", isPacked: false).Id.MetadataKey, StateValue.Encode(new byte[] { 0xFF }));
+
+        Assert.Contains("unreadable", (await PurgeAsync()).ShouldSucceed().Messages, StringComparison.Ordinal);
+        Assert.DoesNotContain("unreadable", (await PurgeAsync("--status", "failed")).ShouldSucceed().Messages, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task ID_selects_exactly_one_instance_and_the_exit_code_says_if_it_stays()
     {
         await SaveAsync(Create("1", isPacked: true, End()));
