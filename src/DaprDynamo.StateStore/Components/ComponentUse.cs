@@ -3,6 +3,6 @@ using DaprDynamo.StateStore.State;
 
 namespace DaprDynamo.StateStore.Components;
 
-/// <summary>What one call needs of its component's settings.</summary>
+/// <summary>The client and the settings of a component, for one call.</summary>
 /// <param name="PacksWorkflows">Whether new workflow instances are packed.</param>
 internal readonly record struct ComponentUse(DaprDynamoClient Client, OutboxMarkers Outbox, bool PacksWorkflows);

@@ -1,7 +1,6 @@
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.DaprState.Reading;
-using DaprDynamo.DaprState.Workflows;
 using DaprDynamo.StateStore.Protocol;
 using Google.Protobuf;
 using Grpc.Core;
@@ -19,15 +18,8 @@ internal static class StateReader
     internal static async Task<GetResponse> GetAsync(DaprDynamoClient client, GetRequest request, CancellationToken cancellationToken)
     {
         StateKey.ThrowIfInvalid(request.Key);
-        try
-        {
-            var stored = await client.GetAsync<RawJson>(request.Key, ConsistencyOf(request), quorum: null, cancellationToken);
-            return ToResponse(request.Key, StateEntry.Of(stored));
-        }
-        catch (DaprDynamoException failure)
-        {
-            throw StateErrors.From(failure);
-        }
+        var reading = client.GetAsync<RawJson>(request.Key, ConsistencyOf(request), quorum: null, cancellationToken);
+        return ToResponse(request.Key, StateEntry.Of(await StateErrors.TranslateAsync(reading)));
     }
 
     /// <summary>
@@ -44,30 +36,19 @@ internal static class StateReader
             StateKey.ThrowIfInvalid(item.Key);
         }
 
-        var sizeBytes = 0;
+        var meter = new BulkGetMeter(
+            request, "The keys and values of this bulk get exceed 4 MiB, Dapr's limit for a component's response. Read fewer keys.");
         var batch = new KeyBatch { RetriesRejectedOperations = true };
         var reads = request.Items
-            .Select(read => batch.Get(read.Key, ConsistencyOf(read), (Versioned<RawJson> stored) => ToCountedItem(read.Key, stored)))
+            .Select(read => batch.Get(
+                read.Key, ConsistencyOf(read), (Versioned<RawJson> stored) => meter.ToCountedItem(read.Key, StateEntry.Of(stored))))
             .ToList();
-        try
+        return await StateErrors.TranslateAsync(ReadAsync());
+
+        async Task<BulkGetResponse> ReadAsync()
         {
             await client.BatchAsync(batch, cancellationToken);
             return new() { Items = { reads.Select(static read => read.Result) } };
-        }
-        catch (DaprDynamoException failure)
-        {
-            throw StateErrors.From(failure);
-        }
-
-        // Check the size as each value arrives, so that a bulk get of many large values never has them all in memory.
-        BulkGetItem ToCountedItem(string key, Versioned<RawJson> stored)
-        {
-            var item = ToItem(key, StateEntry.Of(stored));
-            sizeBytes += SizeOf(item);
-            return sizeBytes <= LoadLimit.MaxSizeBytes
-                ? item
-                : throw StateErrors.ResponseTooLarge(
-                    "The keys and values of this bulk get exceed 4 MiB, Dapr's limit for a component's response. Read fewer keys.");
         }
     }
 

@@ -32,19 +32,8 @@ internal static class WorkflowGets
     /// <exception cref="RpcException">A key is invalid or cannot be read, or the values are too large for one response.</exception>
     internal static async Task<BulkGetResponse> GetAsync(DaprDynamoClient client, BulkGetRequest request, CancellationToken stop)
     {
-        var sizeByKey = new Dictionary<string, int>(request.Items.Count, StringComparer.Ordinal);
-        var totalBytes = 0L;
-        return new() { Items = { await ReadAsync(client, [.. request.Items.Select(static item => item.Key)], ToCountedItem, stop) } };
-
-        // A key arrives again if its instance restarts during the read.
-        BulkGetItem ToCountedItem(string key, StateEntry entry)
-        {
-            var item = StateReader.ToItem(key, entry);
-            var sizeBytes = StateReader.SizeOf(item);
-            totalBytes += sizeBytes - sizeByKey.GetValueOrDefault(key);
-            sizeByKey[key] = sizeBytes;
-            return totalBytes <= LoadLimit.MaxSizeBytes ? item : throw StateErrors.ResponseTooLarge(LoadLimit.Advice);
-        }
+        var meter = new BulkGetMeter(request, LoadLimit.Advice);
+        return new() { Items = { await ReadAsync(client, [.. request.Items.Select(static item => item.Key)], meter.ToCountedItem, stop) } };
     }
 
     private static Task<IReadOnlyList<T>> ReadAsync<T>(

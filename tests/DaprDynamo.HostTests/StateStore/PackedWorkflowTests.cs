@@ -160,6 +160,7 @@ public sealed class PackedWorkflowTests(StateStoreFixture cluster)
         Assert.Equal(largest.Length, items[0].Value.Length);
         Assert.All(items, item => Assert.Equal(StateReader.SizeOf(item), LoadLimit.SizeOf(item.Key, item.Value.Length, item.Etag?.Text)));
         await AssertFailsAsync(Packing.BulkGetAsync(History(0), History(1)), 413, "--too-large");
+        await AssertFailsAsync(Packing.BulkGetAsync(History(0), History(0)), 413, "--too-large");
     }
 
     [Fact]
