@@ -80,7 +80,7 @@ internal sealed class StateStoreService(ComponentRegistry components, AbandonedW
         async Task SendAsync()
         {
             var writes = convert();
-            await WorkflowWriter.ThrowIfPackedAsync(client, writes, cancelled);
+            await TransactionRunner.ThrowIfPackedAsync(client, writes, cancelled);
             await abandoned.RunAsync(writes, deadline, (limit, stop) => StateWriter.WriteAsync(client, writes, limit, stop), cancelled);
         }
     }

@@ -1,4 +1,5 @@
 using System.Runtime.Versioning;
+using DaprDynamo.DaprState.Keys;
 using DaprDynamo.StateStore.Components;
 using DaprDynamo.StateStore.Protocol;
 using DaprDynamo.StateStore.State;
@@ -17,15 +18,18 @@ internal sealed class TransactionService(ComponentRegistry components, Abandoned
         var (client, outbox, packsWorkflows) = components.Of(context);
         var operations = outbox.Move(request).Operations;
         var (deadline, cancelled) = (context.Deadline, context.CancellationToken);
-        var writer = new WorkflowWriter(client, recent, packsWorkflows, SendAsync);
-        await gate.RunAsync(request.CalculateSize(), () => writer.ExecuteAsync(operations, cancelled), cancelled);
-        if (writer.NeedsCleanup is { } workflow)
+        var runner = new TransactionRunner(client, recent, packsWorkflows, SendAsync);
+        WorkflowId? needsCleanup = null;
+        await gate.RunAsync(request.CalculateSize(), ExecuteAsync, cancelled);
+        if (needsCleanup is { } workflow)
         {
             // The cleanup continues if the caller gives up, because a caller may never repeat its purge.
             await WorkflowCleanup.RunAsync(client, workflow).WaitAsync(cancelled);
         }
 
         return new();
+
+        async Task ExecuteAsync() => needsCleanup = await runner.ExecuteAsync(operations, cancelled);
 
         Task SendAsync(List<StateWrite> writes) =>
             abandoned.RunAsync(writes, deadline, (limit, stop) => StateTransaction.ExecuteAsync(client, writes, limit, stop), cancelled);

@@ -1,5 +1,6 @@
 using Dapr.DurableTask.Protobuf;
 using DaprDynamo.DaprState.Keys;
+using DaprDynamo.DaprState.Packing;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Case = Dapr.DurableTask.Protobuf.HistoryEvent.EventTypeOneofCase;
@@ -50,7 +51,8 @@ internal static class WorkflowCodec
     {
         IMessage? message = key switch
         {
-            { IsEvent: true } => ParseEvent(value) is { EventTypeCase: not Case.None } known ? known : null,
+            _ when Slot.Parse(key.Name) is { IsEvent: true } =>
+                ParseEvent(value) is { EventTypeCase: not Case.None } known ? known : null,
             { Name: WorkflowKey.MetadataName } => ParseMetadata(value),
             { Name: WorkflowKey.CustomStatusName } => Parse(StringValue.Parser, value),
             _ => null,
@@ -75,11 +77,11 @@ internal static class WorkflowCodec
         Parse(BackendWorkflowStateMetadata.Parser, value) is
         {
             Generation: > 0,
-            HistoryLength: <= WorkflowEntry.MaxCount,
-            InboxLength: <= WorkflowEntry.MaxCount,
-            SignatureLength: <= WorkflowEntry.MaxCount,
-            SigningCertificateLength: <= WorkflowEntry.MaxCount,
-            ExternalSigningCertificateLength: <= WorkflowEntry.MaxCount,
+            HistoryLength: <= Slot.MaxCount,
+            InboxLength: <= Slot.MaxCount,
+            SignatureLength: <= Slot.MaxCount,
+            SigningCertificateLength: <= Slot.MaxCount,
+            ExternalSigningCertificateLength: <= Slot.MaxCount,
         } stored
             ? stored
             : null;

@@ -5,14 +5,15 @@ namespace DaprDynamo.DaprState.Events;
 /// <summary>The lengths of an instance's lists, as its metadata states them.</summary>
 internal sealed record WorkflowLengths(int History, int Inbox, int Signatures, int Certificates, int ExternalCertificates)
 {
-    /// <summary>The names that Dapr reads in one request to load the instance.</summary>
-    internal IEnumerable<string> LoadedNames => NamesOf(WorkflowKey.InboxPrefix, Inbox)
-        .Concat([WorkflowKey.CustomStatusName, WorkflowKey.PropagatedHistoryName])
-        .Concat(NamesOf(WorkflowKey.HistoryPrefix, History))
-        .Concat(NamesOf(WorkflowKey.SignaturePrefix, Signatures))
-        .Concat(NamesOf(WorkflowKey.CertificatePrefix, Certificates))
-        .Concat(NamesOf(WorkflowKey.ExternalCertificatePrefix, ExternalCertificates));
+    internal IEnumerable<string> InboxNames => NamesOf(WorkflowKey.InboxPrefix, 0, Inbox);
 
-    private static IEnumerable<string> NamesOf(string list, int length) =>
-        Enumerable.Range(0, length).Select(index => new WorkflowEntry(list, index).ToString());
+    /// <summary>Returns the names of the signatures and certificates that were added. Like the history, their lists only grow.</summary>
+    /// <param name="earlier">Lengths of the same execution; null for all names.</param>
+    internal IEnumerable<string> SigningNamesSince(WorkflowLengths? earlier) =>
+        NamesOf(WorkflowKey.SignaturePrefix, earlier?.Signatures ?? 0, Signatures)
+            .Concat(NamesOf(WorkflowKey.CertificatePrefix, earlier?.Certificates ?? 0, Certificates))
+            .Concat(NamesOf(WorkflowKey.ExternalCertificatePrefix, earlier?.ExternalCertificates ?? 0, ExternalCertificates));
+
+    private static IEnumerable<string> NamesOf(string list, int start, int end) =>
+        Enumerable.Range(0, end).Skip(start).Select(index => WorkflowKey.EntryName(list, index));
 }

@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace DaprDynamo.DaprState.Keys;
 
 /// <summary>
@@ -16,15 +18,16 @@ public sealed record WorkflowKey(WorkflowId Instance, string Name) : DaprKey(Ins
     internal const string CertificatePrefix = "sigcert-";
     internal const string ExternalCertificatePrefix = "ext-sigcert-";
 
-    public bool IsEvent => WorkflowEntry.Parse(Name) is { List: HistoryPrefix or InboxPrefix };
-
     /// <summary>Returns the instance whose metadata a key holds; null for every other key.</summary>
     public static WorkflowId? InstanceOfMetadata(string key) =>
         Parse(key) is WorkflowKey { Name: MetadataName } found ? found.Instance : null;
 
-    public static string HistoryName(int index) => new WorkflowEntry(HistoryPrefix, index).ToString();
+    public static string HistoryName(int index) => EntryName(HistoryPrefix, index);
 
-    public static string InboxName(int index) => new WorkflowEntry(InboxPrefix, index).ToString();
+    public static string InboxName(int index) => EntryName(InboxPrefix, index);
+
+    /// <param name="list">The start of the name, such as <c>history-</c>.</param>
+    public static string EntryName(string list, int index) => list + index.ToString("D6", CultureInfo.InvariantCulture);
 }
 
 /// <summary>Identifies a workflow instance.</summary>

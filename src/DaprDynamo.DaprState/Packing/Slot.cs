@@ -9,6 +9,9 @@ namespace DaprDynamo.DaprState.Packing;
 /// </summary>
 public readonly record struct Slot(int List, int Index)
 {
+    /// <summary>The length of the longest list that Dapr loads.</summary>
+    internal const int MaxCount = 1_000_000;
+
     private const int IndexDigits = 6;
 
     // Packed records store positions in this array, so any change needs a new format number.
@@ -26,9 +29,12 @@ public readonly record struct Slot(int List, int Index)
     public static IComparer<Slot> Order { get; } =
         Comparer<Slot>.Create(static (left, right) => (left.List, left.Index).CompareTo((right.List, right.Index)));
 
-    internal bool IsValid => (uint)List < Lists.Length && Index >= 0 && Index < (IsNumbered ? WorkflowEntry.MaxCount : 1);
+    internal bool IsValid => (uint)List < Lists.Length && Index >= 0 && Index < (IsNumbered ? MaxCount : 1);
 
-    private bool IsNumbered => Lists[List].EndsWith('-');
+    internal bool IsEvent => Lists[List] is WorkflowKey.HistoryPrefix or WorkflowKey.InboxPrefix;
+
+    /// <summary>Whether the metadata holds the list's length: the value is an event, a signature or a certificate.</summary>
+    internal bool IsNumbered => Lists[List].EndsWith('-');
 
     /// <param name="name">The last part of a workflow's key.</param>
     /// <returns>Null for a name that packing does not know, including another spelling of a number.</returns>
@@ -46,7 +52,7 @@ public readonly record struct Slot(int List, int Index)
     }
 
     /// <summary>Returns the last part of the key.</summary>
-    public override string ToString() => IsNumbered ? new WorkflowEntry(Lists[List], Index).ToString() : Lists[List];
+    public override string ToString() => IsNumbered ? WorkflowKey.EntryName(Lists[List], Index) : Lists[List];
 
     internal Slot Plus(int count) => new(List, Index + count);
 

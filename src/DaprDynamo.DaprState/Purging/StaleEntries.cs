@@ -1,5 +1,6 @@
 using DaprDynamo.Client;
 using DaprDynamo.DaprState.Keys;
+using DaprDynamo.DaprState.Packing;
 
 namespace DaprDynamo.DaprState.Purging;
 
@@ -13,8 +14,8 @@ public static class StaleEntries
     internal const int DeletesPerPart = 1000;
 
     /// <returns>Null unless the key is a numbered one of this instance. The IDs of other instances can extend its prefix.</returns>
-    public static WorkflowEntry? EntryOf(WorkflowId instance, string key) =>
-        DaprKey.Parse(key) is WorkflowKey parsed && parsed.Instance == instance ? WorkflowEntry.Parse(parsed.Name) : null;
+    public static Slot? EntryOf(WorkflowId instance, string key) =>
+        PackableKey.Parse(key) is { Slot.IsNumbered: true } parsed && parsed.Instance == instance ? parsed.Slot : null;
 
     /// <summary>Deletes what remains of an instance whose metadata is empty, which Dapr takes for absent.</summary>
     public static async Task FinishPurgeAsync(IDaprDynamoClient client, WorkflowId instance, string metadataETag, CancellationToken stop)
@@ -24,7 +25,7 @@ public static class StaleEntries
     }
 
     public static async Task DeleteAsync(
-        IDaprDynamoClient client, WorkflowId instance, Predicate<WorkflowEntry> isStale, string metadataETag, CancellationToken stop)
+        IDaprDynamoClient client, WorkflowId instance, Predicate<Slot> isStale, string metadataETag, CancellationToken stop)
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(instance);

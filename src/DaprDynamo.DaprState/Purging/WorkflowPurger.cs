@@ -19,8 +19,16 @@ public sealed class WorkflowPurger(IDaprDynamoClient client, PurgeRule rule)
     public async Task<PurgeVerdict> JudgeAsync(WorkflowSummary summary, DateTimeOffset now, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(summary);
-        var exceedsLoadLimit = rule.SelectsTooLarge && await new WorkflowReader(_source).ExceedsLoadLimitAsync(summary, cancellationToken);
-        return rule.Judge(summary, exceedsLoadLimit, now);
+        var verdict = rule.Judge(summary, exceedsLoadLimit: false, now);
+        if (verdict != PurgeVerdict.NotEnded || !rule.SelectsTooLarge)
+        {
+            return verdict;
+        }
+
+        // If the follower measures a later version than the summary's, the removal's condition fails.
+        var instance = new WorkflowFollower(new(_source), summary.Id, maxTextLength: 0);
+        await instance.RefreshAsync(onProgress: null, cancellationToken);
+        return rule.Judge(summary, instance.ExceedsLoadLimit, now);
     }
 
     /// <summary>Removes an instance if the rule selects it.</summary>

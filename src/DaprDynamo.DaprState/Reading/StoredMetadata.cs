@@ -5,7 +5,7 @@ using DaprDynamo.DaprState.Values;
 
 namespace DaprDynamo.DaprState.Reading;
 
-/// <summary>What an instance's metadata key holds, which decides the instance's layout.</summary>
+/// <summary>The value of an instance's metadata key, which decides the instance's layout.</summary>
 /// <param name="Entry">The metadata as Dapr sees it.</param>
 /// <param name="Head">Null if the instance is absent or unpacked, or if the entry has a problem.</param>
 public sealed record StoredMetadata(StateEntry Entry, PackedRecord? Head = null)

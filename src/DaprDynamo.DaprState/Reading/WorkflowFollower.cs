@@ -19,12 +19,14 @@ public sealed class WorkflowFollower(WorkflowReader reader, WorkflowId id, int m
     private const int MaxEventsPerRead = 500;
     private const int TargetReadSizeBytes = 1024 * 1024;
 
-    // The inbox is read again at each refresh, and only for its size. A few large results are what makes it exceed the load limit.
-    private const int MaxInboxEventsPerRead = 32;
+    // The values of one read are converted as they arrive, so this limits only by how much a measurement can overshoot.
+    private const int KeysPerMeasurement = 200;
 
     private long _sizeBytes;
-    private long _loadedSizeBytes;
-    private bool _isTooLarge;
+
+    // The part of the loaded size that only grows within an execution: the history, the signatures and the certificates.
+    private long _appendedSizeBytes;
+    private WorkflowSummary? _measured;
     private int _eventsPerRead = MinEventsPerRead;
 
     /// <summary>Null before the first refresh, and if there is no such instance.</summary>
@@ -39,10 +41,13 @@ public sealed class WorkflowFollower(WorkflowReader reader, WorkflowId id, int m
     public IReadOnlyList<WorkflowWait> Waits { get; private set; } = [];
 
     /// <summary>Why the timeline is incomplete or Dapr cannot use the instance, in sentences; null if neither applies.</summary>
-    public string? Warning => TimelineProblem ?? (_isTooLarge ? LoadLimit.Advice : null);
+    public string? Warning => TimelineProblem ?? (ExceedsLoadLimit || Summary?.Latest is { IsStallBySize: true } ? LoadLimit.Advice : null);
 
     /// <summary>Why the timeline is incomplete or unreliable, in sentences; null if it is neither.</summary>
     internal string? TimelineProblem { get; private set; }
+
+    /// <summary>Whether the keys that Dapr loads with one request exceed the <see cref="LoadLimit"/>.</summary>
+    internal bool ExceedsLoadLimit { get; private set; }
 
     private bool IsAtLimit => Timeline.EventCount >= MaxEvents || _sizeBytes >= MaxSizeMiB * 1024L * 1024;
 
@@ -98,17 +103,52 @@ public sealed class WorkflowFollower(WorkflowReader reader, WorkflowId id, int m
             }
         }
 
-        var inbox = Enumerable.Range(0, Math.Min(summary.InboxLength, MaxInboxEventsPerRead)).Select(WorkflowKey.InboxName);
-        var rest = await reader.ReadInExecutionAsync(summary, [WorkflowKey.CustomStatusName, .. inbox], maxTextLength, cancellationToken);
+        string[] unnumbered = [WorkflowKey.CustomStatusName, WorkflowKey.PropagatedHistoryName];
+        var rest = await reader.ReadInExecutionAsync(summary, unnumbered, maxTextLength, cancellationToken);
         if (rest is null)
         {
             return false;
         }
 
+        await MeasureAsync(summary, LoadedSizeOf(rest), cancellationToken);
         CustomStatus = rest[0].CustomStatus;
-        Conclude(summary, _loadedSizeBytes + rest.Sum(value => (long)value.LoadedSizeBytes));
+        Conclude(summary);
         return true;
     }
+
+    private async Task MeasureAsync(WorkflowSummary summary, long unnumberedSizeBytes, CancellationToken cancellationToken)
+    {
+        // The whole inbox must be read again, so an instance that has not been saved keeps its measurement.
+        if (summary.Lengths is not { } lengths || summary.MetadataETag == _measured?.MetadataETag)
+        {
+            return;
+        }
+
+        var appendedSizeBytes = await AddSizesAsync(_appendedSizeBytes, lengths.SigningNamesSince(_measured?.Lengths));
+        var totalSizeBytes = await AddSizesAsync(appendedSizeBytes + unnumberedSizeBytes, lengths.InboxNames);
+        _appendedSizeBytes = appendedSizeBytes;
+        _measured = summary;
+        ExceedsLoadLimit = totalSizeBytes > LoadLimit.MaxSizeBytes;
+
+        // Stops at the limit, or when another execution has begun, which the next refresh measures.
+        async Task<long> AddSizesAsync(long sizeBytes, IEnumerable<string> names)
+        {
+            foreach (var chunk in names.Chunk(KeysPerMeasurement).TakeWhile(_ => sizeBytes <= LoadLimit.MaxSizeBytes))
+            {
+                var values = await reader.ReadInExecutionAsync(summary, chunk, maxTextLength: 0, cancellationToken);
+                if (values is null)
+                {
+                    break;
+                }
+
+                sizeBytes += LoadedSizeOf(values);
+            }
+
+            return sizeBytes;
+        }
+    }
+
+    private static long LoadedSizeOf(IReadOnlyList<WorkflowValue> values) => values.Sum(static value => (long)value.LoadedSizeBytes);
 
     private void Append(IReadOnlyList<WorkflowValue> events)
     {
@@ -119,11 +159,11 @@ public sealed class WorkflowFollower(WorkflowReader reader, WorkflowId id, int m
 
         var sizeBytes = events.Sum(value => (long)value.SizeBytes);
         _sizeBytes += sizeBytes;
-        _loadedSizeBytes += events.Sum(value => (long)value.LoadedSizeBytes);
+        _appendedSizeBytes += LoadedSizeOf(events);
         _eventsPerRead = sizeBytes < TargetReadSizeBytes ? Math.Min(4 * _eventsPerRead, MaxEventsPerRead) : MinEventsPerRead;
     }
 
-    private void Conclude(WorkflowSummary summary, long loadedSizeBytes)
+    private void Conclude(WorkflowSummary summary)
     {
         var isWhole = Timeline.EventCount == summary.HistoryLength;
         var unreadable = Timeline.Steps.FirstOrDefault(step => step.Kind == StepKind.UnreadableEvent);
@@ -131,7 +171,6 @@ public sealed class WorkflowFollower(WorkflowReader reader, WorkflowId id, int m
             ? summary with { Status = Timeline.IsSuspended ? WorkflowStatus.Suspended : WorkflowStatus.Running }
             : summary;
         Waits = isWhole && unreadable is null ? WaitRules.Of(Summary, Timeline.Steps) : [];
-        _isTooLarge = loadedSizeBytes > LoadLimit.MaxSizeBytes || summary.Latest is { IsStallBySize: true };
         TimelineProblem = summary switch
         {
             _ when unreadable is not null =>
@@ -150,8 +189,9 @@ public sealed class WorkflowFollower(WorkflowReader reader, WorkflowId id, int m
         Waits = [];
         TimelineProblem = null;
         _sizeBytes = 0;
-        _loadedSizeBytes = 0;
-        _isTooLarge = false;
+        _appendedSizeBytes = 0;
+        _measured = null;
+        ExceedsLoadLimit = false;
         _eventsPerRead = MinEventsPerRead;
     }
 }

@@ -15,9 +15,6 @@ public sealed class WorkflowReader(IStateSource source)
     /// <summary>How often a read starts if new executions keep overtaking it.</summary>
     internal const int MaxAttempts = 3;
 
-    // The events of one read are converted as they arrive, so this limits only by how much a measurement can overshoot.
-    private const int KeysPerMeasurement = 200;
-
     private readonly UnpackingSource _source = new(source);
 
     /// <summary>Reads summaries together, in a few requests for all of them.</summary>
@@ -60,28 +57,11 @@ public sealed class WorkflowReader(IStateSource source)
         var prefix = summary.Id.KeyPrefix;
         var values = await _source.ReadAsync(
             [.. names.Select(name => prefix + name)], (key, entry) => Decode(key, entry, maxTextLength), IsUnpacked, cancellationToken);
-        var current = await _source.ReadAsync(
-            [prefix + SummaryProbe.ExecutionName], static (_, entry) => ExecutionOf(entry), IsUnpacked, cancellationToken);
+        var executionKey = prefix + SummaryProbe.NameThatIdentifies(summary.Execution);
+        var current = await _source.ReadAsync([executionKey], static (_, entry) => ExecutionOf(entry), IsUnpacked, cancellationToken);
         return current[0] == summary.Execution ? values : null;
 
         bool IsUnpacked(WorkflowId _) => summary.Execution is { IsPacked: false };
-    }
-
-    /// <returns>False also if the execution has been replaced or purged.</returns>
-    internal async Task<bool> ExceedsLoadLimitAsync(WorkflowSummary summary, CancellationToken cancellationToken)
-    {
-        var sizeBytes = 0L;
-        foreach (var names in (summary.Lengths?.LoadedNames ?? []).Chunk(KeysPerMeasurement))
-        {
-            var values = await ReadInExecutionAsync(summary, names, maxTextLength: 0, cancellationToken);
-            sizeBytes += values?.Sum(static value => (long)value.LoadedSizeBytes) ?? 0;
-            if (values is null || sizeBytes > LoadLimit.MaxSizeBytes)
-            {
-                break;
-            }
-        }
-
-        return sizeBytes > LoadLimit.MaxSizeBytes;
     }
 
     // An instance that began an execution during each attempt is running. Nothing that depends on the history's length is reliable.
@@ -94,10 +74,10 @@ public sealed class WorkflowReader(IStateSource source)
         }
         : probe.Summary;
 
-    private static ExecutionId? ExecutionOf(StateEntry firstEvent) => firstEvent switch
+    private static ExecutionId? ExecutionOf(StateEntry entry) => entry switch
     {
         { Execution: { } number } => new($"{number}", IsPacked: true),
-        { ETag: { } etag } => new(etag, IsPacked: firstEvent.Problem is not null),
+        { ETag: { } etag } => new(etag, IsPacked: entry.Problem is not null),
         _ => null,
     };
 

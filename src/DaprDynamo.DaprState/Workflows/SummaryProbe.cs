@@ -14,13 +14,13 @@ internal sealed record WorkflowValue(string? ETag, int SizeBytes)
 {
     internal static WorkflowValue Absent { get; } = new(ETag: null, SizeBytes: 0);
 
-    /// <summary>Meaningful only for the first event of the history; null if there is none.</summary>
+    /// <summary>Meaningful only for the first event of the history, and for packed values; null if there is no value.</summary>
     internal ExecutionId? Execution { get; init; }
 
     /// <summary>Whether the key was read without unpacking, and holds a head or a segment.</summary>
     internal bool IsPackedRecord { get; init; }
 
-    /// <summary>What the key counts towards the <see cref="LoadLimit"/>.</summary>
+    /// <summary>The bytes that the key counts towards the <see cref="LoadLimit"/>.</summary>
     internal int LoadedSizeBytes { get; init; }
 
     /// <summary>Why the value cannot be unpacked; null if it can.</summary>
@@ -51,11 +51,10 @@ internal sealed class SummaryProbe(WorkflowId id)
     // The tail is not extended once this much has been read.
     private const int MaxSizeBytes = 4 * 1024 * 1024;
 
+    private static readonly string FirstEventName = WorkflowKey.HistoryName(0);
+
     private readonly Dictionary<string, WorkflowValue> _values = new(StringComparer.Ordinal);
     private long _sizeBytes;
-
-    /// <summary>The name of the key that identifies the execution.</summary>
-    internal static string ExecutionName { get; } = WorkflowKey.HistoryName(0);
 
     internal WorkflowId Id => id;
 
@@ -68,6 +67,10 @@ internal sealed class SummaryProbe(WorkflowId id)
     /// <summary>Whether the execution changed during the reads, so that <see cref="Summary"/> may mix two of them.</summary>
     internal bool WasOvertaken { get; private set; }
 
+    /// <summary>Returns the name of the key that shows whether an execution is current. A head shows that without any segment.</summary>
+    internal static string NameThatIdentifies(ExecutionId? execution) =>
+        execution is { IsPacked: true } ? WorkflowKey.MetadataName : FirstEventName;
+
     internal void Receive(string name, WorkflowValue value)
     {
         _values[name] = value;
@@ -78,16 +81,16 @@ internal sealed class SummaryProbe(WorkflowId id)
     internal IEnumerable<IReadOnlyList<string>> Run()
     {
         string[] secondRound = [WorkflowKey.MetadataName, WorkflowKey.HistoryName(UsualStartIndex)];
-        yield return [ExecutionName];
-        yield return _values[ExecutionName] is { ETag: not null, IsPackedRecord: false } ? secondRound : [];
+        yield return [FirstEventName];
+        yield return _values[FirstEventName] is { ETag: not null, IsPackedRecord: false } ? secondRound : [];
         NeedsUnpacking = _values.GetValueOrDefault(WorkflowKey.MetadataName) is null or { IsPackedRecord: true };
         if (NeedsUnpacking)
         {
-            yield return [ExecutionName];
+            yield return [FirstEventName];
             yield return secondRound;
         }
 
-        var execution = _values[ExecutionName].Execution;
+        var execution = _values[FirstEventName].Execution;
         var metadata = _values[WorkflowKey.MetadataName];
         if (metadata.Lengths is not { } lengths)
         {
@@ -112,13 +115,14 @@ internal sealed class SummaryProbe(WorkflowId id)
             status = StatusRules.Decide(tail, isWholeHistory: tail.Count == lengths.History);
         }
 
-        yield return [ExecutionName];
-        WasOvertaken = _values[ExecutionName].Execution != execution;
+        var executionName = NameThatIdentifies(execution);
+        yield return [executionName];
+        WasOvertaken = _values[executionName].Execution != execution;
         Summary = new(id, status ?? WorkflowStatus.Unfinished)
         {
             Start = FindStart(),
             End = tail.Find(entry => entry.Kind == WorkflowEventKind.Ended),
-            HasContinuedAsNew = _values[ExecutionName].Event.FollowsContinueAsNew,
+            HasContinuedAsNew = _values[FirstEventName].Event.FollowsContinueAsNew,
             Latest = tail.FirstOrDefault(),
             Lengths = lengths,
             Execution = execution,

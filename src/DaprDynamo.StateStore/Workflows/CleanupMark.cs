@@ -1,5 +1,5 @@
 using System.Text;
-using DaprDynamo.DaprState.Keys;
+using DaprDynamo.DaprState.Packing;
 using Google.Protobuf;
 
 namespace DaprDynamo.StateStore.Workflows;
@@ -11,7 +11,7 @@ namespace DaprDynamo.StateStore.Workflows;
 /// </summary>
 /// <param name="Metadata">The metadata as Dapr wrote it.</param>
 /// <param name="FirstStale">The first stale entry of each list that has become shorter.</param>
-internal sealed record CleanupMark(ByteString Metadata, IReadOnlyList<WorkflowEntry> FirstStale)
+internal sealed record CleanupMark(ByteString Metadata, IReadOnlyList<Slot> FirstStale)
 {
     private const int HeaderSizeBytes = 4;
 
@@ -20,7 +20,7 @@ internal sealed record CleanupMark(ByteString Metadata, IReadOnlyList<WorkflowEn
     // Field 50,000, length-delimited. The names of all lists fit into the 127 bytes that a length of one byte allows.
     private static ReadOnlySpan<byte> Tag => [0x82, 0xB5, 0x18];
 
-    internal static ByteString Write(ByteString metadata, IEnumerable<WorkflowEntry> stale)
+    internal static ByteString Write(ByteString metadata, IEnumerable<Slot> stale)
     {
         var firstStale = stale.GroupBy(static entry => entry.List).Select(static list => list.MinBy(static entry => entry.Index));
         var names = Encoding.UTF8.GetBytes(string.Join(' ', firstStale));
@@ -43,8 +43,8 @@ internal sealed record CleanupMark(ByteString Metadata, IReadOnlyList<WorkflowEn
 
         var end = HeaderSizeBytes + bytes[Tag.Length];
         var names = Encoding.UTF8.GetString(bytes[HeaderSizeBytes..end]).Split(' ');
-        return new(ByteString.CopyFrom(bytes[end..]), [.. names.Select(WorkflowEntry.Parse).OfType<WorkflowEntry>()]);
+        return new(ByteString.CopyFrom(bytes[end..]), [.. names.Select(static name => Slot.Parse(name)).OfType<Slot>()]);
     }
 
-    internal bool IsStale(WorkflowEntry entry) => FirstStale.Any(first => first.List == entry.List && first.Index <= entry.Index);
+    internal bool IsStale(Slot entry) => FirstStale.Any(first => first.List == entry.List && first.Index <= entry.Index);
 }

@@ -22,9 +22,10 @@ internal static class WorkflowCleanup
 {
     /// <summary>Takes the deletes of entries out of a workflow's large transaction.</summary>
     /// <returns>The operations that must be atomic, and the workflow to pass to <see cref="RunAsync"/>; null if there is none.</returns>
-    internal static (IReadOnlyList<TransactOperation> Atomic, WorkflowId? Instance) Split(IReadOnlyList<TransactOperation> operations)
+    internal static (IReadOnlyList<TransactOperation> Atomic, WorkflowId? Instance) Split(WorkflowSave save)
     {
-        if (operations.Count <= StateTransaction.MaxOperations || FindWorkflowOf(operations) is not { } instance)
+        var (instance, operations, ofMetadata, _, _) = save;
+        if (operations.Count <= StateTransaction.MaxOperations)
         {
             return (operations, null);
         }
@@ -35,9 +36,8 @@ internal static class WorkflowCleanup
             return (operations, null);
         }
 
-        var ofMetadata = operations.Single(operation => operation.Key == instance.MetadataKey);
         var set = ofMetadata.Set?.Clone() ?? new() { Key = instance.MetadataKey, Etag = ofMetadata.Delete.Etag };
-        set.Value = CleanupMark.Write(set.Value, isEntryDelete[true].Select(delete => EntryOf(instance, delete.Key)!));
+        set.Value = CleanupMark.Write(set.Value, isEntryDelete[true].Select(delete => EntryOf(instance, delete.Key)!.Value));
         return ([.. isEntryDelete[false].Select(each => ReferenceEquals(each, ofMetadata) ? new() { Set = set } : each)], instance);
     }
 
@@ -79,13 +79,5 @@ internal static class WorkflowCleanup
         }
 
         return mark.IsPurge ? new() : new(read) { Value = mark.Metadata };
-    }
-
-    /// <returns>Null unless the operations write one workflow's metadata, and no key twice, as those of Dapr's engine do.</returns>
-    private static WorkflowId? FindWorkflowOf(IReadOnlyList<TransactOperation> operations)
-    {
-        var keys = operations.Select(static operation => operation.Key).ToHashSet(StringComparer.Ordinal);
-        var instances = keys.Select(WorkflowKey.InstanceOfMetadata).OfType<WorkflowId>().ToList();
-        return keys.Count == operations.Count && instances is [var only] ? only : null;
     }
 }

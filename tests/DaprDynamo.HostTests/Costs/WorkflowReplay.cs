@@ -59,8 +59,9 @@ internal sealed class WorkflowReplay(
     private void Transact(TransactOperation[] operations) => complete(() =>
     {
         var limit = new WriteLimit(TimeSpan.FromSeconds(2.5), TimeSpan.MaxValue, time, default);
-        return new WorkflowWriter(client, recent, packsNew: true, writes => StateTransaction.ExecuteAsync(client, writes, limit, default))
-            .ExecuteAsync(operations, default);
+        var runner = new TransactionRunner(
+            client, recent, packsNew: true, writes => StateTransaction.ExecuteAsync(client, writes, limit, default));
+        return runner.ExecuteAsync(operations, default);
     });
 
     private TransactOperation Set(string name, int sizeBytes) =>

@@ -2,6 +2,7 @@ using System.Net;
 using System.Runtime.Versioning;
 using DaprDynamo.Client;
 using DaprDynamo.DaprState.Keys;
+using DaprDynamo.DaprState.Packing;
 using DaprDynamo.StateStore.Protocol;
 using DaprDynamo.StateStore.State;
 using DaprDynamo.StateStore.Workflows;
@@ -90,7 +91,7 @@ public sealed class WorkflowCleanupTests(StateStoreFixture cluster)
     {
         var message = new GetRequest { Key = "metadata" };
         string[] lists = ["history-", "inbox-", "signature-", "sigcert-", "ext-sigcert-"];
-        WorkflowEntry[] stale = [.. lists.Select(static list => new WorkflowEntry(list, int.MaxValue))];
+        Slot[] stale = [.. lists.Select(static list => Slot.Parse($"{list}999999")!.Value)];
 
         var marked = CleanupMark.Write(message.ToByteString(), stale);
 
@@ -103,12 +104,12 @@ public sealed class WorkflowCleanupTests(StateStoreFixture cluster)
     [InlineData("customStatus")]
     [InlineData("history-000000")]
     [InlineData("nested||metadata")]
-    public void Transaction_that_Dapr_would_not_send_stays_whole(string lastName)
+    public void Transaction_that_Dapr_would_not_send_is_no_save_and_so_stays_whole(string lastName)
     {
         List<DeleteRequest> deletes = [.. DeleteHistory(0, LongHistory), Delete(KeyOf(lastName))];
         var operations = deletes.ConvertAll(static delete => new TransactOperation { Delete = delete });
 
-        Assert.Equal((operations, null), WorkflowCleanup.Split(operations));
+        Assert.Null(WorkflowSave.Recognize(operations));
     }
 
     private string KeyOf(string name) => _workflow.KeyPrefix + name;

@@ -185,7 +185,7 @@ public sealed class PackingTests
         Assert.Equal([null], await ReadAsync([first]));
     }
 
-    private static string KeyOf(string list, int index) => Id.KeyPrefix + new WorkflowEntry(list, index);
+    private static string KeyOf(string list, int index) => Id.KeyPrefix + WorkflowKey.EntryName(list, index);
 
     private Task<IReadOnlyList<RawJson?>> ReadAsync(string[] keys) => new UnpackingSource(_source)
         .ReadAsync(keys, (_, entry) => entry.ETag is null ? (RawJson?)null : StateValue.Encode(entry.Value), _ => false, default);

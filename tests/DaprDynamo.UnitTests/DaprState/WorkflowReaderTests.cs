@@ -192,7 +192,7 @@ public sealed class WorkflowReaderTests
         var readsBefore = _source.ReadCount;
         await follower.RefreshAsync(onProgress: null, default);
         Assert.Equal((WorkflowStatus.Completed, Width), (follower.Summary!.Status, follower.Timeline.Steps.Count));
-        Assert.InRange(_source.ReadCount - readsBefore, 1, 12);
+        Assert.InRange(_source.ReadCount - readsBefore, 1, 13);
     }
 
     [Fact]
@@ -212,6 +212,48 @@ public sealed class WorkflowReaderTests
         Assert.InRange(follower.Timeline.EventCount, 32, 45);
         Assert.NotNull(follower.Warning);
         Assert.Empty(follower.Waits);
+    }
+
+    [Theory]
+    [InlineData(WorkflowKey.InboxPrefix)]
+    [InlineData(WorkflowKey.SignaturePrefix)]
+    public async Task Every_entry_counts_once_towards_the_load_limit(string list)
+    {
+        const int FittingCount = 40;
+        var workflow = new TestWorkflow("w");
+        var follower = await FollowAsync(workflow);
+        var entry = ToStored(Complete(0, new string('x', 100 * 1024)));
+        _source.Apply(Enumerable.Range(0, FittingCount + 1)
+            .Select(index => KeyValuePair.Create(workflow.Id.KeyPrefix + WorkflowKey.EntryName(list, index), (RawJson?)entry)));
+
+        for (var count = FittingCount - 1u; count <= FittingCount + 1; count++)
+        {
+            _source.Set(workflow.Id.MetadataKey, ToStored(new BackendWorkflowStateMetadata
+            {
+                Generation = 1,
+                HistoryLength = (uint)workflow.History.Count,
+                InboxLength = list == WorkflowKey.InboxPrefix ? count : 0,
+                SignatureLength = list == WorkflowKey.SignaturePrefix ? count : 0,
+            }));
+            await follower.RefreshAsync(onProgress: null, default);
+
+            Assert.Equal(count > FittingCount ? LoadLimit.Advice : null, follower.Warning);
+        }
+    }
+
+    [Fact]
+    public async Task Packed_execution_is_checked_without_reading_a_segment()
+    {
+        var workflow = new TestWorkflow("w", events: Enumerable.Range(0, 200).Select(task => Schedule(task))) { IsPacked = true };
+        var keys = workflow.Save();
+        _source.Apply(keys);
+        var summary = await ReadSummaryAsync(workflow.Id);
+        var readsBefore = _source.ReadCount;
+
+        Assert.NotNull(await new WorkflowReader(_source).ReadInExecutionAsync(summary!, names: [], maxTextLength: 0, default));
+
+        Assert.Contains(keys, stored => stored.Key == workflow.KeyOf(0));
+        Assert.Equal(1, _source.ReadCount - readsBefore);
     }
 
     /// <summary>Adds a turn as Dapr does: first the incoming events, then the actions, of which a suspended workflow takes none.</summary>

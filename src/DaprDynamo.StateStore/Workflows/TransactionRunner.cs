@@ -15,12 +15,10 @@ namespace DaprDynamo.StateStore.Workflows;
 /// </summary>
 /// <param name="packsNew">Whether a new instance is packed.</param>
 /// <param name="sendAsync">Applies writes atomically, or throws an <see cref="RpcException"/>.</param>
-internal sealed class WorkflowWriter(DaprDynamoClient client, RecentMetadata recent, bool packsNew, Func<List<StateWrite>, Task> sendAsync)
+internal sealed class TransactionRunner(
+    DaprDynamoClient client, RecentMetadata recent, bool packsNew, Func<List<StateWrite>, Task> sendAsync)
 {
     private const int MaxAttempts = 10;
-
-    /// <summary>The instance for which the caller must run <see cref="WorkflowCleanup"/> after a success; null for none.</summary>
-    internal WorkflowId? NeedsCleanup { get; private set; }
 
     private UnpackingSource Source => new(new ClientStateSource(client));
 
@@ -43,28 +41,22 @@ internal sealed class WorkflowWriter(DaprDynamoClient client, RecentMetadata rec
         }
     }
 
+    /// <returns>The instance for which the caller must run <see cref="WorkflowCleanup"/>; null for none.</returns>
     /// <exception cref="RpcException">A condition is false, or the transaction failed.</exception>
-    internal async Task ExecuteAsync(IReadOnlyList<TransactOperation> operations, CancellationToken cancellationToken)
+    internal async Task<WorkflowId?> ExecuteAsync(IReadOnlyList<TransactOperation> operations, CancellationToken cancellationToken)
     {
         if (WorkflowSave.Recognize(operations) is { } save)
         {
-            await SaveAsync(save, cancellationToken);
-            return;
+            return await SaveAsync(save, cancellationToken);
         }
 
-        var (writes, needsCleanup) = PlanUnpacked(operations);
+        List<StateWrite> writes = [.. operations.Select(StateWrite.From)];
         await ThrowIfPackedAsync(client, writes, cancellationToken);
         await sendAsync(writes);
-        NeedsCleanup = needsCleanup;
+        return null;
     }
 
-    private static Plan PlanUnpacked(IReadOnlyList<TransactOperation> operations)
-    {
-        var (atomic, needsCleanup) = WorkflowCleanup.Split(operations);
-        return new([.. atomic.Select(StateWrite.From)], needsCleanup);
-    }
-
-    private async Task SaveAsync(WorkflowSave save, CancellationToken cancellationToken)
+    private async Task<WorkflowId?> SaveAsync(WorkflowSave save, CancellationToken cancellationToken)
     {
         var key = save.Instance.MetadataKey;
         var guess = recent.Take(client, key);
@@ -76,7 +68,7 @@ internal sealed class WorkflowWriter(DaprDynamoClient client, RecentMetadata rec
             var isSaved = plan is not null && await TrySendAsync(save, plan, etag);
             if (isSaved)
             {
-                return;
+                return plan!.NeedsCleanup;
             }
 
             current = await ReadAsync(save, cancellationToken);
@@ -105,7 +97,8 @@ internal sealed class WorkflowWriter(DaprDynamoClient client, RecentMetadata rec
         var isPacked = isNew ? packsNew : current.Head is not null;
         if (!isPacked)
         {
-            return PlanUnpacked(save.Operations);
+            var (atomic, needsCleanup) = WorkflowCleanup.Split(save);
+            return new([.. atomic.Select(StateWrite.From)], needsCleanup);
         }
 
         var prefix = save.Instance.KeyPrefix;
@@ -127,7 +120,6 @@ internal sealed class WorkflowWriter(DaprDynamoClient client, RecentMetadata rec
             return false;
         }
 
-        NeedsCleanup = plan.NeedsCleanup;
         return true;
     }
 
