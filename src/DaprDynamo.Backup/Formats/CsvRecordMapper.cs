@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using DaprDynamo.Backup.Text;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Contracts.Text;
 
 namespace DaprDynamo.Backup.Formats;
 

@@ -1,5 +1,5 @@
-using DaprDynamo.Backup.Text;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Contracts.Text;
 
 namespace DaprDynamo.Backup.Transfer;
 

@@ -1,4 +1,4 @@
-using DaprDynamo.Backup.Text;
+using DaprDynamo.Contracts.Text;
 
 namespace DaprDynamo.Backup.Transfer;
 

@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Contracts.Text;
 using DaprDynamo.Core.Ring;
 using static DaprDynamo.HttpApi.Health.ProblemText;
 
@@ -70,7 +71,7 @@ internal static class AvailabilityRules
             Severity = ProblemSeverity.Outage,
             NodeId = facts.NodeId,
             Title = title,
-            Detail = $"A {request} needs {Count(quorum, "node")}, but {count} of {ownerIds.Count} can serve it.",
+            Detail = $"A {request} needs {CountText.Of(quorum, "node")}, but {count} of {ownerIds.Count} can serve it.",
             Impact = "All keys are affected.",
             Remedy = RestoreMembers,
         };
@@ -102,7 +103,9 @@ internal static class AvailabilityRules
         var ring = facts.Ring;
         var writerIds = SelectIds(facts, CanWrite);
         var count = FindBlocked(ring.PreferenceLists).Union(FindBlocked(ring.PreferenceListsAfter ?? [])).Count();
-        var need = ring.WriteQuorum > Majority.Of(ring.Replicas) ? Count(ring.WriteQuorum, "working replica") : "a majority of replicas";
+        var need = ring.WriteQuorum > Majority.Of(ring.Replicas)
+            ? CountText.Of(ring.WriteQuorum, "working replica")
+            : "a majority of replicas";
         return count == 0 ? null : new()
         {
             Kind = ClusterProblemKinds.NoMajority,

@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Contracts.Text;
 using static DaprDynamo.HttpApi.Health.ProblemText;
 
 namespace DaprDynamo.HttpApi.Health;
@@ -76,7 +77,7 @@ internal static class MemberRules
         Severity = ProblemSeverity.Warning,
         NodeId = member.NodeId,
         Title = "Copying missing data",
-        Detail = member.IsSelf ? $"{member.NodeId} lacks data of {Count(partitionCount, "partition")}." : null,
+        Detail = member.IsSelf ? $"{member.NodeId} lacks data of {CountText.Of(partitionCount, "partition")}." : null,
         Impact = "These copies count towards no majority.",
         Remedy = "Keep the other replicas running. Start those that are down, or remove them if they are lost.",
     };
@@ -160,7 +161,7 @@ internal static class MemberRules
             // A single local node is a choice. Two are more likely what remains of a larger cluster.
             Severity = ownerCount == 1 ? RateMissingRedundancy(facts) : ProblemSeverity.Warning,
             Title = "Too few members",
-            Detail = $"Every key has {Count(ownerCount, "replica")} instead of the configured {ring.Replicas}.",
+            Detail = $"Every key has {CountText.Of(ownerCount, "replica")} instead of the configured {ring.Replicas}.",
             Impact = "The failure of one node makes keys unavailable.",
             Remedy = facts.IsLocalCluster
                 ? "To try out failures, add nodes with 'daprdynamo join'."

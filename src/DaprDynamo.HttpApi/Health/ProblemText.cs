@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Contracts.Text;
 
 namespace DaprDynamo.HttpApi.Health;
 
@@ -8,8 +9,6 @@ public static partial class ProblemText
 {
     private const double BytesPerMebibyte = 1024 * 1024;
     private const int MaxListedNodes = 4;
-
-    public static string Count(long count, string noun) => FormattableString.Invariant($"{count:N0} {noun}{(count == 1 ? "" : "s")}");
 
     public static string Percent(double share) => FormattableString.Invariant($"{100 * share:0} %");
 
@@ -26,7 +25,7 @@ public static partial class ProblemText
     {
         ArgumentNullException.ThrowIfNull(nodeIds);
         var namedCount = nodeIds.Count > MaxListedNodes ? MaxListedNodes - 1 : nodeIds.Count - 1;
-        var last = nodeIds.Count > MaxListedNodes ? Count(nodeIds.Count - namedCount, "other node") : nodeIds[^1];
+        var last = nodeIds.Count > MaxListedNodes ? CountText.Of(nodeIds.Count - namedCount, "other node") : nodeIds[^1];
         return namedCount == 0 ? last : $"{string.Join(", ", nodeIds.Take(namedCount))} {conjunction} {last}";
     }
 

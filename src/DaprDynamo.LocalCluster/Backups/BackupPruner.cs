@@ -1,4 +1,4 @@
-using DaprDynamo.Backup.Text;
+using DaprDynamo.Contracts.Text;
 using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.LocalCluster.Transfers;
 

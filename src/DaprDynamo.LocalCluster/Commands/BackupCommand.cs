@@ -1,6 +1,6 @@
 using System.CommandLine;
-using DaprDynamo.Backup.Text;
 using DaprDynamo.Backup.Transfer;
+using DaprDynamo.Contracts.Text;
 using DaprDynamo.LocalCluster.Backups;
 using DaprDynamo.LocalCluster.Keys;
 using DaprDynamo.LocalCluster.Output;

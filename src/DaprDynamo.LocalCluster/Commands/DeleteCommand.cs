@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Text.Json;
 using DaprDynamo.Backup.Edits;
-using DaprDynamo.Backup.Text;
 using DaprDynamo.Client;
+using DaprDynamo.Contracts.Text;
 using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.LocalCluster.Keys;
 using DaprDynamo.LocalCluster.Output;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using DaprDynamo.Backup.Text;
 using DaprDynamo.Backup.Usage;
+using DaprDynamo.Contracts.Text;
 using DaprDynamo.LocalCluster.Keys;
 using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.LocalCluster.Transfers;

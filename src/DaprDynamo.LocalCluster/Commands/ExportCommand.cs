@@ -1,7 +1,7 @@
 using System.CommandLine;
 using DaprDynamo.Backup.Formats;
-using DaprDynamo.Backup.Text;
 using DaprDynamo.Backup.Transfer;
+using DaprDynamo.Contracts.Text;
 using DaprDynamo.DaprState.Values;
 using DaprDynamo.LocalCluster.Keys;
 using DaprDynamo.LocalCluster.Output;

@@ -3,6 +3,7 @@ using DaprDynamo.Backup.Formats;
 using DaprDynamo.Backup.Text;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Client;
+using DaprDynamo.Contracts.Text;
 using DaprDynamo.LocalCluster.Keys;
 using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.LocalCluster.Transfers;

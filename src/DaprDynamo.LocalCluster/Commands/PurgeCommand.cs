@@ -1,6 +1,6 @@
 using System.CommandLine;
-using DaprDynamo.Backup.Text;
 using DaprDynamo.Client;
+using DaprDynamo.Contracts.Text;
 using DaprDynamo.DaprState.Events;
 using DaprDynamo.DaprState.Purging;
 using DaprDynamo.DaprState.Reading;

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using DaprDynamo.Backup.Text;
 using DaprDynamo.Client;
+using DaprDynamo.Contracts.Text;
 using DaprDynamo.DaprState.Keys;
 using DaprDynamo.DaprState.Reading;
 using DaprDynamo.DaprState.Restoring;

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using DaprDynamo.Backup.Entries;
-using DaprDynamo.Backup.Text;
+using DaprDynamo.Contracts.Text;
 using DaprDynamo.LocalCluster.Keys;
 using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.LocalCluster.Transfers;

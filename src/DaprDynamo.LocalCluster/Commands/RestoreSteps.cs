@@ -1,10 +1,10 @@
 using DaprDynamo.Backup;
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Files;
-using DaprDynamo.Backup.Text;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Contracts.Text;
 using DaprDynamo.LocalCluster.Keys;
 using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.LocalCluster.Transfers;

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using DaprDynamo.Backup.Text;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Client;
+using DaprDynamo.Contracts.Text;
 using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.LocalCluster.Transfers;
 

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using DaprDynamo.Backup.Text;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Contracts.Text;
 using DaprDynamo.DaprState.Keys;
 using DaprDynamo.DaprState.Reading;
 using DaprDynamo.DaprState.Workflows;

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using DaprDynamo.Backup.Text;
+using DaprDynamo.Contracts.Text;
 using DaprDynamo.LocalCluster.Output;
 
 namespace DaprDynamo.LocalCluster.Transfers;

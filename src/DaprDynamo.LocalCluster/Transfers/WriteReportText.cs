@@ -1,5 +1,5 @@
-using DaprDynamo.Backup.Text;
 using DaprDynamo.Backup.Transfer;
+using DaprDynamo.Contracts.Text;
 using DaprDynamo.LocalCluster.Keys;
 using DaprDynamo.LocalCluster.Output;
 

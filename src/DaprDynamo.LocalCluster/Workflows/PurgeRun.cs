@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using DaprDynamo.Backup.Text;
+using DaprDynamo.Contracts.Text;
 using DaprDynamo.DaprState.Purging;
 using DaprDynamo.DaprState.Reading;
 

@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Contracts.Text;
 using DaprDynamo.HttpApi.Health;
 using static DaprDynamo.HttpApi.Health.ProblemText;
 
@@ -41,7 +42,7 @@ internal static class ActivityRules
             Severity = isFrequent ? ProblemSeverity.Warning : ProblemSeverity.Info,
             NodeId = facts.NodeId,
             Title = "Requests fail",
-            Detail = $"On {facts.NodeId}, {last.Failures:N0} of {Count(last.Requests, "request")} failed in the last minute.",
+            Detail = $"On {facts.NodeId}, {last.Failures:N0} of {CountText.Of(last.Requests, "request")} failed in the last minute.",
             Impact = "Applications get errors, unless a retry succeeds.",
             Remedy = "Mend any other problem, or find the cause in the portal's traces and the node's log. "
                 + "If the node is overloaded, reduce the load or add nodes.",
@@ -57,7 +58,7 @@ internal static class ActivityRules
             Severity = ProblemSeverity.Warning,
             NodeId = facts.NodeId,
             Title = "Requests are rejected",
-            Detail = $"{facts.NodeId} rejected {Count(last.Rejections, "request")} in the last minute.",
+            Detail = $"{facts.NodeId} rejected {CountText.Of(last.Rejections, "request")} in the last minute.",
             Impact = "An application cannot use the cluster.",
             Remedy = "Give the caller a valid token (401) or the missing right (403), or slow it down (429). "
                 + "The portal's traces and the node's log give the status.",
@@ -73,7 +74,7 @@ internal static class ActivityRules
             Severity = isSustained ? ProblemSeverity.Warning : ProblemSeverity.Info,
             NodeId = facts.NodeId,
             Title = "Requests are slow",
-            Detail = $"On {facts.NodeId}, {last.SlowRequests:N0} of {Count(last.Requests, "request")} "
+            Detail = $"On {facts.NodeId}, {last.SlowRequests:N0} of {CountText.Of(last.Requests, "request")} "
                 + $"took over {Milliseconds(SlowRequestMs)} in the last minute.",
             Impact = "Applications wait, and may time out.",
             Remedy = "Look for a node with a slow disk, link or process; 'daprdynamo status' names them. If all are busy, add nodes.",
@@ -89,7 +90,7 @@ internal static class ActivityRules
             Severity = ProblemSeverity.Warning,
             NodeId = facts.NodeId,
             Title = "Log events dropped",
-            Detail = $"{facts.NodeId} dropped {Count(count, "event")} in the last {Count(facts.Minutes.Count, "minute")}.",
+            Detail = $"{facts.NodeId} dropped {CountText.Of(count, "event")} in the last {CountText.Of(facts.Minutes.Count, "minute")}.",
             Impact = "The log is incomplete, and may lack audit events.",
             Remedy = "For Seq, the node's console gives the cause. For the console, check the program that reads it.",
         };

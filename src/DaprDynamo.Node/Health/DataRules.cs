@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Contracts.Text;
 using DaprDynamo.HttpApi.Health;
 using static DaprDynamo.HttpApi.Health.ProblemText;
 
@@ -35,7 +36,7 @@ internal static class DataRules
         Severity = ProblemSeverity.Critical,
         NodeId = facts.NodeId,
         Title = "Records lost",
-        Detail = $"{facts.NodeId} has lost {Count(facts.UnacknowledgedLostRecords, "corrupt record")}.",
+        Detail = $"{facts.NodeId} has lost {CountText.Of(facts.UnacknowledgedLostRecords, "corrupt record")}.",
         Impact = "The keys read as absent, as no replica could restore them. Backups need --allow-degraded, and the node cannot leave.",
         Remedy = "Run 'daprdynamo lost-records' for the keys. Write them again, or run 'daprdynamo restore BACKUP'. "
             + "Then run 'daprdynamo lost-records --acknowledge', and check the disks.",
@@ -81,7 +82,7 @@ internal static class DataRules
             return null;
         }
 
-        var ageText = age.Days >= 3 ? Count(age.Days, "day") : Count((long)age.TotalHours, "hour");
+        var ageText = age.Days >= 3 ? CountText.Of(age.Days, "day") : CountText.Of((long)age.TotalHours, "hour");
         return new()
         {
             Kind = ClusterProblemKinds.BackupOld,
@@ -100,7 +101,7 @@ internal static class DataRules
         Severity = ProblemSeverity.Warning,
         NodeId = facts.NodeId,
         Title = "A transaction does not finish",
-        Detail = $"A key on {facts.NodeId} has been locked for {Count((long)facts.OldestIntentAge.TotalSeconds, "second")}.",
+        Detail = $"A key on {facts.NodeId} has been locked for {CountText.Of((long)facts.OldestIntentAge.TotalSeconds, "second")}.",
         Impact = "Conditional writes, transactions and strong reads of its keys wait or fail.",
         Remedy = "Start the members that are down, because each of its keys needs a majority. "
             + "If all are up, make the transactions smaller.",
@@ -112,7 +113,7 @@ internal static class DataRules
         Severity = ProblemSeverity.Warning,
         NodeId = ownerId,
         Title = "Missed writes are pending",
-        Detail = $"{facts.NodeId} holds {Count(count, "hint")} for {ownerId}.",
+        Detail = $"{facts.NodeId} holds {CountText.Of(count, "hint")} for {ownerId}.",
         Impact = "These writes are not on all their replicas yet.",
         Remedy = "Wait for their delivery, which needs the member to respond and to have disk space.",
     };
@@ -123,7 +124,7 @@ internal static class DataRules
         Severity = ProblemSeverity.Warning,
         NodeId = memberId,
         Title = "Holding up the removal of deleted keys",
-        Detail = $"{Count(count, "key")} on {facts.NodeId} wait for {memberId}.",
+        Detail = $"{CountText.Of(count, "key")} on {facts.NodeId} wait for {memberId}.",
         Impact = "Deleted and expired keys fill the disks of all nodes.",
         Remedy = $"Start or repair the member. {ClusterRules.DescribeHowToReplace(memberId)}",
     };

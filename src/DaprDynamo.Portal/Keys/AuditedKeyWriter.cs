@@ -1,8 +1,8 @@
 using System.Text.Json;
 using DaprDynamo.Backup.Edits;
-using DaprDynamo.Backup.Text;
 using DaprDynamo.Client;
 using DaprDynamo.Client.Http;
+using DaprDynamo.Contracts.Text;
 using DaprDynamo.Portal.Access;
 using DaprDynamo.Portal.Audit;
 using Microsoft.AspNetCore.Authorization;

@@ -1,7 +1,7 @@
 using System.Security.Claims;
-using DaprDynamo.Backup.Text;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Client;
+using DaprDynamo.Contracts.Text;
 using DaprDynamo.Portal.Access;
 using DaprDynamo.Portal.Audit;
 using DaprDynamo.Portal.Keys;

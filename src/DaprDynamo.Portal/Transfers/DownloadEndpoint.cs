@@ -1,9 +1,9 @@
 using System.Globalization;
 using DaprDynamo.Backup;
 using DaprDynamo.Backup.Formats;
-using DaprDynamo.Backup.Text;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Contracts.Text;
 using DaprDynamo.Portal.Access;
 using DaprDynamo.Portal.Audit;
 using DaprDynamo.Portal.Http;

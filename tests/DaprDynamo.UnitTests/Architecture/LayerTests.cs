@@ -30,7 +30,7 @@ public partial class LayerTests
         ],
         ["DaprDynamo.Storage"] = ["Configuration", "Counts", "Commits", "Database", "Memory", "Log", "Maintenance", "Listing"],
         ["DaprDynamo.Transport"] = ["Configuration", "Protocol", "Frames", "Links", "Carriers", "Discovery"],
-        ["DaprDynamo.Contracts"] = ["Connections", "PublicApi", "Admin", "Telemetry", "Hub"],
+        ["DaprDynamo.Contracts"] = ["Text", "Connections", "PublicApi", "Admin", "Telemetry", "Hub"],
         [Client] =
         [
             "Configuration", "Errors", "Diagnostics", "Http", "Routing", "Keys", "Updates", "Batches", "Transactions", "Watches", "Locks",

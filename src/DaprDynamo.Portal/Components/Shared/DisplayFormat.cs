@@ -1,5 +1,6 @@
 using System.Globalization;
 using DaprDynamo.Backup.Text;
+using DaprDynamo.Contracts.Text;
 
 namespace DaprDynamo.Portal.Components.Shared;
 

@@ -1,5 +1,5 @@
-using DaprDynamo.Backup.Text;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Contracts.Text;
 using DaprDynamo.HttpApi.Health;
 
 namespace DaprDynamo.Portal.Live.Health;

@@ -1,5 +1,5 @@
-using DaprDynamo.Backup.Text;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Contracts.Text;
 using DaprDynamo.HttpApi.Requests;
 using static DaprDynamo.HttpApi.Health.ProblemLimits;
 
