@@ -79,7 +79,7 @@ public sealed class KeyWatchHubTests : PortalTestContext
         // The stream stays open, as that of a frozen process does.
         Cluster.Update(_ => ClusterSnapshot.Empty with { Ring = Cluster.Current.Ring });
         await Poll.UntilAsync(() => page.Status.State == WatchState.Interrupted, () => page.Status.ToString());
-        Cluster.Update(_ => Live.TestSnapshots.Of(3));
+        Cluster.Update(_ => TestSnapshots.Of(3));
 
         await Poll.UntilAsync(() => inbox.Take().HasGap, () => page.Status.ToString());
     }
