@@ -35,10 +35,13 @@ public sealed class ClusterDiagnosticsTests(PortalFixture shared)
     public async Task Slow_disk_slow_link_and_paused_process_are_each_named_correctly()
     {
         Needs.Chromium();
-        Needs.Linux("it uses strace");
+        Needs.LinuxRoot("it uses strace and mount namespaces");
         var strace = Needs.Program("strace");
         await using var proxy = new DelayingProxy(TimeSpan.FromMilliseconds(120));
-        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions { Nodes = 2, UsesProductTimeouts = true });
+
+        // Tests may saturate the machine, and a node that saw that would not blame a link.
+        string[] hideHostLoad = [Needs.Program("unshare"), "--mount", "sh", "-c", "mount --bind /dev/null /proc/stat && exec \"$@\"", "sh"];
+        await using var cluster = await NodeCluster.StartAsync(new() { Nodes = 2, UsesProductTimeouts = true, Launcher = hideHostLoad });
         await AddNodeWithSlowDiskAsync(cluster, "node-3", strace);
         await AddNodeBehindProxyAsync(cluster, "node-4", proxy);
         await using var portal = await PortalProcess.StartAsync(cluster.Http, cluster.Nodes, "--Portal:NodeTimeoutMs=5000");
@@ -73,8 +76,12 @@ public sealed class ClusterDiagnosticsTests(PortalFixture shared)
 
     private static async Task AddNodeWithSlowDiskAsync(NodeCluster cluster, string nodeId, string strace)
     {
-        cluster.Add(nodeId).Launcher =
-            [strace, "-f", "--seccomp-bpf", "-o", "/dev/null", "-e", "trace=fdatasync", "-e", "inject=fdatasync:delay_exit=150000"];
+        var node = cluster.Add(nodeId);
+        node.Launcher =
+        [
+            .. node.Launcher,
+            strace, "-f", "--seccomp-bpf", "-o", "/dev/null", "-e", "trace=fdatasync", "-e", "inject=fdatasync:delay_exit=150000",
+        ];
         await cluster.StartAllAsync();
     }
 
@@ -120,9 +127,8 @@ public sealed class ClusterDiagnosticsTests(PortalFixture shared)
             () => $"Expected [{string.Join("; ", expected)}], but the page shows [{string.Join("; ", causes)}].");
     }
 
-    // The test's own processes may saturate the machine, so that cause is left out.
-    private static Task<string[]> ReadCausesAsync(Tab tab) => tab.Page.Locator(".causes tbody tr").EvaluateAllAsync<string[]>($$"""
+    private static Task<string[]> ReadCausesAsync(Tab tab) => tab.Page.Locator(".causes tbody tr").EvaluateAllAsync<string[]>("""
         rows => rows.sort((a, b) => a.cells[0].innerText.localeCompare(b.cells[0].innerText))
-            .map(row => row.cells[1].innerText.trim().replace(/(, )?Host CPU saturated/, "") || "{{None}}")
+            .map(row => row.cells[1].innerText.trim())
         """);
 }

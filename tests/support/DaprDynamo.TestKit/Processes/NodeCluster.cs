@@ -206,6 +206,7 @@ public sealed class NodeCluster : IAsyncDisposable
         return new(id, address, sidecar is null ? 0 : peerPort, _folder.Path, arguments, Http, sidecar, _options.ApiTokenVariables)
         {
             Program = _options.Program,
+            Launcher = _options.Launcher,
         };
     }
 }

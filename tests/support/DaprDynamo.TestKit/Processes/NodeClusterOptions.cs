@@ -44,6 +44,9 @@ public sealed record NodeClusterOptions
     /// <summary>Whether the nodes time out, suspect and hedge as shipped. A test that freezes a node needs that.</summary>
     public bool UsesProductTimeouts { get; init; }
 
+    /// <inheritdoc cref="NodeProcess.Launcher"/>
+    public IReadOnlyList<string> Launcher { get; init; } = [];
+
     /// <summary>Additional arguments for every node.</summary>
     public IReadOnlyList<string> MoreArguments { get; init; } = [];
 }
