@@ -10,10 +10,11 @@ public class FailingLoopTests
 {
     [Theory]
     [InlineData("tombstone-reaping")]
-    [InlineData("expired-value-cleanup")]
+    [InlineData("scrub")]
     public void Loop_counts_its_failed_scans(string name)
     {
-        using var scenario = Scenario.Start(new() { TombstoneGraceMs = 1_000, MessageLifetimeMs = 2_000 }, nodes: 3);
+        using var scenario = Scenario.Start(
+            new() { TombstoneGraceMs = 1_000, MessageLifetimeMs = 2_000, ScrubIntervalMs = 1_000 }, nodes: 3);
         var node = scenario.PreferenceList[0];
         var written = scenario.Execute(node, WriteKey.Put(Scenario.SomeKey, quorum: null, new byte[1], VersionVector.Empty));
         scenario.Execute(node, WriteKey.Delete(Scenario.SomeKey, quorum: null, written.Versions.Context));
