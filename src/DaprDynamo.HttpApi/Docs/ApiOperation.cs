@@ -44,7 +44,10 @@ public sealed record ApiOperation(HttpMethod Method, string Path, string Id, str
 /// <param name="Text">The description.</param>
 /// <param name="Schema">The values that it takes; null for any string.</param>
 /// <param name="IsHeader">Whether it is a header rather than a query parameter.</param>
-public sealed record ApiParameter(string Name, string Text, IOpenApiSchema? Schema = null, bool IsHeader = false);
+public sealed record ApiParameter(string Name, string Text, IOpenApiSchema? Schema = null, bool IsHeader = false)
+{
+    public static OpenApiSchema CreateFlagSchema() => SchemaGenerator.CreateStringOr(JsonSchemaType.Boolean);
+}
 
 /// <summary>A possible response of an operation.</summary>
 /// <param name="Text">The description.</param>

@@ -21,7 +21,9 @@ internal static class HealthDescription
             AllowsAnonymous = true,
             Parameters =
             [
-                new(HealthExtensions.Majority, "With 'true', a node is not ready on the minority side of a network partition. Nodes only"),
+                new(
+                    HealthExtensions.Majority, "With 'true', a node is not ready on the minority side of a network partition. Nodes only",
+                    ApiParameter.CreateFlagSchema()),
             ],
             Responses =
             [

@@ -46,7 +46,7 @@ internal static class OptionParameters
 
     private static OpenApiSchema? SchemaOf(KeyApiOption option) => option.Name switch
     {
-        _ when option.IsFlag => SchemaGenerator.CreateStringOr(JsonSchemaType.Boolean),
+        _ when option.IsFlag => ApiParameter.CreateFlagSchema(),
         KeyApi.TimeToLiveParameter or PatchApi.InitialTimeToLiveParameter => SchemaGenerator.CreateStringOr(JsonSchemaType.Integer),
         KeyApi.QuorumParameter or KeyApi.WaitParameter or KeyApi.LimitParameter => new() { Type = JsonSchemaType.Integer },
 

@@ -4,6 +4,7 @@ using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.HttpApi.Docs;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Problems;
@@ -33,7 +34,7 @@ internal sealed class BackupChangesEndpoint(
         Name = parameter.Name,
         In = ParameterLocation.Query,
         Description = parameter.Description,
-        Schema = new OpenApiSchema { Type = JsonSchemaType.String },
+        Schema = parameter.Name == KeyApi.PauseParameter ? ApiParameter.CreateFlagSchema() : new() { Type = JsonSchemaType.String },
     };
 
     private static BackupChangesResponse ToResponse(BackupRound round) => new()
