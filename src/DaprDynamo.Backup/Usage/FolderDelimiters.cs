@@ -14,7 +14,10 @@ public sealed partial record FolderDelimiters
 
     private FolderDelimiters(string first, string? second, bool hasColons) => (_first, _second, _hasColons) = (first, second, hasColons);
 
-    /// <summary>Dapr's <c>||</c> and the slash, and each colon before a key's first <c>||</c>, slash, timestamp or web address.</summary>
+    /// <summary>
+    /// Dapr's <c>||</c> and the slash, and each colon before a key's first slash, time or web address. After a second <c>||</c>, a colon is
+    /// part of the ID of an actor or a workflow.
+    /// </summary>
     public static FolderDelimiters Default { get; } = new("||", "/", hasColons: true);
 
     /// <summary>Only <c>||</c> and the slash, which scripts expect of <c>du --json</c>.</summary>
@@ -23,7 +26,7 @@ public sealed partial record FolderDelimiters
     public IEnumerable<string> All => new[] { _first, _second, _hasColons ? ":" : null }.OfType<string>();
 
     // It looks no further than the colon, because all keys that start with a folder's name must be in that folder.
-    [GeneratedRegex(@"/|\|\||[0-9][T ][0-9]{2}:|\bhttps?:")]
+    [GeneratedRegex(@"/|\|\|.*\|\||([0-9]T| )[0-9]{2}:|\bhttps?:")]
     private static partial Regex EndOfColonFolders { get; }
 
     public static FolderDelimiters Only(string delimiter)
@@ -37,14 +40,12 @@ public sealed partial record FolderDelimiters
     public int? FindFolderEnd(string key, int start)
     {
         ArgumentNullException.ThrowIfNull(key);
-        if (_hasColons && EndOf(":") is { } colon && !EndOfColonFolders.IsMatch(key.AsSpan(0, colon)))
-        {
-            return colon;
-        }
-
         var first = EndOf(_first);
         var second = _second is null ? null : EndOf(_second);
-        return first is null || second < first ? second : first;
+        var end = first is null || second < first ? second : first;
+        var colon = _hasColons ? EndOf(":") : null;
+        var isColonFirst = colon < (end ?? int.MaxValue);
+        return isColonFirst && !EndOfColonFolders.IsMatch(key.AsSpan(0, colon.GetValueOrDefault())) ? colon : end;
 
         int? EndOf(string delimiter) =>
             key.IndexOf(delimiter, start, StringComparison.Ordinal) is >= 0 and var index ? index + delimiter.Length : null;

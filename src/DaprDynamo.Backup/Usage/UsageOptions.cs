@@ -8,6 +8,9 @@ public sealed record UsageOptions : TransferOptions
     /// <summary>The prefix of the keys; empty for all keys.</summary>
     public string Prefix { get; init; } = "";
 
+    /// <summary>The disjoint parts of <see cref="Prefix"/> that the token may read, in key order; empty to list the whole prefix.</summary>
+    public IReadOnlyList<string> ReadablePrefixes { get; init; } = [];
+
     public FolderDelimiters Delimiters { get; init; } = FolderDelimiters.Default;
 
     /// <summary>The number of levels of folders to report, below the folder that contains the prefix.</summary>

@@ -12,10 +12,11 @@ public sealed class UsageScan(DaprDynamoClient client, UsageOptions options)
 {
     private readonly UsageCounter _counter = new(options);
     private readonly RateLimit _rate = new(options);
+    private readonly Queue<string> _prefixes = new(options.ReadablePrefixes.DefaultIfEmpty(options.Prefix));
     private bool _hasReachedCluster;
 
-    // The key after which the next page starts; null after the last page.
-    private string? _after = "";
+    // The key after which the next page of the first remaining prefix starts.
+    private string _after = "";
 
     /// <summary>Returns the results so far. Its cost grows with the limits in the options, so do not call it for every page.</summary>
     public UsageReport CreateReport() => _counter.CreateReport();
@@ -26,9 +27,9 @@ public sealed class UsageScan(DaprDynamoClient client, UsageOptions options)
     public async Task RunAsync(Action<long> onProgress, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(onProgress);
-        while (_after is { } after)
+        while (_prefixes.Count > 0)
         {
-            var page = await ReadPageAsync(after, cancellationToken);
+            var page = await ReadPageAsync(_prefixes.Peek(), _after, cancellationToken);
             await _rate.WaitAsync(page.Keys.Count, cancellationToken);
 
             // Discard a page that was in flight at the cancellation. A later run may already have requested it again.
@@ -38,21 +39,26 @@ public sealed class UsageScan(DaprDynamoClient client, UsageOptions options)
                 _counter.Add(key, sizeBytes);
             }
 
-            _after = page.Next;
+            _after = page.Next ?? "";
+            if (page.Next is null)
+            {
+                _prefixes.Dequeue();
+            }
+
             onProgress(_counter.KeyCount);
         }
 
         _counter.Complete();
     }
 
-    private async Task<KeyNamePageResponse> ReadPageAsync(string after, CancellationToken cancellationToken)
+    private async Task<KeyNamePageResponse> ReadPageAsync(string prefix, string after, CancellationToken cancellationToken)
     {
         var retries = new RetryWindow(options);
         while (true)
         {
             try
             {
-                var page = await client.ListSizesAsync(options.Prefix, after, _rate.KeysPerRequest(KeyApi.MaxPageLimit), cancellationToken);
+                var page = await client.ListSizesAsync(prefix, after, _rate.KeysPerRequest(KeyApi.MaxPageLimit), cancellationToken);
                 _hasReachedCluster = true;
                 return page;
             }

@@ -27,7 +27,7 @@ internal static class DuCommand
         }.InRange(1, MaxTop);
         var delimiter = new Option<string?>("--delimiter")
         {
-            Description = "The text that ends a folder's name. Default: '||', / and the colons before them.",
+            Description = "The text that ends a folder's name. Default: '||', / and any colon before a /.",
             HelpName = "text",
             CustomParser = KeyArguments.ParseKey,
         };

@@ -1,5 +1,6 @@
 using DaprDynamo.Backup.Usage;
 using DaprDynamo.Client;
+using DaprDynamo.Portal.Live;
 
 namespace DaprDynamo.Portal.Keys;
 
@@ -18,8 +19,8 @@ public sealed record MeasuredUsage(UsageReport Report, ListingState State, strin
 
 /// <summary>A page's <see cref="UsageScan"/>, which the user can cancel and continue. Use it only on the page's context.</summary>
 /// <param name="onChanged">Called after each page of keys, and when the state changes.</param>
-internal sealed class UsageMeasurement(KeyService keys, string prefix, FolderDelimiters delimiters, TimeProvider time, Action onChanged)
-    : IDisposable
+internal sealed class UsageMeasurement(
+    KeyService keys, KeyScope readable, string prefix, FolderDelimiters delimiters, TimeProvider time, Action onChanged) : IDisposable
 {
     /// <summary>The number of folders that are kept of each level. The tree offers to measure any other folder separately.</summary>
     internal const int MaxFoldersPerLevel = 2000;
@@ -34,6 +35,7 @@ internal sealed class UsageMeasurement(KeyService keys, string prefix, FolderDel
     private readonly UsageScan _scan = keys.CreateUsageScan(new()
     {
         Prefix = prefix,
+        ReadablePrefixes = readable.Within(prefix),
         Delimiters = delimiters,
         Depth = Depth,
         MaxFoldersPerLevel = MaxFoldersPerLevel,

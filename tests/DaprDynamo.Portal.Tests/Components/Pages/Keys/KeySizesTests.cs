@@ -3,6 +3,7 @@ using System.Web;
 using Bunit;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Components.Pages.Keys;
+using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Keys;
 using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
@@ -31,6 +32,14 @@ public sealed class KeySizesTests : PortalTestContext
             _ => Task.FromResult(_keys.RespondWithSizes(request)),
         };
         Render<MudPopoverProvider>();
+    }
+
+    [Fact]
+    public void Portal_of_a_team_measures_only_the_prefixes_that_it_may_read()
+    {
+        Cluster.Update(cluster => cluster with { Scope = KeyScope.Of(["cart||", "media/b"]) });
+
+        AssertRows(Open("keys?sizes=1"), ".largest-folders", "cart|| 2 20 B 67 %", "media/ 1 10 B 33 %");
     }
 
     [Fact]
