@@ -80,8 +80,13 @@ public sealed record ClusterStatus(HealthLevel Level, IReadOnlyList<MergedProble
             or ClusterProblemKinds.MemberDown or ClusterProblemKinds.SidecarUnavailable)
             .Select(problem => problem.NodeId).ToList();
         var fullIds = all.Where(problem => problem.Kind == ClusterProblemKinds.DiskFull).Select(problem => problem.NodeId).ToList();
+
+        // Without a quorum a node is not ready, and its peers only echo that.
+        var idsWithoutQuorum = responding.Where(node => node.Reported?.Any(problem => problem.Kind == ClusterProblemKinds.NoQuorum) == true)
+            .Select(node => node.NodeId).ToList<string?>();
         return all.Where(problem => problem.Kind switch
         {
+            ClusterProblemKinds.NotReady => !idsWithoutQuorum.Contains(problem.NodeId),
             ClusterProblemKinds.SlowLink => !stalledIds.Contains(problem.NodeId),
             ClusterProblemKinds.DiskNearlyFull => !fullIds.Contains(problem.NodeId),
             _ => true,
@@ -120,15 +125,17 @@ public sealed record ClusterStatus(HealthLevel Level, IReadOnlyList<MergedProble
         HasOutage(node) || node.Reported?.Any(problem => problem.Kind == ClusterProblemKinds.MostMembersDown) == true;
 
     /// <summary>
-    /// Whether a node lacks a quorum although no peer sees a fault in it. It may then be the survivor: the lists of nodes that have just
+    /// Whether a node lacks a quorum although no connected peer misses it. It may then be the survivor: the lists of nodes that have just
     /// frozen say that all is well until the next request to them times out.
     /// </summary>
     private static bool IsUnconfirmed(ClusterProblem problem, List<NodeProblems> nodes) => problem.Kind == ClusterProblemKinds.NoQuorum
-        && !nodes.SelectMany(node => node.Reported ?? [])
-            .Any(other => other.NodeId == problem.NodeId && other.Kind is ClusterProblemKinds.MemberDown or ClusterProblemKinds.NotReady);
+        && !nodes.Where(node => !IsCutOff(node)).SelectMany(node => node.Reported ?? [])
+            .Any(other => other.NodeId == problem.NodeId && other.Kind == ClusterProblemKinds.MemberDown);
 
+    /// <summary>Its kind ranks it after the faults of nodes and disks, which would explain it.</summary>
     private static ClusterProblem AsDisagreement(ClusterProblem outage) => outage with
     {
+        Kind = ClusterProblemKinds.NotReady,
         Severity = ProblemSeverity.Warning,
         NodeId = null,
         Title = "The nodes disagree about their quorum",

@@ -7,7 +7,7 @@ namespace DaprDynamo.HttpApi.Health;
 /// <summary>Finds the members, including this node, whose copies cannot be relied on, and the faults of the ring as a whole.</summary>
 internal static class MemberRules
 {
-    private const string FewerCopies = "Its keys have one copy fewer, so another failure may make them unavailable.";
+    private const string FewerCopies = "Keys have fewer copies, so another failure may make them unavailable.";
 
     internal static IEnumerable<ClusterProblem> List(ClusterFacts facts, bool hasOutage)
     {
@@ -27,7 +27,7 @@ internal static class MemberRules
 
     private static ClusterProblem? FindFault(ClusterFacts facts, MemberResponse member, bool hasOutage) => member switch
     {
-        { Health: MemberHealth.Suspect } => DescribeDown(facts, member),
+        { Health: MemberHealth.Suspect } => DescribeDown(facts, member, hasOutage),
         { Disk: MemberDisk.Stalled or MemberDisk.Failing } => DescribeFaultyDisk(facts, member),
         { Disk: MemberDisk.Full } => DescribeFullDisk(facts, member),
         { IncompleteCopies: { } copies } => DescribeIncompleteCopies(member, copies.Partitions),
@@ -38,15 +38,16 @@ internal static class MemberRules
         _ => null,
     };
 
-    private static ClusterProblem DescribeDown(ClusterFacts facts, MemberResponse member) => new()
+    private static ClusterProblem DescribeDown(ClusterFacts facts, MemberResponse member, bool hasOutage) => new()
     {
         Kind = ClusterProblemKinds.MemberDown,
         Severity = ProblemSeverity.Warning,
         NodeId = member.NodeId,
         Title = "Not responding",
         Detail = $"{facts.NodeId} gets no response from {member.NodeId}.",
-        Impact = FewerCopies,
-        Remedy = $"Start the node, or repair its network. {ClusterRules.DescribeHowToReplace(member.NodeId)}",
+        Impact = hasOutage ? "The copies there count towards no quorum." : FewerCopies,
+        Remedy = "Start the node, or repair its network."
+            + (FindLostMajority(facts) is null ? $" {ClusterRules.DescribeHowToReplace(member.NodeId)}" : ""),
     };
 
     private static ClusterProblem DescribeFaultyDisk(ClusterFacts facts, MemberResponse member) => new()
@@ -139,9 +140,9 @@ internal static class MemberRules
             Title = "Most members are down",
             Detail = $"Responding: {upCount} of {voters.Count}.",
             Impact = "No node can join, leave or be replaced.",
-            Remedy = $"Start {ListNodes(downIds)}, or repair their network. "
+            Remedy = $"Start or resume {ListNodes(downIds)}, or repair their network. "
                 + "If they are permanently lost, make sure that they cannot start again. Then run "
-                + $"'daprdynamo recover --address {DescribeOwnUrl(facts)}', with --cluster-token if there is one, and add new nodes.",
+                + $"'daprdynamo recover --address {DescribeOwnUrl(facts)}' (with --cluster-token if there is one), and add new nodes.",
         };
     }
 

@@ -82,8 +82,25 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
         var health = cluster.Error == TokenError ? DescribeRejectedToken() : Of(ReadStatus(cluster, errors), cluster, errors);
         var isIncomplete = cluster.Members is null || cluster.Ring is null
             || cluster.Nodes.Values.Any(node => node.Feed == FeedState.Connecting);
-        return health.Level == HealthLevel.Healthy && isIncomplete ? null : health with { Safety = DataSafety.Of(cluster) };
+        if (health.Level == HealthLevel.Healthy && isIncomplete)
+        {
+            return null;
+        }
+
+        var safety = DataSafety.Of(cluster);
+        return health with { Safety = Contradicts(safety, health, cluster) ? DataSafety.Checking : safety };
     }
+
+    /// <summary>The safety rests on the member list, which the portal reads at other times than the nodes' problems.</summary>
+    private static bool Contradicts(DataSafety safety, ClusterHealth health, ClusterSnapshot cluster) => safety.Level switch
+    {
+        SafetyLevel.Safe =>
+            health.Reasons.Any(reason => reason is { Kind: ReasonKind.Fault } or { ProblemKind: ClusterProblemKinds.NotReady })
+            && !ReplicaAvailability.Of(cluster).HasUnavailableCopies,
+        SafetyLevel.Unsafe or SafetyLevel.Critical =>
+            health.Level == HealthLevel.Healthy && ReplicaAvailability.Of(cluster).HasUnavailableCopies,
+        _ => false,
+    };
 
     private static ClusterStatus ReadStatus(ClusterSnapshot cluster, RecentErrors errors)
     {
@@ -122,7 +139,6 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
     private static bool IsImpact(MergedProblem problem) => problem is
     {
         Kind: ClusterProblemKinds.NoQuorum or ClusterProblemKinds.TooFewCopies or ClusterProblemKinds.NoMajority, NodeIds.Count: 0,
-        Severity: > ProblemSeverity.Warning,
     };
 
     private static HealthReason ToReason(MergedProblem problem, ClusterSnapshot cluster, RecentErrors errors)

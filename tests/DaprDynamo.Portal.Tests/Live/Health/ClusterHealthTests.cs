@@ -14,6 +14,18 @@ public sealed class ClusterHealthTests
     private static readonly ClusterSnapshot Three = TestSnapshots.Of(3);
 
     [Fact]
+    public void Safety_is_being_checked_while_the_member_list_lags_behind_the_problems()
+    {
+        var full = Three.With("node-2", member => member with { Disk = MemberDisk.Full });
+
+        var failed = (full.WithProblems() with { Members = Three.Members }).WithVerdicts();
+        var recovered = (Three.WithProblems() with { Members = full.Members }).WithVerdicts("node-2");
+
+        Assert.All([failed, recovered], cluster => Assert.Equal(DataSafety.Checking, Evaluate(cluster)!.Safety));
+        Assert.Equal(SafetyLevel.Unsafe, Evaluate(full.WithProblems().WithVerdicts("node-2"))!.Safety.Level);
+    }
+
+    [Fact]
     public void Health_is_unknown_until_every_node_has_responded()
     {
         var waiting = Three.With("node-2", node => node with { Feed = FeedState.Connecting });

@@ -140,11 +140,19 @@ public sealed class ProblemRulesTests
     }
 
     [Fact]
-    public void Survivor_is_not_blamed_while_the_lists_of_frozen_nodes_are_stale()
+    public void Removal_is_not_advised_without_the_majority_that_it_needs() => Assert.All(
+        Three.WithDead("node-2", "node-3").WithProblems().Merge().Problems,
+        problem => Assert.DoesNotContain("daprdynamo remove", problem.Remedy, StringComparison.Ordinal));
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Survivor_is_not_blamed_while_other_nodes_freeze_or_resume(bool seemsReady)
     {
         var view = Three.WithDead("node-2", "node-3").Members!;
 
-        var status = Three.WithProblems("node-1", facts => facts with { Members = view, Minutes = [new(10, 10, 0)] }).Merge();
+        var status = Three.With("node-1", member => member with { IsReady = seemsReady })
+            .WithProblems("node-1", facts => facts with { Members = view, Minutes = [new(10, 10, 0)] }).Merge();
 
         Assert.Equal(HealthLevel.Degraded, status.Level);
         Assert.All(status.Problems, problem => Assert.DoesNotContain("node-", problem.FormatHeadline(), StringComparison.Ordinal));
