@@ -107,7 +107,9 @@ public sealed record DataSafety(SafetyLevel Level, string Headline, string Detai
         // Readers take every node that the sentence omits as safe to stop, so it also names the nodes whose verdict is unknown.
         var combined = StopVerdicts.Of(evidence.Cluster);
         var nodeIds = evidence.ResponsiveIds.FindAll(nodeId => combined[nodeId] != SafetyVerdict.Safe);
-        var subject = nodeIds.Count > 1 && nodeIds.Count == evidence.ResponsiveIds.Count ? "any node" : ProblemText.ListNodes(nodeIds, "or");
+        var subject = nodeIds.Count > 1 && nodeIds.Count == evidence.ResponsiveIds.Count
+            ? "any node"
+            : ProblemText.ListNodes(nodeIds, "or");
         var (worstId, worst) = verdicts.MaxBy(node => node.Safety.Stop.PartitionsAtRisk.Count);
         var isUniform = verdicts.Count == nodeIds.Count
             && verdicts.TrueForAll(node => node.Safety.Stop.PartitionsAtRisk.Count == worst.Stop.PartitionsAtRisk.Count);
