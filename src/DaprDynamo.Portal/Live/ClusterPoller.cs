@@ -37,7 +37,8 @@ internal sealed class ClusterPoller(
     [
         new("read the cluster's members", async cancellationToken => await RefreshAsync(cancellationToken) ? PollInterval : RetryInterval)
         {
-            Inputs = (stores.Events.Current, stores.Cluster.Current.ReachableNodes.Count()),
+            // Pages show the members beside the nodes' problems, so the list must follow those at once.
+            Inputs = (stores.Events.Current, stores.Cluster.DescribeNodeStates()),
             OnFailure = () => SetError(ProcessingError),
         },
     ];

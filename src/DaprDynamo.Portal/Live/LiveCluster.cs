@@ -41,6 +41,9 @@ public sealed class LiveCluster : IChangeSource
         (one with { Nodes = other.Nodes }) == other
         && one.Nodes.Values.Select(StateOf).SequenceEqual(other.Nodes.Values.Select(StateOf));
 
+    /// <summary>Returns a text that changes when the connection to a node or its problems do, but not with its other statistics.</summary>
+    internal string DescribeNodeStates() => string.Concat(Current.Nodes.Values.Select(StateOf));
+
     private static (NodeAddress Address, FeedState Feed, bool HasStats, string Problems) StateOf(NodeSnapshot node) =>
         (node.Address, node.Feed, node.Stats is not null, string.Join(' ', ListProblemsOf(node)));
 

@@ -7,6 +7,7 @@ using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
 using DaprDynamo.Portal.Live.Rights;
+using DaprDynamo.Portal.Polling;
 using DaprDynamo.Portal.Tests.Components;
 using DaprDynamo.Portal.Tests.Polling;
 using DaprDynamo.TestKit.Fakes;
@@ -117,16 +118,40 @@ public sealed class ClusterPollerTests : IDisposable
         Assert.Contains("APP_API_TOKEN", cluster.Current.Error, StringComparison.Ordinal);
     }
 
-    private Task<RunningPolls> StartAsync(DaprDynamoAdminClient api, LiveCluster cluster, TraceLog traces, params string[] nodes)
+    [Fact]
+    public void Members_are_read_again_when_problems_change_but_not_when_only_figures_do()
+    {
+        using var api = new DaprDynamoAdminClient(new StubHandler());
+        var cluster = new LiveCluster();
+        var poller = CreateSources(api, cluster, new TraceLog(), []).OfType<ClusterPoller>().Single();
+        var healthy = TestSnapshots.Of(3).WithProblems();
+        var full = healthy.With("node-2", member => member with { Disk = MemberDisk.Full }).WithProblems();
+
+        Assert.Equal(InputsFor(healthy), InputsFor(healthy.With("node-2", node => node with { Stats = TestStats.Of(2) })));
+        Assert.NotEqual(InputsFor(healthy), InputsFor(full with { Members = healthy.Members }));
+
+        object? InputsFor(ClusterSnapshot snapshot)
+        {
+            cluster.Update(_ => snapshot);
+            return Assert.Single(poller.ListJobs()).Inputs;
+        }
+    }
+
+    private Task<RunningPolls> StartAsync(DaprDynamoAdminClient api, LiveCluster cluster, TraceLog traces, params string[] nodes) =>
+        RunningPolls.StartAsync(CreateSources(api, cluster, traces, nodes));
+
+    private IPollSource[] CreateSources(DaprDynamoAdminClient api, LiveCluster cluster, TraceLog traces, string[] nodes)
     {
         var options = new PortalOptions { Nodes = nodes, RememberNodes = false, DataDirectory = _folder.Path };
         var stores = new LiveStores(cluster, traces, new EventLog(), new ActivityLog());
         var known = new KnownNodesFile(options, TimeProvider.System, NullLogger<KnownNodesFile>.Instance);
         var file = new RightsFile(options, TimeProvider.System, NullLogger<RightsFile>.Instance);
         var scope = new ScopeTracker(new PortalTokens(options), _rights, file, stores.Cluster);
-        return RunningPolls.StartAsync(
+        return
+        [
             new ClusterPoller(options, api, stores, known, scope, TimeProvider.System, NullLogger<ClusterPoller>.Instance),
-            new NodeFeed(options, api, stores, TimeProvider.System));
+            new NodeFeed(options, api, stores, TimeProvider.System),
+        ];
     }
 
     private sealed class FakeNode(Func<string, MembersResponse> getMembers) : HttpMessageHandler

@@ -91,7 +91,7 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
         return health with { Safety = Contradicts(safety, health, cluster) ? DataSafety.Checking : safety };
     }
 
-    /// <summary>The safety rests on the member list, which the portal reads at other times than the nodes' problems.</summary>
+    /// <summary>The safety rests on the member list, which arrives in another response than the nodes' problems.</summary>
     private static bool Contradicts(DataSafety safety, ClusterHealth health, ClusterSnapshot cluster) => safety.Level switch
     {
         SafetyLevel.Safe =>
