@@ -19,7 +19,8 @@ public sealed record NodeProblems
 
     public bool IsDown => Obstacle?.Kind == ClusterProblemKinds.MemberDown;
 
-    public static NodeProblems Of(string nodeId, IReadOnlyList<ClusterProblem> problems) => new(nodeId) { Reported = problems };
+    public static NodeProblems Of(string nodeId, IReadOnlyList<ClusterProblem> problems) =>
+        new(nodeId) { Reported = [.. problems.Select(NameDeadNode)] };
 
     /// <summary>Takes the list from a node's statistics.</summary>
     public static NodeProblems Of(string nodeId, StatsResponse stats)
@@ -77,4 +78,9 @@ public sealed record NodeProblems
             },
         };
     }
+
+    /// <summary>During an upgrade, nodes of 0.5.0 report a command with a placeholder.</summary>
+    private static ClusterProblem NameDeadNode(ClusterProblem problem) => problem.Kind == ClusterProblemKinds.MemberDown
+        ? problem with { Remedy = problem.Remedy.Replace("remove NODE'", $"remove {problem.NodeId}'", StringComparison.Ordinal) }
+        : problem;
 }

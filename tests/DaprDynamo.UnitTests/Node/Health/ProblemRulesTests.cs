@@ -140,6 +140,17 @@ public sealed class ProblemRulesTests
     }
 
     [Fact]
+    public void Command_from_a_node_of_the_previous_release_names_the_dead_node()
+    {
+        var report = OneOfFiveDown.WithProblems().Nodes["node-1"].Stats!.Problems!.Single(problem => problem.NodeId == "node-2");
+        var peer = NodeProblems.Of("node-1", [report with { Remedy = "Run 'daprdynamo remove NODE'." }]);
+
+        var status = ClusterStatus.Of([peer, NodeProblems.Down("node-2")], members: null, ring: null);
+
+        Assert.Equal("Run 'daprdynamo remove node-2'.", Assert.Single(status.Problems).Remedy);
+    }
+
+    [Fact]
     public void Removal_is_not_advised_without_the_majority_that_it_needs() => Assert.All(
         Three.WithDead("node-2", "node-3").WithProblems().Merge().Problems,
         problem => Assert.DoesNotContain("daprdynamo remove", problem.Remedy, StringComparison.Ordinal));
