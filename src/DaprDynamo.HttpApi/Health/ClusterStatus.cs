@@ -15,6 +15,19 @@ public sealed record ClusterStatus(HealthLevel Level, IReadOnlyList<MergedProble
 
     private const int MaxDetails = 3;
 
+    /// <summary>The kinds of problem that explain another one of the same node, which is then not shown.</summary>
+    private static readonly Dictionary<string, string> SymptomByCause = new(StringComparer.Ordinal)
+    {
+        [ClusterProblemKinds.NoQuorum] = ClusterProblemKinds.NotReady,
+        [ClusterProblemKinds.DiskFull] = ClusterProblemKinds.DiskNearlyFull,
+
+        // Heartbeats to a node that does not run, or waits for a processor, are slow whatever the network does.
+        [ClusterProblemKinds.MemberDown] = ClusterProblemKinds.SlowLink,
+        [ClusterProblemKinds.SidecarUnavailable] = ClusterProblemKinds.SlowLink,
+        [ClusterProblemKinds.ProcessStalled] = ClusterProblemKinds.SlowLink,
+        [ClusterProblemKinds.HostBusy] = ClusterProblemKinds.SlowLink,
+    };
+
     /// <summary>Merges the lists.</summary>
     /// <param name="nodes">The result of asking each member.</param>
     /// <param name="members">One node's member list; null if it has not been read yet.</param>
@@ -75,22 +88,11 @@ public sealed record ClusterStatus(HealthLevel Level, IReadOnlyList<MergedProble
             .Select(obstacle => Combine(obstacle, byIsObserved[true].FirstOrDefault(problem => problem.NodeId == obstacle.NodeId)));
         List<ClusterProblem> all = [.. obstacles, .. byIsObserved[false]];
 
-        // Heartbeats to a node that does not run, or waits for a processor, are slow whatever the network does.
-        var stalledIds = all.Where(problem => problem.Kind is ClusterProblemKinds.ProcessStalled or ClusterProblemKinds.HostBusy
-            or ClusterProblemKinds.MemberDown or ClusterProblemKinds.SidecarUnavailable)
-            .Select(problem => problem.NodeId).ToList();
-        var fullIds = all.Where(problem => problem.Kind == ClusterProblemKinds.DiskFull).Select(problem => problem.NodeId).ToList();
-
-        // Without a quorum a node is not ready, and its peers only echo that.
-        var idsWithoutQuorum = responding.Where(node => node.Reported?.Any(problem => problem.Kind == ClusterProblemKinds.NoQuorum) == true)
-            .Select(node => node.NodeId).ToList<string?>();
-        return all.Where(problem => problem.Kind switch
-        {
-            ClusterProblemKinds.NotReady => !idsWithoutQuorum.Contains(problem.NodeId),
-            ClusterProblemKinds.SlowLink => !stalledIds.Contains(problem.NodeId),
-            ClusterProblemKinds.DiskNearlyFull => !fullIds.Contains(problem.NodeId),
-            _ => true,
-        });
+        // A node's own report explains a symptom even if it is shown as a disagreement.
+        var own = responding.SelectMany(node => node.Reported?.Where(problem => problem.NodeId == node.NodeId) ?? []);
+        var explained = all.Concat(own).Where(cause => SymptomByCause.ContainsKey(cause.Kind))
+            .Select(cause => (SymptomByCause[cause.Kind], cause.NodeId)).ToHashSet();
+        return all.Where(problem => !explained.Contains((problem.Kind, problem.NodeId)));
     }
 
     /// <summary>

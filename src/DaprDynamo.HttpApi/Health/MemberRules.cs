@@ -13,11 +13,14 @@ internal static class MemberRules
     {
         var members = facts.Members.Members;
         var inCluster = members.Where(member => member.State != MemberState.Left).ToList();
+        var lostMajority = FindLostMajority(facts);
         ClusterProblem?[] problems =
         [
-            FindLostMajority(facts),
+            lostMajority,
             .. members.Select(FindRemovedButRunning),
-            .. inCluster.Where(member => !member.IsRemoved).Select(member => FindFault(facts, member, hasOutage)),
+            .. inCluster.Where(member => !member.IsRemoved).Select(member => member.Health == MemberHealth.Suspect
+                ? DescribeDown(facts, member, hasOutage, canReplace: lostMajority is null)
+                : FindFault(facts, member, hasOutage)),
             .. inCluster.Select(FindRingChange),
             FindTooFewMembers(facts),
             FindZoneProblem(facts),
@@ -27,7 +30,6 @@ internal static class MemberRules
 
     private static ClusterProblem? FindFault(ClusterFacts facts, MemberResponse member, bool hasOutage) => member switch
     {
-        { Health: MemberHealth.Suspect } => DescribeDown(facts, member, hasOutage),
         { Disk: MemberDisk.Stalled or MemberDisk.Failing } => DescribeFaultyDisk(facts, member),
         { Disk: MemberDisk.Full } => DescribeFullDisk(facts, member),
         { IncompleteCopies: { } copies } => DescribeIncompleteCopies(member, copies.Partitions),
@@ -38,7 +40,7 @@ internal static class MemberRules
         _ => null,
     };
 
-    private static ClusterProblem DescribeDown(ClusterFacts facts, MemberResponse member, bool hasOutage) => new()
+    private static ClusterProblem DescribeDown(ClusterFacts facts, MemberResponse member, bool hasOutage, bool canReplace) => new()
     {
         Kind = ClusterProblemKinds.MemberDown,
         Severity = ProblemSeverity.Warning,
@@ -46,8 +48,7 @@ internal static class MemberRules
         Title = "Not responding",
         Detail = $"{facts.NodeId} gets no response from {member.NodeId}.",
         Impact = hasOutage ? "The copies there count towards no quorum." : FewerCopies,
-        Remedy = "Start the node, or repair its network."
-            + (FindLostMajority(facts) is null ? $" {ClusterRules.DescribeHowToReplace(member.NodeId)}" : ""),
+        Remedy = "Start the node, or repair its network." + (canReplace ? $" {ClusterRules.DescribeHowToReplace(member.NodeId)}" : ""),
     };
 
     private static ClusterProblem DescribeFaultyDisk(ClusterFacts facts, MemberResponse member) => new()

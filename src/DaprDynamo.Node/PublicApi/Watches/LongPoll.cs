@@ -73,9 +73,14 @@ internal sealed class LongPoll(HttpContext context, Preconditions known, Running
     /// <returns>Either the result of the last read or the problem.</returns>
     internal async Task<(OperationResult? Result, Problem? Problem)> FinishAsync(OperationResult first)
     {
+        if (_watch is null || _permit is null)
+        {
+            throw new InvalidOperationException("The long poll is not active.");
+        }
+
         try
         {
-            var last = await WaitForChangeAsync(_watch!, first, _until, _permit!.Ended);
+            var last = await WaitForChangeAsync(_watch, first, _until, _permit.Ended);
             return (last, last is null ? Interruption : null);
         }
         catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
