@@ -187,7 +187,7 @@ internal sealed class RingChangeLeader(
 
         if (view.Ring.ReplicaMoves.NewOwners.Except(downOwners).FirstOrDefault(nodeId => !HasCopied(nodeId)) is { } copyingId)
         {
-            return Approval.Denied($"{copyingId} is still copying its partitions.");
+            return Approval.Denied($"{copyingId} is still copying its partitions.{DescribeUnresponsiveSource(view)}");
         }
 
         if (!change.IsRemovalForced
@@ -204,6 +204,15 @@ internal sealed class RingChangeLeader(
             nodeId == node.SelfId
                 ? transfer.LastTransferredRingEpoch == view.RingEpoch
                 : barrier.HasCopiedGainedPartitions(nodeId, view.RingEpoch);
+    }
+
+    /// <summary>A copy waits even for a member that is being replaced or removed, which may hold the only copy of some writes.</summary>
+    private string DescribeUnresponsiveSource(ClusterView view)
+    {
+        var sourceId = view.Ring.ReplicaMoves.PartitionsWithNewReplica
+            .SelectMany(partition => view.Ring.OldRing.PreferenceListOf(partition).ReplicaIds)
+            .FirstOrDefault(nodeId => detector.IsSuspect(nodeId) && !barrier.IsDown(nodeId));
+        return sourceId is null ? "" : $" {sourceId} does not respond, and is skipped after Dynamo:DownAfterSeconds.";
     }
 
     /// <summary>Checks that a leaving node has delivered all its hints, because each may be one of the W copies of a write.</summary>

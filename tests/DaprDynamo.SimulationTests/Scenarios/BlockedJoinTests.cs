@@ -43,6 +43,23 @@ public class BlockedJoinTests
     }
 
     [Fact]
+    public void Replacement_names_the_setting_for_which_it_waits()
+    {
+        using var scenario = Scenario.Start(Engine with { DownAfterMs = 10_000 }, nodes: 3);
+        var dead = scenario.Cluster.Nodes[2];
+        scenario.Destroy(dead);
+
+        var replacement = scenario.Join(replaces: dead.NodeId);
+
+        scenario.RunUntil(() => IsReady(scenario, replacement) || IsCopyDelayed(), "the replacement waits or has joined");
+        Assert.Contains(dead.NodeId, replacement.Engine!.Admin.RingChangeWaitReason, StringComparison.Ordinal);
+        scenario.RunUntil(() => IsReady(scenario, replacement), "the replacement has joined");
+
+        bool IsCopyDelayed() => scenario.Cluster.View.Members.GetValueOrDefault(replacement.NodeId)?.State == MemberState.Pending
+            && replacement.Engine?.Admin.RingChangeWaitReason?.Contains("Dynamo:DownAfterSeconds", StringComparison.Ordinal) == true;
+    }
+
+    [Fact]
     public void Dead_joining_nodes_do_not_block_a_leave()
     {
         using var scenario = Scenario.Start(Engine, nodes: 4);
