@@ -18,6 +18,7 @@ public sealed record ClusterStatus(HealthLevel Level, IReadOnlyList<MergedProble
     /// <summary>The kinds of problem that explain another one of the same node, which is then not shown.</summary>
     private static readonly Dictionary<string, string> SymptomByCause = new(StringComparer.Ordinal)
     {
+        [ClusterProblemKinds.NotServing] = ClusterProblemKinds.NotReady,
         [ClusterProblemKinds.NoQuorum] = ClusterProblemKinds.NotReady,
         [ClusterProblemKinds.DiskFull] = ClusterProblemKinds.DiskNearlyFull,
 

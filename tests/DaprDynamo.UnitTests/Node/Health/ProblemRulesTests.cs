@@ -151,6 +151,15 @@ public sealed class ProblemRulesTests
     }
 
     [Fact]
+    public void Node_that_does_not_serve_is_not_also_listed_as_not_ready()
+    {
+        var cluster = Five.With("node-2", member => member with { IsReady = false })
+            .WithProblems("node-2", facts => facts with { Members = facts.Members with { Trouble = "It is starting." } });
+
+        Assert.Equal("Degraded: not-serving node-2", cluster.Summarize());
+    }
+
+    [Fact]
     public void Removal_is_not_advised_without_the_majority_that_it_needs() => Assert.All(
         Three.WithDead("node-2", "node-3").WithProblems().Merge().Problems,
         problem => Assert.DoesNotContain("daprdynamo remove", problem.Remedy, StringComparison.Ordinal));

@@ -120,6 +120,14 @@ public sealed class OverviewPageTests : PortalTestContext
     }
 
     [Fact]
+    public void No_node_is_shown_as_safe_to_stop_while_the_banner_is_still_checking()
+    {
+        var full = Cluster.Current.With("node-2", member => member with { Disk = MemberDisk.Full }).WithProblems();
+        Cluster.Update(cluster => (full with { Members = cluster.Members }).WithVerdicts());
+        Assert.Equal(["unknown", "unknown", "unknown"], Open("").FindAll(".verdict").Select(cell => cell.TextContent));
+    }
+
+    [Fact]
     public void Outdated_verdicts_are_shown_as_unknown()
     {
         Cluster.Update(cluster => cluster.WithVerdicts().With("node-2", member => member with { IsReady = true }));
