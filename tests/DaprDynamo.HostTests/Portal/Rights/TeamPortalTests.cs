@@ -57,6 +57,7 @@ public sealed partial class TeamPortalTests : IAsyncLifetime, IDisposable
             new("/keys?prefix=billing/", "Keys", Foreign),
             new("/keys?prefix=cart/&sizes=1", Own),
             new("/keys?sizes=1", Own, Foreign),
+            new("/keys?prefix=billing/&sizes=1", "no Read right", Foreign) { IsDenied = true },
             new("/keys?key=cart/known", $"{Own} value"),
             new("/keys?key=cart/known&tab=replicas", "up to date"),
             new("/keys?key=billing/known", "no Read right", $"{Foreign} value") { IsDenied = true },
