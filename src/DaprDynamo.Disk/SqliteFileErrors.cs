@@ -20,7 +20,11 @@ public static unsafe partial class SqliteFileErrors
     public static int OfLastCall(SafeHandle? connection) => IsOpen(connection) ? ReadSystemError(connection) : 0;
 
     /// <summary>Returns the last error of the database file or its write-ahead log on this connection; 0 for none.</summary>
-    public static int OfFiles(SafeHandle? connection)
+    /// <param name="mayHaveAllocated">
+    /// Whether the connection may have used <see cref="SqliteFileSpace"/>. A failed allocation leaves its error behind, which says nothing
+    /// about later reads.
+    /// </param>
+    public static int OfFiles(SafeHandle? connection, bool mayHaveAllocated = false)
     {
         if (!IsOpen(connection))
         {
@@ -28,9 +32,8 @@ public static unsafe partial class SqliteFileErrors
         }
 
         var error = OfFile(connection, FilePointerControl);
-
-        // A failed allocation leaves its error behind, which says nothing about later reads.
-        return error != 0 && !DiskErrors.IsDiskFull(error) ? error : OfFile(connection, JournalPointerControl);
+        var isFromAllocation = mayHaveAllocated && DiskErrors.IsDiskFull(error);
+        return error != 0 && !isFromAllocation ? error : OfFile(connection, JournalPointerControl);
     }
 
     private static bool IsOpen([NotNullWhen(true)] SafeHandle? connection) => connection is { IsInvalid: false };

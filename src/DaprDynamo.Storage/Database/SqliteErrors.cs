@@ -38,7 +38,8 @@ internal static class SqliteErrors
     {
         if (StoreExceptionFactory.IsCorruption(error))
         {
-            return FindFailedRead(connection) ?? error;
+            // Unlike the integrity check, a statement reports a read that fails for lack of space as an I/O error.
+            return FindFailedRead(connection, mayHaveAllocated: true) ?? error;
         }
 
         var isFileError = (error.SqliteErrorCode & 0xFF) is raw.SQLITE_IOERR or raw.SQLITE_CANTOPEN;
@@ -56,8 +57,8 @@ internal static class SqliteErrors
     /// that an index on a bad sector is rebuilt.
     /// </summary>
     /// <returns>Null if all reads have succeeded, so that the corruption is proven.</returns>
-    public static SqliteException? FindFailedRead(SqliteConnection connection) =>
-        SqliteFileErrors.OfFiles(connection.Handle) is not 0 and var cause
+    public static SqliteException? FindFailedRead(SqliteConnection connection, bool mayHaveAllocated = false) =>
+        SqliteFileErrors.OfFiles(connection.Handle, mayHaveAllocated) is not 0 and var cause
             ? new(Marshal.GetPInvokeErrorMessage(cause), raw.SQLITE_CORRUPT, UnreadablePageCode)
             : null;
 }
