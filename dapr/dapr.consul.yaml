@@ -1,4 +1,5 @@
 # Like dapr.yaml, but with Consul name resolution. Start a Consul agent on this machine, then: dapr run -f dapr/dapr.consul.yaml
+# Dynamo__SidecarInternalPort repeats daprInternalGRPCPort, so that a node can register a sidecar that started before the agent.
 version: 1
 common:
   resourcesPaths:
@@ -29,6 +30,7 @@ apps:
     readBufferSize: 64Ki
     env:
       ASPNETCORE_URLS: http://localhost:5081
+      Dynamo__SidecarInternalPort: "14101"
     command: ["dotnet", "run", "--project", "dapr/launcher", "--property:Program=Node"]
   - appID: node-2
     appDirPath: ..
@@ -44,6 +46,7 @@ apps:
     readBufferSize: 64Ki
     env:
       ASPNETCORE_URLS: http://localhost:5082
+      Dynamo__SidecarInternalPort: "14102"
     command: ["dotnet", "run", "--project", "dapr/launcher", "--property:Program=Node"]
   - appID: node-3
     appDirPath: ..
@@ -59,6 +62,7 @@ apps:
     readBufferSize: 64Ki
     env:
       ASPNETCORE_URLS: http://localhost:5083
+      Dynamo__SidecarInternalPort: "14103"
     command: ["dotnet", "run", "--project", "dapr/launcher", "--property:Program=Node"]
   - appID: node-4
     appDirPath: ..
@@ -74,6 +78,7 @@ apps:
     readBufferSize: 64Ki
     env:
       ASPNETCORE_URLS: http://localhost:5084
+      Dynamo__SidecarInternalPort: "14104"
     command: ["dotnet", "run", "--project", "dapr/launcher", "--property:Program=Node"]
   - appID: node-5
     appDirPath: ..
@@ -89,6 +94,7 @@ apps:
     readBufferSize: 64Ki
     env:
       ASPNETCORE_URLS: http://localhost:5085
+      Dynamo__SidecarInternalPort: "14105"
     command: ["dotnet", "run", "--project", "dapr/launcher", "--property:Program=Node"]
   - appID: portal
     appDirPath: ..

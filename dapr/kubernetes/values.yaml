@@ -28,6 +28,8 @@ serviceAccount:
 
 nodes:
   count: 3
+  # To lower the count, make the surplus nodes leave, and confirm that by setting this to the new count. Reset it to 0 to add nodes.
+  confirmScaleDownTo: 0
   image:
     # In production, use daprdynamo-node-native, which runs at full speed as soon as it starts and needs less memory.
     repository: daprdynamo-node

@@ -40,6 +40,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: A member that was removed is running, and may have served clients as a second cluster. Stop it.
+      - alert: DynamoDuplicateProcess
+        expr: dynamo_problem_severity{kind="duplicate-process"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Two processes run as one member. Run daprdynamo status to find the duplicate, and stop it.
       # A cluster with only one zone is not reported. The delay allows for restarting the nodes with their zones.
       - alert: DynamoZoneLossNotSurvived
         expr: |
@@ -56,11 +62,12 @@ groups:
         annotations:
           summary: The disk of {{ $labels.instance }} is stalled or failing. Repair it, or replace the node's volume.
       - alert: DynamoDiskNearlyFull
-        expr: dynamo_disk_free_bytes / dynamo_disk_size_bytes < 0.1
+        # df and the nodes round up, so they show 90% as soon as less than 11% is free.
+        expr: dynamo_disk_free_bytes / dynamo_disk_size_bytes < 0.11
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The disk of {{ $labels.instance }} has less than 10% free space. Enlarge the volume, or add nodes.
+          summary: The disk of {{ $labels.instance }} is at least 90% full. Enlarge the volume, or add nodes.
       - alert: DynamoHintsGrow
         expr: |
           sum by (job, namespace) (dynamo_hints_pending) > 10000 and deriv(sum by (job, namespace) (dynamo_hints_pending)[10m:]) > 0
@@ -95,6 +102,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The last complete backup began more than 26 hours ago. Read the output of the scheduled 'daprdynamo backup'.
+      - alert: DynamoCertificateExpiring
+        expr: dynamo_certificates_expiring > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A certificate of {{ $labels.instance }} expires soon, or has expired. The portal or 'daprdynamo status' names it.
+      - alert: DynamoTlsBroken
+        expr: dynamo_problem_severity{kind=~"tls-handshake-failed|certificate-invalid"} > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} could not reconnect after a restart ({{ $labels.kind }}). Run 'daprdynamo status'."
       - alert: DynamoLogEventsDropped
         expr: increase(dynamo_log_events_dropped_total[10m]) > 0
         labels: {severity: warning}

@@ -21,7 +21,7 @@ public sealed partial class DaprDynamoClient
     public async Task<CreateResult<T>> CreateAsync<T>(
         string key, T value, ValueExpiry expiry, int? quorum = null, CancellationToken cancellationToken = default)
     {
-        var write = KeyRequest.Create(key, ValueJson.Serialize(value, Json), quorum, expiry);
+        var write = KeyRequest.Create(key, Values.Serialize(value), quorum, expiry);
         return await CallAsync("Create", write, response => response.ToCreateResult(value, Json), cancellationToken).ConfigureAwait(false);
     }
 
@@ -42,7 +42,7 @@ public sealed partial class DaprDynamoClient
         string key, T value, string clock, ValueExpiry expiry, int? quorum = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(clock);
-        var write = KeyRequest.Put(key, ValueJson.Serialize(value, Json), clock, quorum, expiry);
+        var write = KeyRequest.Put(key, Values.Serialize(value), clock, quorum, expiry);
         return await CallAsync("Put", write, response => response.ToPutResult(value), cancellationToken).ConfigureAwait(false);
     }
 
@@ -61,7 +61,7 @@ public sealed partial class DaprDynamoClient
     public async Task<CreateResult<T>> TryCreateAsync<T>(
         string key, T value, ValueExpiry expiry, int? quorum = null, CancellationToken cancellationToken = default)
     {
-        var write = KeyRequest.CreateIfAbsent(key, ValueJson.Serialize(value, Json), quorum, expiry);
+        var write = KeyRequest.CreateIfAbsent(key, Values.Serialize(value), quorum, expiry);
         return await CallAsync("TryCreate", write, response => response.ToCreateResult(value, Json), cancellationToken)
             .ConfigureAwait(false);
     }
@@ -82,7 +82,7 @@ public sealed partial class DaprDynamoClient
     public async Task<ReplaceResult<T>> TryReplaceAsync<T>(
         string key, T value, string etag, ValueExpiry expiry, int? quorum = null, CancellationToken cancellationToken = default)
     {
-        var write = KeyRequest.ReplaceIfMatch(key, ValueJson.Serialize(value, Json), EntityTags.Parse(etag), quorum, expiry);
+        var write = KeyRequest.ReplaceIfMatch(key, Values.Serialize(value), EntityTags.Parse(etag), quorum, expiry);
         return await CallAsync("TryReplace", write, response => response.ToReplaceResult(value, Json), cancellationToken)
             .ConfigureAwait(false);
     }
@@ -102,7 +102,7 @@ public sealed partial class DaprDynamoClient
     public async Task<Versioned<T>> OverwriteAsync<T>(
         string key, T value, ValueExpiry expiry, int? quorum = null, CancellationToken cancellationToken = default)
     {
-        var write = KeyRequest.Overwrite(key, ValueJson.Serialize(value, Json), quorum, expiry);
+        var write = KeyRequest.Overwrite(key, Values.Serialize(value), quorum, expiry);
         return await CallAsync("Overwrite", write, response => response.ToOverwriteResult(value), cancellationToken).ConfigureAwait(false);
     }
 }

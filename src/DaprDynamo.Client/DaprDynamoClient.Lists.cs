@@ -112,7 +112,8 @@ public sealed partial class DaprDynamoClient
 
     /// <summary>
     /// Deletes all keys with a prefix, using as many requests as necessary. The operation is not atomic: after a failure, some keys may
-    /// already be deleted, and repeating the call deletes the rest. Keys that are written concurrently may remain.
+    /// already be deleted, and repeating the call deletes the rest. Keys that are created concurrently may remain. Each key is deleted as
+    /// by <see cref="DeleteAsync"/> without a clock, so a concurrent patch or update does not bring its old value back.
     /// </summary>
     /// <example>
     /// <code>

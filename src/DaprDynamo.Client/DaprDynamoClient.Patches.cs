@@ -9,11 +9,14 @@ public sealed partial class DaprDynamoClient
     /// <summary>
     /// Atomically adds an amount to a number, without rounding. A missing key or member counts as 0. The write is linearizable, and
     /// concurrent increments do not conflict. If a response is lost, the client retries with the same idempotency key, so the amount is
-    /// not added twice.
+    /// not added twice. <see cref="PatchOptions.SkipReceipt"/> turns that off.
     /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="amount">The amount to add; negative to subtract. Every <see cref="long"/> converts to it exactly.</param>
-    /// <param name="path">The number's JSON Pointer, such as <c>/count</c>; empty if the whole value is the number.</param>
+    /// <param name="path">
+    /// The number's JSON Pointer, such as <c>/count</c>; empty if the whole value is the number. For a member of your own type, prefer
+    /// <see cref="TypedIncrementExtensions.IncrementAsync"/>.
+    /// </param>
     /// <param name="min">The lowest allowed result; null for no limit. A lower result rejects the increment.</param>
     /// <param name="max">The highest allowed result; null for no limit. A higher result rejects the increment.</param>
     /// <param name="options">The options; null to create a missing key, and to keep the expiry of an existing one.</param>
@@ -36,7 +39,7 @@ public sealed partial class DaprDynamoClient
         PatchOptions? options = null,
         CancellationToken cancellationToken = default)
     {
-        var request = KeyRequest.Patch(key, new KeyPatch().Increment(path, amount, min, max), PatchOptions.ForIncrement(options), Json);
+        var request = KeyRequest.Patch(key, new KeyPatch().Increment(path, amount, min, max), PatchOptions.ForIncrement(options), Values);
         return await CallAsync("Increment", request, response => response.ToPatchResult(Json), cancellationToken).ConfigureAwait(false);
     }
 
@@ -45,7 +48,7 @@ public sealed partial class DaprDynamoClient
     /// the same idempotency key, so the patch is not applied twice.
     /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
-    /// <param name="patch">The changes.</param>
+    /// <param name="patch">The changes, usually a <see cref="KeyPatch{T}"/>.</param>
     /// <param name="options">The options; null to require an existing key, and to keep its expiry.</param>
     /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
     /// <returns>Whether the patch was applied, with the results of its increments, or why nothing was changed.</returns>
@@ -58,7 +61,7 @@ public sealed partial class DaprDynamoClient
         string key, KeyPatch patch, PatchOptions? options = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(patch);
-        var request = KeyRequest.Patch(key, patch, options, Json);
+        var request = KeyRequest.Patch(key, patch, options, Values);
         return await CallAsync("Patch", request, response => response.ToPatchResult(Json), cancellationToken).ConfigureAwait(false);
     }
 }

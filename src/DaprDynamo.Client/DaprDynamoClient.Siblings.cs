@@ -52,7 +52,7 @@ public sealed partial class DaprDynamoClient
         ArgumentNullException.ThrowIfNull(siblings);
         var items = siblings.Select(sibling => new SiblingRequest
         {
-            Value = ValueJson.Serialize(sibling.Value, Json),
+            Value = Values.Serialize(sibling.Value),
             TimeToLive = ValueExpiry.At(sibling.ExpiresAt).TtlParameter,
         });
 

@@ -43,6 +43,9 @@ public sealed partial class DaprDynamoClient
     /// Updates several keys atomically: reads them as of one moment, calls <paramref name="update"/>, and commits its operations if none of
     /// the keys has changed since. Otherwise, it starts again.
     /// </summary>
+    /// <remarks>
+    /// Like <c>UpdateAsync</c>, concurrent calls through one client or registration take turns on the keys that they change.
+    /// </remarks>
     /// <example>
     /// <code>
     /// await client.TransactAsync(["accounts/a", "accounts/b"], (read, write) =>
@@ -63,6 +66,9 @@ public sealed partial class DaprDynamoClient
     /// <exception cref="DaprDynamoException">
     /// The transaction failed, or every attempt conflicted with other writes. <see cref="DaprDynamoException.Outcome"/> indicates whether
     /// it may have taken effect.
+    /// </exception>
+    /// <exception cref="NotSupportedException">
+    /// A value would be rewritten as a type that stores data which it does not read back. Nothing was written.
     /// </exception>
     public Task<TransactionResult> TransactAsync(
         IEnumerable<string> keys,

@@ -32,6 +32,9 @@ public sealed partial class DaprDynamoClient
     /// <exception cref="DaprDynamoException">
     /// The update failed. <see cref="DaprDynamoException.Outcome"/> indicates whether the write may have taken effect.
     /// </exception>
+    /// <exception cref="NotSupportedException">
+    /// The type stores data that it does not read back, such as a property with a private setter. Nothing was written.
+    /// </exception>
     public Task<Versioned<T>> UpdateAsync<T>(
         string key,
         Func<IReadOnlyList<T>, T> resolve,
@@ -82,17 +85,19 @@ public sealed partial class DaprDynamoClient
         int? quorum = null,
         CancellationToken cancellationToken = default) =>
         Telemetry.ObserveAsync(
-            "Update", key, () => RunUpdateAsync<T>(_updateMode, new(key, resolve, expiry, maxTries, quorum, Json), cancellationToken));
+            "Update", key, () => RunUpdateAsync<T>(_updateMode, new(key, resolve, expiry, maxTries, quorum, Values), cancellationToken));
 
     /// <summary>
     /// Updates a key without needing a majority of its replicas. This method reads the key, calls <paramref name="merge"/>, and writes the
-    /// result in place of the values that it read. If another client wrote concurrently, the key keeps both values (siblings), and this
-    /// method merges again. Use this method for sets and shopping carts, not for counters.
+    /// result in place of the values that it read. If another client wrote concurrently, this method merges again; without a majority,
+    /// it then receives both values (siblings). Use this method for sets and shopping carts, not for counters.
     /// </summary>
     /// <remarks>
     /// The update is not atomic. The siblings that <paramref name="merge"/> receives may already include a value that the function returned
     /// earlier, so the function must be idempotent, like a set union. After a network partition, readers may see siblings until the next
-    /// merge. The new value keeps the key's expiry time.
+    /// merge. Without a majority, or with a quorum of 1, a merge can bring back values that a concurrent delete has removed, because it
+    /// writes with its clock instead of a condition. It also does so after a conditional write with an unknown outcome, and after a
+    /// conflict in the last try. The new value keeps the key's expiry time.
     /// </remarks>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="merge">
@@ -112,6 +117,7 @@ public sealed partial class DaprDynamoClient
     /// The first write failed, or the key still has siblings after <paramref name="maxTries"/> writes.
     /// <see cref="DaprDynamoException.Outcome"/> indicates whether a merged value was stored.
     /// </exception>
+    /// <exception cref="NotSupportedException">The type stores data that it does not read back. That value was not replaced.</exception>
     public Task<Versioned<T>> MergeAsync<T>(
         string key,
         Func<IReadOnlyList<T>, T> merge,
@@ -164,7 +170,7 @@ public sealed partial class DaprDynamoClient
     {
         ArgumentNullException.ThrowIfNull(merge);
         return Telemetry.ObserveAsync(
-            "Merge", key, () => RunUpdateAsync<T>(UpdateMode.Merge, new(key, merge, expiry, maxTries, quorum, Json), cancellationToken));
+            "Merge", key, () => RunUpdateAsync<T>(UpdateMode.Merge, new(key, merge, expiry, maxTries, quorum, Values), cancellationToken));
     }
 
     private async Task<Versioned<T>> RunUpdateAsync<T>(UpdateMode mode, KeyUpdate<T> update, CancellationToken cancellationToken)

@@ -13,14 +13,15 @@ namespace DaprDynamo.Client;
 /// <summary>Reads, writes, lists and watches the keys of a DaprDynamo cluster. This class is thread-safe.</summary>
 /// <remarks>
 /// <para>
-/// <c>TryCreateAsync</c>, <c>TryReplaceAsync</c>, <see cref="TryDeleteAsync"/>, <c>OverwriteAsync</c> and
-/// <c>UpdateAsync</c> are linearizable, provided that all writers of the key use only these methods. They need a majority of the
-/// key's replicas. Use them for unique names. For counters, use <c>IncrementAsync</c>, and for locks, <c>AcquireLockAsync</c>.
+/// <c>IncrementAsync</c>, <c>PatchAsync</c>, <c>UpdateAsync</c>, <c>TryCreateAsync</c>, <c>TryReplaceAsync</c>,
+/// <see cref="TryDeleteAsync"/>, <c>OverwriteAsync</c> and <c>TransactAsync</c> are linearizable, and need a majority of the key's
+/// replicas. While that majority is healthy, <c>RenewAsync</c>, <c>DeleteAllAsync</c> and <see cref="DeleteAsync"/> without a clock are
+/// ordered with them, from release 0.7.0 of the nodes. For locks, use <c>AcquireLockAsync</c>.
 /// </para>
 /// <para>
-/// The unconditional writes <c>CreateAsync</c>, <c>PutAsync</c> and <see cref="DeleteAsync"/> are faster and can use fallbacks. If several
-/// of these writes to one key run concurrently, the key keeps every value that they write. Such values are called siblings, and a read
-/// returns all of them.
+/// The unconditional writes <c>CreateAsync</c>, <c>PutAsync</c> and <c>MergeAsync</c> are faster and can use fallbacks. If one of them runs
+/// concurrently with another write of its key, the key can keep both values. Such values are called siblings, and a read returns all of
+/// them.
 /// </para>
 /// <para>
 /// If you set <see cref="DaprDynamoClientOptions.Nodes"/>, the client sends each request to a replica of the key, and tries another node if
@@ -106,6 +107,8 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
 
     private ClientTelemetry Telemetry => _keyConnection.Telemetry;
 
+    private ValueWriter Values => new(Json, _keyConnection.Log);
+
     /// <summary>Reads a key with eventual consistency.</summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="quorum">The number of replicas that must respond, 1 or more; null for the cluster's default.</param>
@@ -130,7 +133,8 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
 
     /// <summary>
     /// Reads a key and extends its expiry to at least <paramref name="ttl"/> from now (sliding expiration). Values without an expiry are
-    /// unaffected. Renewal is not linearizable, so do not use it for locks.
+    /// unaffected. While a majority of the key's replicas is healthy, the renewal is ordered with the key's linearizable writes, so none of
+    /// them undoes it. It also succeeds without a majority, so do not use it for locks.
     /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="ttl">The time to live, from one second to ten years, rounded up to whole seconds.</param>
@@ -204,7 +208,10 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
         string key, T value, string clock, TimeSpan ttl, int? quorum = null, CancellationToken cancellationToken = default) =>
         await PutAsync(key, value, clock, ValueExpiry.After(ttl), quorum, cancellationToken).ConfigureAwait(false);
 
-    /// <summary>Deletes a key's values. A value that another client writes concurrently is not deleted.</summary>
+    /// <summary>
+    /// Deletes a key's values. Without a clock, and while a majority of the key's replicas is healthy, the delete is ordered with the key's
+    /// linearizable writes. Otherwise, a value that another client writes concurrently is not deleted.
+    /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="clock">
     /// The <see cref="Versioned{T}.Clock"/> of the read that returned the values to delete; null to delete all current values.

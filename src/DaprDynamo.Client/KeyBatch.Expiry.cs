@@ -17,7 +17,7 @@ public sealed partial class KeyBatch
     [OverloadResolutionPriority(-1)]
     public BatchOperation<CreateResult<T>> Create<T>(string key, T value, ValueExpiry expiry, int? quorum = null) => Add(
         key,
-        json => KeyRequest.Create(key, ValueJson.Serialize(value, json), quorum, expiry),
+        values => KeyRequest.Create(key, values.Serialize(value), quorum, expiry),
         (response, json) => response.ToCreateResult(value, json),
         (client, token) => client.CreateAsync(key, value, expiry, quorum, token));
 
@@ -36,7 +36,7 @@ public sealed partial class KeyBatch
         ArgumentNullException.ThrowIfNull(clock);
         return Add(
             key,
-            json => KeyRequest.Put(key, ValueJson.Serialize(value, json), clock, quorum, expiry),
+            values => KeyRequest.Put(key, values.Serialize(value), clock, quorum, expiry),
             (response, _) => response.ToPutResult(value),
             (client, token) => client.PutAsync(key, value, clock, expiry, quorum, token));
     }
@@ -52,7 +52,7 @@ public sealed partial class KeyBatch
     [OverloadResolutionPriority(-1)]
     public BatchOperation<CreateResult<T>> TryCreate<T>(string key, T value, ValueExpiry expiry, int? quorum = null) => Add(
         key,
-        json => KeyRequest.CreateIfAbsent(key, ValueJson.Serialize(value, json), quorum, expiry),
+        values => KeyRequest.CreateIfAbsent(key, values.Serialize(value), quorum, expiry),
         (response, json) => response.ToCreateResult(value, json),
         (client, token) => client.TryCreateAsync(key, value, expiry, quorum, token));
 
@@ -71,7 +71,7 @@ public sealed partial class KeyBatch
         var tag = EntityTags.Parse(etag);
         return Add(
             key,
-            json => KeyRequest.ReplaceIfMatch(key, ValueJson.Serialize(value, json), tag, quorum, expiry),
+            values => KeyRequest.ReplaceIfMatch(key, values.Serialize(value), tag, quorum, expiry),
             (response, json) => response.ToReplaceResult(value, json),
             (client, token) => client.TryReplaceAsync(key, value, etag, expiry, quorum, token));
     }
@@ -87,7 +87,7 @@ public sealed partial class KeyBatch
     [OverloadResolutionPriority(-1)]
     public BatchOperation<Versioned<T>> Overwrite<T>(string key, T value, ValueExpiry expiry, int? quorum = null) => Add(
         key,
-        json => KeyRequest.Overwrite(key, ValueJson.Serialize(value, json), quorum, expiry),
+        values => KeyRequest.Overwrite(key, values.Serialize(value), quorum, expiry),
         (response, _) => response.ToOverwriteResult(value),
         (client, token) => client.OverwriteAsync(key, value, expiry, quorum, token));
 }

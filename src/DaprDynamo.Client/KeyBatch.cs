@@ -50,7 +50,7 @@ public sealed partial class KeyBatch
     /// </param>
     public BatchOperation<CreateResult<T>> Create<T>(string key, T value, int? quorum = null, TimeSpan? ttl = null) => Add(
         key,
-        json => KeyRequest.Create(key, ValueJson.Serialize(value, json), quorum, ValueExpiry.AfterOrNever(ttl)),
+        values => KeyRequest.Create(key, values.Serialize(value), quorum, ValueExpiry.AfterOrNever(ttl)),
         (response, json) => response.ToCreateResult(value, json),
         (client, token) => ttl is null
             ? client.CreateAsync(key, value, quorum, token)
@@ -73,7 +73,7 @@ public sealed partial class KeyBatch
         ArgumentNullException.ThrowIfNull(clock);
         return Add(
             key,
-            json => KeyRequest.Put(key, ValueJson.Serialize(value, json), clock, quorum, ValueExpiry.AfterOrNever(ttl)),
+            values => KeyRequest.Put(key, values.Serialize(value), clock, quorum, ValueExpiry.AfterOrNever(ttl)),
             (response, _) => response.ToPutResult(value),
             (client, token) => ttl is null
                 ? client.PutAsync(key, value, clock, quorum, token)
@@ -104,7 +104,7 @@ public sealed partial class KeyBatch
     /// </param>
     public BatchOperation<CreateResult<T>> TryCreate<T>(string key, T value, int? quorum = null, TimeSpan? ttl = null) => Add(
         key,
-        json => KeyRequest.CreateIfAbsent(key, ValueJson.Serialize(value, json), quorum, ValueExpiry.AfterOrNever(ttl)),
+        values => KeyRequest.CreateIfAbsent(key, values.Serialize(value), quorum, ValueExpiry.AfterOrNever(ttl)),
         (response, json) => response.ToCreateResult(value, json),
         (client, token) => client.TryCreateAsync(key, value, quorum, ttl, token));
 
@@ -126,7 +126,7 @@ public sealed partial class KeyBatch
         var tag = EntityTags.Parse(etag);
         return Add(
             key,
-            json => KeyRequest.ReplaceIfMatch(key, ValueJson.Serialize(value, json), tag, quorum, ValueExpiry.AfterOrKeep(ttl)),
+            values => KeyRequest.ReplaceIfMatch(key, values.Serialize(value), tag, quorum, ValueExpiry.AfterOrKeep(ttl)),
             (response, json) => response.ToReplaceResult(value, json),
             (client, token) => client.TryReplaceAsync(key, value, etag, quorum, ttl, token));
     }
@@ -162,7 +162,7 @@ public sealed partial class KeyBatch
     /// </param>
     public BatchOperation<Versioned<T>> Overwrite<T>(string key, T value, int? quorum = null, TimeSpan? ttl = null) => Add(
         key,
-        json => KeyRequest.Overwrite(key, ValueJson.Serialize(value, json), quorum, ValueExpiry.AfterOrNever(ttl)),
+        values => KeyRequest.Overwrite(key, values.Serialize(value), quorum, ValueExpiry.AfterOrNever(ttl)),
         (response, _) => response.ToOverwriteResult(value),
         (client, token) => client.OverwriteAsync(key, value, quorum, ttl, token));
 
@@ -179,7 +179,7 @@ public sealed partial class KeyBatch
         var patch = new KeyPatch().Increment(path, amount, min, max);
         return Add(
             key,
-            json => KeyRequest.Patch(key, patch, PatchOptions.ForIncrement(options), json),
+            values => KeyRequest.Patch(key, patch, PatchOptions.ForIncrement(options), values),
             static (response, json) => response.ToPatchResult(json),
             (client, token) => client.IncrementAsync(key, amount, path, min, max, options, token));
     }
@@ -193,7 +193,7 @@ public sealed partial class KeyBatch
         ArgumentNullException.ThrowIfNull(patch);
         return Add(
             key,
-            json => KeyRequest.Patch(key, patch, options, json),
+            values => KeyRequest.Patch(key, patch, options, values),
             static (response, json) => response.ToPatchResult(json),
             (client, token) => client.PatchAsync(key, patch, options, token));
     }
@@ -229,7 +229,7 @@ public sealed partial class KeyBatch
 
     private BatchOperation<T> Add<T>(
         string key,
-        Func<JsonSerializerOptions, KeyRequest> request,
+        Func<ValueWriter, KeyRequest> request,
         Func<KeyResponse, JsonSerializerOptions, T> read,
         Func<IDaprDynamoClient, CancellationToken, Task<T>> execute)
     {

@@ -99,6 +99,9 @@ public sealed class AdminService
     /// <summary>A message about each member that was removed but is running, by the member's ID.</summary>
     public IReadOnlyDictionary<string, string> RemovedMemberWarnings => _removedMembers.Warnings;
 
+    /// <summary>Whether this process was asked to leave, and the request was not cancelled.</summary>
+    public bool IsLeaveRequested => _ringChanges.IsLeaveRequested;
+
     /// <summary>Whether the node has left the cluster, and all members know it.</summary>
     public bool HasLeftCluster => _ringChanges.HasLeftCluster;
 
@@ -106,7 +109,14 @@ public sealed class AdminService
     /// Requests that this node transfer all its partitions to the other members and leave the cluster. If the node restarts before the
     /// leave has begun, the request is forgotten. A node that is still joining cancels its join.
     /// </summary>
-    public void Leave() => _ringChanges.RequestLeave();
+    /// <param name="isForced">Whether to leave even if the data will not fit on the other members.</param>
+    /// <returns>Whether the request was accepted.</returns>
+    public Approval Leave(bool isForced = false) => _ringChanges.RequestLeave(isForced);
+
+    /// <summary>Cancels this node's leave, unless reads have already switched to the new owners.</summary>
+    /// <returns>Granted if this node remains a member.</returns>
+    /// <exception cref="StoreException">The cancellation could not be persisted, so the leave continues.</exception>
+    public Task<Approval> CancelLeaveAsync() => _ringChanges.CancelLeaveAsync();
 
     /// <summary>Removes a dead member from the cluster. The other members acquire its partitions.</summary>
     /// <param name="nodeId">The member.</param>
@@ -174,6 +184,9 @@ public sealed class AdminService
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     public Task<StopVerdict> CheckStopOnlyAsync(CancellationToken cancellationToken) =>
         _health.StopCheck.RunStopOnlyAsync(cancellationToken);
+
+    /// <summary>Judges whether this node can stop by the latest heartbeats, which may be a few seconds old.</summary>
+    public StopVerdict EstimateStop() => _health.StopCheck.EstimateStop(nodeId => IsReachable(nodeId) ? _statuses.LatestOf(nodeId) : null);
 
     /// <summary>
     /// Returns whether this node's copy of a partition holds every write that Paxos has chosen for the partition's keys. Only then may this

@@ -21,4 +21,7 @@ public sealed record NodePorts(
 {
     /// <summary>Is notified of contended keys; null to report none.</summary>
     public IContentionObserver? Contention { get; init; }
+
+    /// <summary>The random ID of this process that the transport sends to peers; null if it sends none.</summary>
+    public ulong? ProcessId { get; init; }
 }

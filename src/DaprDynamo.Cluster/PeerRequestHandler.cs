@@ -34,7 +34,8 @@ internal sealed class PeerRequestHandler(
     RingMaintenance ring,
     ReplicaMaintenance maintenance,
     ReadinessMonitor readiness,
-    LargeMessageCheck largeMessages) : IPeerRequestHandler
+    LargeMessageCheck largeMessages,
+    ProcessGate processes) : IPeerRequestHandler
 {
     /// <inheritdoc/>
     public Task<PeerResponse> HandleAsync(PeerRequest request, Deadline deadline, CancellationToken cancellationToken) => request switch
@@ -150,6 +151,7 @@ internal sealed class PeerRequestHandler(
 
                 // Heartbeats, membership and ring changes.
                 Ping ping => RespondToHeartbeat(ping),
+                ClaimMember claim => await processes.RespondAsync(claim, deadline, cancellationToken),
                 ReadProblems => await reports.ReadOwnProblemsAsync(),
                 FindCluster find => gossip.Respond(find),
                 SyncMembers sync => await memberSync.RespondAsync(sync),

@@ -13,9 +13,9 @@ namespace DaprDynamo.Cluster;
 /// <param name="RoundTrips">The round-trip times of recent heartbeats.</param>
 internal sealed record PeerServices(
     ReplicaClient Client, FailureDetector Detector, PeerStatusTable Statuses, RoundTripTable RoundTrips, BrokenLinkDetector Links,
-    LargeMessageCheck LargeMessages, ReportExchange Reports)
+    LargeMessageCheck LargeMessages, ReportExchange Reports, OwnClaim Claim, ProcessGate Processes, IReplicaTransport Transport)
 {
-    internal static PeerServices Create(NodeContext node, LocalReplica local, IReplicaTransport transport)
+    internal static PeerServices Create(NodeContext node, LocalReplica local, IReplicaTransport network)
     {
         var detector = new FailureDetector(
             node.SelfId,
@@ -23,10 +23,13 @@ internal sealed record PeerServices(
             TimeSpan.FromMilliseconds(node.Options.MinHedgeDelayMs),
             TimeSpan.FromMilliseconds(node.Options.MaxHedgeDelayMs));
         var statuses = new PeerStatusTable(node.Time);
+        var claim = new OwnClaim(node, statuses);
+        var transport = new ClaimingTransport(node.Members, claim, network);
         var largeMessages = new LargeMessageCheck(node, transport, detector, statuses);
         var links = new BrokenLinkDetector(node, detector, statuses, largeMessages);
         var client = new ReplicaClient(node, local, transport, detector, statuses, largeMessages);
         var reports = new ReportExchange(node, client, detector, statuses);
-        return new PeerServices(client, detector, statuses, new RoundTripTable(node.Time), links, largeMessages, reports);
+        var processes = new ProcessGate(node, claim, client, detector, statuses);
+        return new(client, detector, statuses, new RoundTripTable(node.Time), links, largeMessages, reports, claim, processes, transport);
     }
 }

@@ -40,7 +40,7 @@ internal sealed class RingMaintenance
         var leader = new RingChangeLeader(
             node, peers.Client, peers.Detector, peers.Statuses, barrier, OwnershipTransfer, leaveHandoff, local.Hints);
         Coordinator = new RingChangeCoordinator(
-            node, peers.Client, peers.Detector, Leases, proposals, leader, leaveHandoff, gossip, random);
+            node, peers.Client, peers.Detector, peers.Reports, Leases, proposals, leader, leaveHandoff, gossip, random);
         var registerCleaner = new OrphanedRegisterCleaner(node, local.Records, local.Registers, peers.Detector, peers.Statuses);
         var orphans = new OrphanedRecordCleaner(node, local.Records, peers.Detector, barrier, handoff, registerCleaner);
         Loops =
@@ -79,6 +79,7 @@ internal sealed class RingMaintenance
     internal Pong HeartbeatResponse => new(_node.Clock.Now, Status)
     {
         WallClockUnixMs = _node.Time.GetUtcNow().ToUnixTimeMilliseconds(),
+        StartOrderTimeMs = _node.StartOrders.ReportedMs,
         ReleaseNumber = Pong.CurrentReleaseNumber,
         HoldsUpgrade = _node.Members.Options.HoldsUpgrade,
         HighestDroppedBallotNumber = _registers.HighestDroppedBallotNumber,

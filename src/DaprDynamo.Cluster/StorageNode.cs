@@ -24,7 +24,9 @@ namespace DaprDynamo.Cluster;
 /// </summary>
 public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
 {
+    private readonly IReplicaTransport _transport;
     private readonly NodeContext _node;
+    private readonly OwnClaim _claim;
     private readonly MemberGossip _gossip;
     private readonly HealthMonitoring _health;
     private readonly ChangeLogStore _changeLog;
@@ -38,7 +40,6 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     private StorageNode(NodeContext node, LocalState local, ActorEpochAllocator epochs, ChangeLogStore changeLog, NodePorts ports)
     {
         var random = ports.Random;
-        var transport = ports.Transport;
 
         // Create each component's random generator from the node's. Keep their order, because a simulator seed replays the same history
         // only if the generators are created in the same order.
@@ -51,7 +52,10 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         _node = node;
         var memory = new RecordMemory(node.Options.Capacity, node.Time);
         var localReplica = new LocalReplica(node, ports.Store, local.Records, local.Hints, local.Losses, local.Pending, memory);
-        var peers = PeerServices.Create(node, localReplica, transport);
+        var peers = PeerServices.Create(node, localReplica, ports.Transport);
+        var transport = peers.Transport;
+        _claim = peers.Claim;
+        Processes = peers.Processes;
         var replicas = peers.Client;
         var ringEpochs = new RingEpochTracker(node.Members);
         var barrier = new RingChangeBarrier(node, peers.Detector, peers.Statuses, ringEpochs);
@@ -62,7 +66,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var bootstrapper = new ClusterBootstrapper(node, local.Records, peers.Statuses, transport, forGossip);
         var sync = new MemberSync(node, replicas, peers.Statuses, recovery.Rollbacks);
         _gossip = new MemberGossip(
-            node, peers.Detector, peers.Statuses, transport, bootstrapper, sync, recovery.Rollbacks, recovery.Generations,
+            node, peers.Detector, peers.Statuses, peers.Claim, transport, bootstrapper, sync, recovery.Rollbacks, recovery.Generations,
             recovery.Watermarks, forGossip);
         var ring = new RingMaintenance(node, ringEpochs, local, peers, barrier, _gossip, forChanges);
         var maintenance = new ReplicaMaintenance(node, ringEpochs, local, peers, barrier, ring.Transfer, reapingGate, forExchanges);
@@ -80,14 +84,17 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var forProposals = new Random(random.Next());
         var loader = new LocalCopyLoader(node, local.Records, local.Registers, epochs, acceptor);
         _proposer = new(new(node, ringEpochs, acceptors, replicas, peers.Detector, loader, new(node.Clock.ProcessRunId)), forProposals);
-        var operations = new KeyOperationCoordinator(node, reads, writes, _proposer, new VoteReader(node, acceptors, peers.Detector));
+        var orderedWrites = new OrderedWriteCoordinator(node, reads, writes, local.Records, _proposer);
+        var operations = new KeyOperationCoordinator(node, reads, writes, _proposer, orderedWrites, new(node, acceptors, peers.Detector));
         var selector = new CoordinatorSelector(node, peers.Detector, peers.Statuses, peers.Links);
         var localCoordinator = new LocalCoordinator(node, operations, localReplica, memory, writeGate);
         var coordinators = new CoordinatorClient(node, replicas, memory);
         var writeRouter = new QuorumWriteRouter(node, selector, localCoordinator, coordinators);
         var proposerRouter = new ProposerRouter(node, selector, localCoordinator, coordinators);
+        var probe = new ReplicaProbe(node, peers.Detector, replicas);
+        var orderedRouter = new OrderedWriteRouter(node, selector, probe, local.Records, proposerRouter, writeRouter, coordinators);
         var router = new OperationRouter(
-            node, ringEpochs, _gossip, selector, localCoordinator, writeRouter, proposerRouter, ports.Observer);
+            node, ringEpochs, _gossip, transport, selector, localCoordinator, writeRouter, proposerRouter, orderedRouter, ports.Observer);
         var batches = new BatchExecutor(node, router, replicas, ringEpochs, new(node, acceptors, peers.Detector, ports.Observer));
         var steps = new StepClient(node, router, batches);
         var resolver = new BlockerResolver(node, _proposer, steps, _background);
@@ -98,6 +105,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         Keys = new KeyService(router, batches, transactions, scan, hintCounter);
         Admin = new AdminService(node, local, peers, ring, maintenance, _health, _gossip.RemovedMembers);
         _changeLog = changeLog;
+        _transport = transport;
         Watches = new WatchService(node, ringEpochs, local.Records, changeLog, peers, memory, router, () => NotServingReason is null);
         var pauses = new PauseResponder(node, writeGate, votes, local.Pending, local.Losses);
         Backups = new BackupService(node, replicas, new(node, replicas, peers.Detector, Watches.ChangeLogServer), writeGate, pauses);
@@ -106,7 +114,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         _peerRequestHandler = new PeerRequestHandler(
             gate, router, new BundleResponder(node, replicas, memory), peers.Reports, localReplica, memory, acceptor, pauses,
             lister, hintCounter, Watches.ChangeLogServer, _gossip, sync, recovery.Watermarks, ring, maintenance, _health.Readiness,
-            peers.LargeMessages);
+            peers.LargeMessages, peers.Processes);
         var proposalRecovery = new ProposalRecovery(node, local.Registers, local.Pending, _proposer, peers.Detector, steps);
         var heartbeats = new HeartbeatSender(node, replicas, peers.Detector, peers.RoundTrips, peers.LargeMessages, forHeartbeats);
 
@@ -157,6 +165,12 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     /// <summary>A seed that belongs to an older cluster than this node, which therefore does not serve; null for none.</summary>
     public string? OlderClusterSeed => _node.Members.OlderClusterSeed;
 
+    /// <inheritdoc cref="OwnClaim.Duplicate"/>
+    public DuplicateProcess? Duplicate => _claim.Duplicate;
+
+    /// <summary>Whether this process has yielded to another with its node ID, and so must not act for the member.</summary>
+    public bool HasYielded => _claim.HasYielded;
+
     /// <summary>A message that explains why the node rejects client requests; null if it serves them.</summary>
     public string? NotServingReason => _health.Readiness.NotServingReason;
 
@@ -165,6 +179,9 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     /// is not ready may still serve clients, by forwarding their requests.
     /// </summary>
     public string? NotReadyReason => _health.Readiness.NotReadyReason;
+
+    /// <summary>Why the node rejects requests that need unreachable peers without trying them; null if it tries them.</summary>
+    public string? TransportOutageReason => _transport.OutageReason;
 
     /// <summary>
     /// The latest that the cluster time can be, in milliseconds since 1970. TTLs start at it. Null until enough members have confirmed the
@@ -176,6 +193,8 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     /// The time up to which values have expired. It trails <see cref="ClusterTimeMs"/> while clocks disagree, and is null when that is.
     /// </summary>
     public long? ExpiredUpToMs => _node.ClusterTime.Read() is { IsKnown: true } now ? now.UnixTimeMs : null;
+
+    internal ProcessGate Processes { get; }
 
     /// <summary>Creates a node and starts its background work. It serves clients once <see cref="NotServingReason"/> is null.</summary>
     /// <param name="membership">The node's identity, and how it finds its cluster.</param>
@@ -218,8 +237,8 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
 
         // Mix the storage generation (the random ID of the data directory) into this process's session ID, so that two nodes get different
         // session IDs even if they were given the same random seed.
-        var node = new NodeContext(
-            members, options, time, clusterTime, session: (ulong)ports.Random.NextInt64() ^ store.StorageGeneration, disk, ports.Logger)
+        var session = ports.ProcessId ?? ((ulong)ports.Random.NextInt64() ^ store.StorageGeneration);
+        var node = new NodeContext(members, options, time, clusterTime, session, disk, ports.Logger)
         {
             Contention = ports.Contention,
             Violations = violations,
@@ -245,7 +264,10 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
     public Task<PeerResponse> HandleAsync(PeerRequest request, Deadline deadline, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(request);
-        return _peerRequestHandler.HandleAsync(request, deadline, cancellationToken);
+        var rejection = Processes.Admit(request);
+        return rejection is null
+            ? _peerRequestHandler.HandleAsync(request, deadline, cancellationToken)
+            : Task.FromResult<PeerResponse>(rejection);
     }
 
     /// <summary>

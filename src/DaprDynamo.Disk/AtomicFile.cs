@@ -137,7 +137,7 @@ public static class AtomicFile
     {
         try
         {
-            File.Move(earlierPath, path, overwrite: true);
+            HeldFiles.Retry(() => File.Move(earlierPath, path, overwrite: true));
 
             // A rename does nothing if both names are still links to the same file.
             File.Delete(earlierPath);

@@ -10,7 +10,10 @@ public static partial class DiskSpace
     /// <returns>Null if the system does not report it.</returns>
     public static long? FreeSizeBytes(string folder) => Read(folder)?.FreeBytes;
 
-    /// <summary>Returns the number of bytes available to this process's user, and the size of the volume.</summary>
+    /// <summary>
+    /// Returns the number of bytes available to this process's user, and the sum of those and the used ones. As in the percentage of
+    /// <c>df</c>, the blocks that the file system reserves count as neither.
+    /// </summary>
     /// <param name="folder">An existing folder, absolute or relative.</param>
     /// <returns>Null if the system does not report them.</returns>
     public static (long FreeBytes, long TotalBytes)? Read(string folder)
@@ -24,7 +27,9 @@ public static partial class DiskSpace
             }
 
             var drive = new DriveInfo(path);
-            return (drive.AvailableFreeSpace, drive.TotalSize);
+            var freeBytes = drive.AvailableFreeSpace;
+            var usedBytes = drive.TotalSize - drive.TotalFreeSpace;
+            return (freeBytes, usedBytes + freeBytes);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {

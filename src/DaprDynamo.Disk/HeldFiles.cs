@@ -8,7 +8,16 @@ public static class HeldFiles
 
     /// <summary>Runs a file operation, and repeats it for two seconds while the file is held. It blocks the thread.</summary>
     /// <exception cref="IOException">The operation failed; see <see cref="DiskErrors.IsHeld"/>.</exception>
-    public static T Retry<T>(Func<T> operation)
+    public static T Retry<T>(Func<T> operation) => Retry(operation, OperatingSystem.IsWindows());
+
+    /// <inheritdoc cref="Retry{T}(Func{T})"/>
+    public static void Retry(Action operation) => Retry(() =>
+    {
+        operation();
+        return true;
+    });
+
+    internal static T Retry<T>(Func<T> operation, bool isWindows)
     {
         for (var retries = 0; ; retries++)
         {
@@ -16,17 +25,14 @@ public static class HeldFiles
             {
                 return operation();
             }
-            catch (IOException error) when (DiskErrors.IsHeld(error) && retries < MaxRetries)
+            catch (Exception error) when (MayBeHeld(error, isWindows) && retries < MaxRetries)
             {
                 Thread.Sleep(RetryDelay);
             }
         }
     }
 
-    /// <inheritdoc cref="Retry{T}"/>
-    public static void Retry(Action operation) => Retry(() =>
-    {
-        operation();
-        return true;
-    });
+    // Windows reports "access denied" for replacing an open file, so only waiting distinguishes that from a missing permission.
+    private static bool MayBeHeld(Exception error, bool isWindows) =>
+        DiskErrors.IsHeld(error) || (isWindows && error is UnauthorizedAccessException);
 }

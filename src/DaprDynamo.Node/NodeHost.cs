@@ -264,6 +264,9 @@ public static class NodeHost
         services.AddSingleton<LoopMonitor>();
         services.AddHostedService(provider => provider.GetRequiredService<LoopMonitor>());
         services.AddSingleton<DiagnosticsReport>();
+        services.AddSingleton<PeerTlsMonitor>();
+        services.AddHostedService(provider => provider.GetRequiredService<PeerTlsMonitor>());
+        services.AddSingleton<OkToStopReport>();
         services.AddSingleton<ProblemReport>();
         services.AddHostedService(provider => provider.GetRequiredService<ProblemReport>());
         services.AddSingleton<PlanReport>();

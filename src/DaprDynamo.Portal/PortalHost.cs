@@ -187,7 +187,6 @@ public static class PortalHost
         services.AddPollSource<ClusterPoller>();
         services.AddPollSource<NodeFeed>();
         services.AddPollSource<DiagnosticsPoller>();
-        services.AddPollSource<SafetyPoller>();
         services.AddRollingRestart();
         services.AddSingleton<RingChangeStarter>();
         services.AddPollSource<RingChangeTracker>();

@@ -10,6 +10,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace DaprDynamo.ServiceDefaults;
 
@@ -36,6 +37,7 @@ public static class ServiceDefaultsExtensions
 
         var options = new ServiceDefaultsOptions();
         configure?.Invoke(options);
+        var invalidVariables = OtelVariable.UnsetInvalid(builder.Configuration);
         OtlpSignal.LimitSdkSwitchToExports(builder.Configuration);
         options.CollectsTelemetry &= options.ServesMetrics || OtlpSignal.IsAnyExported(builder.Configuration);
 
@@ -46,7 +48,8 @@ public static class ServiceDefaultsExtensions
             builder.AddTelemetry(identity, options);
         }
 
-        builder.Services.AddHostedService<UnsupportedExporterWarning>();
+        builder.Services.AddHostedService(provider => new IgnoredTelemetryWarning(
+            invalidVariables, builder.Configuration, provider.GetRequiredService<ILogger<IgnoredTelemetryWarning>>()));
         builder.Services.AddReadinessChecks();
         builder.Services.AddSingleton<KestrelBadRequestHandler>();
         builder.WebHost.ConfigureKestrel(static kestrel =>

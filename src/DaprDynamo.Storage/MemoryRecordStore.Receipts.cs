@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Storage.Database;
 using DaprDynamo.Storage.Memory;
 
 namespace DaprDynamo.Storage;
@@ -9,6 +10,9 @@ public sealed partial class MemoryRecordStore
 {
     // The estimated memory of one receipt, including its index entry.
     private const long ReceiptSizeBytes = 256;
+
+    // One key's receipts can take eight ninths of the space that all other data leaves. A smaller share would slow keys that fit.
+    private const int MaxRatioOfReceiptsToFreeSpace = 8;
 
     private readonly ReceiptIndex _receipts = new();
 
@@ -20,6 +24,16 @@ public sealed partial class MemoryRecordStore
 
     private static long SizeBytesOf(StoredReceipt stored) =>
         ReceiptSizeBytes + (sizeof(char) * (stored.Receipt.Patch?.Incremented.Length ?? 0));
+
+    private bool HasSpaceForReceiptsOf(Key key)
+    {
+        lock (_lock)
+        {
+            // A full store has its own error.
+            var freeBytes = FreeBytesFor(SpaceUse.Value);
+            return freeBytes <= 0 || _receipts.CountOf(key.RingPosition) * ReceiptSizeBytes / MaxRatioOfReceiptsToFreeSpace < freeBytes;
+        }
+    }
 
     private bool AddReceipts(IReadOnlyList<StoredReceipt> receipts)
     {
@@ -45,6 +59,8 @@ public sealed partial class MemoryRecordStore
     {
         public ValueTask<ReceiptLookup> FindAsync(Key key, ImmutableArray<ulong> requestIds, CancellationToken cancellationToken) =>
             store.RunLocked(() => store._receipts.Find(key.RingPosition, requestIds), cancellationToken);
+
+        public bool HasSpaceFor(Key key) => store.HasSpaceForReceiptsOf(key);
 
         public ValueTask<IReadOnlyList<StoredReceipt>> ReadPageAsync(
             ReceiptKey after, ulong lastPosition, int limit, CancellationToken cancellationToken) =>

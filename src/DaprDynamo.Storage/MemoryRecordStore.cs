@@ -164,6 +164,15 @@ public sealed partial class MemoryRecordStore : IRecordStore
     public ValueTask<StoreStatistics> ReadStatisticsAsync(CancellationToken cancellationToken) =>
         RunLocked(() => _recordCounts.ToStatistics(_hintCounts, _sizeBytes), cancellationToken);
 
+    /// <summary>Measures the data and the space for more.</summary>
+    public StoreSpace ReadSpace()
+    {
+        lock (_lock)
+        {
+            return new(_sizeBytes, Math.Max(0, _maxSizeBytes - _sizeBytes));
+        }
+    }
+
     /// <summary>Discards the data. Later calls fail with <see cref="ObjectDisposedException"/>.</summary>
     public ValueTask DisposeAsync()
     {

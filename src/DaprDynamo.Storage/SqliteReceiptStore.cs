@@ -13,6 +13,9 @@ internal sealed class SqliteReceiptStore(StoreComponents parts, RepairingReader 
 {
     private RowFilter Filter => parts.File.Filters.Receipts;
 
+    /// <summary>A disk is large compared with the receipts that one key can get before they expire.</summary>
+    public bool HasSpaceFor(Key key) => true;
+
     public ValueTask<ReceiptLookup> FindAsync(Key key, ImmutableArray<ulong> requestIds, CancellationToken cancellationToken)
     {
         // Answer from memory if the database has none of these receipts. That is the usual case, because most requests are not retries.

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Disk;
@@ -77,6 +78,9 @@ public sealed class SqliteRecordStore : IRecordStore
 
     /// <summary>Returns the available and the total space of the store's volume; null if the system does not report them.</summary>
     public (long FreeBytes, long TotalBytes)? ReadVolumeSpace() => _components.File.ReadVolumeSpace();
+
+    /// <summary>Measures the data and the space for more; null if the system does not report the free space.</summary>
+    public StoreSpace? ReadSpace() => GrowthLimit.ReadSpace(_components.File);
 
     /// <summary>Opens the store in a data directory, or creates it if there is none.</summary>
     /// <param name="options">The store's location and limits.</param>

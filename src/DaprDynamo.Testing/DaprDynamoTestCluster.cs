@@ -2,6 +2,8 @@ using System.Text.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Client.Keys;
 using DaprDynamo.Testing.Hosting;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace DaprDynamo.Testing;
 
@@ -25,13 +27,15 @@ public sealed class DaprDynamoTestCluster : IAsyncDisposable
     private static readonly TimeSpan MaxAdvance = TimeSpan.FromDays(36_500);
 
     private readonly MemoryCluster _cluster;
+    private readonly UnknownOutcomeFault _unknownOutcome = new();
     private readonly string? _apiToken;
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = Timeout.InfiniteTimeSpan };
 
     private DaprDynamoTestCluster(DaprDynamoTestClusterOptions options)
     {
         var settings = NodeSettings.Combine(options.Settings);
-        _cluster = new MemoryCluster(options.NodeCount, settings, options.Log);
+        Action<IServiceCollection> addFault = services => services.AddSingleton<IStartupFilter>(_unknownOutcome);
+        _cluster = new MemoryCluster(options.NodeCount, settings, options.Log, addFault + options.ConfigureServices);
         _apiToken = NodeSettings.ApiTokenOf(settings);
         Nodes = [.. _cluster.Nodes.Select(node => new DaprDynamoTestNode(_cluster, node))];
         Client = CreateClient(static _ => { });
@@ -54,13 +58,14 @@ public sealed class DaprDynamoTestCluster : IAsyncDisposable
 
     internal IEnumerable<string> Addresses => Nodes.Select(static node => node.Address.GetLeftPart(UriPartial.Authority));
 
-    /// <summary>Starts a new, empty cluster, and returns when it serves requests.</summary>
+    /// <summary>Starts a new, empty cluster, and returns when every node has completed a write.</summary>
     /// <param name="options">The number of nodes, their settings and their log; null for three nodes with the defaults.</param>
     /// <param name="cancellationToken">Cancels the start.</param>
     /// <exception cref="ArgumentException">
     /// The number of nodes is out of range, or a setting cannot be changed or has the prefix <c>Dynamo:</c>.
     /// </exception>
     /// <exception cref="Microsoft.Extensions.Options.OptionsValidationException">A setting is unknown or invalid.</exception>
+    /// <exception cref="TimeoutException">The nodes have not become ready, or have completed no write, within a minute.</exception>
     public static async Task<DaprDynamoTestCluster> StartAsync(
         DaprDynamoTestClusterOptions? options = null, CancellationToken cancellationToken = default)
     {
@@ -70,7 +75,7 @@ public sealed class DaprDynamoTestCluster : IAsyncDisposable
         var cluster = new DaprDynamoTestCluster(options);
         try
         {
-            await cluster._cluster.CreateAsync(cancellationToken).ConfigureAwait(false);
+            await cluster.ResetAsync(cancellationToken).ConfigureAwait(false);
             return cluster;
         }
         catch
@@ -79,6 +84,27 @@ public sealed class DaprDynamoTestCluster : IAsyncDisposable
             throw;
         }
     }
+
+    /// <summary>
+    /// Erases all keys, locks and idempotency keys, starts the stopped nodes, and withdraws <see cref="MakeNextWriteUnknown"/>, so that
+    /// tests can share a cluster one after another. The nodes restart, but clients, addresses and <see cref="Time"/> remain valid.
+    /// </summary>
+    /// <param name="cancellationToken">Cancels the reset, which must then be repeated.</param>
+    /// <exception cref="TimeoutException">The nodes have not become ready, or have completed no write, within a minute.</exception>
+    public async Task ResetAsync(CancellationToken cancellationToken = default)
+    {
+        _unknownOutcome.Set(appliesNextWrite: null);
+        await _cluster.CreateAsync(cancellationToken).ConfigureAwait(false);
+        await Task.WhenAll(Nodes.Select(node => WriteProbe.WaitAsync(CreateClientOf(node), cancellationToken))).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Answers the next write of any client immediately with the outcome <see cref="OperationOutcome.Unknown"/>, as after a timeout.
+    /// Batches and transactions that write count as one write. Reads and renewals do not count, and later calls work normally.
+    /// </summary>
+    /// <remarks>A call that resolves an unknown outcome itself, such as <c>AcquireLockAsync</c>, uses this up without failing.</remarks>
+    /// <param name="isApplied">True if the write takes effect nevertheless; false if it changes nothing.</param>
+    public void MakeNextWriteUnknown(bool isApplied = true) => _unknownOutcome.Set(isApplied);
 
     /// <summary>Creates another client of this cluster. It needs no disposal.</summary>
     /// <param name="configure">Changes the options of <see cref="Client"/>, such as the timeout or the serializer options.</param>
@@ -149,4 +175,7 @@ public sealed class DaprDynamoTestCluster : IAsyncDisposable
         _http.Dispose();
         await _cluster.DisposeAsync().ConfigureAwait(false);
     }
+
+    private DaprDynamoClient CreateClientOf(DaprDynamoTestNode node) =>
+        new(_http, new DaprDynamoClientOptions { BaseAddress = node.Address, BearerToken = _apiToken }, Time);
 }

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.DependencyInjection;
+
 namespace DaprDynamo.Testing;
 
 /// <summary>The options of a <see cref="DaprDynamoTestCluster"/>.</summary>
@@ -14,4 +16,7 @@ public sealed class DaprDynamoTestClusterOptions
 
     /// <summary>Receives the nodes' log, line by line, on background threads. By default, the log is discarded.</summary>
     public Action<string>? Log { get; init; }
+
+    /// <summary>Adds services to every node, so that the package's own tests can inject faults.</summary>
+    internal Action<IServiceCollection>? ConfigureServices { get; init; }
 }

@@ -199,3 +199,14 @@ dapr.io/config: {{ . | quote }}
 {{- end }}
 {{- mergeOverwrite $annotations (.users | default dict) | toYaml }}
 {{- end }}
+
+{{/*
+"true" if every scale-down needs a confirmation; otherwise empty. Scripts for an installation from before 0.7.0 pass none, so it opts in
+with its first one. The headless service records that, because it outlives the StatefulSets.
+*/}}
+{{- define "daprdynamo.confirmsEveryScaleDown" -}}
+{{- $service := lookup "v1" "Service" .Release.Namespace (printf "%s-nodes" (include "daprdynamo.fullname" .)) }}
+{{- if or (not $service) .Values.nodes.confirmScaleDownTo (dig "metadata" "annotations" "daprdynamo/confirm-scale-down" "" $service) -}}
+true
+{{- end }}
+{{- end }}

@@ -136,7 +136,21 @@ public sealed class DaprDynamoAdminClient : IDisposable
 
     /// <summary>Makes a node transfer its partitions and leave the cluster. The call returns when the change has started.</summary>
     public Task<ChangeResponse> LeaveAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
-        PostAsync(node, "/admin/leave", cancellationToken);
+        LeaveAsync(node, force: false, cancellationToken);
+
+    /// <summary>Makes a node transfer its partitions and leave the cluster. The call returns when the change has started.</summary>
+    /// <param name="node">The node that leaves.</param>
+    /// <param name="force">True to leave even if the data will not fit on the other members.</param>
+    /// <param name="cancellationToken">Cancels the request.</param>
+    public Task<ChangeResponse> LeaveAsync(NodeAddress node, bool force, CancellationToken cancellationToken = default) =>
+        PostAsync(node, $"/admin/leave{ForceQuery(force)}", cancellationToken);
+
+    /// <summary>Cancels a node's leave while it waits or copies. The node remains a member.</summary>
+    /// <exception cref="DaprDynamoRequestException">
+    /// The node is not leaving, or its data is already copied (409); or it runs a release before 0.7.0 (404).
+    /// </exception>
+    public Task<ChangeResponse> CancelLeaveAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
+        PostAsync(node, "/admin/leave/cancel", cancellationToken);
 
     /// <summary>Removes a dead member from the cluster. The call returns when the change has started.</summary>
     /// <param name="node">The node that receives the request.</param>
@@ -145,11 +159,18 @@ public sealed class DaprDynamoAdminClient : IDisposable
     /// <param name="cancellationToken">Cancels the request.</param>
     public Task<ChangeResponse> RemoveAsync(
         NodeAddress node, string memberId, bool force = false, CancellationToken cancellationToken = default) =>
-        PostAsync(node, $"/admin/members/{Uri.EscapeDataString(memberId)}/remove{(force ? "?force=true" : "")}", cancellationToken);
+        PostAsync(node, $"/admin/members/{Uri.EscapeDataString(memberId)}/remove{ForceQuery(force)}", cancellationToken);
 
     /// <summary>Starts distributing the partitions evenly among the members.</summary>
     public Task<ChangeResponse> RebalanceAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
-        PostAsync(node, "/admin/rebalance", cancellationToken);
+        RebalanceAsync(node, force: false, cancellationToken);
+
+    /// <summary>Starts distributing the partitions evenly among the members.</summary>
+    /// <param name="node">The node that receives the request.</param>
+    /// <param name="force">True to start even if the data will not fit on its new owners.</param>
+    /// <param name="cancellationToken">Cancels the request.</param>
+    public Task<ChangeResponse> RebalanceAsync(NodeAddress node, bool force, CancellationToken cancellationToken = default) =>
+        PostAsync(node, $"/admin/rebalance{ForceQuery(force)}", cancellationToken);
 
     /// <summary>
     /// Gets a node's new events by long polling. An event is omitted if this version of the package does not recognize its type.
@@ -173,6 +194,8 @@ public sealed class DaprDynamoAdminClient : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
+
+    private static string ForceQuery(bool force) => force ? "?force=true" : "";
 
     private async Task<TelemetryResponse> PollEventsAsync(
         NodeAddress node, long after, TimeSpan wait, string extraQuery, CancellationToken cancellationToken)

@@ -30,6 +30,8 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
     /// <inheritdoc cref="KeyRequest.Limit"/>
     internal WriteLimit? Limit { get; init; }
 
+    private ValueWriter Values => new(json, store.Log);
+
     /// <summary>Sends reads and linearizable writes as single requests, and stops soon after a failure.</summary>
     internal Task SendIndividuallyAsync(IReadOnlyList<BatchOperation> operations, CancellationToken cancellationToken) =>
         SendIndividuallyAsync([.. operations.Select(operation => (operation, CreateRequest(operation)))], cancellationToken);
@@ -123,7 +125,7 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
                 FailureWithUnknownOutcome = pending.FailureWithUnknownOutcome ?? (isUnknown ? result.ToException() : null),
             });
         }
-        else if (isUnknown && pending.Request.IsLinearizableWrite && round.MayRetry)
+        else if (isUnknown && pending.Request is { IsLinearizableWrite: true, SkipsReceipt: false } && round.MayRetry)
         {
             // Mark the operation as failed with an unknown outcome before retrying it. Only a retry that returns a definite result replaces
             // this failure.
@@ -187,19 +189,22 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
     /// <summary>
     /// Creates a request for each operation. If the batch has several linearizable writes to one store key, each write after the first gets
     /// its own idempotency key, which stays the same when the batch is split or resent. Otherwise the writes would share the batch's
-    /// idempotency key, and the store would mistake a second, identical write for a retry of the first.
+    /// idempotency key, and the store would mistake a second, identical write for a retry of the first. If any write skips its receipt,
+    /// all others get their own keys, because the batch's key would apply to that write too.
     /// </summary>
     private List<PendingOperation> CreatePendingOperations(IReadOnlyList<BatchOperation> operations)
     {
         var prepared = new List<PendingOperation>(operations.Count);
         var writtenKeys = new HashSet<string>(StringComparer.Ordinal);
+        var requests = operations.Select(CreateRequest).ToList();
+        var mayShareKey = !requests.Exists(static request => request.SkipsReceipt);
         foreach (var operation in operations)
         {
-            var request = CreateRequest(operation);
-            if (request is { IsLinearizableWrite: true, IdempotencyKey: null })
+            var request = requests[prepared.Count];
+            if (request is { IsLinearizableWrite: true, IdempotencyKey: null, SkipsReceipt: false })
             {
                 var isFirstWrite = writtenKeys.Add(request.Key);
-                request = isFirstWrite ? request : request with { IdempotencyKey = $"{_idempotencyKey}-{prepared.Count}" };
+                request = isFirstWrite && mayShareKey ? request : request with { IdempotencyKey = $"{_idempotencyKey}-{prepared.Count}" };
             }
 
             prepared.Add(new PendingOperation(operation, request));
@@ -209,16 +214,19 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
     }
 
     private KeyRequest CreateRequest(BatchOperation operation) =>
-        Limit is null ? operation.CreateRequest(json) : operation.CreateRequest(json) with { Limit = Limit };
+        Limit is null ? operation.CreateRequest(Values) : operation.CreateRequest(Values) with { Limit = Limit };
 
     private async Task<IReadOnlyList<KeyResponse>> SendChunkAsync(
         IReadOnlyList<PendingOperation> chunk, CancellationToken cancellationToken)
     {
+        var skipsReceipt = chunk.Any(static pending => pending.Request.SkipsReceipt);
+        var idempotencyKey = chunk is [{ IsSentAsBatchOfOne: true } alone] ? alone.Request.IdempotencyKey : _idempotencyKey;
         var request = new KeyRequest(HttpMethod.Post, Key: "", Quorum: null)
         {
             MultiKeyPathAndQuery = KeyApi.Path,
             Batch = new KeyBatchRequest { Operations = [.. chunk.Select(static pending => pending.Body)] },
-            IdempotencyKey = chunk is [{ IsSentAsBatchOfOne: true } alone] ? alone.Request.IdempotencyKey : _idempotencyKey,
+            IdempotencyKey = skipsReceipt ? null : idempotencyKey,
+            SkipsReceipt = skipsReceipt,
             IsReadOnlyDespiteMethod = chunk.All(static pending => pending.Request.IsReadOnly),
             Limit = Limit,
         };

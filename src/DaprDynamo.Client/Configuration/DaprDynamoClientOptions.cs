@@ -55,7 +55,8 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
     /// AOT applications call <see cref="AddJsonContext"/>.
     /// </summary>
     /// <remarks>
-    /// Whatever the options say, property names are read without regard to case, unless the type or the value has two spellings of a name.
+    /// Whatever the options say, property names are read without regard to case, unless the type has two spellings of a name. Reading a
+    /// value that has one property in two spellings throws <see cref="JsonException"/>.
     /// Writing a value that would be stored without its data, such as a class with only fields, throws <see cref="NotSupportedException"/>.
     /// </remarks>
     public JsonSerializerOptions? Json { get; set; }

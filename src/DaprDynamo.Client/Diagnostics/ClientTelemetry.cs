@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client.Diagnostics;
@@ -19,6 +20,9 @@ internal sealed class ClientTelemetry(bool recordsKeys)
 
     private static readonly ActivitySource Source = new(Name, ClientVersion.Current);
 
+    // The metric needs the node even if the call has no span.
+    private static readonly AsyncLocal<StrongBox<Uri?>?> LastNodeOfCall = new();
+
     private static readonly Histogram<double> Duration = new Meter(Name, ClientVersion.Current).CreateHistogram(
         "db.client.operation.duration",
         unit: "s",
@@ -33,13 +37,16 @@ internal sealed class ClientTelemetry(bool recordsKeys)
     internal static void RecordRequest(NodeAddress node)
     {
         const string RequestsTag = "dynamo.requests";
+        if (LastNodeOfCall.Value is { } lastNode)
+        {
+            lastNode.Value = node.Uri;
+        }
+
         if (Activity.Current is not { IsAllDataRequested: true } span || !IsCall(span))
         {
             return;
         }
 
-        span.SetTag("server.address", node.Uri.IdnHost);
-        span.SetTag("server.port", node.Uri.Port);
         span.SetTag(RequestsTag, (span.GetTagItem(RequestsTag) as int? ?? 0) + 1);
     }
 
@@ -65,7 +72,9 @@ internal sealed class ClientTelemetry(bool recordsKeys)
 
     private static TagList TagsOf(Exception failure)
     {
-        var tags = new TagList { { "error.type", (failure as DaprDynamoException)?.ProblemType ?? failure.GetType().FullName } };
+        // The type of a cancellation depends on where the call was waiting, which would split its series.
+        var type = failure is OperationCanceledException ? typeof(OperationCanceledException) : failure.GetType();
+        var tags = new TagList { { "error.type", (failure as DaprDynamoException)?.ProblemType ?? type.FullName } };
         if (failure is DaprDynamoException { Status: { } status })
         {
             tags.Add("db.response.status_code", ((int)status).ToString(CultureInfo.InvariantCulture));
@@ -81,24 +90,37 @@ internal sealed class ClientTelemetry(bool recordsKeys)
         using var span = Source.StartActivity(operation, ActivityKind.Client, parentContext: default, tags);
         span?.SetTag("db.operation.batch.size", batchSize);
         span?.SetTag("dynamo.key", recordsKeys ? key : null);
+        var lastNode = new StrongBox<Uri?>();
+        LastNodeOfCall.Value = lastNode;
         try
         {
             return await call().ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is not OperationCanceledException)
+        catch (Exception failure)
         {
             span?.SetStatus(ActivityStatusCode.Error, recordsKeys ? failure.Message : null);
             foreach (var tag in TagsOf(failure))
             {
-                tags.Add(tag);
-                span?.SetTag(tag.Key, tag.Value);
+                AddTag(tag.Key, tag.Value);
             }
 
             throw;
         }
         finally
         {
+            if (lastNode.Value is { } node)
+            {
+                AddTag("server.address", node.IdnHost);
+                AddTag("server.port", node.Port);
+            }
+
             Duration.Record(Stopwatch.GetElapsedTime(startedAt).TotalSeconds, tags);
+        }
+
+        void AddTag(string name, object? value)
+        {
+            tags.Add(name, value);
+            span?.SetTag(name, value);
         }
     }
 }

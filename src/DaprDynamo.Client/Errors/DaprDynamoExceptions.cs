@@ -85,7 +85,7 @@ public sealed class QuorumNotReachedException(string message, int needed, int an
     /// <summary>The number of replicas that had to respond.</summary>
     public int Needed { get; } = needed;
 
-    /// <summary>The number of replicas that responded.</summary>
+    /// <summary>The number of reachable replicas, if they are too few; otherwise, a lower bound of those that responded.</summary>
     public int Answered { get; } = answered;
 
     /// <summary>The total number of the key's replicas, whether they responded or not.</summary>

@@ -9,7 +9,7 @@ internal static class ExceptionFactory
     /// <summary>The media type of problem details (RFC 9457).</summary>
     internal const string ProblemMediaType = "application/problem+json";
 
-    internal const string NoPatchesDetail = "A node runs a release before 0.6.0, which has no patches or increments. Upgrade all nodes.";
+    private const string NoPatchesDetail = "A node runs a release before 0.6.0, which has no patches or increments. Upgrade all nodes.";
 
     private const int MaxQuotedLength = 500;
 

@@ -56,7 +56,7 @@ internal sealed class CaseInsensitiveContract
 
         try
         {
-            value = JsonSerializer.Deserialize(json, (JsonTypeInfo<T>)_contract)!;
+            value = ValueJson.Deserialize<T>(json, _contract);
             return true;
         }
         catch (Exception failure) when (failure is InvalidOperationException || (failure is JsonException && _hasExtensionData))

@@ -15,13 +15,9 @@ namespace DaprDynamo.Client.Keys;
 /// A tuple is stored with its fields. Any other such value is rejected, unless it has no data to lose. So is reading a
 /// type into which the serializer can put no data.
 /// </summary>
-[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "A member that was trimmed only disables the check.")]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = "A member that was trimmed only disables the check.")]
 internal static class EmptyContracts
 {
-    private const BindingFlags PublicMembers = BindingFlags.Instance | BindingFlags.Public;
-    private const BindingFlags DeclaredMembers = PublicMembers | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
-
     internal static void Amend(JsonTypeInfo contract)
     {
         if (contract.Kind != JsonTypeInfoKind.Object || OnlySerializes(contract.OriginatingResolver))
@@ -66,7 +62,7 @@ internal static class EmptyContracts
     }
 
     /// <summary>Whether the resolver is a source-generated context whose contracts list no properties, and cannot be amended.</summary>
-    private static bool OnlySerializes(IJsonTypeInfoResolver? resolver) => resolver is JsonSerializerContext
+    internal static bool OnlySerializes(IJsonTypeInfoResolver? resolver) => resolver is JsonSerializerContext
         && Array.Exists(resolver.GetType().GetCustomAttributes(inherit: false), static attribute => attribute
             is JsonSourceGenerationOptionsAttribute { GenerationMode: JsonSourceGenerationMode.Serialization }
             or JsonSerializableAttribute { GenerationMode: JsonSourceGenerationMode.Serialization });
@@ -77,7 +73,7 @@ internal static class EmptyContracts
         if (stored.Count == 0)
         {
             // If the type has a public property, the application's resolver has removed it on purpose.
-            return !contract.Type.GetProperties(PublicMembers).Any(static one => one.GetIndexParameters().Length == 0 && !IsIgnored(one));
+            return !TypeMembers.PublicPropertiesOf(contract.Type).Any();
         }
 
         var hasOnlyComputedProperties = stored.TrueForAll(property => IsComputed(property, contract.Type));
@@ -95,20 +91,20 @@ internal static class EmptyContracts
     // Any other property without a setter may be a constant that the class's constructor sets, and is then correct without being read.
     private static bool CanChange(JsonPropertyInfo property, Type owner) => property.AttributeProvider is PropertyInfo member
         && (member.CanWrite
-            || (owner.IsValueType && DataFieldsOf(owner).Any())
+            || (owner.IsValueType && TypeMembers.DataFieldsOf(owner).Any())
             || (IsCollection(member.PropertyType) && !IsComputed(property, owner)));
 
     private static bool IsCollection(Type type) => type != typeof(string) && typeof(IEnumerable).IsAssignableFrom(type);
 
     private static bool IsComputed(JsonPropertyInfo property, Type owner) =>
         property is { Set: null, AssociatedParameter: null, AttributeProvider: PropertyInfo { CanWrite: false } member }
-        && !DataFieldsOf(owner).Any(field => IsBackingField(field, member));
+        && !TypeMembers.IsAutomatic(member, owner);
 
     /// <returns>Null if a value of this type has no data to lose.</returns>
     private static string? FindReasonToReject(Type actual, JsonTypeInfo contract)
     {
         // The private fields of a type with a discriminator are usually constants that its constructor sets.
-        if (!HasPublicField(actual) && (!DataFieldsOf(actual).Any() || HasDiscriminator(actual, contract.Options)))
+        if (!HasPublicField(actual) && (!TypeMembers.DataFieldsOf(actual).Any() || HasDiscriminator(actual, contract.Options)))
         {
             return null;
         }
@@ -120,40 +116,21 @@ internal static class EmptyContracts
                 + $"properties. Declare it with its own type, or add [JsonDerivedType] to {contract.Type}.";
     }
 
-    private static bool HasDiscriminator(Type type, JsonSerializerOptions options) => TypeAndBasesOf(type).Concat(type.GetInterfaces())
+    private static bool HasDiscriminator(Type type, JsonSerializerOptions options) => TypeMembers.AncestorsOf(type)
         .SelectMany(ancestor => options.TypeInfoResolver!.GetTypeInfo(ancestor, options)?.PolymorphismOptions?.DerivedTypes ?? [])
         .Any(known => known.DerivedType == type && known.TypeDiscriminator is not null);
 
-    private static bool HasPublicField(Type type) => DataFieldsOf(type).Any(static field => field.IsPublic);
-
-    private static IEnumerable<FieldInfo> DataFieldsOf(Type type) =>
-        from owner in TypeAndBasesOf(type)
-        from field in owner.GetFields(DeclaredMembers)
-        where !IsIgnored(field) && !typeof(Delegate).IsAssignableFrom(field.FieldType)
-        where !owner.GetProperties(DeclaredMembers).Any(property => IsIgnored(property) && IsBackingField(field, property))
-        select field;
-
-    private static IEnumerable<Type> TypeAndBasesOf(Type type)
-    {
-        for (var next = type; next is not null; next = next.BaseType)
-        {
-            yield return next;
-        }
-    }
-
-    private static bool IsIgnored(MemberInfo member) =>
-        member.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always };
-
-    private static bool IsBackingField(FieldInfo field, PropertyInfo property) => field.Name == $"<{property.Name}>k__BackingField";
+    private static bool HasPublicField(Type type) => TypeMembers.DataFieldsOf(type).Any(static field => field.IsPublic);
 
     [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Called only where reflection is enabled.")]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Called only where reflection is enabled.")]
     private static void AddPublicFields(JsonTypeInfo contract)
     {
-        foreach (var field in contract.Type.GetFields(PublicMembers))
+        foreach (var field in contract.Type.GetFields(TypeMembers.Public))
         {
             var name = contract.Options.PropertyNamingPolicy?.ConvertName(field.Name) ?? field.Name;
             var property = contract.CreateJsonPropertyInfo(field.FieldType, name);
+            property.AttributeProvider = field;
             property.Get = field.GetValue;
             property.Set = field.SetValue;
             contract.Properties.Add(property);

@@ -70,7 +70,7 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
     /// <summary>
     /// Sends a read or a conditional write, and retries while its outcome is unknown. A write carries an idempotency key, so it takes
     /// effect at most once. The timeout covers all attempts together. The request is reported as "not applied" only if none of its attempts
-    /// was applied.
+    /// was applied. A write that <see cref="KeyRequest.SkipsReceipt"/> is sent at most once.
     /// </summary>
     /// <exception cref="DaprDynamoException">The request failed; <see cref="DaprDynamoException.Outcome"/> may be unknown.</exception>
     internal Task<KeyResponse> SendIdempotentAsync(KeyRequest request, CancellationToken cancellationToken)
@@ -78,6 +78,11 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
         if (request.Method == HttpMethod.Get)
         {
             return SendAsync(request, RetrySafety.ReadOnly, cancellationToken);
+        }
+
+        if (request.SkipsReceipt)
+        {
+            return SendAtMostOnceAsync(request, cancellationToken);
         }
 
         var write = request with { IdempotencyKey = request.IdempotencyKey ?? Guid.NewGuid().ToString("N") };
@@ -157,6 +162,15 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
         }
 
         var mayHaveArrived = unknown is not null;
+        var pacing = request is { Batch.Atomic: true, IsReadOnly: false }
+            ? new TransactionPacing(timeout, cluster.Failover.NodeTimeout + request.ExtraTimeout, time)
+            : null;
+        using var ticket = pacing is null ? null : cluster.TransactionSlots.Request(request.WrittenKeys);
+        if (pacing is not null && ticket is not null)
+        {
+            await pacing.WaitForTurnAsync(ticket, cancellationToken).ConfigureAwait(false);
+        }
+
         for (var rounds = 1; ; rounds++)
         {
             if (request.Limit is { IsOver: true })
@@ -168,8 +182,8 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
             }
 
             var remaining = request.WithRemainingLongPollWait(time.GetElapsedTime(startedAt));
-            var round =
-                await TryEachNodeOnceAsync(remaining, safety, mayHaveArrived, deadline.Token, cancellationToken).ConfigureAwait(false);
+            var round = await TryEachNodeOnceAsync(remaining, safety, pacing, mayHaveArrived, deadline.Token, cancellationToken)
+                .ConfigureAwait(false);
             mayHaveArrived = round.MayHaveBeenDelivered;
             if (round.Response is null)
             {
@@ -190,7 +204,8 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
                 // applied.
                 unknown ??= round.Verdict.Outcome == OperationOutcome.Unknown ? failure : null;
                 var delay = round.Response?.RetryAfter ?? Backoff.DelayAfterAttempts(rounds);
-                if (rounds == MaxFailoverRounds || time.GetElapsedTime(startedAt) + delay >= timeout)
+                var risksUnknownOutcome = unknown is null && pacing?.IsTooLateAfter(delay) == true;
+                if (rounds == MaxFailoverRounds || risksUnknownOutcome || time.GetElapsedTime(startedAt) + delay >= timeout)
                 {
                     throw unknown ?? failure;
                 }
@@ -260,17 +275,22 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
     /// Makes one pass over the nodes: sends the request to the best node, and fails over to the others, trying each at most once.
     /// </summary>
     private async Task<Round> TryEachNodeOnceAsync(
-        KeyRequest request, RetrySafety safety, bool mayHaveArrived, CancellationToken deadline, CancellationToken cancellationToken)
+        KeyRequest request,
+        RetrySafety safety,
+        TransactionPacing? pacing,
+        bool mayHaveArrived,
+        CancellationToken deadline,
+        CancellationToken cancellationToken)
     {
         var route = cluster.Route(request.Key);
         var order = request.SkipsDownNodes ? NodeHealth.WithoutDownNodes(route) : route;
         var startedAt = time.GetTimestamp();
-        var send = new FailoverRequest(
-            order, safety, (node, token) => SendToNodeAsync(request.WithRemainingLongPollWait(time.GetElapsedTime(startedAt)), node, token))
+        var send = new FailoverRequest(order, safety, (node, token) => SendToNodeAsync(CreateAttempt(), node, token))
         {
             ExtraTimeout = request.ExtraTimeout,
             IsSingleKey = request.MultiKeyPathAndQuery is null,
             Limit = request.Limit,
+            Pacing = pacing,
         };
         var sent = await cluster.Failover.SendAsync(send, deadline, cancellationToken).ConfigureAwait(false);
         var result = sent with { OtherAttemptMayHaveApplied = sent.OtherAttemptMayHaveApplied || mayHaveArrived };
@@ -284,6 +304,10 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
             .ReadAsync(response, request.Key, request.IsReadOnly, result.OtherAttemptMayHaveApplied, cancellationToken)
             .ConfigureAwait(false);
         return new Round(answer.Verdict, answer, Failure: null, isAnyUnknown);
+
+        KeyRequest CreateAttempt() => pacing is null
+            ? request.WithRemainingLongPollWait(time.GetElapsedTime(startedAt))
+            : request with { MaxWait = pacing.GetMaxWait(canFailOver: order.Count > 1) };
     }
 
     private DaprDynamoUnavailableException CreateUnavailableException(IReadOnlyList<NodeAddress> order, SendResult result, bool isReadOnly)

@@ -13,12 +13,14 @@ namespace DaprDynamo.Client;
 /// returns this patch. The operations apply in order, all or none. The limits are 1,000 operations and 100 increments.
 /// </summary>
 /// <remarks>
-/// A path is a JSON Pointer (RFC 6901) such as <c>/items/0/price</c>, or empty for the whole value. It uses the stored names, which are in
-/// camel case by default. In a name, write <c>~0</c> for <c>~</c>, and <c>~1</c> for <c>/</c>. The methods throw
+/// Prefer <see cref="KeyPatch{T}"/>, whose paths cannot be misspelled. Here, a path is a JSON Pointer (RFC 6901) such as
+/// <c>/items/0/price</c>, or empty for the whole value. It must have the case of the stored names, which are in camel case by default.
+/// In a name, write <c>~0</c> for <c>~</c>, and <c>~1</c> for <c>/</c>. The methods throw
 /// <see cref="ArgumentException"/> if a path lacks its leading slash, and <see cref="InvalidOperationException"/> if the patch was
-/// created from JSON text. Values are serialized with the client's options when the patch is sent.
+/// created from JSON text. Values are serialized with the client's options when the patch is sent. Below the whole value, a value
+/// gets a type discriminator only if it is declared as its base, as in <c>Add&lt;Note&gt;("/notes/-", mention)</c>.
 /// </remarks>
-public sealed class KeyPatch
+public class KeyPatch
 {
     // A value is nested in the array of operations and in its operation.
     private const int MaxJsonPatchDepth = KeyApi.MaxValueDepth + 2;
@@ -50,44 +52,37 @@ public sealed class KeyPatch
     /// <param name="min">The lowest allowed result; null for no limit. A lower result rejects the patch.</param>
     /// <param name="max">The highest allowed result; null for no limit. A higher result rejects the patch.</param>
     public KeyPatch Increment(string path, decimal amount = 1, decimal? min = null, decimal? max = null) =>
-        Append("increment", path, (writer, _) =>
-        {
-            writer.WriteNumber("value", amount);
-            if (min is not null)
-            {
-                writer.WriteNumber("min", min.Value);
-            }
-
-            if (max is not null)
-            {
-                writer.WriteNumber("max", max.Value);
-            }
-        });
+        AddAt("increment", path, (writer, _) => WriteIncrement(writer, amount, min, max));
 
     /// <summary>Sets an object's member, or inserts into an array. The index <c>-</c> appends to the array.</summary>
-    public KeyPatch Add<T>(string path, T value) => AppendWithValue("add", path, value);
+    public KeyPatch Add<T>(string path, T value) => AddWithValue("add", path, value);
 
     /// <summary>Replaces a member or an element, which must exist.</summary>
-    public KeyPatch Replace<T>(string path, T value) => AppendWithValue("replace", path, value);
+    public KeyPatch Replace<T>(string path, T value) => AddWithValue("replace", path, value);
 
     /// <summary>Rejects the patch unless the value at the path equals <paramref name="value"/>.</summary>
-    public KeyPatch Test<T>(string path, T value) => AppendWithValue("test", path, value);
+    public KeyPatch Test<T>(string path, T value) => AddWithValue("test", path, value);
 
     /// <summary>Removes a member or an element, which must exist.</summary>
-    public KeyPatch Remove(string path) => Append("remove", path, writeArguments: null);
+    public KeyPatch Remove(string path) => AddAt("remove", path, writeArguments: null);
 
     /// <summary>Removes the value at <paramref name="from"/>, and adds it at <paramref name="path"/>.</summary>
-    public KeyPatch Move(string from, string path) => AppendWithSource("move", from, path);
+    public KeyPatch Move(string from, string path) => AddWithSource("move", from, path);
 
     /// <summary>Adds a copy of the value at <paramref name="from"/> at <paramref name="path"/>.</summary>
-    public KeyPatch Copy(string from, string path) => AppendWithSource("copy", from, path);
+    public KeyPatch Copy(string from, string path) => AddWithSource("copy", from, path);
 
     /// <summary>Returns the JSON text that the client sends, so that a test can inspect it.</summary>
     /// <param name="json">The serializer options for values; null for the client's defaults.</param>
     /// <exception cref="NotSupportedException">The options cannot serialize a value.</exception>
-    public string ToJson(JsonSerializerOptions? json = null) => Serialize(json ?? ApiJson.Options).ToString();
+    public string ToJson(JsonSerializerOptions? json = null) => Serialize(new(json ?? ApiJson.Options, Log: null)).ToString();
 
-    internal RawJson Serialize(JsonSerializerOptions json)
+    /// <exception cref="NotSupportedException">A value that the patch has created could not be read.</exception>
+    internal virtual void ThrowIfCannotCreate(ValueWriter values)
+    {
+    }
+
+    internal RawJson Serialize(ValueWriter values)
     {
         if (Text is { } text)
         {
@@ -101,14 +96,51 @@ public sealed class KeyPatch
         {
             writer.WriteStartObject();
             writer.WriteString("op", operation.Name);
-            writer.WriteString("path", operation.Path);
-            operation.WriteArguments?.Invoke(writer, json);
+            if (operation.Path is not null)
+            {
+                writer.WriteString("path", operation.Path);
+            }
+
+            operation.WriteArguments?.Invoke(writer, values);
             writer.WriteEndObject();
         }
 
         writer.WriteEndArray();
         writer.Flush();
         return new(buffer.WrittenMemory);
+    }
+
+    private protected static void WriteIncrement(Utf8JsonWriter writer, decimal amount, decimal? min, decimal? max)
+    {
+        writer.WriteNumber("value", amount);
+        if (min is not null)
+        {
+            writer.WriteNumber("min", min.Value);
+        }
+
+        if (max is not null)
+        {
+            writer.WriteNumber("max", max.Value);
+        }
+    }
+
+    private protected static void WriteValue(Utf8JsonWriter writer, RawJson value)
+    {
+        writer.WritePropertyName("value");
+        writer.WriteRawValue(value.Utf8.Span, skipInputValidation: true);
+    }
+
+    /// <param name="name">The name of the operation.</param>
+    /// <param name="path">The path; null if it depends on the options, so that <paramref name="writeArguments"/> writes it.</param>
+    /// <param name="writeArguments">Writes the operation's other members; null if it has none.</param>
+    private protected void AddOperation(string name, string? path, Action<Utf8JsonWriter, ValueWriter>? writeArguments)
+    {
+        if (Text is not null)
+        {
+            throw new InvalidOperationException("Operations cannot be added to a patch that was created from JSON text.");
+        }
+
+        _operations.Add(new(name, path, writeArguments));
     }
 
     // A batch embeds the text unchanged, so anything but one JSON value could add operations on other keys.
@@ -128,29 +160,22 @@ public sealed class KeyPatch
         }
     }
 
-    private KeyPatch AppendWithValue<T>(string name, string path, T value) => Append(name, path, (writer, json) =>
-    {
-        writer.WritePropertyName("value");
-        writer.WriteRawValue(ValueJson.Serialize(value, json).Utf8.Span, skipInputValidation: true);
-    });
+    // Only the whole value gets its base's discriminator, because a member that is declared as the derived type may reject it.
+    private KeyPatch AddWithValue<T>(string name, string path, T value) =>
+        AddAt(name, path, (writer, values) => WriteValue(writer, new PatchTarget(path, typeof(T)).Serialize(value, values)));
 
-    private KeyPatch AppendWithSource(string name, string from, string path)
+    private KeyPatch AddWithSource(string name, string from, string path)
     {
         ThrowIfInvalidPath(from);
-        return Append(name, path, (writer, _) => writer.WriteString("from", from));
+        return AddAt(name, path, (writer, _) => writer.WriteString("from", from));
     }
 
-    private KeyPatch Append(string name, string path, Action<Utf8JsonWriter, JsonSerializerOptions>? writeArguments)
+    private KeyPatch AddAt(string name, string path, Action<Utf8JsonWriter, ValueWriter>? writeArguments)
     {
         ThrowIfInvalidPath(path);
-        if (Text is not null)
-        {
-            throw new InvalidOperationException("Operations cannot be added to a patch that was created from JSON text.");
-        }
-
-        _operations.Add(new(name, path, writeArguments));
+        AddOperation(name, path, writeArguments);
         return this;
     }
 
-    private sealed record Operation(string Name, string Path, Action<Utf8JsonWriter, JsonSerializerOptions>? WriteArguments);
+    private sealed record Operation(string Name, string? Path, Action<Utf8JsonWriter, ValueWriter>? WriteArguments);
 }

@@ -27,6 +27,9 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     /// <summary><see cref="Batch"/> as JSON; null if each attempt serializes it.</summary>
     internal byte[]? BatchJson { get; init; }
 
+    /// <summary>The distinct keys that a transaction writes; empty for other requests.</summary>
+    internal IReadOnlyList<string> WrittenKeys { get; init; } = [];
+
     /// <summary>The values of a write that sets several siblings; null for any other request.</summary>
     internal KeySiblingsRequest? Siblings { get; init; }
 
@@ -73,6 +76,9 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     /// <summary>The key by which the store deduplicates retries of this write; null if the write is not retried.</summary>
     internal string? IdempotencyKey { get; init; }
 
+    /// <summary>Whether the request must get no idempotency key, and so must not be sent again after an unknown outcome.</summary>
+    internal bool SkipsReceipt { get; init; }
+
     /// <summary>Limits how late the request's writes are proposed, which must all be linearizable; null for no limit.</summary>
     internal WriteLimit? Limit { get; init; }
 
@@ -81,6 +87,9 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
 
     /// <summary>The value of <see cref="KeyApi.NotAfterHeader"/> in one attempt; null to omit the header.</summary>
     internal long? NotAfterMs { get; init; }
+
+    /// <summary>The value of <see cref="KeyApi.MaxWaitHeader"/> in one attempt; null to omit the header.</summary>
+    internal TimeSpan? MaxWait { get; init; }
 
     /// <summary>Whether the response should contain <see cref="KeyApi.ClusterTimeHeader"/>.</summary>
     internal bool AsksForClusterTime { get; init; }
@@ -148,23 +157,34 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
         new(HttpMethod.Put, key, quorum) { Value = value, IsOverwrite = true, TimeToLive = expiry.TtlParameter };
 
     /// <exception cref="ArgumentException">An option is invalid.</exception>
-    internal static KeyRequest Patch(string key, KeyPatch patch, PatchOptions? options, JsonSerializerOptions json)
+    internal static KeyRequest Patch(string key, KeyPatch patch, PatchOptions? options, ValueWriter values)
     {
         if (options is { InitialTtl: not null, CreateIfMissing: not true })
         {
             throw new ArgumentException("InitialTtl applies only to a new key, so it needs CreateIfMissing.", nameof(options));
         }
 
+        if (options is { SkipReceipt: true, IdempotencyKey: not null })
+        {
+            throw new ArgumentException("An IdempotencyKey needs a receipt, so it cannot be combined with SkipReceipt.", nameof(options));
+        }
+
+        if (options is { CreateIfMissing: true })
+        {
+            patch.ThrowIfCannotCreate(values);
+        }
+
         ThrowIfInvalidIdempotencyKey(options?.IdempotencyKey, nameof(options));
         return new(HttpMethod.Patch, key, options?.Quorum)
         {
-            Value = patch.Serialize(json),
+            Value = patch.Serialize(values),
             IsMergePatch = patch.IsMergePatch,
             CreatesIfMissing = options?.CreateIfMissing == true,
             TimeToLive = Keys.TimeToLive.Of(options?.Ttl),
             InitialTimeToLive = Keys.TimeToLive.Of(options?.InitialTtl),
             IfMatch = options?.ETag is { } etag ? EntityTags.Parse(etag) : null,
             IdempotencyKey = options?.IdempotencyKey,
+            SkipsReceipt = options?.SkipReceipt == true,
         };
     }
 
@@ -242,6 +262,11 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
         if (NotAfterMs is { } notAfterMs)
         {
             message.Headers.TryAddWithoutValidation(KeyApi.NotAfterHeader, notAfterMs.ToString(CultureInfo.InvariantCulture));
+        }
+
+        if (MaxWait is { TotalMilliseconds: var waitMs })
+        {
+            message.Headers.TryAddWithoutValidation(KeyApi.MaxWaitHeader, ((int)waitMs).ToString(CultureInfo.InvariantCulture));
         }
 
         if (AsksForClusterTime)

@@ -50,10 +50,13 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
     internal TimeSpan? RetryAfter => response.Headers.RetryAfter?.Delta;
 
     /// <summary>The time until the key's last value expires; null if the response contains no expiry.</summary>
-    internal TimeSpan? ExpiresIn =>
-        response.Headers.TryGetValues(KeyApi.ExpiresInHeader, out var values) && int.TryParse(values.First(), out var seconds)
-            ? TimeSpan.FromSeconds(seconds)
-            : null;
+    internal TimeSpan? ExpiresIn => _state switch
+    {
+        BatchOperationResponse { ExpiresIn: { } seconds } => TimeSpan.FromSeconds(seconds),
+        _ when response.Headers.TryGetValues(KeyApi.ExpiresInHeader, out var values) && int.TryParse(values.First(), out var seconds) =>
+            TimeSpan.FromSeconds(seconds),
+        _ => null,
+    };
 
     /// <summary>Whether this result was omitted because the batch's response was full. The operation can be sent again.</summary>
     internal bool IsOmittedFromBatch => IsProblem(HttpStatusCode.RequestEntityTooLarge, ProblemTypes.AnswerFull);
@@ -151,9 +154,10 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
     {
         null => ToAppliedPatchResult(json),
         { Type: ProblemTypes.NotFound } => new() { Reason = PatchResult.NotFoundReason },
-        { Type: ProblemTypes.ConditionFailed } => new() { Reason = PatchResult.ConditionFailedReason },
-        { Type: ProblemTypes.PatchFailed or ProblemTypes.TooLarge, Reason: { } reason, PatchOperation: var operation } =>
-            new() { Reason = reason, PatchOperation = operation },
+        { Type: ProblemTypes.ConditionFailed, ExpiresAt: var expiresAt } =>
+            new() { Reason = PatchResult.ConditionFailedReason, ExpiresAt = expiresAt, ExpiresIn = ExpiresIn },
+        { Type: ProblemTypes.PatchFailed or ProblemTypes.TooLarge, Reason: { } reason } problem =>
+            new() { Reason = reason, PatchOperation = problem.PatchOperation, ExpiresAt = problem.ExpiresAt, ExpiresIn = ExpiresIn },
         _ => throw ToException(),
     };
 
@@ -223,6 +227,7 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
             Value = value?.RootElement.Clone(),
             ETag = EntityTags.Of(response, state.ETag)?.ToString(),
             ExpiresAt = state.ExpiresAt,
+            ExpiresIn = ExpiresIn,
             Key = Key,
             Json = json,
         };

@@ -30,6 +30,13 @@ public sealed record PatchOptions
     public string? IdempotencyKey { get; init; }
 
     /// <summary>
+    /// Whether to send the write without an idempotency key, so that the cluster stores no receipt of its outcome. Use it where a lost
+    /// count is harmless, as in a rate limiter: receipts take space for ten minutes, even those of rejections. The client then never
+    /// retries after an unknown outcome, but throws. It cannot be combined with <see cref="IdempotencyKey"/>, or used in a transaction.
+    /// </summary>
+    public bool SkipReceipt { get; init; }
+
+    /// <summary>
     /// The number of replicas that must store the write; null for the cluster's default. At least a majority is always required. It must be
     /// null in a transaction, which has <see cref="KeyTransaction.Quorum"/>.
     /// </summary>

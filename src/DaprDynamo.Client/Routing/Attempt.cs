@@ -1,5 +1,6 @@
 using DaprDynamo.Client.Errors;
 using DaprDynamo.Client.Http;
+using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client.Routing;
 
@@ -15,6 +16,9 @@ internal readonly record struct SendResult(Verdict Verdict, HttpResponseMessage?
 {
     /// <summary>Whether another attempt of the same request may have been applied.</summary>
     internal bool OtherAttemptMayHaveApplied { get; init; }
+
+    /// <summary>Whether the response is a rejection for overload.</summary>
+    internal bool IsOverloaded { get; init; }
 
     /// <summary>The node that sent <see cref="Response"/>; null if there is none.</summary>
     internal NodeAddress? Node { get; init; }
@@ -83,7 +87,7 @@ internal sealed class Attempt : IDisposable
             var verdict = Verdict.Of(response, body);
             if (verdict.Kind != VerdictKind.NoResponse)
             {
-                return new SendResult(verdict, response) { Node = node };
+                return new SendResult(verdict, response) { Node = node, IsOverloaded = body?.ProblemType == ProblemTypes.Overloaded };
             }
 
             var failure =

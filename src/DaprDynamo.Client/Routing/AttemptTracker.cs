@@ -46,6 +46,7 @@ internal sealed class AttemptTracker(FailoverRequest request, int maxAttempts, T
     internal bool CanStartNext => StartedCount < Math.Min(request.Nodes.Count, maxAttempts)
         && !deadline.IsCancellationRequested
         && request.Limit is not { IsOver: true }
+        && (StartedCount == 0 || request.Pacing?.IsTooLateAfter(TimeSpan.Zero) != true)
         && !(request.Safety == RetrySafety.NotIdempotent && MayHaveBeenApplied);
 
     private bool MayHaveBeenApplied => _hasAttemptWithUnknownOutcome || _inFlight.Count > 0;
@@ -96,6 +97,7 @@ internal sealed class AttemptTracker(FailoverRequest request, int maxAttempts, T
         _inFlight.Remove(completed);
         completed.Dispose();
         var result = await completed.Completion.ConfigureAwait(false);
+        request.Pacing?.HasMetOverload |= result.IsOverloaded;
         if (result.Response is null)
         {
             _hasAttemptWithUnknownOutcome |= result.Verdict.Outcome == OperationOutcome.Unknown;

@@ -61,6 +61,8 @@ internal sealed class ClusterRouter : INodeObserver
 
     internal UpdateQueue UpdateQueue { get; }
 
+    internal TransactionSlots TransactionSlots { get; } = new();
+
     internal StreamRouting StreamRouting { get; }
 
     internal ReadablePrefix ReadablePrefix { get; } = new();

@@ -20,6 +20,9 @@ internal sealed record FailoverRequest(IReadOnlyList<NodeAddress> Nodes, RetrySa
     /// <summary>Ends the failover, but not the attempts in flight, when the caller gives up; null if the request has no limit.</summary>
     internal WriteLimit? Limit { get; init; }
 
+    /// <summary>Ends the failover when an overloaded node could no longer respond in time; null unless a transaction writes.</summary>
+    internal TransactionPacing? Pacing { get; init; }
+
     /// <summary>Whether the request is also sent to a second node (hedged) if the first node responds more slowly than usual.</summary>
     internal bool IsHedged => Safety != RetrySafety.NotIdempotent && IsSingleKey && ExtraTimeout == TimeSpan.Zero;
 }
@@ -39,6 +42,8 @@ internal sealed class Failover(TimeSpan nodeTimeout, TimeProvider time, INodeObs
 
     private readonly HedgeDelay _readDelay = new(HedgeDelay.MinReadDelay);
     private readonly HedgeDelay _writeDelay = new(HedgeDelay.MinWriteDelay);
+
+    internal TimeSpan NodeTimeout => nodeTimeout;
 
     /// <summary>Sends the request, failing over between nodes. Each node receives it at most once.</summary>
     /// <param name="request">The request.</param>

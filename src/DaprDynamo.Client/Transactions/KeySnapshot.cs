@@ -12,6 +12,9 @@ public sealed class KeySnapshot
     private readonly IReadOnlyDictionary<string, Versioned<RawJson>> _reads;
     private readonly JsonSerializerOptions _json;
 
+    // Guarded by itself, because an asynchronous function may read concurrently.
+    private readonly HashSet<(string Key, Type Type)> _typedReads = [];
+
     /// <summary>
     /// Creates a snapshot without keys, for a mock of <see cref="IDaprDynamoClient"/>. Add keys with <see cref="With{T}(string, T)"/>.
     /// </summary>
@@ -27,6 +30,18 @@ public sealed class KeySnapshot
         _json = json;
     }
 
+    /// <summary>The keys that <see cref="Get{T}"/> has returned, each with the type as which it was read.</summary>
+    internal IReadOnlyList<(string Key, Type Type)> TypedReads
+    {
+        get
+        {
+            lock (_typedReads)
+            {
+                return [.. _typedReads];
+            }
+        }
+    }
+
     /// <summary>Returns a key's values and version.</summary>
     /// <param name="key">One of the keys that were read.</param>
     /// <exception cref="ArgumentException">The key was not read.</exception>
@@ -34,11 +49,13 @@ public sealed class KeySnapshot
     public Versioned<T> Get<T>(string key)
     {
         var read = GetRaw(key);
-        return new([.. read.Siblings.Select(value => ValueJson.Deserialize<T>(key, value, _json))], read.Clock, read.Coordinator)
+        IReadOnlyList<T> values = [.. read.Siblings.Select(value => ValueJson.Deserialize<T>(key, value, _json))];
+        lock (_typedReads)
         {
-            ETag = read.ETag,
-            ExpiresAt = read.ExpiresAt,
-        };
+            _typedReads.Add((key, typeof(T)));
+        }
+
+        return new(values, read.Clock, read.Coordinator) { ETag = read.ETag, ExpiresAt = read.ExpiresAt };
     }
 
     /// <summary>Returns a copy of this snapshot in which a key has one value, and a placeholder ETag.</summary>

@@ -124,11 +124,16 @@ public sealed class KeyTransaction
             throw new ArgumentException("An operation of a transaction cannot have its own quorum or idempotency key.", nameof(options));
         }
 
+        if (options is { SkipReceipt: true })
+        {
+            throw new ArgumentException("A transaction always stores a receipt, so its operations cannot skip it.", nameof(options));
+        }
+
         var etag = options?.ETag is { } text ? EntityTags.Parse(text).Tag : null;
         var expiry = ValueExpiry.AfterOrKeep(options?.Ttl);
         return Add(
             new(TransactionOperationKind.Patch, key) { Value = patch, ETag = etag, Expiry = expiry, PatchOptions = options },
-            json => KeyRequest.Patch(key, patch, options, json),
+            values => KeyRequest.Patch(key, patch, options, values),
             static (response, json) => response.ToPatchResult(json),
             static (_, _) => new PatchResult());
     }
@@ -183,13 +188,13 @@ public sealed class KeyTransaction
 
     private BatchOperation<Versioned<T>> AddWrite<T>(TransactionOperation description, T value, Func<RawJson, KeyRequest> request) => Add(
         description,
-        json => request(ValueJson.Serialize(value, json)),
+        values => request(values.Serialize(value)),
         (written, _) => written.ToTransactionWriteResult(value),
         static (write, _) => new Versioned<T>([(T)write.Value!], Clock: null, Coordinator: null));
 
     private BatchOperation<T> Add<T>(
         TransactionOperation description,
-        Func<JsonSerializerOptions, KeyRequest> request,
+        Func<ValueWriter, KeyRequest> request,
         Func<KeyResponse, JsonSerializerOptions, T> read,
         Func<TransactionOperation, KeySnapshot, T> simulate)
     {

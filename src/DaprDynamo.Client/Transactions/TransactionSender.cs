@@ -17,6 +17,8 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
     /// <inheritdoc cref="KeyTransaction.IdempotencyKey"/>
     internal string? IdempotencyKey { get; init; }
 
+    private ValueWriter Values => new(json, store.Log);
+
     internal async Task<TransactionResult> SendAsync(
         IReadOnlyList<BatchOperation> operations, int? quorum, CancellationToken cancellationToken)
     {
@@ -25,7 +27,7 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
             return new();
         }
 
-        List<KeyRequest> requests = [.. operations.Select(operation => operation.CreateRequest(json))];
+        List<KeyRequest> requests = [.. operations.Select(operation => operation.CreateRequest(Values))];
         try
         {
             var request = Combine(requests, quorum);
@@ -64,27 +66,12 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
     {
         for (var tries = 1; ; tries++)
         {
-            var reads = await ReadAsync(keys, cancellationToken).ConfigureAwait(false);
-            var writes = new KeyTransaction();
-            await update(new KeySnapshot(reads, json), writes).ConfigureAwait(false);
-            if (writes.Count == 0)
+            // Queue each attempt, and not the whole update, so that the delay after a conflict with another process holds up no caller.
+            var result = await store.UpdateQueue
+                .RunAsync(keys, turn => AttemptAsync(keys, update, turn, cancellationToken), cancellationToken).ConfigureAwait(false);
+            if (result is not null)
             {
-                return new();
-            }
-
-            // The checks come first, so that they see the keys before the caller's writes.
-            var checks = new KeyTransaction();
-            foreach (var key in keys)
-            {
-                checks.Check(key, reads[key].ETag);
-            }
-
-            var result = await SendAsync([.. checks.BatchOperations, .. writes.BatchOperations], writes.Quorum, cancellationToken)
-                .ConfigureAwait(false);
-            var isConflict = await IsConflictAsync(result, checks, cancellationToken).ConfigureAwait(false);
-            if (!isConflict)
-            {
-                return result with { RejectedIndex = result.RejectedIndex - checks.Count };
+                return result;
             }
 
             if (tries == maxTries)
@@ -94,6 +81,44 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
 
             await Task.Delay(Backoff.DelayAfterAttempts(tries), time, cancellationToken).ConfigureAwait(false);
         }
+    }
+
+    /// <returns>Null if a key has changed since it was read.</returns>
+    private async Task<TransactionResult?> AttemptAsync(
+        IReadOnlyList<string> keys,
+        Func<KeySnapshot, KeyTransaction, Task> update,
+        UpdateQueue.Turn turn,
+        CancellationToken cancellationToken)
+    {
+        var reads = await ReadAsync(keys, cancellationToken).ConfigureAwait(false);
+        var snapshot = new KeySnapshot(reads, json);
+        var writes = new KeyTransaction();
+        await update(snapshot, writes).ConfigureAwait(false);
+        var operations = writes.Operations;
+
+        // Transactions that only read a shared key, such as a configuration, do not conflict, and must not run one at a time.
+        turn.StartWaiting(keys.Except(operations.Where(IsWrite).Select(static operation => operation.Key), StringComparer.Ordinal));
+        if (writes.Count == 0)
+        {
+            return new();
+        }
+
+        RewriteCheck.Check(snapshot, operations, Values);
+
+        // The checks come first, so that they see the keys before the caller's writes.
+        var checks = new KeyTransaction();
+        foreach (var key in keys)
+        {
+            checks.Check(key, reads[key].ETag);
+        }
+
+        var result = await SendAsync([.. checks.BatchOperations, .. writes.BatchOperations], writes.Quorum, cancellationToken)
+            .ConfigureAwait(false);
+        var isConflict = await IsConflictAsync(result, checks, cancellationToken).ConfigureAwait(false);
+        return isConflict ? null : result with { RejectedIndex = result.RejectedIndex - checks.Count };
+
+        static bool IsWrite(TransactionOperation operation) =>
+            operation.Kind is not (TransactionOperationKind.Get or TransactionOperationKind.Check);
     }
 
     private async Task<bool> IsConflictAsync(TransactionResult result, KeyTransaction checks, CancellationToken cancellationToken)
@@ -126,6 +151,7 @@ internal sealed class TransactionSender(KeyConnection store, JsonSerializerOptio
             Batch = batch,
             BatchJson = JsonSerializer.SerializeToUtf8Bytes(batch, ApiJson.Context.KeyBatchRequest),
             IsReadOnlyDespiteMethod = requests.TrueForAll(static request => request.IsReadOnly),
+            WrittenKeys = [.. requests.Where(static request => !request.IsReadOnly).Select(static request => request.Key).Distinct()],
             Limit = Limit,
             IdempotencyKey = IdempotencyKey,
         };

@@ -60,14 +60,14 @@ internal sealed class AtomicUpdate<T>(KeyConnection store, KeyUpdate<T> update, 
     {
         var request = KeyRequest.Read(update.Key, consistency, update.Quorum).WithHeaderRejectedByOldNodes();
         using var read = await SendAsync(request, cancellationToken).ConfigureAwait(false);
-        var current = read?.ToGetResult<T>(update.Json);
+        var current = read?.ToGetResult<T>(update.Values.Json);
         if (current is null or { Exists: true, ETag: null })
         {
             return mayFallBack ? (IsConflict: false, Written: null) : throw CreateNotSupportedException(cause: null);
         }
 
-        var value = update.Resolve(current.Siblings);
-        using var write = await SendAsync(CreateConditionalWrite(current, value), cancellationToken).ConfigureAwait(false);
+        var (value, json) = update.Apply(current.Siblings, current.Exists ? read!.ReadRawValues() : []);
+        using var write = await SendAsync(CreateConditionalWrite(current, json), cancellationToken).ConfigureAwait(false);
         if (write is null or { Status: HttpStatusCode.OK or HttpStatusCode.Created })
         {
             return (IsConflict: false, write?.ToWriteResult(value));
@@ -77,13 +77,9 @@ internal sealed class AtomicUpdate<T>(KeyConnection store, KeyUpdate<T> update, 
         return (IsConflict: true, Written: null);
     }
 
-    private KeyRequest CreateConditionalWrite(Versioned<T> current, T value)
-    {
-        var json = ValueJson.Serialize(value, update.Json);
-        return current.ETag is { } etag
-            ? KeyRequest.ReplaceIfMatch(update.Key, json, EntityTags.Parse(etag), update.Quorum, update.Expiry)
-            : KeyRequest.CreateIfAbsent(update.Key, json, update.Quorum, update.FirstExpiry);
-    }
+    private KeyRequest CreateConditionalWrite(Versioned<T> current, RawJson json) => current.ETag is { } etag
+        ? KeyRequest.ReplaceIfMatch(update.Key, json, EntityTags.Parse(etag), update.Quorum, update.Expiry)
+        : KeyRequest.CreateIfAbsent(update.Key, json, update.Quorum, update.FirstExpiry);
 
     /// <summary>Throws unless the response proves that another client wrote first.</summary>
     private void ThrowUnlessWriteConflict(KeyResponse write)
@@ -95,7 +91,7 @@ internal sealed class AtomicUpdate<T>(KeyConnection store, KeyUpdate<T> update, 
 
         // If the key now exists but the response has no ETag, report an unknown outcome. Such a response comes from a node of an older
         // release, which does not deduplicate retries, so an earlier attempt of this update may have created the key.
-        if (write.Tag is null && write.Read<T>(update.Json).Exists)
+        if (write.Tag is null && write.Read<T>(update.Values.Json).Exists)
         {
             throw new DaprDynamoUnavailableException(
                 $"The key '{update.Key}' now exists, but either this update or another client may have created it. "

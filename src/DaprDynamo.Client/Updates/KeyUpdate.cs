@@ -1,5 +1,5 @@
-using System.Text.Json;
 using DaprDynamo.Client.Keys;
+using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client.Updates;
 
@@ -21,12 +21,25 @@ internal static class KeyUpdate
 /// <param name="Expiry">When the new value expires.</param>
 /// <param name="MaxTries">The maximum number of writes.</param>
 /// <param name="Quorum">How many replicas must respond; null for the cluster's default.</param>
-/// <param name="Json">Serializes the values.</param>
+/// <param name="Values">Serializes the values.</param>
 internal sealed record KeyUpdate<T>(
-    string Key, Func<IReadOnlyList<T>, T> Resolve, ValueExpiry Expiry, int MaxTries, int? Quorum, JsonSerializerOptions Json)
+    string Key, Func<IReadOnlyList<T>, T> Resolve, ValueExpiry Expiry, int MaxTries, int? Quorum, ValueWriter Values)
 {
     /// <summary>The expiry to write if the key has none that could be kept.</summary>
     internal ValueExpiry FirstExpiry => Expiry == ValueExpiry.Keep ? ValueExpiry.Never : Expiry;
+
+    /// <summary>Calls the application's function, and serializes its result.</summary>
+    /// <param name="current">The key's values.</param>
+    /// <param name="stored">The same values, as they are stored.</param>
+    /// <exception cref="NotSupportedException">The old or the new value has data that the type does not read back.</exception>
+    internal (T Value, RawJson Json) Apply(IReadOnlyList<T> current, IReadOnlyList<RawJson> stored)
+    {
+        LossCheck.CheckRead(Key, stored, typeof(T), Values);
+        var value = Resolve(current);
+        var json = Values.Serialize(value);
+        LossCheck.CheckReadBack(Key, json, typeof(T), Values.Json);
+        return (value, json);
+    }
 
     /// <summary>Checks the arguments, under the names that they have in the client's methods.</summary>
     internal void ThrowIfInvalid()

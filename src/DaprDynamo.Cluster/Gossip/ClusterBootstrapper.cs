@@ -115,20 +115,29 @@ internal sealed class ClusterBootstrapper(
 
     /// <summary>
     /// A node that has lost its disk cannot tell a new cluster from one that is down. A majority of the seeds can, unless it has lost its
-    /// disks too. One seed may be a name for any number of nodes, so a node never suffices alone.
+    /// disks too. One seed may be a name for any number of nodes, so a node never suffices alone. The nodes behind such a name are no part
+    /// of that majority, because they may have just been added.
     /// </summary>
     private Approval CheckCreationSetting(DiscoveryResult discovered, List<(Seed Seed, PeerResponse Response)> seeds)
     {
-        var emptyCount = seeds.Select(static pair => pair.Response).OfType<ClusterNotFound>().Select(static empty => empty.Self.NodeId)
-            .Append(node.SelfId).Distinct(StringComparer.Ordinal).Count();
-        var needed = Math.Max(2, (discovered.ListedSeedCount / 2) + 1);
+        var emptyIdsByEntry = seeds.GroupBy(static pair => pair.Seed.ListedName, static pair => pair.Response, StringComparer.Ordinal)
+            .Select(static entry => entry.OfType<ClusterNotFound>().Select(static empty => empty.Self.NodeId).ToHashSet())
+            .Concat(discovered.IsSelfFirstSeed ? [[node.SelfId]] : [])
+            .ToList();
+        var needed = Math.Max(2, (emptyIdsByEntry.Count / 2) + 1);
+        var hasEnoughNodes = CountNodes([.. emptyIdsByEntry, [node.SelfId]]) >= needed;
+        var singleNodes = emptyIdsByEntry.FindAll(static nodeIds => nodeIds.Count <= 1);
+        var hasMajority = singleNodes.Count == 0 || CountNodes(singleNodes) * 2 > singleNodes.Count;
         return node.Members.Options.Creation switch
         {
             ClusterCreation.Never => Approval.Denied("Dynamo:CreateCluster is Never, so this node waits for a member."),
-            ClusterCreation.WithSeedMajority when emptyCount < needed => Approval.Denied(
-                $"Dynamo:CreateCluster is WithSeedMajority, so this node waits for a member, or for {needed} seeds without a cluster."),
+            ClusterCreation.WithSeedMajority when !hasEnoughNodes || !hasMajority => Approval.Denied(
+                $"Dynamo:CreateCluster is WithSeedMajority, so this node waits for a member, or for {needed} seeds without a cluster, "
+                + "including most of those that are listed individually."),
             _ => Approval.Granted,
         };
+
+        static int CountNodes(List<HashSet<string>> entries) => entries.SelectMany(static nodeIds => nodeIds).ToHashSet().Count;
     }
 
     /// <summary>Returns whether the node may stop waiting for an existing cluster and try to create one.</summary>
@@ -247,7 +256,7 @@ internal sealed class ClusterBootstrapper(
         var bootstrapRecord = node.Members.CreateNewMemberRecord(node.Members.Current) with
         {
             Replaces = null,
-            NewestSupportedFeature = node.Members.Options.HoldsUpgrade ? Feature.Release6Held : Feature.Release6,
+            NewestSupportedFeature = node.Members.Options.HoldsUpgrade ? Feature.Release7Held : Feature.Release7,
         };
         var settings = node.Members.Options.Settings;
         var clusterId = ClusterIds.Create(node.SelfId, node.Time.GetUtcNow(), random.Next());

@@ -17,6 +17,7 @@ internal sealed class MemberGossip(
     NodeContext node,
     FailureDetector detector,
     PeerStatusTable statuses,
+    OwnClaim claim,
     IReplicaTransport transport,
     ClusterBootstrapper bootstrapper,
     MemberSync sync,
@@ -50,11 +51,11 @@ internal sealed class MemberGossip(
     /// <summary>A message that says why the node cannot serve clients; null if it can.</summary>
     internal string? NotServingReason
     {
-        get => rollbacks.PurgeDescription ?? field ?? Seeds.NotServingReason;
+        get => claim.NotServingReason ?? rollbacks.PurgeDescription ?? field ?? Seeds.NotServingReason;
         private set;
     } = "The node has just started.";
 
-    internal bool MayServe => HasCompletedInitialSync && node.Recovery.State.MayServeClients && Seeds.MayServe;
+    internal bool MayServe => HasCompletedInitialSync && node.Recovery.State.MayServeClients && Seeds.MayServe && !claim.HasYielded;
 
     /// <summary>
     /// Runs the startup steps that need no peer. A node without seeds creates its cluster here, and the only member of a cluster can serve

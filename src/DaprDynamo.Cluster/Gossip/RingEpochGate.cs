@@ -55,8 +55,7 @@ internal sealed class RingEpochGate(MemberTable membership, RingEpochTracker epo
             return rejection;
         }
 
-        if (request is ReadReplica or ListKeys or PrepareRequest or AcceptRequest or CommitRequest or CommitByIdRequest
-            && request.RingEpoch > view.RingEpoch + 1)
+        if (request is ReadReplica or ListKeys or IAcceptorRequest && request.RingEpoch > view.RingEpoch + 1)
         {
             // Reject the request, because this node is more than one ring epoch behind the sender. Ring changes may have proceeded without
             // this node, so it may lack data that the sender expects it to hold.

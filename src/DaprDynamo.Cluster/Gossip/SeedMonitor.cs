@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
@@ -66,7 +67,8 @@ internal sealed class SeedMonitor(NodeContext node, ClusterBootstrapper bootstra
     /// <returns>Null if the check has ended.</returns>
     private SeedCheck? Advance(SeedCheck check, DiscoveryResult discovered, List<(Seed Seed, PeerResponse Response)> responses)
     {
-        var confirmedNames = NamesOfSeedsIn(cluster => cluster.ClusterId == node.Members.ClusterId);
+        var confirmedNames = responses.Where(pair => pair.Response is MembersSynced cluster && cluster.ClusterId == node.Members.ClusterId)
+            .Select(static pair => pair.Seed.Name).ToList();
 
         // A lone node keeps looking, because DNS and Consul may not list the nodes that are down.
         if (discovered.Error is null && confirmedNames.Count == responses.Count && node.Members.Current.MemberIds.Length > 1)
@@ -74,18 +76,31 @@ internal sealed class SeedMonitor(NodeContext node, ClusterBootstrapper bootstra
             return null;
         }
 
-        var haveAllResponded = discovered.Error is null && responses.TrueForAll(static pair => pair.Response is not PeerFailure);
-        var olderClusterSeed = NamesOfSeedsIn(cluster => IsOlder(cluster, check)).FirstOrDefault();
+        var olderClusterSeeds = FindOlderClusterSeeds(check, discovered, responses);
         return check with
         {
             ConfirmedNames = check.ConfirmedNames.Count < MemberGossip.MaxMembers
                 ? confirmedNames.Aggregate(check.ConfirmedNames, static (names, name) => names.Add(name))
                 : check.ConfirmedNames,
-            OlderClusterSeed = olderClusterSeed ?? (haveAllResponded ? null : check.OlderClusterSeed),
-        };
 
-        List<string> NamesOfSeedsIn(Func<MembersSynced, bool> isMatch) =>
-            [.. responses.Where(pair => pair.Response is MembersSynced cluster && isMatch(cluster)).Select(static pair => pair.Seed.Name)];
+            // An unchanged check must stay equal, or each pass would write it to the disk.
+            OlderClusterSeeds = check.OlderClusterSeeds.SetEquals(olderClusterSeeds) ? check.OlderClusterSeeds : olderClusterSeeds,
+        };
+    }
+
+    /// <summary>A seed that does not respond counts only if it has reported an older cluster before, or that cluster lists it.</summary>
+    private ImmutableSortedSet<string> FindOlderClusterSeeds(
+        SeedCheck check, DiscoveryResult discovered, List<(Seed Seed, PeerResponse Response)> responses)
+    {
+        var reporting = responses.FindAll(pair => pair.Response is MembersSynced cluster && IsOlder(cluster, check));
+        var knownNames = reporting.Select(static pair => pair.Response).OfType<MembersSynced>()
+            .SelectMany(static cluster => cluster.Records.Where(static member => member.IsInCluster))
+            .SelectMany(static member => (string[])[member.NodeId, member.Address.Authority])
+            .Concat(check.OlderClusterSeeds.Select(Seed.ListedNameOf))
+            .ToHashSet(StringComparer.Ordinal);
+        var unresponsive = responses.Where(pair => pair.Response is PeerFailure && knownNames.Contains(pair.Seed.ListedName));
+        var notLookedUp = discovered.Error is null ? check.OlderClusterSeeds.Clear() : check.OlderClusterSeeds;
+        return notLookedUp.Union(reporting.Concat(unresponsive).Select(static pair => pair.Seed.Name));
     }
 
     /// <summary>A cluster that lists this cluster's creator knew it with an earlier disk. That holds even if a clock was wrong.</summary>

@@ -94,7 +94,8 @@ internal sealed class ReadinessMonitor(
             : $"The node exchanges no data with {string.Join(", ", blocked)} until a restored data directory is ruled out or merged. ";
         return suspects.Count == 0 ? restore.TrimEnd()
             : $"The node cannot reach {string.Join(", ", suspects)}. {restore}A request needs {needed} members, and fewer are reachable. "
-                + "Start the unreachable members, or check the network. With Dapr, also check the sidecars and their name resolution. "
+                + "Start the unreachable members, or check the network and any TLS certificates. "
+                + "With Dapr, also check the sidecars and their name resolution. "
                 + "If the members are permanently lost, run 'daprdynamo recover'.";
     }
 

@@ -45,7 +45,7 @@ internal sealed class StopCheck(
     internal async Task<StopReport> RunAsync(CancellationToken cancellationToken)
     {
         var view = node.Members.Current;
-        if (StopRules.EvaluateMembership(view, node.SelfId, changes.HasLeftCluster, gossip.NotServingReason) is { } verdict)
+        if (EvaluateMembership(view) is { } verdict)
         {
             return new(verdict, verdict);
         }
@@ -78,21 +78,27 @@ internal sealed class StopCheck(
             : new(RingChanged, RingChanged);
     }
 
-    /// <summary>
-    /// Checks only whether the node can stop. That costs one heartbeat per peer, and neither starts nor disturbs the comparisons of
-    /// <see cref="RunAsync"/>, so a monitor can poll it.
-    /// </summary>
+    /// <summary>Checks only whether the node can stop, without disturbing the comparisons of <see cref="RunAsync"/>.</summary>
     internal async Task<StopVerdict> RunStopOnlyAsync(CancellationToken cancellationToken)
     {
         var view = node.Members.Current;
-        if (StopRules.EvaluateMembership(view, node.SelfId, changes.HasLeftCluster, gossip.NotServingReason) is { } verdict)
-        {
-            return verdict;
-        }
-
-        var rules = CreateRules(view, await PingAllAsync(view, cancellationToken));
-        return node.Members.Current.RingEpoch == view.RingEpoch ? rules.EvaluateStop(node.Options.SloppyQuorum) : RingChanged;
+        var verdict = EvaluateMembership(view) ?? EvaluateStop(view, await PingAllAsync(view, cancellationToken));
+        return node.Members.Current.RingEpoch == view.RingEpoch ? verdict : RingChanged;
     }
+
+    /// <summary>Judges whether the node can stop without sending anything.</summary>
+    /// <param name="latestOf">Returns a peer's latest heartbeat response; null if the peer does not respond.</param>
+    internal StopVerdict EstimateStop(Func<string, Pong?> latestOf)
+    {
+        var view = node.Members.Current;
+        return EvaluateMembership(view) ?? EvaluateStop(view, view.MemberIds.Remove(node.SelfId).ToDictionary(nodeId => nodeId, latestOf));
+    }
+
+    private StopVerdict? EvaluateMembership(ClusterView view) =>
+        StopRules.EvaluateMembership(view, node.SelfId, changes.HasLeftCluster, gossip.NotServingReason);
+
+    private StopVerdict EvaluateStop(ClusterView view, Dictionary<string, Pong?> responses) =>
+        CreateRules(view, responses).EvaluateStop(node.Options.SloppyQuorum);
 
     private StopRules CreateRules(ClusterView view, Dictionary<string, Pong?> responses) => new(
         view,

@@ -125,8 +125,8 @@ public sealed class ClusterView
     /// </summary>
     public bool AllMembersSupport(Feature feature) => Upgrade.CommonFeature >= feature;
 
-    /// <summary>Whether every member can execute patches, and store their receipts.</summary>
-    internal bool SupportsPatches => AllMembersSupport(Feature.Release6);
+    /// <summary>Whether every member can execute an <see cref="KeyOperation.IsOrderedWrite">ordered write</see>.</summary>
+    internal bool SupportsOrderedWrites => AllMembersSupport(Feature.Release7);
 
     /// <summary>Returns whether a member has reported that it uses this view's ring, and that no request of it uses an older one.</summary>
     /// <param name="status">Null if the member has not responded yet.</param>

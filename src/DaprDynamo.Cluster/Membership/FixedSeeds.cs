@@ -31,6 +31,6 @@ public sealed class FixedSeeds(IReadOnlyList<Seed> seeds, bool isSelfFirst) : ID
     public bool IsStandalone => seeds.Count == 0;
 
     /// <inheritdoc/>
-    public Task<DiscoveryResult> DiscoverAsync(CancellationToken cancellationToken) => Task.FromResult(
-        new DiscoveryResult(seeds) { IsSelfFirstSeed = isSelfFirst, ListedSeedCount = seeds.Count + (isSelfFirst ? 1 : 0) });
+    public Task<DiscoveryResult> DiscoverAsync(CancellationToken cancellationToken) =>
+        Task.FromResult(new DiscoveryResult(seeds) { IsSelfFirstSeed = isSelfFirst });
 }

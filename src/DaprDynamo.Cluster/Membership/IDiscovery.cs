@@ -12,9 +12,6 @@ public sealed record DiscoveryResult(IReadOnlyList<Seed> Seeds, string? Error = 
     /// <summary>Whether this node was the first entry of the seed list, which gives it priority as the bootstrap node.</summary>
     public bool IsSelfFirstSeed { get; init; }
 
-    /// <summary>The number of entries in the seed list, before DNS names are resolved. It counts this node if that is the first.</summary>
-    public int ListedSeedCount { get; init; }
-
     /// <summary>
     /// Whether some seeds are DNS names, which may soon resolve to more nodes. If so, a node that finds no peer waits before it creates a
     /// cluster.

@@ -92,7 +92,7 @@ internal sealed class MemberTable : IMembership
     /// The name of a seed whose older cluster keeps this node from serving; null for none. A node that is started without seeds serves, so
     /// that its writes can be saved.
     /// </summary>
-    internal string? OlderClusterSeed => _seedCheck?.OlderClusterSeed is { } seed && !Options.Discovery.IsStandalone ? seed : null;
+    internal string? OlderClusterSeed => _seedCheck?.OlderClusterSeeds.Min is { } seed && !Options.Discovery.IsStandalone ? seed : null;
 
     /// <summary>Loads the membership that the previous run persisted.</summary>
     /// <exception cref="StoreMismatchException">The store belongs to another node, or a permanent setting has changed.</exception>
@@ -240,7 +240,11 @@ internal sealed class MemberTable : IMembership
             });
         }
 
-        if (!_hasPublishedSettings && Recovery.State.HasCompletedCheck)
+        // Another process may have served as this member while this one was cut off, so publish the address again. Members of the previous
+        // release accept both processes, which would then overwrite each other's address without end.
+        var hasLostAddress = OwnRecord is { IsInCluster: true, IsRemoved: false } own && own.Address != Address
+            && _current.AllMembersSupport(Feature.Release7Held);
+        if ((!_hasPublishedSettings || hasLostAddress) && Recovery.State.HasCompletedCheck)
         {
             await PublishSettingsAsync();
             _hasPublishedSettings = true;
@@ -350,7 +354,7 @@ internal sealed class MemberTable : IMembership
         _persistedSeedCheck = seedCheck;
     }
 
-    private bool HasFinalUpgrade(ClusterView view) => view.Members.GetValueOrDefault(SelfId)?.NewestSupportedFeature >= Feature.Release6;
+    private bool HasFinalUpgrade(ClusterView view) => view.Members.GetValueOrDefault(SelfId)?.NewestSupportedFeature >= Feature.Release7;
 
     /// <summary>
     /// Returns the lowest epoch that a changed view may have. The ring epoch must never decrease, and must increase whenever the ring

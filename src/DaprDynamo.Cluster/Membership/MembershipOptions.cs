@@ -14,6 +14,9 @@ public sealed record MembershipOptions
     /// <summary>The address at which peers reach this node.</summary>
     public required Uri Address { get; init; }
 
+    /// <summary>Tells an operator which process this is, because with Dapr two can have one address; null if unknown.</summary>
+    public string? ProcessName { get; init; }
+
     /// <summary>The node's failure domain, such as a rack. <see cref="ZonePlans"/> says when it takes effect.</summary>
     public string Zone { get; init; } = ZonePlans.DefaultZone;
 

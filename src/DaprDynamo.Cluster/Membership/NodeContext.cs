@@ -41,6 +41,8 @@ internal sealed class NodeContext(
     /// </summary>
     internal NodeClock Clock { get; } = new(time, session, TimeSpan.FromMilliseconds(options.MessageLifetimeMs));
 
+    internal StartOrderClock StartOrders { get; } = new(clusterTime, time);
+
     /// <summary>One timer for the timeouts of all client operations.</summary>
     internal SharedTimer TimeoutTimer { get; } = new(time);
 

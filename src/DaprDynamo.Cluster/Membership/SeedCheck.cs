@@ -9,30 +9,31 @@ namespace DaprDynamo.Cluster.Membership;
 /// </summary>
 /// <param name="HasCreatedCluster">Whether this node has created its cluster, with its current data directory.</param>
 /// <param name="ConfirmedNames">The names of the seeds that have reported this node's cluster.</param>
-/// <param name="OlderClusterSeed">
-/// The name of a seed that has reported an older cluster; null for none. It stays set while any unconfirmed seed is unresponsive.
+/// <param name="OlderClusterSeeds">
+/// The names of the seeds that belong to an older cluster. Each remains until it responds from outside that cluster, or is unlisted.
 /// </param>
-internal sealed record SeedCheck(bool HasCreatedCluster, ImmutableSortedSet<string> ConfirmedNames, string? OlderClusterSeed)
+internal sealed record SeedCheck(
+    bool HasCreatedCluster, ImmutableSortedSet<string> ConfirmedNames, ImmutableSortedSet<string> OlderClusterSeeds)
 {
-    internal static SeedCheck Begin(bool hasCreatedCluster) =>
-        new(hasCreatedCluster, ImmutableSortedSet.Create<string>(StringComparer.Ordinal), OlderClusterSeed: null);
+    // Release 0.6.0 stored one name in the same field, and only displays it, so it can read the joined list.
+    private const string Separator = ", ";
+
+    private static readonly ImmutableSortedSet<string> NoNames = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
+
+    internal static SeedCheck Begin(bool hasCreatedCluster) => new(hasCreatedCluster, NoNames, NoNames);
 
     internal static SeedCheck Read(BinaryReader reader)
     {
-        var begun = Begin(hasCreatedCluster: reader.ReadBoolean());
-        var olderClusterSeed = reader.ReadString();
-        var names = Enumerable.Range(0, reader.Read7BitEncodedInt()).Select(_ => reader.ReadString()).ToList();
-        return begun with
-        {
-            ConfirmedNames = begun.ConfirmedNames.Union(names),
-            OlderClusterSeed = olderClusterSeed.Length == 0 ? null : olderClusterSeed,
-        };
+        var hasCreatedCluster = reader.ReadBoolean();
+        var olderClusterSeeds = reader.ReadString().Split(Separator, StringSplitOptions.RemoveEmptyEntries);
+        var confirmedNames = Enumerable.Range(0, reader.Read7BitEncodedInt()).Select(_ => reader.ReadString()).ToList();
+        return new(hasCreatedCluster, NoNames.Union(confirmedNames), NoNames.Union(olderClusterSeeds));
     }
 
     internal void Write(BinaryWriter writer)
     {
         writer.Write(HasCreatedCluster);
-        writer.Write(OlderClusterSeed ?? "");
+        writer.Write(string.Join(Separator, OlderClusterSeeds));
         writer.Write7BitEncodedInt(ConfirmedNames.Count);
         foreach (var name in ConfirmedNames)
         {

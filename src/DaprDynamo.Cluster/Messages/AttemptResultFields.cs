@@ -32,6 +32,7 @@ internal static class AttemptResultFields
         var isTooLate = f.Flag(13, m?.IsTooLate);
         var isQueued = f.Flag(14, m?.Status == OperationStatus.StillQueued);
         var patch = f.LengthDelimitedField(15, m?.Patch, PatchFields.Outcome);
+        var unpatchedExpiresAtMs = f.Number(16, m?.UnpatchedExpiresAtMs);
         if (attempt is not null || sizeBytesToReserve > 0)
         {
             return attempt ?? new NeedsMemory(sizeBytesToReserve);
@@ -52,6 +53,7 @@ internal static class AttemptResultFields
             Step = step,
             IsTooLate = isTooLate,
             Patch = patch,
+            UnpatchedExpiresAtMs = unpatchedExpiresAtMs,
         };
     }
 }

@@ -18,6 +18,18 @@ public abstract record KeyOperation(Key Key, int? Quorum)
     public bool IsLinearizable { get; init; }
 
     /// <summary>
+    /// Whether the operation is a renewal or a delete without a clock that a node has made linearizable. Its client expects the statuses
+    /// and quorums of a quorum write.
+    /// </summary>
+    internal bool IsOrderedWrite { get; init; }
+
+    /// <summary>
+    /// Whether the key's proposer may execute the operation: it is linearizable, or becomes an <see cref="IsOrderedWrite">ordered
+    /// write</see> while a majority of the replicas is healthy.
+    /// </summary>
+    public bool MayUseProposer => IsLinearizable || this is WriteKey { Value: null, Seen: null } or ReadKey { ExtendExpiryToMs: not 0 };
+
+    /// <summary>
     /// The cluster time from which a linearizable write must not be proposed, in milliseconds since 1970; 0 for no limit. Unlike a timeout,
     /// it does not restart when a paused node wakes, so a write that its client has abandoned cannot overtake a later one.
     /// </summary>
@@ -104,7 +116,7 @@ public sealed record WriteKey(Key Key, int? Quorum, ReadOnlyMemory<byte>? Value,
     public static WriteKey Put(Key key, int? quorum, ReadOnlyMemory<byte> value, VersionVector seen) =>
         new(key, quorum, value, seen, Condition.None);
 
-    /// <summary>Deletes the values in the client's causal context or, without one, the values that a quorum read finds.</summary>
+    /// <summary>Deletes the values in the client's causal context or, without one, all current values.</summary>
     public static WriteKey Delete(Key key, int? quorum, VersionVector? seen) => new(key, quorum, Value: null, seen, Condition.AnyValue);
 
     /// <summary>Creates a linearizable write, which replaces or deletes all of the key's values if the condition is met.</summary>

@@ -123,11 +123,20 @@ public sealed record OperationResult(OperationStatus Status, string Coordinator,
     /// </summary>
     public bool AreValuesOmitted { get; init; }
 
+    /// <summary>Whether the key's proposer has executed a renewal or a delete without a clock. Not sent between nodes.</summary>
+    public bool IsOrdered { get; init; }
+
     /// <summary>
     /// The outcome of a patch, or of a step's patches; null for none. If an earlier attempt has applied the patch, and the key has changed
     /// since, the value in <see cref="Versions"/> can be empty.
     /// </summary>
     public PatchOutcome? Patch { get; init; }
+
+    /// <summary>
+    /// If a single patch has failed, the key's current expiry, in milliseconds since 1970; otherwise 0. <see cref="Versions"/> is then
+    /// empty, and cannot show it.
+    /// </summary>
+    public long UnpatchedExpiresAtMs { get; init; }
 
     /// <summary>The outcome if the status is <see cref="OperationStatus.StepExecuted"/>; otherwise null.</summary>
     internal StepReply? Step { get; init; }

@@ -4,10 +4,7 @@ using DaprDynamo.Core.Patching;
 
 namespace DaprDynamo.Cluster.Messages;
 
-/// <summary>
-/// The wire format of patches; see <see cref="FieldCodec"/>. Release 0.5.0 would skip these fields, and store a patch's document as the
-/// value, so they must not be sent before the upgrade is final.
-/// </summary>
+/// <summary>The wire format of patches; see <see cref="FieldCodec"/>.</summary>
 internal static class PatchFields
 {
     /// <param name="json">The document, which travels as the value of its write.</param>

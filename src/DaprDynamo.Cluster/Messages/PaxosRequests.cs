@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
 
 namespace DaprDynamo.Cluster.Messages;
 
@@ -55,6 +56,14 @@ internal sealed record AcceptRequest(Key Key, Proposal Proposal, ProposalBasis? 
 /// <param name="ReceiverClockReading">A timestamp on the receiver's clock, by which it rejects a request that is too old; see
 /// <see cref="ClockEcho"/>.</param>
 internal sealed record CommitRequest(Key Key, Proposal Proposal, ClockEcho ReceiverClockReading)
+    : ExpiringRequest(maxEpochLag: 1, readsStoredData: true), IAcceptorRequest;
+
+/// <summary>
+/// Merges a record that was computed without a ballot, because the key has never had one. The acceptor always stores the record, but grants
+/// the request only if its register is still <see cref="Register.IsUnused">unused</see>. If a majority grants it, every prepare finds it.
+/// </summary>
+/// <param name="ReceiverClockReading">See <see cref="ClockEcho"/>.</param>
+internal sealed record DirectWriteRequest(Key Key, DottedVersionVectorSet Versions, ClockEcho ReceiverClockReading)
     : ExpiringRequest(maxEpochLag: 1, readsStoredData: true), IAcceptorRequest;
 
 /// <summary>

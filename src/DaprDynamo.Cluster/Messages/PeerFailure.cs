@@ -11,6 +11,12 @@ public sealed record PeerFailure(PeerFailureKind Kind, string Detail) : PeerResp
     /// <summary>Whether the corrupt data is the key's Paxos state rather than its stored values.</summary>
     public bool IsRegisterCorrupt { get; init; }
 
+    /// <summary>Whether the peer knows the sending member as another process; see <see cref="ClaimMember"/>.</summary>
+    public bool NeedsClaim { get; init; }
+
+    /// <summary>Whether the responding process has yielded to another one with its node ID, which a new connection may reach.</summary>
+    public bool IsFromDuplicate { get; init; }
+
     /// <summary>
     /// Whether something other than a node responded at the peer's address, so that waiting for a node there is pointless. Not sent between
     /// nodes.

@@ -10,6 +10,7 @@ public abstract record PeerRequest
 {
     // Decoding sets these on the request that it has just created, which saves a copy.
     private string _senderId = "";
+    private ulong _senderProcessId;
     private ulong _ringEpoch;
     private string _traceParent = "";
     private int _maxRecordSizeBytes;
@@ -37,6 +38,9 @@ public abstract record PeerRequest
 
     /// <summary>The sender's node ID. It comes from the link's handshake, not from the message.</summary>
     public string SenderId { get => _senderId; init => _senderId = value; }
+
+    /// <summary>Distinguishes processes with the same node ID. It comes from the handshake too; 0 before release 0.7.0.</summary>
+    public ulong SenderProcessId { get => _senderProcessId; init => _senderProcessId = value; }
 
     /// <summary>The epoch of the sender's ring view. It increases with every step of a ring change.</summary>
     public ulong RingEpoch { get => _ringEpoch; init => _ringEpoch = value; }
@@ -74,10 +78,11 @@ public abstract record PeerRequest
     /// <exception cref="InvalidDataException">
     /// The bytes are malformed, or contain a kind of request that this release does not know.
     /// </exception>
-    public static PeerRequest Decode(ReadOnlyMemory<byte> bytes, string senderId)
+    public static PeerRequest Decode(ReadOnlyMemory<byte> bytes, string senderId, ulong senderProcessId = 0)
     {
         var request = FieldCodec.Read<PeerRequest>(bytes, Fields);
         request._senderId = senderId;
+        request._senderProcessId = senderProcessId;
         return request;
     }
 
@@ -220,8 +225,11 @@ public abstract record PeerRequest
             ?? VariantField(ref f, 37, m as ResumeWrites, (ref f, m) =>
                 new(new OperationId(f.Fixed64(1, m?.Id.Session), f.Number(2, m?.Id.Number))))
             ?? VariantField(ref f, 38, m as ReadProblems, (ref f, m) => new())
-            ?? throw new InvalidDataException("Unknown request from a peer.");
+            ?? VariantField(ref f, 39, m as DirectWriteRequest, (ref f, m) =>
+                new(f.Key(1, m?.Key), f.RequiredRecord(2, m?.Versions), f.PeerClockReading(3, m?.ReceiverClockReading)));
         var maxRecordSizeBytes = f.Number(40, m?.MaxRecordSizeBytes);
+        request ??= VariantField(ref f, 45, m as ClaimMember, ClaimMember.ClaimFields)
+            ?? throw new InvalidDataException("Unknown request from a peer.");
         if (m is null)
         {
             (request._traceParent, request._ringEpoch, request._maxRecordSizeBytes) = (traceParent, epoch, maxRecordSizeBytes);
@@ -283,12 +291,14 @@ public abstract record PeerRequest
         renewsIf =
             f.LengthDelimitedField(
                 5, renewsIf, CoreTypeCodecs.Condition, absent: Condition.None, isPresent: renewsIf != Condition.None);
-        return m ?? write ?? (KeyOperation)new ReadKey(key, quorum)
+        var isOrderedWrite = f.Flag(6, m?.IsOrderedWrite);
+        var operation = m ?? write ?? (KeyOperation)new ReadKey(key, quorum)
         {
             IsLinearizable = true,
             ExtendExpiryToMs = extendExpiryToMs,
             RenewalCondition = renewsIf,
         };
+        return m is null && isOrderedWrite ? operation with { IsOrderedWrite = true } : operation;
     }
 
     private static WriteKey LinearizableWriteFields(ref FieldCodec f, WriteKey? m, Key key, int? quorum)

@@ -41,6 +41,8 @@ public abstract record PeerResponse
             {
                 IsCorrupt = f.Flag(3, m?.IsCorrupt),
                 IsRegisterCorrupt = f.Flag(4, m?.IsRegisterCorrupt),
+                NeedsClaim = f.Flag(5, m?.NeedsClaim),
+                IsFromDuplicate = f.Flag(6, m?.IsFromDuplicate),
             })
         ?? VariantField(ref f, 5, m as Pong, PongFields)
         ?? VariantField(ref f, 6, m as RootsCompared, (ref f, m) =>
@@ -89,6 +91,8 @@ public abstract record PeerResponse
         ?? VariantField(ref f, 36, m as WritesPaused, (ref f, m) => new(f.Fixed64(1, m?.ProcessRunId), f.Number(2, m?.Mark)))
         ?? VariantField(ref f, 37, m as WritesResumed, (ref f, m) => new())
         ?? VariantField(ref f, 38, m as ProblemsRead, (ref f, m) => new(f.Bytes(1, m?.Problems)))
+        ?? VariantField(ref f, 39, m as ClaimChecked, (ref f, m) =>
+            new(Rival: f.LengthDelimitedField(1, m?.Rival, ClaimMember.ProcessFields)))
         ?? VariantField(ref f, 40, m as RecordTooLarge, (ref f, m) => new(f.Number(1, m?.SizeBytes)))
         ?? throw new InvalidDataException("Unknown response from a peer.");
 
@@ -152,7 +156,14 @@ public abstract record PeerResponse
         var ringDigest = f.Fixed64(41, m?.Status.RingDigest);
         var bulletin = f.LengthDelimitedField(42, m?.Bulletin, BulletinFields);
         var padding = f.Padding(43, m?.PaddingSizeBytes);
-        return m ?? pong with { Status = pong.Status with { RingDigest = ringDigest }, Bulletin = bulletin, PaddingSizeBytes = padding };
+        var startOrderTimeMs = f.Number(44, m?.StartOrderTimeMs);
+        return m ?? pong with
+        {
+            Status = pong.Status with { RingDigest = ringDigest },
+            Bulletin = bulletin,
+            PaddingSizeBytes = padding,
+            StartOrderTimeMs = startOrderTimeMs,
+        };
     }
 
     private static NodeBulletin BulletinFields(ref FieldCodec f, NodeBulletin? m) => new(
@@ -164,7 +175,11 @@ public abstract record PeerResponse
     {
         // An absent field reads as 0, which must not mean an empty disk.
         DiskUsedPercent = f.Number(6, m?.DiskUsedPercent + 1) is > 0 and var encoded ? encoded - 1 : null,
+        Space = f.LengthDelimitedField(7, m?.Space, StoreSpaceFields),
     };
+
+    private static StoreSpace StoreSpaceFields(ref FieldCodec f, StoreSpace? m) =>
+        new(f.Number(1, m?.DataBytes), f.Number(2, m?.AvailableBytes));
 
     private static ReportedBackup ReportedBackupFields(ref FieldCodec f, ReportedBackup? m) =>
         new(f.Number(1, m?.StartedAtMs), f.Number(2, m?.Sequence));

@@ -27,7 +27,7 @@ internal sealed record ReplicaMerged : PeerResponse
     public static readonly ReplicaMerged Instance = new();
 }
 
-/// <summary>An acceptor's response to <see cref="PrepareRequest"/>, <see cref="AcceptRequest"/> or <see cref="CommitRequest"/>.</summary>
+/// <summary>An acceptor's response to an <see cref="IAcceptorRequest"/>.</summary>
 /// <param name="IsGranted">Whether the acceptor granted the request and persisted the result.</param>
 /// <param name="Promised">The highest ballot that the node has promised.</param>
 internal sealed record AcceptorResponse(bool IsGranted, Ballot Promised) : PeerResponse
@@ -164,10 +164,13 @@ internal sealed record ResponseBundle(ImmutableArray<PeerResponse> Responses, Im
 /// <param name="Status">The responder's progress in ring changes.</param>
 internal sealed record Pong(ClockEcho Clock, MemberStatus Status) : PeerResponse
 {
-    internal const int CurrentReleaseNumber = 2;
+    internal const int CurrentReleaseNumber = 3;
 
     /// <summary>The responder's wall-clock time, in milliseconds since 1970.</summary>
     public long WallClockUnixMs { get; init; }
+
+    /// <summary>The responder's <see cref="Scheduling.StartOrderClock.ReportedMs"/>.</summary>
+    public long StartOrderTimeMs { get; init; }
 
     /// <summary>The responding node's own assessment of its health.</summary>
     public NodeHealth Health { get; init; } = NodeHealth.NotReady;

@@ -37,6 +37,9 @@ internal sealed class CoordinatorClient(NodeContext node, ReplicaClient replicas
         return new(await replicas.WaitUntilSuspectAsync(nodeId, pending, minWait: TimeSpan.Zero, mayHedge), pending);
     }
 
+    /// <inheritdoc cref="ReplicaClient.IsOverdue"/>
+    internal bool IsOverdue(string nodeId) => nodeId != node.SelfId && replicas.IsOverdue(nodeId);
+
     /// <summary>Pings the key's suspected replicas, and waits until one responds or all have failed.</summary>
     internal Task WaitForAnyReplicaAsync(RunningOperation operation) =>
         replicas.WaitForAnySuspectAsync(operation.View, operation.PreferenceList.ReplicaIds, operation.Deadline);

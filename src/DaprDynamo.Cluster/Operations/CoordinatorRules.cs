@@ -22,8 +22,9 @@ internal static class CoordinatorRules
         }
 
         var list = view.PreferenceListOf(operation.Key);
-        var missing =
-            Math.Min(list.ReplicaIds.Length, view.Settings.Quorum.EffectiveQuorum(operation.Quorum, view.Settings.Quorum.WriteQuorum));
+        var quorums = view.Settings.Quorum;
+        var byDefault = operation is { IsRead: true, MayUseProposer: false } ? quorums.ReadQuorum : quorums.WriteQuorum;
+        var missing = Math.Min(list.ReplicaIds.Length, quorums.EffectiveQuorum(operation.Quorum, byDefault));
         var candidates = isSloppy ? list.AllMemberIds : list.ReplicaIds;
         for (var i = 0; i < candidates.Length && missing > 0; i++)
         {
@@ -47,6 +48,13 @@ internal static class CoordinatorRules
         OperationStatus.Overloaded => !operation.IsLinearizable,
         _ => false,
     };
+
+    /// <summary>
+    /// Returns whether an ordered write that has failed may run as a quorum write. It must certainly have had no effect, or it could also
+    /// delete or renew a value that was written after it.
+    /// </summary>
+    internal static bool MayFallBackToQuorumWrite(OperationResult result) =>
+        result is { Status: OperationStatus.QuorumNotReached or OperationStatus.StoreFull, Effect: OperationEffect.None };
 
     /// <summary>Returns whether to ask a second proposer if the first is silent. That must not apply the operation twice.</summary>
     internal static bool MayHedge(KeyOperation operation) => operation switch

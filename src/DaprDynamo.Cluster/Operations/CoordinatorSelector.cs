@@ -4,6 +4,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Replication;
 using DaprDynamo.Core.Quorum;
+using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Operations;
 
@@ -25,6 +26,8 @@ internal sealed class CoordinatorSelector(NodeContext node, FailureDetector dete
 
     internal bool IsReachable(string nodeId) => !detector.IsSuspect(nodeId);
 
+    internal bool IsResponsive(RunningOperation operation, string nodeId) => IsReachable(nodeId) && !operation.SilentIds.Contains(nodeId);
+
     /// <summary>
     /// Returns the key's reachable replicas in the order in which they are asked to act as Paxos proposer: by the condition of their disks
     /// and links, and then in <see cref="ClusterView.ProposerOrderOf"/>. A failover could not replace this, because only the proposer that
@@ -36,14 +39,26 @@ internal sealed class CoordinatorSelector(NodeContext node, FailureDetector dete
         var replicaIds = operation.View.ProposerOrderOf(operation.Key);
         foreach (var nodeId in replicaIds)
         {
-            if (!IsReachable(nodeId) || ConditionOf(nodeId) != ReplicaCondition.Good)
+            if (!IsResponsive(operation, nodeId) || ConditionOf(nodeId) != ReplicaCondition.Good)
             {
-                return [.. replicaIds.Where(IsReachable).OrderBy(ConditionOf)];
+                return [.. replicaIds.Except(operation.SilentIds).Where(IsReachable).OrderBy(ConditionOf)];
             }
         }
 
         return replicaIds;
     }
+
+    /// <summary>Returns whether a majority of the key's replicas is reachable, and can store a proposal.</summary>
+    internal bool HasHealthyMajority(RunningOperation operation) => Majority.IsReachedBy(
+        operation.View.WriteGroupsOf(operation.Key),
+        (Selector: this, Operation: operation),
+        static (state, nodeId) => state.Selector.IsResponsive(state.Operation, nodeId) && state.Selector.HasHealthyDisk(nodeId),
+        quorumSize: 1);
+
+    /// <summary>Only a replica's own report counts, because one that has rejected a large value can still store a small patch.</summary>
+    private bool HasHealthyDisk(string nodeId) =>
+        (nodeId == node.SelfId ? node.Disk.State : statuses.HealthOf(nodeId)?.Disk)
+            is not (DiskState.Full or DiskState.Stalled or DiskState.Failing);
 
     private ReplicaCondition ConditionOf(string nodeId)
     {
@@ -62,8 +77,16 @@ internal sealed class CoordinatorSelector(NodeContext node, FailureDetector dete
             health is null ? (DiskState.Healthy, false, false) : (health.Disk, health.IsDiskSlow, health.HasBrokenLink);
     }
 
-    internal bool ShouldCoordinateWrite(RunningOperation operation) =>
-        operation.PreferenceList.ReplicaIds.Contains(node.SelfId) && !node.Disk.IsFaulty && !HasSlowLocalDisk(operation);
+    internal bool ShouldCoordinateWrite(RunningOperation operation) => NeedsProposersNode(operation)
+        ? RankProposers(operation).FirstOrDefault() == node.SelfId
+        : operation.PreferenceList.ReplicaIds.Contains(node.SelfId) && !node.Disk.IsFaulty && !HasSlowLocalDisk(operation);
+
+    /// <summary>
+    /// Whether a quorum put inherits an expiry, which a renewal may be extending. Only on the same node is one of them sure to notice the
+    /// other; see <see cref="OrderedWriteCoordinator"/>.
+    /// </summary>
+    private bool NeedsProposersNode(RunningOperation operation) =>
+        operation.Operation is WriteKey { KeepsExpiry: true } && operation.View.SupportsOrderedWrites && HasHealthyMajority(operation);
 
     /// <summary>Whether this node's disk is so much slower than another replica's that the write should be forwarded.</summary>
     private bool HasSlowLocalDisk(RunningOperation operation)
@@ -84,10 +107,18 @@ internal sealed class CoordinatorSelector(NodeContext node, FailureDetector dete
     /// Returns the key's other replicas in the order in which they are asked to coordinate a write: healthy ones first, then those with
     /// a broken link, then suspected ones, then those with a full or faulty disk. With sloppy quorums, suspected replicas are left out.
     /// </summary>
-    internal IEnumerable<string> RankCoordinators(RunningOperation operation) =>
-        ReplicaOrder.MoveSlowToEnd([.. operation.PreferenceList.ReplicaIds.Where(nodeId => nodeId != node.SelfId).Select(WithWriteLatency)])
+    internal IEnumerable<string> RankCoordinators(RunningOperation operation)
+    {
+        if (NeedsProposersNode(operation))
+        {
+            return RankProposers(operation).Remove(node.SelfId);
+        }
+
+        var otherIds = operation.PreferenceList.ReplicaIds.Where(nodeId => nodeId != node.SelfId);
+        return ReplicaOrder.MoveSlowToEnd([.. otherIds.Select(WithWriteLatency)])
             .Where(nodeId => !node.Options.SloppyQuorum || !detector.IsSuspect(nodeId))
             .OrderBy(RankOf);
+    }
 
     private int RankOf(string nodeId) => ConditionOf(nodeId) switch
     {

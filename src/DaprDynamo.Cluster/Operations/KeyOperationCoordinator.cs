@@ -15,12 +15,12 @@ namespace DaprDynamo.Cluster.Operations;
 /// Coordinates an operation on this node: runs the quorum read, quorum write or Paxos round, and builds the client's result.
 /// </summary>
 internal sealed class KeyOperationCoordinator(
-    NodeContext node, ReadCoordinator reads, WriteCoordinator writes, Proposer proposer, VoteReader votes)
+    NodeContext node, ReadCoordinator reads, WriteCoordinator writes, Proposer proposer, OrderedWriteCoordinator ordered, VoteReader votes)
 {
     internal Task<AttemptResult> ExecuteAsync(RunningOperation operation, CancellationToken cancellationToken) =>
         operation.Operation switch
         {
-            { IsLinearizable: true } => proposer.ExecuteAsync(operation),
+            { IsLinearizable: true, IsOrderedWrite: false } => proposer.ExecuteAsync(operation),
             WriteKey or ReadKey { ExtendExpiryToMs: not 0 } => ChangeAsync(operation, cancellationToken),
             _ => ReadAsync(operation, cancellationToken),
         };
@@ -115,9 +115,12 @@ internal sealed class KeyOperationCoordinator(
 
         try
         {
-            var change = operation.Operation is WriteKey write
-                ? WriteAsync(operation, write, cancellationToken)
-                : ReadAndRenewAsync(operation, ((ReadKey)operation.Operation).ExtendExpiryToMs, cancellationToken);
+            var change = operation.Operation switch
+            {
+                { IsOrderedWrite: true } => ordered.ExecuteAsync(operation, cancellationToken),
+                WriteKey write => WriteAsync(operation, write, cancellationToken),
+                var renewal => ReadAndRenewAsync(operation, ((ReadKey)renewal).ExtendExpiryToMs, cancellationToken),
+            };
 
             // Stop waiting if the disk stalls. Store calls have no deadline, so the client would otherwise never get a response.
             return await change.WaitAsync(stalled);

@@ -32,7 +32,7 @@ namespace DaprDynamo.Cluster.Operations;
 /// </list>
 /// <para>
 /// A GET uses <see cref="ReadCoordinator"/> and <see cref="QuorumRead"/> instead of steps 3 and 4. A linearizable operation continues in
-/// <see cref="ProposerRouter"/>.
+/// <see cref="ProposerRouter"/>. So does a renewal or a delete without a clock, if <see cref="OrderedWriteRouter"/> finds a majority.
 /// </para>
 /// <para>
 /// An attempt may end with a reason to start again instead of a result (<see cref="AttemptResult"/>). Only this class restarts operations.
@@ -42,10 +42,12 @@ internal sealed class OperationRouter(
     NodeContext node,
     RingEpochTracker epochs,
     MemberGossip gossip,
+    IReplicaTransport transport,
     CoordinatorSelector selector,
     LocalCoordinator local,
     QuorumWriteRouter writes,
     ProposerRouter proposers,
+    OrderedWriteRouter orderedWrites,
     IOperationObserver? observer)
 {
     private readonly ForwardDeduplicator _forwardDeduplicator = new(node.Clock, node.Options.Capacity);
@@ -152,8 +154,7 @@ internal sealed class OperationRouter(
                         // The sender reserves memory for the result and forwards the operation again. Only that attempt is traced.
                         return (TResult)attempt;
                     case NeedsMemory large:
-                        // With less, a patch would lose its place in the queue again and again while others append to the value.
-                        operation = operation with { RecordSizeBytes = Math.Max(large.RecordSizeBytes, requested.MaxPatchedSizeBytes) };
+                        operation = operation with { RecordSizeBytes = SizeBytesToReserve(operation, origin, large.RecordSizeBytes) };
                         attempt = await ExecuteOnLargeRecordAsync(operation, origin, cancellationToken);
                         break;
                     case MetPendingWrite pending:
@@ -174,6 +175,22 @@ internal sealed class OperationRouter(
             trace?.Fail(failure);
             throw;
         }
+    }
+
+    /// <summary>
+    /// A patch whose result exceeds its reservation loses its place in the queue. But if each reserved for its largest result, too few
+    /// would fit into a small node to share proposals. So a patch first allows for one proposal of appends like itself, and reserves for
+    /// its largest result only after the value has outgrown that. A proposer follows the node that has forwarded the patch.
+    /// </summary>
+    private int SizeBytesToReserve(RunningOperation operation, Origin origin, int recordSizeBytes)
+    {
+        var patchedSizeBytes = operation.RecordSizeBytes switch
+        {
+            _ when origin.IsForwarded => origin.SenderLimitBytes,
+            > 0 when recordSizeBytes > operation.RecordSizeBytes => int.MaxValue,
+            _ => recordSizeBytes + ((long)node.Options.Paxos.MaxOperationsPerProposal * operation.Operation.ValuesSizeBytes),
+        };
+        return (int)Math.Max(recordSizeBytes, Math.Min(patchedSizeBytes, operation.Operation.MaxPatchedSizeBytes));
     }
 
     /// <summary>Runs a strong read, which waits for the proposer's commit, or recovers the proposal if the proposer has failed.</summary>
@@ -218,20 +235,26 @@ internal sealed class OperationRouter(
 
     private Task<AttemptResult> RouteAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
-        if (!MayServe(operation.View))
+        if (!MayServe(operation.View) || IsCutOff(operation))
         {
             return Task.FromResult<AttemptResult>(OperationResult.NotExecuted(OperationStatus.NotServing, node.SelfId));
         }
 
-        if (operation.Operation.IsLinearizable)
+        return operation.Operation switch
         {
-            return proposers.RouteAsync(operation, cancellationToken);
-        }
-
-        return operation.Operation.IsRead
-            ? local.CoordinateAsync(operation, cancellationToken)
-            : writes.RouteAsync(operation, cancellationToken);
+            { IsLinearizable: true } => proposers.RouteAsync(operation, cancellationToken),
+            { MayUseProposer: true } or WriteKey { KeepsExpiry: true } => orderedWrites.RouteAsync(operation, cancellationToken),
+            { IsRead: true } => local.CoordinateAsync(operation, cancellationToken),
+            _ => writes.RouteAsync(operation, cancellationToken),
+        };
     }
+
+    /// <summary>
+    /// Suspected peers are normally tried anyway. If the cause is this node's own sidecar, that would only leave a write with an unknown
+    /// outcome, whereas a rejection lets the client use another node.
+    /// </summary>
+    private bool IsCutOff(RunningOperation operation) => transport.OutageReason is not null
+        && !CoordinatorRules.ReachesQuorum(operation.View, operation.Operation, node.Options.SloppyQuorum, selector.IsReachable);
 
     private MemberState? GetOwnMemberState(ClusterView view) => view.Members.GetValueOrDefault(node.SelfId)?.State;
 

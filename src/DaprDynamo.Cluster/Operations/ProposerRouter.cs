@@ -14,11 +14,6 @@ internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selec
 {
     internal async Task<AttemptResult> RouteAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
-        if (operation.Operation is WriteKey { Patch: not null } && !operation.View.SupportsPatches)
-        {
-            return OperationResult.NotExecuted(OperationStatus.NotSupportedYet, node.SelfId);
-        }
-
         // The proposer checks this again. Rejecting the write here saves forwarding it.
         if (LateWrites.RejectionOf(operation.Operation.NotAfterMs, node) is { IsTooLate: true } rejection)
         {
@@ -46,6 +41,12 @@ internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selec
         AttemptResult? last = null;
         foreach (var nodeId in proposerIds)
         {
+            // Failing over to a frozen replica would make the outcome unknown, and so prevent the fallback to a quorum write.
+            if (last is not null && operation.Operation.IsOrderedWrite && coordinators.IsOverdue(nodeId))
+            {
+                continue;
+            }
+
             var attempt = nodeId == node.SelfId
                 ? await local.CoordinateAsync(operation, cancellationToken)
                 : await ForwardAsync(operation, nodeId, mayHedge, cancellationToken);

@@ -111,6 +111,7 @@ internal sealed class Acceptor(NodeContext node, LocalRecords records, RegisterS
         _ when !replica.IsReplica => new(new PeerFailure(PeerFailureKind.Refused, $"{node.SelfId} is not a replica of the key.")),
         PrepareRequest prepare => ReadAsync(prepare, replica),
         AcceptRequest { Basis: not null, Proposal.NewRecord.IsLive: true } when isDiskFull => new(NoSpaceFailure),
+        DirectWriteRequest { Versions.IsLive: true } when isDiskFull => new(NoSpaceFailure),
         _ => default,
     };
 
@@ -214,6 +215,7 @@ internal sealed class Acceptor(NodeContext node, LocalRecords records, RegisterS
             Commit(register.Accepted, commit.ReceiverClockReading, replica, register, record),
         CommitByIdRequest commit =>
             new(register, record, CreateVote(replica, isGranted: register.LastCommittedProposalId == commit.Id, register.PromisedBallot)),
+        DirectWriteRequest write => WriteDirectly(write, replica, register, record),
         _ => throw new ArgumentException($"{request.GetType().Name} is not a Paxos request.", nameof(request)),
     };
 
@@ -280,6 +282,14 @@ internal sealed class Acceptor(NodeContext node, LocalRecords records, RegisterS
                 register.Commit(proposal.Id, proposal.ReceiptsToCommit),
                 LocalReplica.MergeIntoRecord(record, proposal.NewRecord, node.Time.GetUtcNow().ToUnixTimeMilliseconds()),
                 CreateVote(replica, isGranted: true, register.PromisedBallot))
+            : new(register, record, StaleProposalFailure);
+
+    private Outcome WriteDirectly(DirectWriteRequest request, Replica replica, Register register, StoredRecord? record) =>
+        node.Clock.IsFresh(request.ReceiverClockReading)
+            ? new(
+                register,
+                LocalReplica.MergeIntoRecord(record, request.Versions, node.Time.GetUtcNow().ToUnixTimeMilliseconds()),
+                CreateVote(replica, isGranted: register.IsUnused, register.PromisedBallot))
             : new(register, record, StaleProposalFailure);
 
     private static AcceptorResponse CreateResponse(Replica replica, bool isGranted, Register register, StoredRecord? record) =>

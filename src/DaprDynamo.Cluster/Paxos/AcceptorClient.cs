@@ -72,6 +72,7 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
     {
         AcceptRequest accept => accept.Proposal.SizeBytes,
         CommitRequest commit => commit.Proposal.SizeBytes,
+        DirectWriteRequest write => (int)write.Versions.ValuesSizeBytes,
         _ => context.ReadLimitBytes,
     });
 
@@ -110,6 +111,7 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
                         && sizeBytes > node.Options.Capacity.MaxSmallRecordSizeBytes ? sizeBytes : 0,
                 },
             CommitRequest commit => commit with { ReceiverClockReading = echo, RingEpoch = epoch, MaxRecordSizeBytes = recordSizeBytes },
+            DirectWriteRequest write => write with { ReceiverClockReading = echo, RingEpoch = epoch, MaxRecordSizeBytes = recordSizeBytes },
             _ => isPeer ? request with { RingEpoch = epoch, MaxRecordSizeBytes = context.ReadLimitBytes } : request,
         };
     }

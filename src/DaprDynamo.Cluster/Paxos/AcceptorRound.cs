@@ -118,6 +118,9 @@ internal abstract class AcceptorRound
     internal bool IsMarkedEverywhere => HasQuorum(int.MaxValue)
         && Array.TrueForAll(_slots, static slot => slot.Response is AcceptorResponse { TracksPendingProposals: true });
 
+    /// <summary>Whether the acceptors that have granted a read report no use of the key by any proposer.</summary>
+    internal bool HasOnlyUnusedRegisters => Grants.All(static grant => grant.Register.IsUnused);
+
     internal TimeSpan Elapsed => Time.GetElapsedTime(_sentAt);
 
     private string SelfId => _host.Node.SelfId;

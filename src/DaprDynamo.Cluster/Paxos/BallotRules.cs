@@ -55,9 +55,6 @@ internal static class BallotRules
     {
         var promised = joined.PromisedBallot;
         var isOwnAndCommitted = ids.HasIssued(promised.ProposerId) && joined.LastCommittedProposalId.Ballot == promised;
-        return !isOwnAndCommitted && !read.Grants.All(static grant => IsUnused(grant.Register));
-
-        static bool IsUnused(Register register) => register.PromisedBallot == Ballot.None
-            || (register.PromisedBallot.HasMaxProposerId && register.LastCommittedProposalId == ProposalId.None);
+        return !isOwnAndCommitted && !read.HasOnlyUnusedRegisters;
     }
 }

@@ -18,6 +18,9 @@ internal enum BatchAction
     CheckBasis,
     Prepare,
     Propose,
+
+    /// <summary>Store the plan's record without a ballot; see <see cref="DirectWriteRequest"/>.</summary>
+    WriteDirectly,
     CommitHeld,
     AbortHeld,
     Reply,
@@ -28,7 +31,7 @@ internal enum BatchAction
 }
 
 /// <summary>The decision of a <see cref="BatchPlanner"/>.</summary>
-/// <param name="Plan">The plan to propose, to respond from, or whose excess to postpone; null for any other action.</param>
+/// <param name="Plan">The plan to propose, to write, to respond from, or whose excess to postpone; null for any other action.</param>
 /// <param name="Reply">The step's result, for <see cref="BatchAction.Reply"/>.</param>
 internal readonly record struct NextAction(BatchAction Action, ProposalPlan? Plan = null, PlannedResult Reply = default);
 
@@ -84,9 +87,15 @@ internal readonly struct BatchPlanner(
             return ReadOrWriteBack() ?? RespondFromRead(plan, needsWriteQuorum: plan.HasSuccessfulWriteResult);
         }
 
-        if (needsLatestRecord && !batch.Attempt.HasReadFromMajority)
+        var mayWriteDirectly = MayWriteDirectly();
+        if ((needsLatestRecord || mayWriteDirectly) && !batch.Attempt.HasReadFromMajority)
         {
             return new(BatchAction.Read);
+        }
+
+        if (mayWriteDirectly && batch.Attempt.Read is ReadRound { HasOnlyUnusedRegisters: true })
+        {
+            return new(BatchAction.WriteDirectly, plan);
         }
 
         if (state.Leadership is null)
@@ -101,6 +110,14 @@ internal readonly struct BatchPlanner(
         var needsReceipts = !batch.HasLookedUpReceipts && !batch.Receipts.RequestIdsToLookUp.IsEmpty;
         return needsBasis || needsReceipts ? new(BatchAction.CheckBasis) : Propose(plan);
     }
+
+    /// <summary>
+    /// Returns whether the batch has only ordered writes, on a key that no proposer has used, as far as this node knows. A prepare, an
+    /// accept and a register would cost them two to three times as much as a quorum write.
+    /// </summary>
+    private bool MayWriteDirectly() => state is { Leadership: null, MayHaveProposalInProgress: false }
+        && batch.Attempt.Local is { Register.IsUnused: true }
+        && batch.Operations.TrueForAll(static queued => queued is { Operation.Operation.IsOrderedWrite: true, WasProposed: false });
 
     private NextAction PlanStep(QueuedOperation queued, TransactionStep step)
     {
@@ -238,6 +255,7 @@ internal readonly struct BatchPlanner(
         {
             LastDotCounter = batch.Attempt.Local.LastDotCounter,
             MayFillDotCounterGaps = hasNoOpenProposal && batch.Operations.TrueForAll(static queued => queued.ProposedWrites.IsEmpty),
+            LacksSpaceForReceipts = batch.Attempt.Local.LacksSpaceForReceipts,
             UnusedId = batch.Operations[0].Step is null ? 0 : host.Ids.Next(),
             PromiseDigest = batch.Attempt.PromiseDigest,
             HasKeptLock = batch.ReplacedIntentUnder is { } ballot && ballot == state.Leadership?.Ballot,

@@ -70,6 +70,9 @@ internal readonly struct BatchRounds(IProposerHost host, ProposalBatch batch)
         return SendToAll(new AcceptRound(host, batch.Context, request, batch.AcceptorIds.AsSpan()));
     }
 
+    internal DirectWriteRound WriteDirectly(DottedVersionVectorSet record) =>
+        SendToAll(new DirectWriteRound(host, batch.Context, new(Key, record, ReceiverClockReading: default), batch.AcceptorIds.AsSpan()));
+
     private static TRound SendToAll<TRound>(TRound round)
         where TRound : AcceptorRound
     {

@@ -20,7 +20,11 @@ internal readonly record struct LoadRequest(Key Key, ImmutableArray<ulong> Reque
 /// <param name="LastDotCounter">The number before the allocated dot counters.</param>
 internal sealed record LocalCopy(
     DottedVersionVectorSet Record, Register? Register, ImmutableArray<Receipt> Receipts, Actor Actor, ulong LastDotCounter,
-    bool IsDiskFull);
+    bool IsDiskFull)
+{
+    /// <inheritdoc cref="PlanContext.LacksSpaceForReceipts"/>
+    internal bool LacksSpaceForReceipts { get; init; }
+}
 
 /// <summary>A request to end the transaction that blocks a key's operations, in case its coordinator does not.</summary>
 /// <param name="UncommittedIntents">For a decision, the intents that no earlier inquiry has committed.</param>

@@ -28,6 +28,7 @@ namespace DaprDynamo.Cluster.Paxos;
 /// leaves with the next message. A transaction's proposal stays uncommitted, and so locks the key until a <see cref="Resolve"/>
 /// step.</item>
 /// </list>
+/// Ordered writes on a key that no proposer has used replace the last three rounds with a <see cref="DirectWriteRequest"/>.
 /// No write is applied twice: an attempt first checks whether an earlier one was chosen after all. The manual's page
 /// <c>protocol.md</c> defines the terms, and gives the failure that each rule survives.
 /// </summary>
@@ -91,6 +92,9 @@ internal sealed class KeyProposer
 
         /// <summary>Waits until a majority stores what the read has found. Next: <see cref="Planning"/>.</summary>
         WritingBack,
+
+        /// <summary>Waits until a majority and this node store the record of a batch that needs no ballot.</summary>
+        WritingDirectly,
 
         /// <summary>Waits for a majority to check the basis. Next: <see cref="StoringMissedWrites"/> or <see cref="Planning"/>.</summary>
         CheckingBasis,
@@ -249,6 +253,7 @@ internal sealed class KeyProposer
         (Phase.Reading, ReadRound read) => PollRead(read),
         (Phase.StoringReadRecord, MergeRound write) => IsStoredLocally(write) ? new(Phase.Planning) : WaitForLocalWrite(write),
         (Phase.WritingBack, MergeRound write) => PollWriteBack(write),
+        (Phase.WritingDirectly, DirectWriteRound write) { Plan: { } plan } => PollDirectWrite(write, plan),
         (Phase.CheckingBasis, ReadRound { Basis: { } basis } read) => PollBasisCheck(read, basis),
         (Phase.StoringMissedWrites, MergeRound write) => IsStoredLocally(write) ? Retry() : WaitForLocalWrite(write),
         (Phase.Preparing, PrepareRound prepare) => PollPromises(prepare),
@@ -425,6 +430,7 @@ internal sealed class KeyProposer
             BatchAction.CheckBasis => new(Phase.CheckingBasis, Rounds.Read(Batch.Basis)),
             BatchAction.Prepare => StartPrepare(),
             BatchAction.Propose when next.Plan is { } plan => Propose(plan),
+            BatchAction.WriteDirectly when next.Plan is { } plan => WriteDirectly(plan),
             BatchAction.CommitHeld when State.Held is { } held => StartResolve(held, held.Proposal),
             BatchAction.AbortHeld when State.Held is { } held => StartResolve(held, AbortOf(held.Proposal)),
             BatchAction.Reply => Reply(next.Reply),
@@ -562,6 +568,49 @@ internal sealed class KeyProposer
 
         Batch.CountFailure();
         State.GiveUpBallot();
+        return Retry();
+    }
+
+    // Direct writes. If a majority stores the record before it has promised any ballot, the key's first proposal starts from that record.
+
+    private Stage WriteDirectly(ProposalPlan plan)
+    {
+        if (plan.NewRecord.IsLive && Batch.Attempt.Local is { IsDiskFull: true })
+        {
+            return FailBecauseOf(new StoreFullException(Acceptor.NoSpaceFailure.Detail));
+        }
+
+        foreach (var result in plan.Results)
+        {
+            if (result.TakesEffect)
+            {
+                result.Queued.MarkProposed(write: null);
+            }
+        }
+
+        return new(Phase.WritingDirectly, Rounds.WriteDirectly(plan.NewRecord)) { Plan = plan };
+    }
+
+    private Stage? PollDirectWrite(DirectWriteRound write, ProposalPlan plan)
+    {
+        var state = write.PollMajority();
+        if (state == RoundState.Pending || write.IsOwnResponsePending)
+        {
+            return null;
+        }
+
+        if (state == RoundState.Reached)
+        {
+            return RespondToAll(plan, write);
+        }
+
+        // A rival's first proposal may or may not have seen the tombstone. Repeating the delete could remove a value written after it.
+        foreach (var queued in Batch.Operations.Where(static queued => queued is { WasProposed: true, Write: not null }))
+        {
+            queued.Fail(OperationStatus.QuorumNotReached);
+        }
+
+        Batch.CountFailure();
         return Retry();
     }
 

@@ -22,6 +22,9 @@ internal sealed class LocalCopyLoader(
         var lastDotCounter = request.DotCount == 0 ? 0 : await counters.AllocateCountersAsync((ulong)request.DotCount);
         var isDiskFull = await acceptor.IsDiskFullAsync();
         var actor = new Actor(node.SelfId, records.StorageGeneration, Actor.PaxosEpoch);
-        return new(record?.Versions ?? DottedVersionVectorSet.Empty, register, receipts, actor, lastDotCounter, isDiskFull);
+        return new(record?.Versions ?? DottedVersionVectorSet.Empty, register, receipts, actor, lastDotCounter, isDiskFull)
+        {
+            LacksSpaceForReceipts = request.DotCount > 0 && !registers.Receipts.HasSpaceFor(key),
+        };
     }
 }

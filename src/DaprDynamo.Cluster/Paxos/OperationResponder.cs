@@ -43,6 +43,7 @@ internal sealed class OperationResponder(NodeContext node)
             RetryKind = planned.Retry,
             Step = planned.Step,
             Patch = planned.Patch,
+            UnpatchedExpiresAtMs = planned.UnpatchedExpiresAtMs,
         };
         if ((result.HasWritten || queued.Step is ConfirmWrite) && !round!.HasQuorum(result.RequiredResponses))
         {

@@ -1,3 +1,4 @@
+using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Versioning;
 
@@ -19,6 +20,9 @@ internal readonly record struct PlanContext(DottedVersionVectorSet MergedRecord,
     /// contains its dots, so filling those gaps would make an unchosen proposal look chosen.
     /// </summary>
     internal bool MayFillDotCounterGaps { get; init; }
+
+    /// <summary>Whether the key's receipts have used up their share of the store; see <see cref="IReceiptStore.HasSpaceFor"/>.</summary>
+    internal bool LacksSpaceForReceipts { get; init; }
 
     /// <summary>An unused ID, for an intent. It also stands in for a missing <see cref="PromiseDigest"/>.</summary>
     internal ulong UnusedId { get; init; }

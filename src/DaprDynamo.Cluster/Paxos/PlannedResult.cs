@@ -14,6 +14,9 @@ internal readonly record struct PlannedResult(
     /// <inheritdoc cref="OperationResult.Patch"/>
     internal PatchOutcome? Patch { get; init; }
 
+    /// <inheritdoc cref="OperationResult.UnpatchedExpiresAtMs"/>
+    internal long UnpatchedExpiresAtMs { get; init; }
+
     /// <summary>Whether the proposal makes the operation take effect, so that a failure from then on has an unknown outcome.</summary>
     internal bool TakesEffect { get; init; }
 

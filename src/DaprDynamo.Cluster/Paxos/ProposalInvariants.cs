@@ -18,6 +18,10 @@ internal static class ProposalInvariants
             case BatchAction.Propose when next.Plan is { } plan:
                 CheckProposal(plan, state, batch);
                 break;
+            case BatchAction.WriteDirectly:
+                Require(batch.Attempt.HasReadFromMajority, "A direct write must build on the records of a majority.");
+                Require(next.Plan is { Receipts.IsEmpty: true, Role: null }, "A direct write must change only the record.");
+                break;
             case BatchAction.RespondFromRead or BatchAction.RespondAfterWriteQuorum:
                 Require(batch.Attempt.HasReadFromMajority && batch.IsRecordOnMajority, "A majority must store what a read returns.");
                 Require(batch.Step is ConfirmWrite || !state.MayHaveProposalInProgress, "A read must settle an unfinished proposal.");

@@ -188,10 +188,11 @@ internal sealed class ProposalPlan
         }
 
         var dot = new Dot(_context.Actor, Math.Max(_context.LastDotCounter, NewRecord.Context.HighestCounterOf(_context.Actor)) + 1);
-        var effect = KeyEffect.Of(operations, NewRecord, dot, _context.MayFillDotCounterGaps);
+        var effect = KeyEffect.Of(operations, NewRecord, dot, _context.MayFillDotCounterGaps, queued.PatchCache);
         _patchWorkBytes += effect.PatchWorkBytes;
         if (effect.Patch is { IsFailure: false } && effect.Record.ValuesSizeBytes > queued.MaxRecordSizeBytes)
         {
+            queued.PatchCache?.Clear();
             return (default, PlannedResult.WithoutMemory(queued, effect.Record.ValuesSizeBytes));
         }
 
@@ -223,6 +224,10 @@ internal sealed class ProposalPlan
             RetryKind.Replay => Failure(queued, StatusOfRejection(write), retry),
             RetryKind.KeyReused => Failure(queued, OperationStatus.ConditionFailed, retry),
             RetryKind.Ambiguous => Failure(queued, OperationStatus.QuorumNotReached, retry),
+
+            // The status of a full store would make other nodes avoid this proposer for all keys.
+            _ when _context.LacksSpaceForReceipts && write is { Value: not null, IdempotencyIdentity.IsIdempotent: true }
+                && !queued.WasProposed => new(queued, OperationStatus.Overloaded, DottedVersionVectorSet.Empty),
             _ => ApplyNewWrite(queued, write),
         };
     }
@@ -283,10 +288,13 @@ internal sealed class ProposalPlan
     private static PlannedResult Failure(QueuedOperation queued, OperationStatus status, RetryKind retry) =>
         new(queued, status, DottedVersionVectorSet.Empty, retry) { ShowsFinalRecord = true };
 
-    private static PlannedResult FailureOfPatch(QueuedOperation queued, PatchOutcome failure, RetryKind retry)
+    /// <summary>Reports the current expiry even in a replay, as a failed condition reports the current values.</summary>
+    private PlannedResult FailureOfPatch(QueuedOperation queued, PatchOutcome failure, RetryKind retry)
     {
-        var status = failure.Failure == PatchFailure.NoValue ? OperationStatus.NotFound : OperationStatus.ConditionFailed;
-        return new(queued, status, DottedVersionVectorSet.Empty, retry) { Patch = failure };
+        var result = new PlannedResult(queued, OperationStatus.NotFound, DottedVersionVectorSet.Empty, retry) { Patch = failure };
+        return failure.Failure == PatchFailure.NoValue
+            ? result
+            : result with { Status = OperationStatus.ConditionFailed, UnpatchedExpiresAtMs = NewRecord.ExpiresAtMs };
     }
 
     private PlannedResult WithFinalRecord(PlannedResult result)

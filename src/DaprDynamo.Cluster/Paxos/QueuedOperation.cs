@@ -32,6 +32,7 @@ internal sealed class QueuedOperation : TaskCompletionSource<AttemptResult>
         Operation = operation;
         IsProposalRecovery = isRecovery;
         ReceiptLookupIds = (Write?.IdempotencyIdentity ?? Step?.Identity)?.ReceiptLookupIds ?? [];
+        PatchCache = Write?.Patch is null ? null : new();
         ArrivedAt = node.Time.GetTimestamp();
         var maxMargin = (long)(MaxWaitMargin.TotalSeconds * node.Time.TimestampFrequency);
         var margin = Math.Clamp((operation.Deadline.Timestamp - ArrivedAt) / WaitMarginDivisor, 0, maxMargin);
@@ -60,6 +61,12 @@ internal sealed class QueuedOperation : TaskCompletionSource<AttemptResult>
     internal TransactionStep? Step => Operation.Operation as TransactionStep;
 
     internal ImmutableArray<ulong> ReceiptLookupIds { get; }
+
+    /// <summary>
+    /// Null unless the operation is a patch. A step needs none, because it is evaluated only once before it is proposed. The cache holds
+    /// values only while the operation's reservation covers them.
+    /// </summary>
+    internal PatchCache? PatchCache { get; }
 
     /// <summary>
     /// The largest record that the operation may read or compute. One that was proposed cannot start again with more memory. Recovery
@@ -129,6 +136,7 @@ internal sealed class QueuedOperation : TaskCompletionSource<AttemptResult>
     /// <summary>Gives up the reservation while the operation is blocked.</summary>
     internal void LendMemory()
     {
+        PatchCache?.Clear();
         _lentSizeBytes = Math.Max(_lentSizeBytes, _memory?.SizeBytes ?? 0);
         _memory?.Resize(0);
     }
@@ -145,6 +153,7 @@ internal sealed class QueuedOperation : TaskCompletionSource<AttemptResult>
     /// <summary>Frees the operation's reservation, once the proposer holds none of its records.</summary>
     internal void ReleaseMemory()
     {
+        PatchCache?.Clear();
         _memory?.Resize(0);
         _memory?.Dispose();
         _memory = null;

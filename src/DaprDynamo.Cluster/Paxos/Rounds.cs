@@ -39,3 +39,8 @@ internal sealed class CommitRound(IProposerHost host, RoundContext context, Comm
 {
     internal Proposal Proposal { get; } = request.Proposal;
 }
+
+/// <summary>Stores a record on the replicas without a proposal; see <see cref="DirectWriteRequest"/>.</summary>
+internal sealed class DirectWriteRound(
+    IProposerHost host, RoundContext context, DirectWriteRequest request, ReadOnlySpan<string> acceptorIds)
+    : AcceptorRound(host, context, PaxosPhase.Commit, request, acceptorIds);

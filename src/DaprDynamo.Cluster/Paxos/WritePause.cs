@@ -33,9 +33,13 @@ internal sealed class WritePause(OperationId id, Key? prefix)
     };
 
     /// <summary>Returns whether a request asks an acceptor to vote for a change.</summary>
-    internal bool IsVoteForChange(PeerRequest request) => request is AcceptRequest { Proposal: var proposal } accept
-        && (proposal.Role is not null || !proposal.NewRecord.IsEmpty)
-        && AppliesTo(accept.Key, proposal.Role);
+    internal bool IsVoteForChange(PeerRequest request) => request switch
+    {
+        AcceptRequest { Proposal: var proposal } accept =>
+            (proposal.Role is not null || !proposal.NewRecord.IsEmpty) && AppliesTo(accept.Key, proposal.Role),
+        DirectWriteRequest write => Includes(write.Key),
+        _ => false,
+    };
 
     /// <summary>Returns whether a request may make an acceptor store a change. The abort of an intent commits an empty record.</summary>
     internal bool IsCommitOfChange(PeerRequest request) => request switch

@@ -20,7 +20,7 @@ internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas, 
 
     // The results of forwarded operations that were left out of a combined response (a bundle). They are kept until the sender asks again,
     // so that no operation is executed twice. ForwardDeduplicator cannot do this, because it does not retain large results.
-    private readonly ConcurrentDictionary<OperationId, Call> _resultsOmittedFromBundles = new();
+    private readonly ConcurrentDictionary<OperationId, (Call Call, ITimer? Eviction)> _resultsOmittedFromBundles = new();
 
     /// <summary>
     /// Removes and returns the saved response of a forwarded operation; null if there is none. A response is saved if it was too large or
@@ -28,9 +28,10 @@ internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas, 
     /// </summary>
     internal Task<PeerResponse>? TakeOmittedResponse(OperationId id)
     {
-        _resultsOmittedFromBundles.TryRemove(id, out var call);
-        call.Lease?.Dispose();
-        return call.Response;
+        _resultsOmittedFromBundles.TryRemove(id, out var kept);
+        kept.Eviction?.Dispose();
+        kept.Call.Lease?.Dispose();
+        return kept.Call.Response;
     }
 
     /// <summary>Executes the requests that arrived together in one message, and returns their combined response.</summary>
@@ -134,26 +135,21 @@ internal sealed class BundleResponder(NodeContext node, ReplicaClient replicas, 
         // Keep the result that was omitted from the response, until the sender asks for it again. If a result is already kept for this
         // operation, the network has duplicated the request. Keep the first result in that case, because the duplicate's result may lack
         // the values.
-        var isAdded = _resultsOmittedFromBundles.TryAdd(id, call);
+        var eviction = node.Time.CreateTimer(Evict, state: id, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        var isAdded = _resultsOmittedFromBundles.TryAdd(id, (call, eviction));
         if (!isAdded)
         {
+            eviction.Dispose();
             call.Lease?.Dispose();
             return;
         }
 
-        _ = EvictUnfetchedResultLaterAsync(id, deadline);
+        // A result that is never fetched would stay in memory, so drop it at the request's deadline or the retention limit.
+        var retainedUntil = Deadline.After(TimeSpan.FromMilliseconds(node.Options.Capacity.ForwardedResultRetentionMs), node.Time);
+        eviction.Change(retainedUntil.Min(deadline).Remaining(node.Time), Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>
-    /// Drops a result that was left out of the response to a bundle of requests and kept for the sender to fetch. It first waits for the
-    /// request's deadline or the retention limit, whichever comes first. Without this, a result that is never fetched would stay in memory.
-    /// </summary>
-    private async Task EvictUnfetchedResultLaterAsync(OperationId id, Deadline deadline)
-    {
-        var retainedUntil = Deadline.After(TimeSpan.FromMilliseconds(node.Options.Capacity.ForwardedResultRetentionMs), node.Time);
-        await Task.Delay(retainedUntil.Min(deadline).Remaining(node.Time), node.Time, CancellationToken.None);
-        _ = TakeOmittedResponse(id);
-    }
+    private void Evict(object? id) => _ = TakeOmittedResponse((OperationId)id!);
 
     /// <summary>Turns an exception into a failure response, so that one request cannot fail the whole bundle.</summary>
     private Task<PeerResponse> CatchFailureAsync(Task<PeerResponse> response)

@@ -10,6 +10,9 @@ public interface IReplicaTransport
     /// <summary>A message that explains why the transport cannot send yet; null once it can.</summary>
     string? NotReadyReason { get; }
 
+    /// <summary>Why this node's end of the transport is down; null if it is not known to be. Open connections may still work.</summary>
+    string? OutageReason => null;
+
     /// <summary>
     /// Sends a request once, and waits for the response until the deadline. Network errors and timeouts are returned as a
     /// <see cref="PeerFailure"/>, not thrown. The caller decides whether to retry.

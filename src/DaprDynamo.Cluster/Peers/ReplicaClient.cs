@@ -190,6 +190,9 @@ internal sealed class ReplicaClient(
         ClusterView view, string nodeId, Deadline deadline, CancellationToken cancellationToken) =>
         PingAsync(view, nodeId, deadline.Min(Deadline.After(_heartbeatTimeout * 2, node.Time)), cancellationToken);
 
+    /// <summary>Returns whether a peer is suspect, or has missed a heartbeat.</summary>
+    internal bool IsOverdue(string nodeId) => detector.IsSuspect(nodeId) || detector.IsSilentFor(nodeId, _silenceBeforeHedge);
+
     /// <summary>Waits for a peer's response, but returns a failure early if the peer becomes suspect.</summary>
     /// <param name="nodeId">The peer.</param>
     /// <param name="pending">The pending response.</param>
@@ -206,7 +209,7 @@ internal sealed class ReplicaClient(
         while (!pending.IsCompleted)
         {
             await responded.WaitAsync(Deadline.After(FailureDetector.PollInterval, node.Time));
-            var seemsDown = detector.IsSuspect(nodeId) || (mayHedge && detector.IsSilentFor(nodeId, _silenceBeforeHedge));
+            var seemsDown = mayHedge ? IsOverdue(nodeId) : detector.IsSuspect(nodeId);
             if (!pending.IsCompleted && seemsDown && node.Time.GetElapsedTime(startedAt) >= minWait)
             {
                 return new PeerFailure(PeerFailureKind.NoAnswer, $"{nodeId} is not responding.");
@@ -268,6 +271,7 @@ internal sealed class ReplicaClient(
             statuses.Record(nodeId, pong, started);
             node.ClusterTime.AddSample(nodeId, pong.WallClockUnixMs, started);
             node.UpdateClusterTime();
+            node.StartOrders.Observe(nodeId, pong.StartOrderTimeMs);
         }
         else if (response is PeerFailure { Kind: PeerFailureKind.StaleView })
         {

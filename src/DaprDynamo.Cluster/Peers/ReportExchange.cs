@@ -42,6 +42,9 @@ public sealed class ReportExchange
         return _detector.IsSuspect(nodeId) ? null : _statuses.LatestOf(nodeId)?.Bulletin;
     }
 
+    /// <summary>Returns the space that a member last reported; null if it has reported none, or does not respond.</summary>
+    public StoreSpace? FindSpaceOf(string nodeId) => FindBulletinOf(nodeId)?.Space;
+
     /// <summary>Asks every peer for the result of <see cref="INodeReporter.EncodeProblemsAsync"/>.</summary>
     /// <returns>The lists by node ID, without the peers that have not responded in time.</returns>
     public async Task<Dictionary<string, ReadOnlyMemory<byte>>> ReadProblemsOfPeersAsync(CancellationToken cancellationToken)

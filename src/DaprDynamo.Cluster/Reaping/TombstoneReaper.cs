@@ -159,7 +159,12 @@ internal sealed class TombstoneReaper(
             await _pace.PauseAfterStepAsync(started, hasProgressed: delays.Count < keys.Count, stopping);
         }
 
-        _delayedInLastSweep = tally.Delayed;
+        // A ring change cuts the sweep short, and none follows until it ends, so keep the counts of the last complete sweep.
+        if (IsRingStable(view))
+        {
+            _delayedInLastSweep = tally.Delayed;
+        }
+
         if (tally.HasMetBusyMember)
         {
             _pace.RetryWithin(node.Options.QuietPeriod);

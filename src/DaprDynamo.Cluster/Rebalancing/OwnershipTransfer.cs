@@ -169,13 +169,14 @@ internal sealed class OwnershipTransfer(
     /// Returns whether this node stores hints for keys that it gains in the ring change, addressed to members that are not down. It must
     /// deliver them before it reports its copying as done. Otherwise its one disk would hold two of a write's W copies: the hint, and the
     /// record that replaces the old owner's copy. Hints that need a replica that is down do not count, because a dead member cannot be
-    /// removed until the ring change has ended.
+    /// removed until the ring change has ended. During a leave, hints for a member that is down count too, and go to the other replicas.
     /// </summary>
     private async ValueTask<bool> HasHintsForGainedPartitionsAsync(ClusterView view, CancellationToken stopping)
     {
         var gains = view.Ring.ReplicaMoves.PartitionsGainedBy(node.SelfId);
+        var isLeave = !HintedHandoff.PartitionsGainedFromLeaver(view, node.SelfId).IsEmpty;
         return !gains.IsEmpty && await hints.HasMatchingHintAsync(
-            ownerId => view.MemberIds.Contains(ownerId) && !barrier.IsDown(ownerId),
+            ownerId => view.MemberIds.Contains(ownerId) && (isLeave || !barrier.IsDown(ownerId)),
             (ownerId, key) => gains.Contains(view.Settings.Space.PartitionOf(key))
                 && !HintedHandoff.NeedsDownReplica(view, ownerId, key, barrier.IsDown),
             node.Options.Capacity.MaxRecordsPerPage,

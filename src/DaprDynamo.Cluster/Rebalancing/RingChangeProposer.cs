@@ -22,8 +22,10 @@ internal sealed class RingChangeProposer(
     /// <param name="view">The view before the change.</param>
     /// <param name="proposed">The member record that describes the change.</param>
     /// <param name="isForced">Whether to proceed even if most members are unresponsive, or the member to remove still responds.</param>
+    /// <param name="isCancelled">Checked under the member table's lock, just before the change starts; null if it never is.</param>
     /// <returns>Whether the change has started, and if not, why.</returns>
-    internal async Task<RingChangeResult> ProposeAsync(ClusterView view, MemberRecord proposed, bool isForced)
+    internal async Task<RingChangeResult> ProposeAsync(
+        ClusterView view, MemberRecord proposed, bool isForced, Func<bool>? isCancelled = null)
     {
         var startedAt = node.Time.GetTimestamp();
         var planned = view.With([proposed]);
@@ -65,8 +67,8 @@ internal sealed class RingChangeProposer(
             proposed.NodeId, Describe(proposed), node.Members.Current.Ring.ReplicaMoves.MovedReplicaCount);
         return new RingChangeStarted(proposed.NodeId);
 
-        bool IsStillValid(ClusterView latest) =>
-            latest.RingEpoch == view.RingEpoch && latest.ChangingMembers.All(record => record.NodeId == proposed.NodeId);
+        bool IsStillValid(ClusterView latest) => isCancelled?.Invoke() != true
+            && latest.RingEpoch == view.RingEpoch && latest.ChangingMembers.All(record => record.NodeId == proposed.NodeId);
     }
 
     private List<string> SelectVoters(ClusterView planned) =>

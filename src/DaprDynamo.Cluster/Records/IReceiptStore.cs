@@ -74,6 +74,12 @@ public interface IReceiptStore
     /// <summary>Finds a key's receipts for the given request IDs.</summary>
     ValueTask<ReceiptLookup> FindAsync(Key key, ImmutableArray<ulong> requestIds, CancellationToken cancellationToken);
 
+    /// <summary>
+    /// Returns whether a key may get further receipts. If not, its proposer rejects new writes that need one until some expire, so that one
+    /// busy key cannot make the writes of all others fail. The store itself still accepts receipts, because they may be chosen already.
+    /// </summary>
+    bool HasSpaceFor(Key key);
+
     /// <summary>Reads receipts in the order of their keys.</summary>
     /// <param name="after">The page starts after this key.</param>
     /// <param name="lastPosition">The last ring position to include.</param>

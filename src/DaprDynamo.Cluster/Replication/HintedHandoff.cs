@@ -54,13 +54,26 @@ internal sealed class HintedHandoff(
     }
 
     /// <summary>
-    /// Returns whether a hint cannot be delivered until a replica returns or is removed, even if its owner responds. A replica set that no
-    /// longer contains the owner must store the hint on a write quorum (see <see cref="DeliverToOtherReplicasAsync"/>). This does not
+    /// Returns whether a hint cannot be delivered until a replica returns or is removed, even if its owner responds. A replica set without
+    /// the owner, or whose owner is down, must store the hint on a write quorum (see <see cref="CountCopiesWithoutOwner"/>). This does not
     /// apply to the hints of a leaving node.
     /// </summary>
     internal static bool NeedsDownReplica(ClusterView view, string ownerId, Key key, Func<string, bool> isDown) => view.WriteGroupsOf(key)
-        .Where(group => !group.Contains(ownerId))
-        .Any(group => group.Count(nodeId => !isDown(nodeId)) < Math.Min(view.Settings.Quorum.WriteQuorum, group.Length));
+        .Where(group => !group.Contains(ownerId) || isDown(ownerId))
+        .Any(group => group.Count(nodeId => !isDown(nodeId)) < CountCopiesWithoutOwner(view, group, ownerId));
+
+    /// <summary>
+    /// Returns the partitions that a node gains from a member that is leaving. Its hints for them cannot wait for an owner that is down,
+    /// because the leaving member may hold the write's only other copy.
+    /// </summary>
+    internal static ImmutableArray<int> PartitionsGainedFromLeaver(ClusterView view, string nodeId) =>
+        view.ChangingMembers is [{ State: MemberState.Leaving, IsRemoved: false }] ? view.Ring.ReplicaMoves.PartitionsGainedBy(nodeId) : [];
+
+    private static int CountCopiesWithoutOwner(ClusterView view, ImmutableArray<string> group, string ownerId)
+    {
+        var maxCopies = group.Contains(ownerId) ? view.Settings.Quorum.Replicas - 1 : group.Length;
+        return Math.Max(1, Math.Min(view.Settings.Quorum.WriteQuorum, maxCopies));
+    }
 
     /// <summary>Delivers the hints for one owner, until none is due or a delivery fails.</summary>
     private async Task DeliverForOwnerAsync(string ownerId, BackgroundThrottle throttle, CancellationToken stopping)
@@ -73,7 +86,9 @@ internal sealed class HintedHandoff(
             // Deliver the hints for this owner (the replica that they are meant for) now, whatever their age, if the owner is reachable,
             // the owner has left the cluster, or this node is leaving. In the last two cases, hints that the owner cannot take go to the
             // key's other replicas.
-            var isDeliverable = !detector.IsSuspect(ownerId) || !view.MemberIds.Contains(ownerId) || IsLeaving(view);
+            var areAllDue = !detector.IsSuspect(ownerId) || !view.MemberIds.Contains(ownerId) || IsLeaving(view);
+            var urgentPartitions = barrier.IsDown(ownerId) ? PartitionsGainedFromLeaver(view, node.SelfId) : [];
+            var isDeliverable = areAllDue || !urgentPartitions.IsEmpty;
 
             // Read a page of hints. If the replica that they are meant for is unreachable, read only the oldest hint: only hints past the
             // maximum age are processed then, and the oldest reaches that age first.
@@ -88,7 +103,9 @@ internal sealed class HintedHandoff(
 
             // Skip the hints that need a replica that is down. They would hold up later hints, for which a ring change may be waiting.
             var mayBeSkipped = isDeliverable && !IsLeaving(view);
-            var sendable = due.Where(hint => !(mayBeSkipped && NeedsDownReplica(view, ownerId, hint.Key, barrier.IsDown))).ToList();
+            var sendable = due.Where(hint => !(mayBeSkipped && NeedsDownReplica(view, ownerId, hint.Key, barrier.IsDown)))
+                .Where(hint => areAllDue || urgentPartitions.IsEmpty || urgentPartitions.Contains(node.Space.PartitionOf(hint.Key)))
+                .ToList();
             if (mayBeSkipped && sendable.Count == 0)
             {
                 await throttle.PauseAfterStepAsync(started, stopping);
@@ -181,8 +198,7 @@ internal sealed class HintedHandoff(
         // hint may therefore have to wait for its owner. A leaving node skips this rule: it cannot wait for dead members, because they
         // cannot be removed until it has left.
         var others = group.Remove(ownerId);
-        var maxCopies = group.Contains(ownerId) ? view.Settings.Quorum.Replicas - 1 : others.Length;
-        var minCopies = IsLeaving(view) ? 1 : Math.Max(1, Math.Min(view.Settings.Quorum.WriteQuorum, maxCopies));
+        var minCopies = IsLeaving(view) ? 1 : CountCopiesWithoutOwner(view, group, ownerId);
         var needed = Math.Max(minCopies, others.Count(nodeId => !barrier.IsDown(nodeId)));
         var reachable = others.Where(nodeId => !detector.IsSuspect(nodeId)).ToList();
         if (reachable.Count < needed)

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
@@ -31,6 +32,9 @@ internal sealed record RunningOperation(ClusterView View, KeyOperation Operation
     /// pending writes, and may ask other replicas than the one that had committed.
     /// </summary>
     internal DottedVersionVectorSet? FirstRead { get; init; }
+
+    /// <summary>The replicas that have not responded to this operation's ping, although they are not suspected yet.</summary>
+    internal ImmutableArray<string> SilentIds { get; init; } = [];
 
     internal Key Key => Operation.Key;
 

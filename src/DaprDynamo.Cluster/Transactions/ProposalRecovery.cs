@@ -22,6 +22,9 @@ internal sealed class ProposalRecovery(
     private static readonly TimeSpan RecoveryDelayPerReplicaRank = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RecoveryTimeout = TimeSpan.FromSeconds(3);
 
+    /// <summary>If the faulty disk cannot store the result, each retry only preempts a healthy proposer, so retry rarely.</summary>
+    private static readonly TimeSpan RetryDelayWithFaultyDisk = TimeSpan.FromMinutes(1);
+
     /// <summary>
     /// How long a slow but working proposer can leave a register unchanged: one round ends late, and the next arrives late. After its own
     /// attempt, a later replica waits for a longer silence. Otherwise the replicas would preempt each other for as long as rounds are slow.
@@ -81,19 +84,24 @@ internal sealed class ProposalRecovery(
     }
 
     /// <summary>
-    /// Asks once for each attempt, because a large transaction has thousands of intents that are due while it runs. An end is remembered,
-    /// because the anchor may have to write to prove it, and an intent without a majority stays due.
+    /// Asks once for each attempt, because a large transaction has thousands of intents that are due while it runs. An end is remembered
+    /// as long as one of its intents remains, because the anchor may have to write to prove it. If the anchor holds an intent too, that
+    /// write restarts its delay, so two attempts that lock each other's anchors would otherwise postpone each other without end.
     /// </summary>
     private async Task RemoveKeysOfActiveAttemptsAsync(List<Key> due, CancellationToken stopping)
     {
+        if (_endedAttemptIds.Count > 0)
+        {
+            var roles = _pending.Values.Select(static pending => pending.Progress.Role);
+            _endedAttemptIds.IntersectWith(roles.OfType<Intent>().Select(static intent => intent.AttemptId));
+        }
+
         if (due.Count == 0)
         {
-            _endedAttemptIds.Clear();
             return;
         }
 
         var samples = due.Select(key => _pending[key].Progress.Role).OfType<Intent>().DistinctBy(static each => each.AttemptId).ToList();
-        _endedAttemptIds.IntersectWith(samples.Select(static intent => intent.AttemptId));
         samples.RemoveAll(intent => _endedAttemptIds.Contains(intent.AttemptId));
         foreach (var intents in samples.Chunk(node.Options.Paxos.MaxConcurrentRecoveries))
         {
@@ -108,6 +116,11 @@ internal sealed class ProposalRecovery(
 
     private bool IsDue(PendingProposal pending, int rank)
     {
+        if (node.Disk.IsFaulty && pending.AttemptedAt != 0 && node.Time.GetElapsedTime(pending.AttemptedAt) < RetryDelayWithFaultyDisk)
+        {
+            return false;
+        }
+
         // The wait for a transaction preempts no proposer, so it may be repeated at once.
         var isRetryByLaterReplica = rank > 0 && pending.AttemptedAt != 0 && pending.Progress.Role is null;
         return isRetryByLaterReplica

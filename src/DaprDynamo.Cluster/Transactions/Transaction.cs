@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
@@ -24,6 +25,9 @@ public sealed record Transaction(ImmutableArray<TransactionOperation> Operations
     /// <inheritdoc cref="KeyOperation.NotAfterMs"/>
     public long NotAfterMs { get; init; }
 
+    /// <summary>When the transaction stops waiting for its turn, if that is earlier than its deadline requires.</summary>
+    public Deadline TurnDeadline { get; init; } = Deadline.Never;
+
     /// <summary>The limit of the values that the gets return. Beyond it, the status is <see cref="OperationStatus.LeftOut"/>.</summary>
     public long MaxReadSizeBytes { get; init; } = long.MaxValue;
 
@@ -43,6 +47,9 @@ public sealed record TransactionResult(OperationResult Outcome)
 
     /// <summary>The position, from 1, of an operation whose condition or patch has failed; 0 for none.</summary>
     public int RejectedNumber { get; init; }
+
+    /// <summary>The key whose other transactions have caused the status <see cref="OperationStatus.Overloaded"/>; otherwise null.</summary>
+    public Key? BusyKey { get; init; }
 
     /// <summary>
     /// The record of each key that was read, and the version of each key that was put, without its value. After a retry, a version is empty

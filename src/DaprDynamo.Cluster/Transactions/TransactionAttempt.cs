@@ -4,7 +4,6 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Invariants;
-using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Transactions;
@@ -59,6 +58,9 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     /// <summary>Whether the transaction may have taken effect, although <see cref="RunAsync"/> has not reported success.</summary>
     internal bool MayHaveApplied { get; private set; }
 
+    /// <summary>The last key on which a step was queued behind other transactions; null if there is none.</summary>
+    internal Key? QueuedKey { get; private set; }
+
     private KeyOperations Anchor => run.Plan.Anchor;
 
     /// <summary>When the evaluations of all intents hold.</summary>
@@ -104,9 +106,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     {
         var window = Window;
         var deadlineMs = window.FromMs + (long)run.Deadline.Remaining(node.Time).TotalMilliseconds;
-
-        // Release 0.5.0 can read all that a replacement sends and stores, but aborts its attempt.
-        return window.HasEndedAt(deadlineMs) && node.Members.Current.AllMembersSupport(Feature.Release6Held);
+        return window.HasEndedAt(deadlineMs);
     }
 
     /// <summary>
@@ -188,6 +188,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
             if (result.Status == OperationStatus.StillQueued)
             {
                 queued = result;
+                QueuedKey = key.Key;
                 unlocked.Enqueue(key);
                 continue;
             }
@@ -297,6 +298,8 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
 
             if (isQueued)
             {
+                QueuedKey = Anchor.Key;
+
                 // If the renewal fails, so does the next request.
                 await RenewAsync();
             }

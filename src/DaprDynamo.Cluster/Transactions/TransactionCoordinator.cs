@@ -52,21 +52,14 @@ internal sealed class TransactionCoordinator(
             return written;
         }
 
-        var view = node.Members.Current;
-        if (!view.SupportsPatches && transaction.Operations.Any(static operation => operation.Patch is not null))
-        {
-            var status = router.MayServe(view) ? OperationStatus.NotSupportedYet : OperationStatus.NotServing;
-            return new(OperationResult.NotExecuted(status, node.SelfId));
-        }
-
         var trace = BeginTrace(plan);
         using var turn = _turns.Enqueue(plan);
-        var isInTime = await _turns.WaitAsync(turn, deadline);
+        var isInTime = await _turns.WaitAsync(turn, deadline, transaction.TurnDeadline);
         if (!isInTime)
         {
             var rejection = Fail(OperationResult.NotExecuted(OperationStatus.Overloaded, node.SelfId), mayHaveApplied: false, plan);
             trace?.Complete(rejection.Outcome);
-            return rejection;
+            return rejection with { BusyKey = turn!.BusiestKey };
         }
 
         // The start order follows the turn, or each new turn would abort the transactions that other nodes are running.
@@ -84,7 +77,7 @@ internal sealed class TransactionCoordinator(
             // Each key has its own proposer and quorum, so only the counts of a key that has failed are meaningful.
             var outcome = result.Outcome with { Coordinator = node.SelfId };
             trace?.Complete(outcome.IsFinal ? new(outcome.Status, node.SelfId, outcome.Effect) : outcome);
-            return result;
+            return outcome.Status == OperationStatus.Overloaded ? result with { BusyKey = result.BusyKey ?? turn?.BusiestKey } : result;
         }
         catch (InvariantViolationException violation)
         {
@@ -120,6 +113,7 @@ internal sealed class TransactionCoordinator(
     private async Task<TransactionResult> RunAttemptsAsync(TransactionRun run, StepClient client)
     {
         var mayHaveApplied = false;
+        Key? queuedKey = null;
         for (var number = 1; ; number++)
         {
             var attempt = MayReadWithoutLocks(run, number) ? null : new TransactionAttempt(node, client, background, run);
@@ -135,11 +129,13 @@ internal sealed class TransactionCoordinator(
             }
 
             mayHaveApplied |= run.Plan.HasWrites && attempt!.MayHaveApplied;
+            queuedKey = attempt?.QueuedKey ?? queuedKey;
             var backoff = ContentionBackoff.After(number - 1, random);
             if (result is not null || run.Deadline.Remaining(node.Time) <= backoff)
             {
                 var cause = result?.Outcome ?? OperationResult.NotExecuted(OperationStatus.Overloaded, node.SelfId);
-                return Fail(cause, mayHaveApplied, run.Plan);
+                var failure = Fail(cause, mayHaveApplied, run.Plan);
+                return failure.Outcome.Status == OperationStatus.Overloaded ? failure with { BusyKey = queuedKey } : failure;
             }
 
             await Task.Delay(backoff, node.Time, CancellationToken.None);
@@ -191,9 +187,8 @@ internal sealed class TransactionCoordinator(
         return new(given.IsIdempotent ? given.Id : (ulong)NextInt64(long.MaxValue) + 1, Math.Max(1, given.Fingerprint));
     }
 
-    /// <summary>Wrong clocks only change which of two transactions waits.</summary>
     private ulong CreateStartOrder() =>
-        ((ulong)node.ClusterTime.Read().UnixTimeMs << StartOrderRandomBits) | (ulong)NextInt64(1 << StartOrderRandomBits);
+        ((ulong)node.StartOrders.Begin() << StartOrderRandomBits) | (ulong)NextInt64(1 << StartOrderRandomBits);
 
     private long NextInt64(long limit)
     {

@@ -35,7 +35,10 @@ internal sealed class TransactionTurns(NodeContext node)
         {
             var rivals = plan.Others.SelectMany(key => _turnsByKey.GetValueOrDefault(key.Key) ?? []);
             Task[] earlier = [.. rivals.Distinct().Select(static turn => turn.Task)];
-            var own = new Turn(this, [.. plan.Keys.Select(static key => key.Key)], WhenAllEndedAsync(earlier));
+            var own = new Turn(this, [.. plan.Keys.Select(static key => key.Key)], WhenAllEndedAsync(earlier))
+            {
+                BusiestKey = earlier.Length == 0 ? null : FindBusiestKey(plan),
+            };
             foreach (var key in plan.Keys)
             {
                 ref var turns = ref CollectionsMarshal.GetValueRefOrAddDefault(_turnsByKey, key.Key, out _);
@@ -55,14 +58,14 @@ internal sealed class TransactionTurns(NodeContext node)
 
     /// <summary>Waits for the earlier turns, and then starts this one.</summary>
     /// <returns>False if the queue is too long for the deadline. Going ahead would then only slow down the others.</returns>
-    internal async ValueTask<bool> WaitAsync(Turn? turn, Deadline deadline)
+    internal async ValueTask<bool> WaitAsync(Turn? turn, Deadline deadline, Deadline turnDeadline)
     {
         if (turn is null)
         {
             return true;
         }
 
-        var waitUntil = Deadline.After(deadline.Remaining(node.Time) * MaxWaitFraction, node.Time);
+        var waitUntil = Deadline.After(deadline.Remaining(node.Time) * MaxWaitFraction, node.Time).Min(turnDeadline);
         await ResponseSignal.WaitForAsync(turn.EarlierTurns, waitUntil, node.TimeoutTimer);
         var isInTime = turn.EarlierTurns.IsCompleted;
         if (isInTime)
@@ -81,6 +84,8 @@ internal sealed class TransactionTurns(NodeContext node)
             await turn;
         }
     }
+
+    private Key FindBusiestKey(TransactionPlan plan) => plan.Others.MaxBy(key => _turnsByKey.GetValueOrDefault(key.Key)?.Count ?? 0)!.Key;
 
     private void Remove(Turn ended, Key[] keys)
     {
@@ -101,6 +106,9 @@ internal sealed class TransactionTurns(NodeContext node)
         : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), IDisposable
     {
         internal Task EarlierTurns => earlierTurns;
+
+        /// <summary>The key that had the most earlier turns; null if none had any.</summary>
+        internal Key? BusiestKey { get; init; }
 
         public void Dispose()
         {

@@ -21,11 +21,28 @@ public sealed record ClusterProblem
     /// <summary>The evidence, as sentences; null if the title says everything.</summary>
     public string? Detail { get; init; }
 
-    /// <summary>The effect on applications, or the risk to them, as sentences. The first one can stand alone.</summary>
+    /// <summary>The effect on applications, or the risk to them, as sentences.</summary>
     public required string Impact { get; init; }
 
     /// <summary>The steps that resolve the problem, as sentences, starting with the first. Commands are in single quotes.</summary>
     public required string Remedy { get; init; }
+
+    /// <summary>The <c>remedy</c> as separate steps; null if the node runs a release before 0.7.0.</summary>
+    public IReadOnlyList<RemedyStep>? Steps { get; init; }
+
+    /// <summary>
+    /// The condition in which this problem puts the node <c>nodeId</c>. Null if it does not affect that, or if the responding node runs a
+    /// release before 0.7.0. A member for which no problem has a condition is ready.
+    /// </summary>
+    public MemberCondition? Condition { get; init; }
+}
+
+/// <summary>One step of a problem's remedy.</summary>
+/// <param name="Text">The step, as sentences. It includes the <c>command</c> in single quotes.</param>
+public sealed record RemedyStep(string Text)
+{
+    /// <summary>The command that the step runs; null if it runs none. Words in capitals are placeholders.</summary>
+    public string? Command { get; init; }
 }
 
 /// <summary>How much a <see cref="ClusterProblem"/> matters, in ascending order.</summary>

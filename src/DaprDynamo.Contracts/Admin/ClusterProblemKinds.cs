@@ -24,13 +24,16 @@ public static class ClusterProblemKinds
     /// <summary>The node has created or joined a second cluster while its seeds were down, and has stopped serving.</summary>
     public const string SecondCluster = "second-cluster";
 
-    /// <summary>Too few members respond for a change of the membership.</summary>
+    /// <summary>A second process runs as the member, for example from a copy of its data directory. Only one of them serves.</summary>
+    public const string DuplicateProcess = "duplicate-process";
+
+    /// <summary>Half or more of the members do not respond, so no node can join or leave.</summary>
     public const string MostMembersDown = "most-members-down";
 
     /// <summary>A member does not respond.</summary>
     public const string MemberDown = "member-down";
 
-    /// <summary>The node's Dapr sidecar does not respond.</summary>
+    /// <summary>The node's Dapr sidecar does not respond, or cannot be found through Consul.</summary>
     public const string SidecarUnavailable = "sidecar-unavailable";
 
     /// <summary>A member's disk is stalled or failing.</summary>
@@ -111,6 +114,15 @@ public static class ClusterProblemKinds
     /// <summary>The node has named clients, but its admin API needs no token.</summary>
     public const string AdminApiOpen = "admin-api-open";
 
+    /// <summary>A TLS certificate that the node presents or trusts has expired, or expires soon.</summary>
+    public const string CertificateExpiring = "certificate-expiring";
+
+    /// <summary>A certificate file of the node was replaced by one that cannot be used.</summary>
+    public const string CertificateInvalid = "certificate-invalid";
+
+    /// <summary>A member is running, but new connections to it fail because of TLS.</summary>
+    public const string TlsHandshakeFailed = "tls-handshake-failed";
+
     /// <summary>The node has found a bug in itself since it started, and has failed the affected operation.</summary>
     public const string InvariantViolated = "invariant-violated";
 
@@ -120,10 +132,11 @@ public static class ClusterProblemKinds
     /// <summary>All kinds, in the order in which lists show problems of equal severity.</summary>
     public static IReadOnlyList<string> All { get; } =
     [
-        NotServing, NoQuorum, TooFewCopies, NoMajority, RecordsLost, RemovedMemberRunning, SecondCluster, MostMembersDown, MemberDown,
+        NotServing, NoQuorum, TooFewCopies, NoMajority, RecordsLost, RemovedMemberRunning, SecondCluster, DuplicateProcess,
+        MostMembersDown, MemberDown,
         SidecarUnavailable, DiskFaulty, DiskFull, DiskNearlyFull, NotReady, IncompleteCopies, ClusterTimeUnknown, RingChange,
         TooFewMembers, ZoneLossNotSurvived, ZoneSettings, BackupOld, MemoryLow, FileDescriptorsLow, ProcessStalled, SlowDisk, SlowLink,
         HostBusy, TransactionStuck, RequestsFailing, RequestsRejected, RequestsSlow, HintsPending, ReapingOverdue, LogEventsDropped,
-        SecretsInvalid, AdminApiOpen, InvariantViolated, LoopStalled,
+        SecretsInvalid, AdminApiOpen, CertificateExpiring, CertificateInvalid, TlsHandshakeFailed, InvariantViolated, LoopStalled,
     ];
 }

@@ -94,7 +94,7 @@ public sealed record PauseSummary(double TotalMs, double LongestMs);
 public sealed record ProcessPause(DateTimeOffset EndedAt, double DurationMs);
 
 /// <summary>The disk that holds a node's data directory.</summary>
-/// <param name="SpaceBytes">The used and total space of the volume, in bytes. Space that the node may not use counts as used.</param>
+/// <param name="SpaceBytes">The used and total space of the volume, in bytes. Both omit the file system's reserved blocks.</param>
 /// <param name="Fsync">The time to append to the write-ahead log and flush it to disk; null if the node wrote nothing recently.</param>
 /// <param name="Fault">A description of the disk's fault; null unless the disk is stalled or failing.</param>
 public sealed record DiskDiagnostics(ResourceUsage SpaceBytes, LatencySummary? Fsync, string? Fault);
@@ -128,7 +128,11 @@ public sealed record LoopDiagnostics(string Name, DateTimeOffset? LastPassAt, lo
 
 /// <summary>The state of a node's Dapr sidecar.</summary>
 /// <param name="OutageReason">The reason why the sidecar is unavailable; null if it is available.</param>
-public sealed record SidecarDiagnostics(string? OutageReason);
+public sealed record SidecarDiagnostics(string? OutageReason)
+{
+    /// <summary>The reason why Consul cannot resolve the node's app ID; null if it can, or the node does not use Consul.</summary>
+    public string? ConsulProblem { get; init; }
+}
 
 /// <summary>
 /// A warning or error in a node's log. Messages that differ only in their numbers count as repetitions, and so do all failed requests.

@@ -107,6 +107,12 @@ public sealed record MemberResponse
     /// </summary>
     public string? ChangeWaitsFor { get; init; }
 
+    /// <summary>
+    /// Whether the member was asked to leave since it started, and that was not cancelled. Null unless the member is the responding node,
+    /// and runs release 0.7.0 or later.
+    /// </summary>
+    public bool? IsLeaveRequested { get; init; }
+
     /// <summary>A message for the operator if the member was removed but is running; otherwise null.</summary>
     public string? Warning { get; init; }
 

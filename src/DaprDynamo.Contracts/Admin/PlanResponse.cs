@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace DaprDynamo.Contracts.Admin;
 
 /// <summary>A preview of a ring change: the response of <c>GET /admin/plan</c>. The request changes nothing.</summary>
@@ -46,6 +48,21 @@ public sealed record PlanResponse
 
     /// <summary>Whether the cluster would survive a zone after the change; null if the node runs a release before 0.5.0.</summary>
     public ZonesResponse? ZonesAfter { get; init; }
+
+    /// <summary>
+    /// A message that names the members on which the copied data will not fit; null if none is known. A leave or a rebalance is then
+    /// rejected unless it is forced.
+    /// </summary>
+    public string? SpaceWarning { get; init; }
+
+    /// <summary>
+    /// The number of partitions that keep a replica, but may lose acknowledged writes if the member and all others that do not respond
+    /// never return. Null unless a member is removed or replaced, and if the node runs a release before 0.7.0.
+    /// </summary>
+    public int? PartitionsAtRisk { get; init; }
+
+    /// <summary>The number of partitions that would then have no replica. Null in the same cases as <c>partitionsAtRisk</c>.</summary>
+    public int? PartitionsLost { get; init; }
 }
 
 /// <summary>A member's share of the partitions before and after a change.</summary>
@@ -60,4 +77,16 @@ public sealed record PlannedMemberResponse(
 
 /// <summary>The response to a request that started a ring change.</summary>
 /// <param name="Message">A description of what the cluster is doing now.</param>
-public sealed record ChangeResponse(string Message);
+public sealed record ChangeResponse(string Message)
+{
+    /// <summary>
+    /// The number of partitions that keep a replica, but may lose acknowledged writes if the member and all others that do not respond
+    /// never return. Null unless a member is removed, and if the node runs a release before 0.7.0.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? PartitionsAtRisk { get; init; }
+
+    /// <summary>The number of partitions that would then have no replica. Null in the same cases as <c>partitionsAtRisk</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? PartitionsLost { get; init; }
+}

@@ -56,6 +56,12 @@ public sealed record StatsResponse
     /// cluster is healthy only if no member reports a problem above the severity <c>Info</c>.
     /// </summary>
     public IReadOnlyList<ClusterProblem>? Problems { get; init; }
+
+    /// <summary>
+    /// Whether the node can stop, according to the same heartbeats as <c>problems</c>; null if it runs a release before 0.7.0. It is for
+    /// displays. Before stopping a node, ask <c>/admin/ok-to-stop</c>, which sends new heartbeats.
+    /// </summary>
+    public SafetyResponse? Stop { get; init; }
 }
 
 /// <summary>Statistics of a node's local storage.</summary>

@@ -174,6 +174,12 @@ public static class KeyApi
     public const string NotAfterHeader = "X-Dynamo-Not-After";
 
     /// <summary>
+    /// The request header with the longest time, in whole milliseconds, that a transaction may wait for its turn before it gets
+    /// <see cref="ProblemTypes.Overloaded"/>. It can only shorten the node's own limit. Releases before 0.7.0 ignore the header.
+    /// </summary>
+    public const string MaxWaitHeader = "X-Dynamo-Max-Wait-Ms";
+
+    /// <summary>
     /// The response header with the cluster time in milliseconds since 1970, or <see cref="ClusterTimeUnknown"/>. A node sends it, on any
     /// route, if the request has the same header with the value <see cref="ClusterTimeQuery"/>. Releases before 0.5.0 never send it.
     /// </summary>

@@ -16,7 +16,10 @@ public abstract record KeyOutcomeResponse : KeyStateResponse
     /// <summary>If the quorum was not reached: the number of responses that were needed.</summary>
     public int? Needed { get; init; }
 
-    /// <summary>If the quorum was not reached: the number of the key's replicas that responded.</summary>
+    /// <summary>
+    /// If the quorum was not reached: the number of the key's replicas that can be reached, if they are too few; otherwise, a lower bound
+    /// of those that responded. It does not say how many have stored a write.
+    /// </summary>
     public int? Answered { get; init; }
 
     /// <summary>If the quorum was not reached: the number of fallback nodes that responded in place of a replica.</summary>
@@ -51,7 +54,7 @@ public sealed record ProblemResponse : KeyOutcomeResponse
     /// <summary>If an operation has rejected its transaction: the operation's position, from 0.</summary>
     public int? Operation { get; init; }
 
-    /// <summary>If an operation has rejected its transaction: the operation's key.</summary>
+    /// <summary>The key of the operation that has rejected its transaction, or the busy key for which it has waited too long.</summary>
     public string? Key { get; init; }
 }
 

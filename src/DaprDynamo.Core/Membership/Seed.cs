@@ -14,6 +14,16 @@ public sealed record Seed(string Name, Uri Address)
     /// </summary>
     public bool MustRespondBeforeBootstrap { get; init; }
 
+    /// <summary>The name of the entry in the seed list. All addresses of a DNS name share it.</summary>
+    public string ListedName => ListedNameOf(Name);
+
+    /// <summary>Removes the resolved address from a seed's name, such as <c>nodes:5081 (10.0.0.1)</c>.</summary>
+    public static string ListedNameOf(string name)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        return name.Split(' ')[0];
+    }
+
     /// <summary>Parses a configured seed: <c>http://host:port</c>, <c>id=http://host:port</c>, or with Dapr only the app ID.</summary>
     /// <returns>False if the text has none of these forms or is null, which a list in a settings file may contain.</returns>
     public static bool TryParse(string? text, [NotNullWhen(true)] out Seed? seed)

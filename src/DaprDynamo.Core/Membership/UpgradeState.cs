@@ -2,30 +2,30 @@ namespace DaprDynamo.Core.Membership;
 
 /// <summary>
 /// The messages and stored formats that a member supports. The numbers are stored and sent to peers, so they must never change. Releases
-/// before 0.5.0 announce numbers from 0 to 9.
+/// before 0.6.0 announce numbers from 0 to 12.
 /// </summary>
 public enum Feature
 {
     /// <summary>The member has announced no feature, as in release 0.1.0.</summary>
     None = 0,
 
-    /// <summary>The member runs release 0.5.0, and its operator keeps the upgrade to that release from becoming final.</summary>
-    Release5Held = 10,
-
-    /// <summary>The member runs release 0.5.0, and still uses the protocols of 0.4.0.</summary>
-    Release5Staged = 11,
-
-    /// <summary>The member runs release 0.5.0, and its upgrade to that release is final.</summary>
-    Release5 = 12,
-
-    /// <summary>The member runs release 0.6.0, and its operator keeps the upgrade from becoming final.</summary>
+    /// <summary>The member runs release 0.6.0, and its operator keeps the upgrade to that release from becoming final.</summary>
     Release6Held = 13,
 
-    /// <summary>The member runs release 0.6.0, and release 0.5.0 can still open its data.</summary>
+    /// <summary>The member runs release 0.6.0, and still uses the protocols of 0.5.0.</summary>
     Release6Staged = 14,
 
-    /// <summary>Release 0.5.0 can no longer open the member's data, so the member may receive and store the formats of 0.6.0.</summary>
+    /// <summary>The member runs release 0.6.0, and its upgrade to that release is final.</summary>
     Release6 = 15,
+
+    /// <summary>The member runs release 0.7.0, and its operator keeps the upgrade from becoming final.</summary>
+    Release7Held = 16,
+
+    /// <summary>The member runs release 0.7.0, and release 0.6.0 can still open its data.</summary>
+    Release7Staged = 17,
+
+    /// <summary>Release 0.6.0 can no longer open the member's data, so the member may receive and store the formats of 0.7.0.</summary>
+    Release7 = 18,
 }
 
 /// <summary>
@@ -45,31 +45,31 @@ public enum Feature
 public readonly record struct UpgradeState(bool IsFinal, Feature OldestFeature, Feature CommonFeature)
 {
     /// <summary>The release that introduced the newest <see cref="Feature"/>.</summary>
-    public const string CurrentRelease = "0.6.0";
+    public const string CurrentRelease = "0.7.0";
 
     /// <summary>The only other release that can run in one cluster with this one.</summary>
-    public const string PreviousRelease = "0.5.0";
+    public const string PreviousRelease = "0.6.0";
 
     /// <summary>Whether every member runs this release, and none holds the upgrade.</summary>
-    public bool MayBecomeFinal => OldestFeature >= Feature.Release6Staged;
+    public bool MayBecomeFinal => OldestFeature >= Feature.Release7Staged;
 
     /// <summary>Computes the state from all member records, including those of members that have left.</summary>
     public static UpgradeState Of(IReadOnlyCollection<MemberRecord> records)
     {
-        var isFinal = records.Any(static record => record.NewestSupportedFeature >= Feature.Release6);
+        var isFinal = records.Any(static record => record.NewestSupportedFeature >= Feature.Release7);
         var features = records.Where(static record => record.IsInCluster).Select(static record => record.NewestSupportedFeature).ToList();
         var compatible = features.Where(feature => feature >= OldestCompatibleFeature(isFinal));
         return new(isFinal, features.DefaultIfEmpty().Min(), compatible.DefaultIfEmpty().Min());
     }
 
     /// <summary>Returns whether a member's record shows that it has not completed the upgrade to the previous release.</summary>
-    public static bool PredatesPreviousRelease(MemberRecord member) => member is { NewestSupportedFeature: < Feature.Release5 };
+    public static bool PredatesPreviousRelease(MemberRecord member) => member is { NewestSupportedFeature: < Feature.Release6 };
 
     /// <summary>Returns whether a member's record shows this release or a later one.</summary>
-    public static bool IsUpgraded(MemberRecord member) => member is { NewestSupportedFeature: >= Feature.Release6Held };
+    public static bool IsUpgraded(MemberRecord member) => member is { NewestSupportedFeature: >= Feature.Release7Held };
 
     /// <summary>Returns whether a member's record shows that it runs this release, and holds the upgrade.</summary>
-    public static bool IsHeldBy(MemberRecord member) => member is { NewestSupportedFeature: Feature.Release6Held };
+    public static bool IsHeldBy(MemberRecord member) => member is { NewestSupportedFeature: Feature.Release7Held };
 
     /// <summary>Returns whether this release exchanges data with a member. Any other member counts as down until it is upgraded.</summary>
     public bool IsCompatible(MemberRecord member) => member?.NewestSupportedFeature >= OldestCompatibleFeature(IsFinal);
@@ -78,10 +78,10 @@ public readonly record struct UpgradeState(bool IsFinal, Feature OldestFeature, 
     /// <param name="isHeld">Whether the node is configured to hold the upgrade. That cannot undo a final upgrade.</param>
     public Feature FeatureToAnnounce(bool isHeld) => (IsFinal, isHeld) switch
     {
-        (true, _) => Feature.Release6,
-        (false, true) => Feature.Release6Held,
-        (false, false) => Feature.Release6Staged,
+        (true, _) => Feature.Release7,
+        (false, true) => Feature.Release7Held,
+        (false, false) => Feature.Release7Staged,
     };
 
-    private static Feature OldestCompatibleFeature(bool isFinal) => isFinal ? Feature.Release6Held : Feature.Release5;
+    private static Feature OldestCompatibleFeature(bool isFinal) => isFinal ? Feature.Release7Held : Feature.Release6;
 }

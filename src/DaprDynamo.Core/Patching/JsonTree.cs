@@ -16,7 +16,7 @@ internal sealed class JsonTree(ReadOnlyMemory<byte> text, PatchBudget budget)
     private static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = Patch.MaxValueDepth };
 
     // Null until the array or object is opened. A removed member stays in the list, without a value.
-    private List<JsonTree>? _elements;
+    private ElementList? _elements;
     private List<Member>? _members;
     private Dictionary<string, Member>? _membersByName;
 
@@ -29,7 +29,7 @@ internal sealed class JsonTree(ReadOnlyMemory<byte> text, PatchBudget budget)
     internal bool IsNumber => (char)text.Span[0] is '-' or (>= '0' and <= '9');
 
     /// <summary>The elements of an array, which the caller may change.</summary>
-    internal List<JsonTree> Elements => _elements ??= ReadElements();
+    internal ElementList Elements => _elements ??= ReadElements();
 
     /// <summary>The members of an object, in their order.</summary>
     internal IReadOnlyList<Member> Members => MemberList;
@@ -53,8 +53,7 @@ internal sealed class JsonTree(ReadOnlyMemory<byte> text, PatchBudget budget)
     }
 
     /// <summary>Returns the member of an object, or the element of an array, that a segment of a pointer names; null for none.</summary>
-    internal JsonTree? Find(string segment) =>
-        IsObject ? FindMember(segment)?.Value : Elements.ElementAtOrDefault(JsonPointer.ParseIndex(segment) ?? -1);
+    internal JsonTree? Find(string segment) => IsObject ? FindMember(segment)?.Value : FindElement(segment);
 
     /// <summary>Replaces the value of a member in its place, or appends a new member.</summary>
     /// <param name="nameText">The escaped name, if the caller has it.</param>
@@ -76,7 +75,7 @@ internal sealed class JsonTree(ReadOnlyMemory<byte> text, PatchBudget budget)
     internal int MeasureSizeBytes()
     {
         // Each child is preceded by one byte: the opening bracket, or a comma.
-        var childrenSizeBytes = _elements?.Sum(static element => 1 + element.MeasureSizeBytes())
+        var childrenSizeBytes = _elements?.Chunks.Sum(static chunk => chunk.Sum(static element => 1 + element.MeasureSizeBytes()))
             ?? _members?.Sum(static member => member.Value is { } value ? 4 + member.NameText.Length + value.MeasureSizeBytes() : 0);
         return childrenSizeBytes is { } sizeBytes ? Math.Max(sizeBytes, 1) + 1 : text.Length;
     }
@@ -110,11 +109,14 @@ internal sealed class JsonTree(ReadOnlyMemory<byte> text, PatchBudget budget)
 
         Write(ref to, text.Span[..1]);
         var separator = ""u8;
-        foreach (var element in _elements ?? [])
+        foreach (var chunk in _elements?.Chunks ?? [])
         {
-            Write(ref to, separator);
-            element.WriteTo(ref to);
-            separator = ","u8;
+            foreach (var element in chunk)
+            {
+                Write(ref to, separator);
+                element.WriteTo(ref to);
+                separator = ","u8;
+            }
         }
 
         foreach (var member in _members ?? [])
@@ -132,6 +134,9 @@ internal sealed class JsonTree(ReadOnlyMemory<byte> text, PatchBudget budget)
 
         Write(ref to, text.Span[^1..]);
     }
+
+    private JsonTree? FindElement(string segment) =>
+        JsonPointer.ParseIndex(segment) is { } index && index < Elements.Count ? Elements[index] : null;
 
     private Member? FindMember(string name)
     {
@@ -151,9 +156,9 @@ internal sealed class JsonTree(ReadOnlyMemory<byte> text, PatchBudget budget)
         return byName;
     }
 
-    private List<JsonTree> ReadElements()
+    private ElementList ReadElements()
     {
-        List<JsonTree> elements = [];
+        var elements = new ElementList(budget);
         var reader = Open();
         for (reader.Read(); reader.TokenType != JsonTokenType.EndArray; reader.Read())
         {

@@ -46,6 +46,7 @@ public sealed record Patch
     /// <summary>The expiry if the patch creates the key, in milliseconds since 1970; 0 for that of the write.</summary>
     public long InitialExpiresAtMs { get; init; }
 
+    /// <summary>The limit of the result, in bytes of JSON or, for a data URL, of binary data.</summary>
     public int MaxResultSizeBytes { get; init; } = 1024 * 1024;
 
     public int IncrementCount => Operations.Count(static operation => operation.Verb == PatchVerb.Increment);

@@ -12,8 +12,20 @@ public sealed class PatchBudget(long inputSizeBytes)
     private const int PassesOverInput = 32;
 
     private readonly long _limitBytes = Math.Min(BaseSizeBytes + (PassesOverInput * inputSizeBytes), MaxSizeBytes);
+    private (ReadOnlyMemory<byte> Json, JsonTree? Tree) _lastResult;
 
-    internal long SpentBytes { get; private set; }
+    internal long SpentBytes { get; set; }
+
+    /// <summary>Keeps a patch's result parsed, so that the key's next patch does not pay for parsing it again.</summary>
+    internal void KeepTree(ReadOnlyMemory<byte> json, JsonTree tree) => _lastResult = (json, tree);
+
+    /// <summary>Returns a tree of a value, which the caller may change.</summary>
+    internal JsonTree TakeTree(ReadOnlyMemory<byte> json)
+    {
+        var kept = _lastResult.Json.Equals(json) ? _lastResult.Tree : null;
+        _lastResult = default;
+        return kept ?? new(json, this);
+    }
 
     /// <summary>Call it before doing the work.</summary>
     /// <exception cref="PatchAbortedException">The budget is used up.</exception>

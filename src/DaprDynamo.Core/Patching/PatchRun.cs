@@ -13,7 +13,7 @@ internal sealed class PatchRun(Patch patch, ReadOnlyMemory<byte> original, Patch
     private static readonly JsonDocumentOptions DocumentOptions = new() { MaxDepth = Patch.MaxValueDepth };
 
     private readonly List<string> _incremented = [];
-    private JsonTree? _root = original.IsEmpty ? null : new(original, budget);
+    private JsonTree? _root = original.IsEmpty ? null : budget.TakeTree(original);
     private int _operationNumber;
     private int _copiedSizeBytes;
 
@@ -28,8 +28,7 @@ internal sealed class PatchRun(Patch patch, ReadOnlyMemory<byte> original, Patch
             {
                 (not PatchFailure.None, _) => (new(failure, _operationNumber), default),
                 (_, null) => (new(PatchFailure.MissingPath), default),
-                (_, var root) when root.MeasureSizeBytes() > patch.MaxResultSizeBytes => (new(PatchFailure.TooLarge), default),
-                (_, var root) => (PatchOutcome.Of(_incremented), root.ToJson()),
+                (_, var root) => Serialize(root),
             };
         }
         catch (PatchAbortedException aborted)
@@ -52,6 +51,23 @@ internal sealed class PatchRun(Patch patch, ReadOnlyMemory<byte> original, Patch
             // An exponent does not fit in 32 bits.
             return PatchFailure.TooManyDigits;
         }
+    }
+
+    private (PatchOutcome Outcome, ReadOnlyMemory<byte> Value) Serialize(JsonTree root)
+    {
+        if (root.MeasureSizeBytes() > ResultSize.MaxJsonSizeBytesFor(patch.MaxResultSizeBytes))
+        {
+            return (new(PatchFailure.TooLarge), default);
+        }
+
+        var json = root.ToJson();
+        if (!ResultSize.IsWithinLimit(json.Span, patch.MaxResultSizeBytes))
+        {
+            return (new(PatchFailure.TooLarge), default);
+        }
+
+        budget.KeepTree(json, root);
+        return (PatchOutcome.Of(_incremented), json);
     }
 
     /// <summary>RFC 7396, section 2. The result is no deeper than the deeper of its inputs.</summary>
@@ -160,7 +176,7 @@ internal sealed class PatchRun(Patch patch, ReadOnlyMemory<byte> original, Patch
         }
     }
 
-    private static PatchFailure PutElement(List<JsonTree> elements, string segment, JsonTree value, bool inserts)
+    private static PatchFailure PutElement(ElementList elements, string segment, JsonTree value, bool inserts)
     {
         switch (segment == EndOfArray ? elements.Count : JsonPointer.ParseIndex(segment))
         {

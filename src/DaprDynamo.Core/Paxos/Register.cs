@@ -34,6 +34,10 @@ public sealed record Register
     public bool HasUnfinishedBallot =>
         Accepted is not null || (PromisedBallot > LastCommittedProposalId.Ballot && !PromisedBallot.HasMaxProposerId);
 
+    /// <summary>Whether no proposer has used the key here, or none since its earlier register was deleted.</summary>
+    public bool IsUnused => (PromisedBallot == Ballot.None || PromisedBallot.HasMaxProposerId)
+        && LastCommittedProposalId == ProposalId.None && Accepted is null;
+
     /// <summary>
     /// Returns the Paxos acceptor state (register) to assume for a key that has none on disk. This node may have deleted an earlier
     /// register of the key, so the result rejects every ballot up to the highest one that any deleted register had promised.

@@ -28,8 +28,10 @@ public readonly record struct KeyEffect(DottedVersionVectorSet Record, Dot? Writ
     /// <param name="current">The key's record, without expired values.</param>
     /// <param name="dot">An unused dot.</param>
     /// <param name="fillsCounterGaps">Whether the new context may cover all lower counters of the dot's actor.</param>
+    /// <param name="cache">Belongs to the only operation; null if there may be several.</param>
     public static KeyEffect Of(
-        ReadOnlySpan<TransactionOperation> operations, DottedVersionVectorSet current, Dot dot, bool fillsCounterGaps)
+        ReadOnlySpan<TransactionOperation> operations, DottedVersionVectorSet current, Dot dot, bool fillsCounterGaps,
+        PatchCache? cache = null)
     {
         ArgumentNullException.ThrowIfNull(current);
         var record = current;
@@ -46,7 +48,7 @@ public readonly record struct KeyEffect(DottedVersionVectorSet Record, Dot? Writ
             if (operation.Patch is { } patch)
             {
                 budget ??= CreateBudget(operations, current);
-                (var outcome, value) = Apply(patch, record, budget);
+                (var outcome, value) = Apply(patch, record, budget, cache);
                 if (outcome.IsFailure)
                 {
                     return new(current, Write: null, operation.Number) { Patch = outcome, PatchWorkBytes = budget.SpentBytes };
@@ -105,8 +107,17 @@ public readonly record struct KeyEffect(DottedVersionVectorSet Record, Dot? Writ
         _ => write.ExpiresAtMs,
     };
 
-    private static (PatchOutcome, ReadOnlyMemory<byte>) Apply(Patch patch, DottedVersionVectorSet record, PatchBudget budget) =>
-        record.Values.Count() > 1 ? (new(PatchFailure.Siblings), default) : patch.ApplyTo(record.Values.FirstOrDefault(), budget);
+    private static (PatchOutcome, ReadOnlyMemory<byte>) Apply(
+        Patch patch, DottedVersionVectorSet record, PatchBudget budget, PatchCache? cache)
+    {
+        if (record.Values.Count() > 1)
+        {
+            return (new(PatchFailure.Siblings), default);
+        }
+
+        var value = record.Values.FirstOrDefault();
+        return cache?.Apply(patch, value, budget) ?? patch.ApplyTo(value, budget);
+    }
 
     private static PatchBudget CreateBudget(ReadOnlySpan<TransactionOperation> operations, DottedVersionVectorSet current)
     {

@@ -20,6 +20,12 @@ public enum PurgeVerdict
 
     /// <summary>It was selected, but was saved, restarted or purged before it could be removed.</summary>
     Changed,
+
+    /// <summary>A child, or a child's descendant, has not ended.</summary>
+    DescendantNotEnded,
+
+    /// <summary>A descendant is unreadable, or belongs to an application whose instances may be elsewhere.</summary>
+    DescendantUnknown,
 }
 
 /// <summary>Selects the instances that a purge removes.</summary>

@@ -19,19 +19,11 @@ public sealed class WorkflowPurger(IDaprDynamoClient client, PurgeRule rule)
     public async Task<PurgeVerdict> JudgeAsync(WorkflowSummary summary, DateTimeOffset now, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(summary);
-        var verdict = rule.Judge(summary, exceedsLoadLimit: false, now);
-        if (verdict != PurgeVerdict.NotEnded || !rule.SelectsTooLarge)
-        {
-            return verdict;
-        }
-
-        // If the follower measures a later version than the summary's, the removal's condition fails.
-        var instance = new WorkflowFollower(new(_source), summary.Id, maxTextLength: 0);
-        await instance.RefreshAsync(onProgress: null, cancellationToken);
-        return rule.Judge(summary, instance.ExceedsLoadLimit, now);
+        var verdict = await ApplyRuleAsync(summary, now, cancellationToken);
+        return verdict == PurgeVerdict.Remove ? await new DescendantCheck(new(_source)).JudgeAsync(summary, cancellationToken) : verdict;
     }
 
-    /// <summary>Removes an instance if the rule selects it.</summary>
+    /// <summary>Removes an instance if the rule selects it, and its descendants have ended.</summary>
     public async Task<PurgeVerdict> PurgeAsync(WorkflowSummary summary, DateTimeOffset now, CancellationToken cancellationToken)
     {
         var verdict = await JudgeAsync(summary, now, cancellationToken);
@@ -51,6 +43,20 @@ public sealed class WorkflowPurger(IDaprDynamoClient client, PurgeRule rule)
         {
             await StaleEntries.FinishPurgeAsync(client, id, etag, cancellationToken);
         }
+    }
+
+    private async Task<PurgeVerdict> ApplyRuleAsync(WorkflowSummary summary, DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        var verdict = rule.Judge(summary, exceedsLoadLimit: false, now);
+        if (verdict != PurgeVerdict.NotEnded || !rule.SelectsTooLarge)
+        {
+            return verdict;
+        }
+
+        // If the follower measures a later version than the summary's, the removal's condition fails.
+        var instance = new WorkflowFollower(new(_source), summary.Id, maxTextLength: 0);
+        await instance.RefreshAsync(onProgress: null, cancellationToken);
+        return rule.Judge(summary, instance.ExceedsLoadLimit, now);
     }
 
     private async Task<PurgeVerdict> RemoveAsync(WorkflowId id, string etag, CancellationToken cancellationToken)

@@ -54,8 +54,8 @@ public static class KeyApiDescription
         With `If-Match` or `If-None-Match`, the write is a linearizable compare-and-swap: of several clients that send the same `ETag`,
         at most one succeeds. A conditional write replaces all values, needs no clock, and requires a majority of the key's replicas.
 
-        If a key is a lock, a counter or a unique name, make every write to it conditional. A concurrent unconditional write would add
-        a second value (a sibling).
+        A concurrent `POST` or `PUT` without a condition or `overwrite=true` adds a second value (a sibling). A `DELETE` without a clock
+        is ordered with conditional writes and patches while a majority is healthy, and otherwise uses any nodes that it reaches.
         """;
 
     private static readonly ApiResponse[] KeyRangeErrorResponses =
@@ -199,6 +199,7 @@ public static class KeyApiDescription
             Description = """
                 A patch is one linearizable write: all of it applies, or none. `increment` adds `value` to a number, exactly and with up to
                 38 digits, and a missing member counts as 0. Send an `Idempotency-Key`, so that a retry cannot apply the patch twice.
+                Without one, the cluster stores no receipt, which suits a rate limiter. A rejection has the key's `expiresAt`.
                 """,
             Parameters = [.. OptionParameters.Of(KeyEndpoint.Patch)],
             Body = ApiSchemas.JsonPatch,

@@ -1,6 +1,9 @@
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Text;
 using DaprDynamo.Core.Ring;
+using static DaprDynamo.Contracts.Admin.ClusterProblemKinds;
+using static DaprDynamo.Contracts.Admin.ProblemSeverity;
+using static DaprDynamo.HttpApi.Health.ProblemFactory;
 using static DaprDynamo.HttpApi.Health.ProblemText;
 
 namespace DaprDynamo.HttpApi.Health;
@@ -8,7 +11,7 @@ namespace DaprDynamo.HttpApi.Health;
 /// <summary>Finds the requests that fail because of the members' state. <see cref="MemberRules"/> names those members.</summary>
 internal static class AvailabilityRules
 {
-    private const string RestoreMembers = "Start or repair the members that have problems; 'daprdynamo members' shows them.";
+    private static readonly RemedyStep RestoreMembers = Run("Start or repair the members that have problems; {0} shows them.", "members");
 
     /// <summary>Finds the requests that fail although there is no outage.</summary>
     internal static IEnumerable<ClusterProblem> ListRisks(ClusterFacts facts)
@@ -17,38 +20,27 @@ internal static class AvailabilityRules
         return problems.OfType<ClusterProblem>();
     }
 
-    internal static ClusterProblem? FindOutage(ClusterFacts facts) => FindNotServing(facts) ?? FindLostQuorums(facts);
-
-    /// <summary>Returns whether a member is not ready although no ring change of its own explains that.</summary>
-    internal static bool IsUnexpectedlyNotReady(MemberResponse member) =>
-        member is { IsReady: false, State: MemberState.Ready, Phase: ChangePhase.None };
-
-    private static bool CanRead(MemberResponse member) =>
-        member is { IsRemoved: false, State: not MemberState.Left, Health: MemberHealth.Up }
-        && member.Disk is not (MemberDisk.Stalled or MemberDisk.Failing);
-
-    private static bool CanWrite(MemberResponse member) => CanRead(member) && member.Disk != MemberDisk.Full;
-
-    private static HashSet<string> SelectIds(ClusterFacts facts, Func<MemberResponse, bool> isSelected) =>
-        facts.Members.Members.Where(isSelected).Select(member => member.NodeId).ToHashSet(StringComparer.Ordinal);
-
-    private static ClusterProblem? FindNotServing(ClusterFacts facts) => facts.Members.Trouble is not { } trouble ? null : new()
+    internal static ClusterProblem? FindOutage(ClusterFacts facts)
     {
-        Kind = ClusterProblemKinds.NotServing,
-        Severity = ProblemSeverity.Outage,
-        NodeId = facts.NodeId,
-        Title = "Not serving clients",
-        Detail = trouble,
-        Impact = "All requests to such a node fail.",
-        Remedy = "If the node is not just starting, start the other members, and read its log.",
-    };
+        // A node that lacks only the space for writes is still ready.
+        var isUnready = facts.Members.Trouble is not null || facts.Members.Members.Any(self => self is { IsSelf: true, IsReady: false });
+        var outage = FindNotServing(facts) ?? FindLostQuorums(facts);
+        return outage is not null && isUnready ? outage with { Condition = MemberCondition.NotReady } : outage;
+    }
+
+    private static HashSet<string> SelectIds(ClusterFacts facts, Func<MemberCondition, bool> isSelected) =>
+        [.. facts.Members.Members.Where(member => isSelected(MemberConditions.Of(member))).Select(member => member.NodeId)];
+
+    private static ClusterProblem? FindNotServing(ClusterFacts facts) => facts.Members.Trouble is not { } trouble ? null : Create(
+        NotServing, Outage, facts.NodeId, "Not serving clients", detail: trouble, impact: "All requests to such a node fail.",
+        [new("If the node is not just starting, start the other members, and read its log.")]);
 
     /// <summary>Finds out whether too few members work for any quorum, even with fallbacks.</summary>
     private static ClusterProblem? FindLostQuorums(ClusterFacts facts)
     {
         var ownerIds = facts.Ring.Members.Where(member => member.ReplicaPartitions > 0).Select(member => member.NodeId).ToList();
-        var readerCount = SelectIds(facts, CanRead).Count(ownerIds.Contains);
-        var writerCount = SelectIds(facts, CanWrite).Count(ownerIds.Contains);
+        var readerCount = SelectIds(facts, MemberConditions.CanRead).Count(ownerIds.Contains);
+        var writerCount = SelectIds(facts, MemberConditions.CanWrite).Count(ownerIds.Contains);
         var readQuorum = Math.Min(facts.Ring.ReadQuorum, ownerIds.Count);
         var writeQuorum = Math.Min(facts.Ring.WriteQuorum, ownerIds.Count);
         return (readerCount < readQuorum, writerCount < writeQuorum) switch
@@ -56,41 +48,33 @@ internal static class AvailabilityRules
             (true, true) => Describe("Reads and writes fail", "read", readQuorum, readerCount),
             (true, false) => Describe("Reads fail", "read", readQuorum, readerCount),
             (false, true) when readerCount < writeQuorum => Describe("Writes fail", "write", writeQuorum, writerCount),
-            (false, true) => Describe("Writes fail for lack of space", "write", writeQuorum, writerCount) with
+            (false, true) => Describe("Writes fail for lack of space", "write", writeQuorum, writerCount)
+                .WithSteps([new("Free space on the members whose disk is full, and start any that are down.")]) with
             {
                 Impact = "Reads and deletes work, but overwrites, conditional writes and transactions fail. "
                     + "Other writes succeed only while they fit into the last free space.",
-                Remedy = "Free space on the members whose disk is full, and start any that are down.",
             },
             _ => null,
         };
 
-        ClusterProblem Describe(string title, string request, int quorum, int count) => new()
-        {
-            Kind = ClusterProblemKinds.NoQuorum,
-            Severity = ProblemSeverity.Outage,
-            NodeId = facts.NodeId,
-            Title = title,
-            Detail = $"A {request} needs {CountText.Of(quorum, "node")}, but {count} of {ownerIds.Count} can serve it.",
-            Impact = "All keys are affected.",
-            Remedy = RestoreMembers,
-        };
+        ClusterProblem Describe(string title, string request, int quorum, int count) => Create(
+            NoQuorum, Outage, facts.NodeId, title,
+            detail: $"A {request} needs {CountText.Of(quorum, "node")}, but {count} of {ownerIds.Count} can serve it.",
+            impact: "All keys are affected.",
+            [RestoreMembers]);
     }
 
     private static ClusterProblem? FindTooFewCopies(ClusterFacts facts)
     {
-        var readyIds = SelectIds(facts, member => CanWrite(member) && !IsUnexpectedlyNotReady(member));
+        var readyIds = SelectIds(facts, MemberConditions.CanWrite);
+        readyIds.ExceptWith(facts.Members.Members.Where(MemberConditions.IsCatchingUp).Select(member => member.NodeId));
         var quorum = Math.Max(facts.Ring.ReadQuorum, facts.Ring.WriteQuorum);
         var count = FindPartitions(facts, readyIds, facts.Ring.PreferenceLists, replicaCount => Math.Min(replicaCount, quorum)).Count();
-        return count == 0 ? null : new()
-        {
-            Kind = ClusterProblemKinds.TooFewCopies,
-            Severity = ProblemSeverity.Critical,
-            Title = "Too few copies are available",
-            Detail = $"{Partitions(count, facts.Ring)} have fewer than a quorum.",
-            Impact = "Reads may fail or miss writes. Other nodes act as fallbacks, unless Dynamo:SloppyQuorum is false.",
-            Remedy = RestoreMembers,
-        };
+        return count == 0 ? null : Create(
+            TooFewCopies, Critical, nodeId: null, "Too few copies are available",
+            detail: $"{Partitions(count, facts.Ring)} have fewer than a quorum.",
+            impact: "Reads may fail or miss writes. Other nodes act as fallbacks, unless Dynamo:SloppyQuorum is false.",
+            [RestoreMembers]);
     }
 
     /// <summary>
@@ -101,20 +85,16 @@ internal static class AvailabilityRules
     private static ClusterProblem? FindMissingMajorities(ClusterFacts facts)
     {
         var ring = facts.Ring;
-        var writerIds = SelectIds(facts, CanWrite);
+        var writerIds = SelectIds(facts, MemberConditions.CanWrite);
         var count = FindBlocked(ring.PreferenceLists).Union(FindBlocked(ring.PreferenceListsAfter ?? [])).Count();
         var need = ring.WriteQuorum > Majority.Of(ring.Replicas)
             ? CountText.Of(ring.WriteQuorum, "working replica")
             : "a majority of replicas";
-        return count == 0 ? null : new()
-        {
-            Kind = ClusterProblemKinds.NoMajority,
-            Severity = ProblemSeverity.Critical,
-            Title = "Conditional writes are unavailable",
-            Detail = $"{Partitions(count, ring)} lack {need}.",
-            Impact = "Transactions, overwrites and strong reads of their keys fail too.",
-            Remedy = RestoreMembers,
-        };
+        return count == 0 ? null : Create(
+            NoMajority, Critical, nodeId: null, "Conditional writes are unavailable",
+            detail: $"{Partitions(count, ring)} lack {need}.",
+            impact: "Transactions, overwrites and strong reads of their keys fail too.",
+            [RestoreMembers]);
 
         IEnumerable<int> FindBlocked(IReadOnlyList<IReadOnlyList<string>> lists) => FindPartitions(facts, writerIds, lists, Majority.Of)
             .Concat(ring.WriteQuorum > Majority.Of(ring.Replicas) ? FindBelowWriteQuorum(lists) : []);
@@ -129,9 +109,9 @@ internal static class AvailabilityRules
         ClusterFacts facts, HashSet<string> nodeIds, IReadOnlyList<IReadOnlyList<string>> lists, Func<int, int> neededOf)
     {
         // Heartbeats carry only the number of a peer's incomplete copies. Unless that is all of them, the peer must report them itself.
-        var emptyIds = SelectIds(facts, member => member.IncompleteCopies is { } copies
+        var empty = facts.Members.Members.Where(member => member.IncompleteCopies is { } copies
             && facts.Ring.Members.Any(owner => owner.NodeId == member.NodeId && copies.Partitions >= owner.ReplicaPartitions));
-        var usableIds = nodeIds.Except(emptyIds).ToHashSet(StringComparer.Ordinal);
+        var usableIds = nodeIds.Except(empty.Select(member => member.NodeId)).ToHashSet(StringComparer.Ordinal);
         var incomplete = facts.IncompletePartitions.ToHashSet();
         var isIntact = incomplete.Count == 0 && facts.Ring.Members.All(member => usableIds.Contains(member.NodeId));
         return isIntact ? [] : Enumerable.Range(0, lists.Count).Where(partition => lists[partition].Count > 0
@@ -141,14 +121,8 @@ internal static class AvailabilityRules
             usableIds.Contains(nodeId) && !(nodeId == facts.NodeId && incomplete.Contains(partition));
     }
 
-    private static ClusterProblem? FindUnknownTime(ClusterFacts facts) => facts.IsClusterTimeKnown ? null : new()
-    {
-        Kind = ClusterProblemKinds.ClusterTimeUnknown,
-        Severity = ProblemSeverity.Warning,
-        NodeId = facts.NodeId,
-        Title = "Cluster time unknown",
-        Impact = "Requests for values with a TTL, such as locks, fail there.",
-        Remedy = "Start the members that are down, and synchronize the system clocks. "
-            + "A node learns the time from a majority of members whose clocks agree.",
-    };
+    private static ClusterProblem? FindUnknownTime(ClusterFacts facts) => facts.IsClusterTimeKnown ? null : Create(
+        ClusterTimeUnknown, Warning, facts.NodeId, "Cluster time unknown", detail: null,
+        impact: "Requests for values with a TTL, such as locks, fail there.",
+        [new("Start the members that are down, and synchronize the system clocks. A majority of the clocks must agree.")]);
 }

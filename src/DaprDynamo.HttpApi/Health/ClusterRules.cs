@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.Admin;
+using static DaprDynamo.HttpApi.Health.ProblemFactory;
 
 namespace DaprDynamo.HttpApi.Health;
 
@@ -17,16 +18,23 @@ public static class ClusterRules
     }
 
     /// <summary>Returns the remedy for a member that will not return.</summary>
-    public static string DescribeHowToReplace(string nodeId) =>
-        $"If {nodeId} is permanently lost, start a new node with Dynamo:Replaces={nodeId}, or run 'daprdynamo remove {nodeId}'.";
+    public static IEnumerable<RemedyStep> DescribeHowToReplace(ClusterFacts facts, string nodeId) =>
+    [
+        .. WarnOfLostWrites(facts, nodeId),
+        Run($"If {nodeId} is permanently lost, start a new node with Dynamo:Replaces={nodeId}, or run {{0}}.", $"remove {nodeId}"),
+    ];
 
     /// <summary>Returns the remedy for a disk that is full or nearly so.</summary>
-    public static string DescribeHowToFreeSpace(ClusterFacts facts)
-    {
-        ArgumentNullException.ThrowIfNull(facts);
-        var delay = facts.ReapsEarlyForSpace ? "within about two minutes" : "after Dynamo:TombstoneGraceSeconds";
-        return "Enlarge the volume, or find data to delete with 'daprdynamo du'. Adding nodes helps too. "
-            + "To delete a folder, run 'daprdynamo delete --prefix PREFIX'. Large values free their space within seconds. "
-            + $"Deleting small ones first takes more space, and can fill the disk. That space comes back {delay} if all members are up.";
-    }
+    public static IReadOnlyList<RemedyStep> DescribeHowToFreeSpace(ClusterFacts facts) =>
+    [
+        Run("Enlarge the volume, or find data to delete with {0}.", "du"),
+        new("Adding nodes helps too."),
+        Run("To delete a folder, run {0}. Large values free their space within seconds.", "delete --prefix PREFIX"),
+        new("Deleting small ones first takes more space, and can fill the disk. That space comes back "
+            + $"{(facts.ReapsEarlyForSpace ? "within about two minutes" : "after Dynamo:TombstoneGraceSeconds")} if all members are up."),
+    ];
+
+    /// <summary>Returns the step that precedes any advice to give members up; none if no writes are at risk.</summary>
+    internal static RemedyStep[] WarnOfLostWrites(ClusterFacts facts, string? removedId = null) =>
+        RemovalRisk.Of(facts.Members, facts.Ring, removedId) is { MayLoseWrites: true } risk ? [new(risk.Describe())] : [];
 }

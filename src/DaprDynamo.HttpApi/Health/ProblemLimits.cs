@@ -13,8 +13,9 @@ public static class ProblemLimits
 
     public static bool IsNearLimit(ResourceUsage? usage) => usage is { Limit: > 0 } && usage.Used >= NearLimitShare * usage.Limit;
 
-    public static bool IsDiskNearlyFull(MemberResponse member) => member?.DiskUsedPercent >= 100 * NearLimitShare;
+    public static bool IsDiskNearlyFull(int? usedPercent) => usedPercent >= 100 * NearLimitShare;
 
-    /// <summary>Rounds down, so that a percentage is near its limit only if the exact share is.</summary>
-    public static int PercentOf(double used, double limit) => (int)Math.Clamp(100 * used / limit, 0, 100);
+    /// <summary>Rounds up, as <c>df</c> does. The rules for disks use this figure, so that they agree with what is shown.</summary>
+    public static int DiskPercentOf(double usedBytes, double sizeBytes) =>
+        (int)Math.Clamp(Math.Ceiling(100 * usedBytes / sizeBytes), 0, 100);
 }

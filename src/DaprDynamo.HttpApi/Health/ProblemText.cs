@@ -1,11 +1,10 @@
-using System.Text.RegularExpressions;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Text;
 
 namespace DaprDynamo.HttpApi.Health;
 
 /// <summary>Formats the measurements and nodes in a problem's text.</summary>
-public static partial class ProblemText
+public static class ProblemText
 {
     private const double BytesPerMebibyte = 1024 * 1024;
     private const int MaxListedNodes = 4;
@@ -29,12 +28,6 @@ public static partial class ProblemText
         return namedCount == 0 ? last : $"{string.Join(", ", nodeIds.Take(namedCount))} {conjunction} {last}";
     }
 
-    /// <summary>Splits an impact or a remedy, whose first sentence is the most important one.</summary>
-    public static string[] SplitSentences(string? text) => string.IsNullOrWhiteSpace(text) ? [] : SentenceGap().Split(text.Trim());
-
     internal static string Partitions(int count, RingResponse ring) =>
         FormattableString.Invariant($"{count:N0} of {ring.Partitions:N0} partitions");
-
-    [GeneratedRegex(@"(?<=\.) ")]
-    private static partial Regex SentenceGap();
 }

@@ -27,6 +27,13 @@ public enum ReportFailure
 /// </summary>
 public static class ReportFailures
 {
+    /// <summary>The last step of the remedy for a sidecar that Consul does not list.</summary>
+    public const string LostRegistrationAdvice =
+        "A running node restores a lost Consul registration within 30 seconds; otherwise read its log, and restart the sidecar.";
+
+    internal const string NotInConsulExcerpt = "no healthy services found";
+    internal const string ConsulDownExcerpt = "failed to query healthy consul services";
+
     // Excerpts from the messages of Dapr 1.17, which returns all these errors with status 500.
     private static readonly (string Excerpt, ReportFailure Failure)[] DaprErrors =
     [
@@ -34,8 +41,8 @@ public static class ReportFailures
         ("app is not in a healthy state", ReportFailure.OnlySidecarResponds),
         ("code = Unavailable", ReportFailure.SidecarUnreachable),
         ("code = DeadlineExceeded", ReportFailure.TimedOut),
-        ("no healthy services found", ReportFailure.NotFoundByDapr),
-        ("failed to query healthy consul services", ReportFailure.NotFoundByDapr),
+        (NotInConsulExcerpt, ReportFailure.NotFoundByDapr),
+        (ConsulDownExcerpt, ReportFailure.NotFoundByDapr),
         ("couldn't find service", ReportFailure.NotFoundByDapr),
     ];
 

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.LocalCluster.Output;
 
@@ -71,7 +72,8 @@ internal sealed class ClusterRecovery(ClusterClients cluster)
     ];
 
     private static string? DescribeUnreadySurvivor(RecoveryPlan plan, MembersResponse members) => members.Members
-        .Where(member => plan.Survivors.Contains(member.NodeId) && member.State == MemberState.Ready && !RecoveryPlan.IsServing(member))
+        .Where(member => plan.Survivors.Contains(member.NodeId) && member.State == MemberState.Ready)
+        .Where(member => member is not { Health: MemberHealth.Up, IsReady: not false, IncompleteCopies: null })
         .Select(member => $"{member.NodeId} is not ready yet. {(member.IsSelf ? members.NotReadyReason : null)}".TrimEnd())
         .FirstOrDefault();
 
@@ -111,7 +113,7 @@ internal sealed class ClusterRecovery(ClusterClients cluster)
     /// <exception cref="ToolException">The member is running, or a server that may be the member responds.</exception>
     private async Task<string?> ProbeAsync(MemberResponse member, MembersResponse members, CancellationToken cancellationToken)
     {
-        var isRunning = !RecoveryPlan.IsLost(member);
+        var isRunning = !MemberMajority.IsLost(member);
         try
         {
             if (!isRunning)

@@ -29,16 +29,21 @@ internal sealed class LocalMembershipChanger(ControlClient cluster, Action<strin
     }
 
     /// <summary>Asks a node to leave, and waits until the local cluster has stopped it.</summary>
-    /// <exception cref="ToolException">The local cluster rejected the request or cannot be reached.</exception>
-    internal async Task LeaveAsync(string id, CancellationToken cancellationToken)
+    /// <exception cref="ToolException">The cluster rejected the request or cannot be reached, or the leave was cancelled.</exception>
+    internal async Task LeaveAsync(string id, bool isForced, CancellationToken cancellationToken)
     {
-        await cluster.LeaveAsync(id, cancellationToken);
+        await cluster.LeaveAsync(id, isForced, cancellationToken);
         while (true)
         {
             var nodes = await cluster.ListNodesAsync(cancellationToken);
             if (nodes.Find(node => node.Id == id) is not { } leaving)
             {
                 return;
+            }
+
+            if (leaving is { State: LocalNodeStates.Ready, IsLeaveRequested: false })
+            {
+                throw MembershipChanger.CreateCancelledLeaveError(id);
             }
 
             await ShowProgressAndDelayAsync($"{id} is leaving", leaving, nodes, cancellationToken);

@@ -1,5 +1,7 @@
+using System.Net;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.LocalCluster.Output;
 
@@ -30,31 +32,74 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
         cancellationToken);
 
     /// <summary>Asks a member to transfer its partitions and leave, and waits until it has left.</summary>
-    /// <exception cref="ToolException">There is no such member, or it cannot be reached.</exception>
-    internal async Task LeaveAsync(string nodeId, CancellationToken cancellationToken)
+    /// <exception cref="ToolException">There is no such member, it cannot be reached, or the leave was cancelled.</exception>
+    internal async Task LeaveAsync(string nodeId, bool isForced, CancellationToken cancellationToken)
     {
-        var known = await cluster.Admin.ReadMembersAsync(cluster.Node, cancellationToken);
-        var member = GetMemberOrThrow(known, nodeId);
-        var leaver = cluster.AddressOf(member, known);
-        var isNamed = cluster.Nodes.Contains(leaver);
-        try
-        {
-            await cluster.Admin.LeaveAsync(leaver, cancellationToken);
-        }
-        catch (DaprDynamoUnavailableException failure) when (!isNamed && failure.Outcome == OperationOutcome.NotApplied)
-        {
-            throw new ToolException(
-                $"{failure.Message} The node's advertised address is {member.Address}. If this machine must use a different address to "
-                + "reach the node, pass that address with --address. If the node is dead, use 'remove' instead.",
-                ExitCodes.Unavailable);
-        }
+        var leaver = await SendToMemberAsync(
+            nodeId, address => cluster.Admin.LeaveAsync(address, isForced, cancellationToken), cancellationToken);
 
         // Wait until the member has left. Ask the leaving node before any other, because it reports the state Left only after the other
         // members know that it has left.
         await PollUntilCompleteAsync(
             [leaver, .. cluster.Nodes],
-            members => HasLeft(members, nodeId) ? ChangeStatus.Complete : CreatePendingStatus($"{nodeId} is leaving", members),
+            members => FindMember(members, nodeId) switch
+            {
+                null or { State: MemberState.Left } => ChangeStatus.Complete,
+                { State: MemberState.Ready, IsLeaveRequested: false } => throw CreateCancelledLeaveError(nodeId),
+                _ => CreatePendingStatus($"{nodeId} is leaving", members),
+            },
             cancellationToken);
+    }
+
+    /// <summary>Cancels a member's leave.</summary>
+    /// <exception cref="ToolException">There is no such member, it cannot be reached, or its release cannot cancel a leave.</exception>
+    internal Task CancelLeaveAsync(string nodeId, CancellationToken cancellationToken)
+    {
+        return SendToMemberAsync(nodeId, CancelAsync, cancellationToken);
+
+        async Task CancelAsync(NodeAddress leaver)
+        {
+            try
+            {
+                await cluster.Admin.CancelLeaveAsync(leaver, cancellationToken);
+            }
+            catch (DaprDynamoException failure) when (failure.Status == HttpStatusCode.NotFound)
+            {
+                throw new ToolException($"{nodeId} needs release 0.7.0 to cancel a leave. Upgrade that node, and try again.");
+            }
+        }
+    }
+
+    /// <summary>A waiting command must fail, because the next step of its script erases the node.</summary>
+    internal static ToolException CreateCancelledLeaveError(string nodeId) =>
+        new($"{nodeId} remains a member: its leave was cancelled, or the node restarted while the leave was waiting.");
+
+    /// <summary>Finds out what a removal would cost, without changing anything.</summary>
+    /// <returns>The writes at risk, and a warning if the data will not fit on the remaining members.</returns>
+    /// <exception cref="ToolException">There is no such member.</exception>
+    internal async Task<(RemovalRisk Risk, string? SpaceWarning)> AssessRemovalAsync(string nodeId, CancellationToken cancellationToken)
+    {
+        var members = await cluster.Admin.ReadMembersAsync(cluster.Node, cancellationToken);
+        var member = GetMemberOrThrow(members, nodeId);
+
+        // Count here instead of using the plan's numbers, which a node of release 0.6.0 lacks.
+        var risk = RemovalRisk.Of(members, await cluster.Admin.ReadRingAsync(cluster.Node, key: null, cancellationToken), member.NodeId);
+        return (risk, await FindSpaceWarningAsync(nodeId, cancellationToken));
+    }
+
+    /// <returns>Null unless the data is known not to fit without the member and all others that do not respond.</returns>
+    internal async Task<string?> FindSpaceWarningAsync(string nodeId, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var plan = await cluster.Admin.ReadPlanAsync(cluster.Node, $"remove={Uri.EscapeDataString(nodeId)}", cancellationToken);
+            return plan.SpaceWarning;
+        }
+        catch (DaprDynamoException)
+        {
+            // There is no plan during a ring change, which the removal may have to end. It would only warn, so continue without it.
+            return null;
+        }
     }
 
     /// <summary>Removes a dead member from the ring, and waits until the removal is complete.</summary>
@@ -79,9 +124,9 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
 
     /// <summary>Starts a rebalance, and waits until all its steps are complete.</summary>
     /// <returns>The state of the zones afterwards; null if the node reports none.</returns>
-    internal async Task<ZonesResponse?> RebalanceAsync(CancellationToken cancellationToken)
+    internal async Task<ZonesResponse?> RebalanceAsync(bool isForced, CancellationToken cancellationToken)
     {
-        await cluster.Admin.RebalanceAsync(cluster.Node, cancellationToken);
+        await cluster.Admin.RebalanceAsync(cluster.Node, isForced, cancellationToken);
         while (true)
         {
             await PollUntilCompleteAsync(
@@ -100,10 +145,27 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
         }
     }
 
-    /// <summary>Returns the current member that has this ID.</summary>
-    /// <exception cref="ToolException">There is no such member.</exception>
-    internal async Task<MemberResponse> RequireMemberAsync(string nodeId, CancellationToken cancellationToken) =>
-        GetMemberOrThrow(await cluster.Admin.ReadMembersAsync(cluster.Node, cancellationToken), nodeId);
+    /// <summary>Sends a request that only the member itself can execute.</summary>
+    /// <returns>The member's address.</returns>
+    private async Task<NodeAddress> SendToMemberAsync(string nodeId, Func<NodeAddress, Task> send, CancellationToken cancellationToken)
+    {
+        var known = await cluster.Admin.ReadMembersAsync(cluster.Node, cancellationToken);
+        var member = GetMemberOrThrow(known, nodeId);
+        var address = cluster.AddressOf(member, known);
+        var isNamed = cluster.Nodes.Contains(address);
+        try
+        {
+            await send(address);
+            return address;
+        }
+        catch (DaprDynamoUnavailableException failure) when (!isNamed && failure.Outcome == OperationOutcome.NotApplied)
+        {
+            throw new ToolException(
+                $"{failure.Message} The node's advertised address is {member.Address}. If this machine must use a different address to "
+                + "reach the node, pass that address with --address. If the node is dead, use 'remove' instead.",
+                ExitCodes.Unavailable);
+        }
+    }
 
     private static MemberResponse GetMemberOrThrow(MembersResponse members, string nodeId)
     {

@@ -75,31 +75,29 @@ internal static class MembersCommand
         return table;
     }
 
-    private static string StateOf(MemberResponse member) => member switch
+    private static string StateOf(MemberResponse member)
     {
-        { IsRemoved: true } => "[grey]Removed[/]",
-        { State: MemberState.Left } => "[grey]Left[/]",
-        { Health: MemberHealth.Suspect } => "[red]Not responding[/]",
-        { Disk: MemberDisk.Stalled } => "[red]Disk stalled[/]",
-        { Disk: MemberDisk.Failing } => "[red]Disk failing[/]",
-        { Disk: MemberDisk.Full } => "[red]Disk full[/]",
-        { State: MemberState.Ready, Transfer: null, IsReady: false } => "[yellow]Not ready[/]",
-        { State: MemberState.Ready, Transfer: null } when ProblemLimits.IsDiskNearlyFull(member) => "[yellow]Ready (disk nearly full)[/]",
-        { State: MemberState.Ready, Transfer: null } => "[green]Ready[/]",
-        { Transfer: { } transfer } =>
-            $"[yellow]{member.State}, {transfer.PartitionsDone} of {transfer.PartitionsTotal} partitions copied[/]",
-        _ => $"[yellow]{member.State}[/]",
-    };
+        var condition = MemberConditions.Of(member);
+        var color = condition switch
+        {
+            MemberCondition.Ready => "green",
+            >= MemberCondition.BeingRemoved => "grey",
+            >= MemberCondition.DiskFull => "red",
+            _ => "yellow",
+        };
+        var progress = member.Transfer is { } copy ? $", {copy.PartitionsDone} of {copy.PartitionsTotal} partitions copied" : "";
+        return $"[{color}]{MemberConditions.LabelOf(condition)}{progress}[/]";
+    }
 
     private static Text Cell(string text) => new(PlainText.EscapeControlCharacters(text));
 
     private sealed record MemberLine(
         string Node, string State, bool Answers, string Zone, string Address, bool Removed, bool? Ready, string? Disk, bool? CanRollBack,
-        string? ConfiguredZone, bool? SurvivesZoneLoss, int? DiskUsedPercent)
+        string? ConfiguredZone, bool? SurvivesZoneLoss, int? DiskUsedPercent, string Condition)
     {
         internal static MemberLine Of(MemberResponse member, MembersResponse cluster) => new(
             member.NodeId, member.State.ToString(), member.Health != MemberHealth.Suspect, member.Zone, member.Address.TrimEnd('/'),
             member.IsRemoved, member.IsReady, member.Disk?.ToString(), cluster.Upgrade?.CanRollBack, member.ConfiguredZone,
-            cluster.Zones?.SurvivesZoneLoss, member.DiskUsedPercent);
+            cluster.Zones?.SurvivesZoneLoss, member.DiskUsedPercent, MemberConditions.Of(member).ToString());
     }
 }

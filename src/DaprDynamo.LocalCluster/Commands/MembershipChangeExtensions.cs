@@ -42,7 +42,7 @@ internal static class MembershipChangeExtensions
 }
 
 /// <summary>A completed membership change, as <c>--json</c> prints it.</summary>
-/// <param name="Change">The name of the command.</param>
+/// <param name="Change">The name of the command, or <c>cancel-leave</c>.</param>
 /// <param name="Node">The ID of the node that joined, left or was removed; null for a rebalance.</param>
 /// <param name="Address">The address of a node that was added to the local cluster; otherwise null.</param>
 internal sealed record ChangeReport(string Change, string? Node = null, string? Address = null);

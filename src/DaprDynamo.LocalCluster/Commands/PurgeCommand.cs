@@ -73,6 +73,10 @@ internal sealed class PurgeCommand
         PurgeVerdict.MayBeRunning => "too large to load, but a sidecar may still run it from memory. "
             + $"Repeat the command {WorkflowWording.Of(PurgeRule.MinIdleTime)} after its last event.",
         PurgeVerdict.Changed => "changed during the purge.",
+        PurgeVerdict.DescendantNotEnded => "a descendant has not ended, and a new instance with the same ID could get its result. "
+            + "Wait for it, or terminate it. 'workflows show' lists the children.",
+        PurgeVerdict.DescendantUnknown => "a descendant cannot be checked. It is unreadable, or belongs to another application and "
+            + "was not found here. Use Dapr's own purge, which asks that application.",
         _ => "not matched by --status or --older-than.",
     };
 
@@ -131,8 +135,8 @@ internal sealed class PurgeCommand
     {
         var isNamed = run.ValueOf(_id) is not null;
         var verdicts = Enum.GetValues<PurgeVerdict>()
-            .Where(verdict => isNamed ? verdict != PurgeVerdict.Remove : verdict is PurgeVerdict.Unreadable or PurgeVerdict.Changed)
-            .Where(verdict => purge.CountOf(verdict) > 0)
+            .Where(verdict => isNamed || verdict is not (PurgeVerdict.NotSelected or PurgeVerdict.NotEnded))
+            .Where(verdict => verdict != PurgeVerdict.Remove && purge.CountOf(verdict) > 0)
             .ToList();
         foreach (var verdict in verdicts)
         {

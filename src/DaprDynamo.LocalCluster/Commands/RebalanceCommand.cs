@@ -8,12 +8,14 @@ internal static class RebalanceCommand
 {
     private const string Name = "rebalance";
 
-    internal static Command Create(CommandSet set) =>
-        set.ConfigureAdminApiCommand(new Command(
-            Name, "Applies changed zones, and spreads the data evenly, for example after nodes have left."), isMutating: true, async run =>
+    internal static Command Create(CommandSet set)
+    {
+        var force = new Option<bool>("--force") { Description = "Rebalance even if the data will not fit on its new nodes." };
+        var command = new Command(Name, "Applies changed zones, and spreads the data evenly, for example after nodes have left.") { force };
+        return set.ConfigureAdminApiCommand(command, isMutating: true, async run =>
         {
             using var cluster = await run.ConnectAsync();
-            var zones = await run.ChangeMembersAsync(cluster, changes => changes.RebalanceAsync(run.Stopping));
+            var zones = await run.ChangeMembersAsync(cluster, changes => changes.RebalanceAsync(run.ValueOf(force), run.Stopping));
             var verdict = zones is { Zones.Count: > 1 } ? $" {zones.Summary}" : "";
             await run.PrintAsync(new ChangeReport(Name), $"The cluster is balanced.{verdict}");
             if (zones?.Warning is { } warning)
@@ -23,4 +25,5 @@ internal static class RebalanceCommand
 
             return ExitCodes.Success;
         });
+    }
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.LocalCluster.Changes;
 using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.LocalCluster.Output;
@@ -24,6 +25,12 @@ internal static class RecoverCommand
             {
                 await run.PrintAsync(plan, "All members respond, so there is nothing to recover.");
                 return ExitCodes.Success;
+            }
+
+            var shortage = await new MembershipChanger(cluster, show: static _ => { }).FindSpaceWarningAsync(plan.Lost[0], run.Stopping);
+            if (shortage is not null)
+            {
+                warnings.Add($"{shortage} A recovery cannot be cancelled, so enlarge the volumes first.");
             }
 
             foreach (var line in plan.Describe().Concat(warnings))
@@ -70,7 +77,7 @@ internal static class RecoverCommand
 
     private static IEnumerable<string> DescribeNextSteps(RecoveryPlan plan, RingResponse ring, MembersResponse members)
     {
-        var copies = members.Members.Count(RecoveryPlan.OwnsPartitions);
+        var copies = members.Members.Count(MemberMajority.OwnsPartitions);
         if (copies < ring.Replicas)
         {
             yield return $"Each key has only {copies} of {ring.Replicas} copies. Take a backup now. Then add nodes until "

@@ -22,16 +22,27 @@ internal static class RemoveCommand
         {
             var id = run.ValueOf(node);
             using var cluster = await run.ConnectAsync();
-            await new MembershipChanger(cluster, show: static _ => { }).RequireMemberAsync(id, run.Stopping);
+            var (risk, spaceWarning) = await new MembershipChanger(cluster, show: static _ => { }).AssessRemovalAsync(id, run.Stopping);
+            await run.Terminal.WriteMessageAsync(risk.Describe());
+            if (spaceWarning is not null)
+            {
+                await run.Terminal.WriteMessageAsync(
+                    $"{spaceWarning} A removal cannot be cancelled. Enlarge the volumes, or start a node with Dynamo:Replaces={id}.");
+            }
+
             if (!run.ValueOf(yes))
             {
-                await run.Terminal.ConfirmAsync(
-                    $"Remove {id}? Data stored only on this node will be lost. The node can rejoin only with an empty data folder.");
+                await run.Terminal.ConfirmAsync($"Remove {id}? The node can rejoin only with an empty data folder.");
             }
 
             await run.ChangeMembersAsync(cluster, changes => changes.RemoveAsync(id, run.ValueOf(force), run.Stopping));
-            await run.PrintAsync(new ChangeReport(Name, id), $"{id} was removed.");
+            var report = new RemovalReport(Name, id, Address: null, risk.Partitions, risk.PartitionsAtRisk, risk.PartitionsLost);
+            await run.PrintAsync(report, $"{id} was removed.");
             return ExitCodes.Success;
         });
     }
+
+    /// <summary>The properties of a <see cref="ChangeReport"/>, and the counts that <c>recover</c> prints too.</summary>
+    private sealed record RemovalReport(
+        string Change, string Node, string? Address, int Partitions, int PartitionsAtRisk, int PartitionsLost);
 }

@@ -29,7 +29,7 @@ internal static class StatusCommand
         });
     }
 
-    private static async Task<ClusterStatus> ReadAsync(Invocation run)
+    private static async Task<ClusterAssessment> ReadAsync(Invocation run)
     {
         try
         {
@@ -44,7 +44,7 @@ internal static class StatusCommand
     }
 
     /// <returns>The status; or else why no node could provide it.</returns>
-    private static async Task<(ClusterStatus? Status, List<string> Obstacles)> ReadFromAnyAsync(
+    private static async Task<(ClusterAssessment? Status, List<string> Obstacles)> ReadFromAnyAsync(
         ClusterClients cluster, CancellationToken cancellationToken)
     {
         List<string> obstacles = [];
@@ -64,7 +64,8 @@ internal static class StatusCommand
     }
 
     /// <exception cref="DaprDynamoUnavailableException">The node does not respond, or knows no member.</exception>
-    private static async Task<ClusterStatus> ReadFromAsync(ClusterClients cluster, NodeAddress node, CancellationToken cancellationToken)
+    private static async Task<ClusterAssessment> ReadFromAsync(
+        ClusterClients cluster, NodeAddress node, CancellationToken cancellationToken)
     {
         // Read the members second, so that their health reflects the requests that have just failed.
         var collected = (await cluster.Admin.ReadProblemsAsync(node, cancellationToken)).ByNode;
@@ -79,22 +80,24 @@ internal static class StatusCommand
         // The addressed node counts even if it is no member, so that its own fault is not hidden by the cluster's health.
         var asked = members.Members.Where(member => member is { IsSelf: true } or { IsRemoved: false, State: not MemberState.Left });
         var nodes = await Task.WhenAll(asked.Select(async member => collected.GetValueOrDefault(member.NodeId) is { } problems
-            ? NodeProblems.Of(member.NodeId, problems)
+            ? HealthReport.Of(member.NodeId, problems)
             : await AskAsync(cluster, member, members, cancellationToken)));
-        return ClusterStatus.Of(nodes, members, ring);
+        return ClusterAssessment.Of(nodes, members, ring);
     }
 
     /// <summary>Unlike the portal, the tool knows no member but those that the user named, so their failure proves no outage.</summary>
-    private static ClusterStatus DescribeUnknown(string obstacles) => new(
-        HealthLevel.Unreachable,
-        [
-            new(
-                ClusterStatus.UnreachableKind, ProblemSeverity.Warning, "The cluster's state is unknown", NodeIds: [], obstacles,
-                "Only the given addresses were tried. Any other nodes may be serving normally.",
-                "Check those nodes and the network. To ask others, list them in --address or 'config set address', separated by commas."),
-        ]);
+    private static ClusterAssessment DescribeUnknown(string obstacles) => new(
+    [
+        ProblemFactory.Create(
+            ClusterAssessment.UnreachableKind, ProblemSeverity.Warning, nodeId: null, "The cluster's state is unknown", detail: obstacles,
+            impact: "Only the given addresses were tried. Any other nodes may be serving normally.",
+            [
+                new("Check those nodes and the network."),
+                new("To ask others, list them in --address or 'config set address', separated by commas."),
+            ]),
+    ]);
 
-    private static async Task<NodeProblems> AskAsync(
+    private static async Task<HealthReport> AskAsync(
         ClusterClients cluster, MemberResponse member, MembersResponse members, CancellationToken cancellationToken)
     {
         var nodeId = member.NodeId;
@@ -102,34 +105,35 @@ internal static class StatusCommand
         {
             var stats = await cluster.Admin.ReadStatsAsync(cluster.AddressOf(member, members), cancellationToken);
             return stats.NodeId == nodeId
-                ? NodeProblems.Of(nodeId, stats)
-                : NodeProblems.Unchecked(
+                ? HealthReport.Of(nodeId, stats)
+                : HealthReport.Unchecked(
                     nodeId, $"Expected {nodeId}, but {stats.NodeId} responded.", "Set --address to a node, not to a load balancer.");
         }
         catch (DaprDynamoUnauthorizedException)
         {
-            return NodeProblems.Unchecked(nodeId, $"{nodeId} rejects the token.", "Give all nodes the same Dynamo:ClusterToken.");
+            return HealthReport.Unchecked(nodeId, $"{nodeId} rejects the token.", "Give all nodes the same Dynamo:ClusterToken.");
         }
         catch (Exception failure) when (failure is DaprDynamoException or ToolException && member.Health == MemberHealth.Up)
         {
-            return NodeProblems.Unchecked(
+            return HealthReport.Unchecked(
                 nodeId,
                 $"{nodeId} responds to heartbeats, but its problems could not be read.",
                 "Try again.");
         }
         catch (DaprDynamoException failure)
         {
-            return NodeProblems.Down(nodeId, ReportFailures.Classify(failure, failure.Status, failure.ProblemType), failure.Message);
+            return HealthReport.Down(nodeId, ReportFailures.Classify(failure, failure.Status, failure.ProblemType), failure.Message);
         }
         catch (ToolException)
         {
-            return NodeProblems.Down(nodeId);
+            return HealthReport.Down(nodeId);
         }
     }
 
-    private static async Task PrintAsync(Invocation run, ClusterStatus status)
+    private static async Task PrintAsync(Invocation run, ClusterAssessment status)
     {
-        var lines = run.IsJson ? [JsonOutput.ToSingleLineJson(new Result(status.Level.ToString(), status.Problems))] : Describe(status);
+        var result = new Result(status.Level.ToString(), status.Problems, status.Effect);
+        var lines = run.IsJson ? [JsonOutput.ToSingleLineJson(result)] : Describe(status);
         try
         {
             await run.Terminal.Out.WriteLineAsync(string.Join(Environment.NewLine, lines.Select(PlainText.EscapeControlCharacters)));
@@ -140,9 +144,14 @@ internal static class StatusCommand
         }
     }
 
-    private static IEnumerable<string> Describe(ClusterStatus status)
+    private static IEnumerable<string> Describe(ClusterAssessment status)
     {
         yield return HealthLevels.LabelOf(status.Level);
+        if (status.Effect is { } effect)
+        {
+            yield return $"{effect}.";
+        }
+
         foreach (var problem in status.Problems)
         {
             yield return "";
@@ -157,5 +166,5 @@ internal static class StatusCommand
         }
     }
 
-    private sealed record Result(string Health, IReadOnlyList<MergedProblem> Problems);
+    private sealed record Result(string Health, IReadOnlyList<MergedProblem> Problems, string? Effect);
 }

@@ -28,9 +28,10 @@ internal sealed class ControlClient(int port) : IDisposable
 
     /// <summary>Asks a node to leave the cluster.</summary>
     /// <exception cref="ToolException">The local cluster rejected the request or does not respond.</exception>
-    internal async Task LeaveAsync(string id, CancellationToken cancellationToken)
+    internal async Task LeaveAsync(string id, bool isForced, CancellationToken cancellationToken)
     {
-        using var response = await SendAsync(HttpMethod.Delete, $"{ControlEndpoints.Path}/{Uri.EscapeDataString(id)}", cancellationToken);
+        var path = $"{ControlEndpoints.Path}/{Uri.EscapeDataString(id)}{(isForced ? "?force=true" : "")}";
+        using var response = await SendAsync(HttpMethod.Delete, path, cancellationToken);
     }
 
     public void Dispose() => _http.Dispose();

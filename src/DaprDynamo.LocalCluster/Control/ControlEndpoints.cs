@@ -9,7 +9,7 @@ namespace DaprDynamo.LocalCluster.Control;
 
 /// <summary>
 /// The local cluster's control API, served on the portal's port: <c>GET /local/nodes</c>, <c>POST /local/nodes?zone=</c> and <c>DELETE
-/// /local/nodes/{id}</c>. It listens on loopback only.
+/// /local/nodes/{id}?force=</c>. It listens on loopback only.
 /// </summary>
 internal static class ControlEndpoints
 {
@@ -28,9 +28,10 @@ internal static class ControlEndpoints
             ({ } node, _) => Results.Json(new NodeReport(node, null).ToResponse(), statusCode: StatusCodes.Status202Accepted),
             var (_, rejection) => ToProblem(rejection!),
         }).DisableAntiforgery();
-        control.MapDelete("/{id}", async (string id) => await nodes.LeaveAsync(id, CancellationToken.None) is { } rejection
-            ? ToProblem(rejection)
-            : Results.StatusCode(StatusCodes.Status202Accepted)).DisableAntiforgery();
+        control.MapDelete("/{id}", async (string id, bool? force) =>
+            await nodes.LeaveAsync(id, force ?? false, CancellationToken.None) is { } rejection
+                ? ToProblem(rejection)
+                : Results.StatusCode(StatusCodes.Status202Accepted)).DisableAntiforgery();
     }
 
     /// <summary>

@@ -25,7 +25,7 @@ internal sealed class DepartedNodeMonitor(LocalNodeManager nodes)
                 }
 
                 var isLeaving = reports.Any(
-                    report => report.Node.IsLeaveRequested || report.State is LocalNodeStates.Leaving or LocalNodeStates.Left);
+                    report => report.IsLeaveRequested || report.State is LocalNodeStates.Leaving or LocalNodeStates.Left);
                 await Task.Delay(isLeaving ? PollIntervalWhileLeaving : PollInterval, stopping);
             }
         }
@@ -40,7 +40,7 @@ internal sealed class DepartedNodeMonitor(LocalNodeManager nodes)
     /// </summary>
     private static bool CanBeStopped(NodeReport leaver, IReadOnlyList<NodeReport> all) => leaver.State switch
     {
-        LocalNodeStates.Removed => leaver.Node.IsLeaveRequested,
+        LocalNodeStates.Removed => leaver.IsLeaveRequested,
         LocalNodeStates.Left => leaver is { Node.HasBeenMemberSinceStart: true, Members.ChangeWaitsFor: null }
             && all.Where(report => report != leaver).All(report => report.FindMember(leaver.Node.Id) is { State: MemberState.Left }),
         _ => false,

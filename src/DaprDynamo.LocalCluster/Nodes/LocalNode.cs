@@ -44,8 +44,8 @@ internal sealed class LocalNode : IAsyncDisposable
     /// </summary>
     internal bool HasBeenMemberSinceStart { get; set; }
 
-    /// <summary>Whether a leave was requested through the control API.</summary>
-    internal bool IsLeaveRequested { get; set; }
+    /// <summary>Whether the node was asked to leave after its removal, so that it only has to be stopped.</summary>
+    internal bool IsStopRequested { get; set; }
 
     /// <summary>Starts a node.</summary>
     /// <param name="options">The options of the local cluster.</param>
@@ -87,11 +87,11 @@ internal sealed class LocalNode : IAsyncDisposable
 
     /// <summary>Asks the node to leave the cluster.</summary>
     /// <returns>The rejection; null if the node has started to leave.</returns>
-    internal async Task<Rejection?> LeaveAsync(CancellationToken cancellationToken)
+    internal async Task<Rejection?> LeaveAsync(bool isForced, CancellationToken cancellationToken)
     {
         try
         {
-            await _admin.LeaveAsync(_nodeAddress, cancellationToken);
+            await _admin.LeaveAsync(_nodeAddress, isForced, cancellationToken);
             return null;
         }
         catch (DaprDynamoException rejection)

@@ -14,12 +14,19 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
     private volatile ImmutableList<NodeEntry> _stopped = [];
     private ClusterFolder? _folder;
     private volatile bool _isReady;
+    private long _readyAt;
 
     /// <summary>The running nodes, oldest first.</summary>
     internal IReadOnlyList<LocalNode> Running => _running;
 
     /// <summary>The nodes that were stopped and are still members.</summary>
     internal IReadOnlyList<NodeEntry> Stopped => _stopped;
+
+    /// <summary>The number of nodes in the data folder; 0 until it is open.</summary>
+    internal int Count => _folder?.Nodes.Count ?? 0;
+
+    /// <summary>The time since <see cref="StartAsync"/> completed; null until then.</summary>
+    internal TimeSpan? ReadyFor => _isReady ? TimeProvider.System.GetElapsedTime(_readyAt) : null;
 
     /// <summary>The lowest unused node number; null if the cluster has the maximum number of nodes.</summary>
     internal int? NextFreeNodeNumber
@@ -61,6 +68,7 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
 
             _running = [.. _running.OrderBy(node => folder.Nodes.Index().First(known => known.Item == node.Entry).Index)];
             await WhenReadyAsync(progress, show, cancellationToken);
+            _readyAt = TimeProvider.System.GetTimestamp();
             _isReady = true;
         }
         finally
@@ -115,7 +123,7 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
 
     /// <summary>Asks a node to leave the cluster. <see cref="DepartedNodeMonitor"/> stops it once it has left.</summary>
     /// <returns>The rejection; null if the node has started to leave.</returns>
-    internal async Task<Rejection?> LeaveAsync(string id, CancellationToken cancellationToken)
+    internal async Task<Rejection?> LeaveAsync(string id, bool isForced, CancellationToken cancellationToken)
     {
         if (!_isReady)
         {
@@ -130,22 +138,16 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
                 return Rejection.NotFound($"Unknown node {id}. Running: {string.Join(", ", _running.Select(node => node.Id))}.");
             }
 
-            if (_running.All(node => node == leaver || node.IsLeaveRequested))
+            var reports = await ReadNodeReportsAsync(cancellationToken);
+            if (reports.All(report => report.Node == leaver || report.IsLeaveRequested))
             {
                 return Rejection.Conflict("The last node cannot leave.");
             }
 
             // Do not ask a node to leave if it was already removed from the ring. It has no partitions to transfer, and only has to be
             // stopped.
-            var report = new NodeReport(leaver, await leaver.ReadMembersAsync(cancellationToken));
-            var rejection = report.State == LocalNodeStates.Removed ? null : await leaver.LeaveAsync(cancellationToken);
-            if (rejection is not null)
-            {
-                return rejection;
-            }
-
-            leaver.IsLeaveRequested = true;
-            return null;
+            leaver.IsStopRequested = reports.Any(report => report.Node == leaver && report.State == LocalNodeStates.Removed);
+            return leaver.IsStopRequested ? null : await leaver.LeaveAsync(isForced, cancellationToken);
         }
         finally
         {

@@ -16,6 +16,8 @@ internal sealed record NodeReport(LocalNode Node, MembersResponse? Members)
         _ => LocalNodeStates.Starting,
     };
 
+    internal bool IsLeaveRequested => Node.IsStopRequested || OwnMemberEntry is { IsLeaveRequested: true };
+
     internal bool IsReady => State == LocalNodeStates.Ready && !HasRingChangeInProgress;
 
     /// <summary>
@@ -51,6 +53,7 @@ internal sealed record NodeReport(LocalNode Node, MembersResponse? Members)
         Address = Node.Address,
         State = State,
         IsReady = IsReady,
+        IsLeaveRequested = IsLeaveRequested,
         Zone = OwnMemberEntry?.Zone ?? Node.Entry.Zone,
         WaitsFor = WaitReason,
         Transfer = OwnMemberEntry?.Transfer,

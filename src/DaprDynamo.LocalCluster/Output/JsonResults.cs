@@ -65,18 +65,20 @@ internal static class JsonResults
             'problems' has the first 100.
             """,
         "status" => """
-            {"health","problems":[{"kind","severity","title","nodeIds","detail","impact","remedy"},...]}
+            {"health","effect","problems":[{"kind","severity","title","nodeIds","detail","impact","remedy","condition",
+              "steps":[{"text","command"},...]},...]}
             'health' is Healthy, Degraded, AtRisk, Unavailable or Unreachable. 'severity' is Info, Warning, Critical or Outage.
             """,
         "members" => """
             [{"node","state","answers","zone","address","removed","ready","disk","canRollBack","configuredZone","survivesZoneLoss",
-              "diskUsedPercent"},...]
+              "diskUsedPercent","condition"},...]
             """,
         "ok-to-stop" => """
             {"nodeId","stop":{"verdict","partitionsAtRisk","reasons","needsMoreNodes"},"loseDisk":{...}}
             'verdict' is Safe, Unsafe or Unknown.
             """,
-        "join" or "leave" or "remove" or "rebalance" => """{"change","node","address"}""",
+        "join" or "leave" or "rebalance" => """{"change","node","address"}""",
+        "remove" => """{"change","node","address","partitions","partitionsAtRisk","partitionsLost"}""",
         "tokens" => """[{"setting","fingerprint","nodes","idleSeconds","lastCaller","openConnections"},...]""",
         "lost-records" => """[{"nodeId","total","unacknowledged","keys"},...], as they were before any acknowledgement.""",
         "recover" => """{"lost","survivors","partitions","partitionsAtRisk","partitionsLost"}""",

@@ -8,6 +8,11 @@ namespace DaprDynamo.LocalCluster.Portal;
 /// <summary>Lets the portal add nodes to the local cluster, stop them and start them again.</summary>
 internal sealed class NodeStarter(LocalNodeManager nodes, LocalClusterOptions options) : INodeStarter, INodeSwitch
 {
+    // The portal's reports of the nodes can be this old.
+    private static readonly TimeSpan ReportDelay = TimeSpan.FromSeconds(3);
+
+    public int? StartingNodeCount => nodes.ReadyFor > ReportDelay ? null : nodes.Count;
+
     public IReadOnlyList<string> RunningNodeIdsAndAddresses => [.. nodes.Running.Select(node => $"{node.Id}={node.Address}")];
 
     public string NextId => LocalClusterOptions.NodeIdOf(nodes.NextFreeNodeNumber ?? LocalClusterOptions.MaxNodes);

@@ -28,7 +28,7 @@ internal sealed class AdminAuditFilter(NodeOptions options, AuditEvents audit) :
         {
             var action = http.GetEndpoint()!.Metadata.GetRequiredMetadata<IEndpointNameMetadata>().EndpointName;
             var member = http.GetRouteValue("id") as string
-                ?? (action is "leave" or LostRecordEndpoints.AcknowledgeName ? options.NodeId : "the cluster");
+                ?? (action is "leave" or "cancelLeave" or LostRecordEndpoints.AcknowledgeName ? options.NodeId : "the cluster");
             var isForced = bool.TryParse(http.Request.Query["force"], out var force) && force;
             audit.AdminAction(action, member, isForced, http.Connection.RemoteIpAddress?.ToString(), status);
         }

@@ -11,7 +11,7 @@ namespace DaprDynamo.Node.Admin;
 /// <summary>The read-only <c>/admin</c> endpoints, through which operators and the portal inspect a node and its cluster.</summary>
 internal sealed class AdminEndpoints(
     RunningNode running, StatsReport stats, DiagnosticsReport diagnostics, ReplicaReport replica, KeysReport keys, Rebalancing rebalancing,
-    ProblemReport problems, NodeTokens tokens)
+    ProblemReport problems, OkToStopReport okToStop, NodeTokens tokens)
 {
     internal void Map(IEndpointRouteBuilder admin)
     {
@@ -79,8 +79,8 @@ internal sealed class AdminEndpoints(
 
     private async Task<IResult> GetOkToStopAsync(CancellationToken cancellationToken, string? check = null) => check switch
     {
-        null => Results.Ok(await OkToStopReport.ReadAsync(running, cancellationToken)),
-        "stop" => Results.Ok(await OkToStopReport.ReadStopOnlyAsync(running, cancellationToken)),
+        null => Results.Ok(await okToStop.ReadAsync(cancellationToken)),
+        "stop" => Results.Ok(await okToStop.ReadStopOnlyAsync(cancellationToken)),
         _ => new ProblemResult(Problem.BadRequest("'check' must be 'stop'. Omit it to also check whether the disk can be erased.")),
     };
 

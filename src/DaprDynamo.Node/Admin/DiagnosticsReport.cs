@@ -46,6 +46,9 @@ internal sealed class DiagnosticsReport(
         Peers = ReadPeers(),
         Sidecar = options.Transport == TransportKind.Dapr
             ? new SidecarDiagnostics(RedactIfPresent(services.GetRequiredService<SidecarReadiness>().OutageReason))
+            {
+                ConsulProblem = RedactIfPresent(services.FindRegistrationFault()?.Reason),
+            }
             : null,
         Loops = loops.Read(),
         Warnings = [],

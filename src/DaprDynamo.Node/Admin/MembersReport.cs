@@ -56,6 +56,7 @@ internal static class MembersReport
         Health = running.Node.Admin.IsSuspect(member.NodeId) ? MemberHealth.Suspect : MemberHealth.Up,
         IsReady = health?.IsReady,
         ChangeWaitsFor = health?.RingChangeWaitReason,
+        IsLeaveRequested = member.NodeId == running.Membership.SelfId ? running.Node.Admin.IsLeaveRequested : null,
         Warning = member.IsRemoved ? running.Node.Admin.RemovedMemberWarnings.GetValueOrDefault(member.NodeId) : null,
         Disk = health is null ? null : ContractEnumMap<DiskState, MemberDisk>.Of(health.Disk, MemberDisk.Unknown),
         DiskUsedPercent = health is null ? null : running.Node.Admin.Reports.FindBulletinOf(member.NodeId)?.DiskUsedPercent,

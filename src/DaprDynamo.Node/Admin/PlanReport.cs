@@ -1,7 +1,9 @@
 using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Cluster.Rebalancing;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Node.Hosting;
 using MemberState = DaprDynamo.Core.Membership.MemberState;
 
@@ -15,10 +17,12 @@ namespace DaprDynamo.Node.Admin;
 /// <param name="Replace">The ID of the dead member that would be replaced.</param>
 /// <param name="By">The ID of the node that would replace it.</param>
 /// <param name="Rebalance">Whether to preview a rebalance.</param>
-internal sealed record PlanRequest(string? Join, string? Zone, string? Leave, string? Remove, string? Replace, string? By, bool Rebalance);
+internal sealed record PlanRequest(
+    string? Join = null, string? Zone = null, string? Leave = null, string? Remove = null, string? Replace = null, string? By = null,
+    bool Rebalance = false);
 
 /// <summary>Previews a ring change. It uses the same planning functions as the real change, so the preview matches the outcome.</summary>
-internal sealed class PlanReport(RunningNode running)
+internal sealed class PlanReport(RunningNode running, Rebalancing rebalancing)
 {
     /// <summary>Computes the preview of a ring change, such as a join or a leave, without applying the change.</summary>
     /// <exception cref="ArgumentException">The requested change is invalid; the message says why.</exception>
@@ -52,6 +56,8 @@ internal sealed class PlanReport(RunningNode running)
         var loadsAfter = CountPartitionsByMember(after);
         var nodeIds = loadsBefore.Keys.Union(loadsAfter.Keys, StringComparer.Ordinal).Order(StringComparer.Ordinal);
         var own = loadsBefore.GetValueOrDefault(running.Membership.SelfId).Replicas;
+        var risk = (request.Remove ?? request.Replace) is { } removedId ? AssessRemoval(removedId) : null;
+        var laterGains = request.Remove is null || risk is null ? [] : ListGainsOfRemovals(stepView, risk.LostIds);
         return new PlanResponse
         {
             Change = Describe(steps),
@@ -75,7 +81,33 @@ internal sealed class PlanReport(RunningNode running)
             PreferenceListsAfter = [.. AllPartitionNumbers(after).Select(partition => after.PreferenceListOf(partition).ReplicaIds)],
             ZoneChanges = after.Members.Count(member => before.Members.Any(old => old.NodeId == member.NodeId && old.Zone != member.Zone)),
             ZonesAfter = ZonesReport.Of(stepView.With(FinishChanges(stepView)), running),
+            SpaceWarning = TransferSpace.Check(before, [.. gains, .. laterGains], running.Node.Admin.Reports.FindSpaceOf).Reason,
+            PartitionsAtRisk = risk?.PartitionsAtRisk,
+            PartitionsLost = risk?.PartitionsLost,
         };
+    }
+
+    /// <summary>Counts the partitions that may lose writes without a member. Unlike a preview, it works during a ring change.</summary>
+    internal RemovalRisk AssessRemoval(string nodeId) =>
+        RemovalRisk.Of(MembersReport.Of(running, rebalancing), RingReport.Of(running.Membership.Current, key: null), nodeId);
+
+    /// <summary>The other dead members will be removed next, so their partitions must fit too.</summary>
+    private static List<ReplicaGain> ListGainsOfRemovals(ClusterView view, IEnumerable<string> lostIds)
+    {
+        List<ReplicaGain> gains = [];
+        foreach (var lostId in lostIds)
+        {
+            view = view.With(FinishChanges(view));
+            var owners = view.ReadPlacement.Members;
+            if (owners.Length > 1 && owners.Any(owner => owner.NodeId == lostId))
+            {
+                var (space, replicas) = (view.Settings.Space, view.Settings.Quorum.Replicas);
+                view = view.With([RingPlans.Remove(space, replicas, [.. view.Members.Values], view.Members[lostId])]);
+                gains.AddRange(view.Ring.ReplicaMoves.GainedReplicas);
+            }
+        }
+
+        return gains;
     }
 
     private static IEnumerable<MemberRecord> FinishChanges(ClusterView view) =>

@@ -7,13 +7,13 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.Admin;
-using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Node.Access;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Diagnostics;
 using DaprDynamo.Node.Health;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.Telemetry;
+using DaprDynamo.ServiceDefaults.Credentials;
 using DaprDynamo.ServiceDefaults.Logging;
 using DaprDynamo.ServiceDefaults.Options;
 
@@ -27,10 +27,11 @@ namespace DaprDynamo.Node.Admin;
 internal sealed class ProblemReport(
     NodeOptions options, RunningNode running, Rebalancing rebalancing, DiagnosticsReport diagnostics, ProcessMonitor process,
     StoreMetrics store, LastBackup lastBackup, RequestStatistics requests, DroppedLogEvents droppedLogEvents, IMeterFactory meters,
-    ServiceIdentity identity, NodeTokens tokens, BackgroundLoops loops, TimeProvider time) : BackgroundService, INodeReporter
+    ServiceIdentity identity, NodeTokens tokens, HostCertificates certificates, PeerTlsMonitor peerTls, BackgroundLoops loops,
+    TimeProvider time) : BackgroundService, INodeReporter
 {
     // It is below the share that is a problem, so that reaping does not stop where the next write raises the warning again.
-    private const double LowOnSpaceShare = 0.8;
+    private const int LowOnSpacePercent = 80;
 
     // Every peer's heartbeat asks for the bulletin.
     private static readonly TimeSpan MaxBulletinAge = TimeSpan.FromMilliseconds(250);
@@ -73,9 +74,8 @@ internal sealed class ProblemReport(
             var minute = _history.CountLastMinute(new(count, failures, requests.CountRejections()));
             var bulletin = new NodeBulletin(lastBackup.ReadLatest(), IsLowOnSpace(), minute.Requests, minute.Failures, minute.Rejections)
             {
-                DiskUsedPercent = store.LatestUsage?.Volume is (var freeBytes, > 0 and var sizeBytes)
-                    ? ProblemLimits.PercentOf(sizeBytes - freeBytes, sizeBytes)
-                    : null,
+                DiskUsedPercent = store.LatestUsage?.DiskUsedPercent,
+                Space = store.LatestUsage?.Space,
             };
             sample = new(time.GetTimestamp(), bulletin);
             _bulletin = sample;
@@ -91,6 +91,8 @@ internal sealed class ProblemReport(
     /// <param name="totals">The request counters, if the caller has just read them.</param>
     internal List<ClusterProblem> Read(RequestTotals? totals = null) =>
         ProblemRules.Evaluate(CollectFacts(totals ?? requests.ReadTotals()));
+
+    internal TlsFacts ReadTls() => new(certificates.Read(), peerTls.Failures);
 
     /// <summary>Builds the response of <c>/admin/problems</c>.</summary>
     internal async Task<ProblemsResponse> ReadAllAsync(CancellationToken cancellationToken)
@@ -152,10 +154,12 @@ internal sealed class ProblemReport(
             UnacknowledgedLostRecords = admin.LostRecords.Unacknowledged,
             Violations = admin.Violations,
             OlderClusterSeed = running.Node.OlderClusterSeed,
+            Duplicate = running.Node.Duplicate,
             BackupAge = time.GetUtcNow() - lastBackup.StartedAt,
             MaxBackupAge = TimeSpan.FromHours(options.MaxBackupAgeHours),
             SecretErrors = tokens.Errors,
             HasClientsWithoutClusterToken = tokens.HasClientsWithoutClusterToken,
+            Tls = ReadTls(),
             OldestIntentAge = admin.Transactions.OldestIntentAge,
             Minutes = _history.ListMinutes(CountActivity(totals)),
             MinuteOfPeers = admin.Reports.ListBulletinsOfPeers()
@@ -171,8 +175,7 @@ internal sealed class ProblemReport(
     };
 
     // A store can be full on a volume that is not, because it has a size limit or is in memory.
-    private bool IsLowOnSpace() => running.Node.Admin.IsDiskFull
-        || (store.LatestUsage?.Volume is var (freeBytes, sizeBytes) && sizeBytes - freeBytes > LowOnSpaceShare * sizeBytes);
+    private bool IsLowOnSpace() => running.Node.Admin.IsDiskFull || store.LatestUsage?.DiskUsedPercent >= LowOnSpacePercent;
 
     private ProcessDiagnostics ReadProcess()
     {

@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Rebalancing;
+using DaprDynamo.Cluster.Records;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Node.Hosting;
@@ -15,15 +16,18 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
     {
         admin.MapGet("/plan", GetPlanAsync).WithName("getPlan").Produces<PlanResponse>().Produces(400).Produces(409).WithSummary(
             "Preview a join, leave, removal, replacement or rebalance");
-        admin.MapPost("/leave", Leave).WithName("leave").Produces<ChangeResponse>(202).Produces(409).WithSummary(
-            "Transfer this node's data to other members and leave the cluster, or cancel its join");
+        admin.MapPost("/leave", Leave).WithName("leave").Produces<ChangeResponse>(202).Produces(400).Produces(409).WithSummary(
+            "Transfer this node's data to other members and leave the cluster, or cancel its join. With 'force', even if the data will "
+            + "not fit");
+        admin.MapPost("/leave/cancel", CancelLeaveAsync).WithName("cancelLeave").Produces<ChangeResponse>().Produces(409).Produces(507)
+            .WithSummary("Cancel this node's leave while it waits or copies");
         admin.MapPost("/members/{id}/remove", RemoveAsync).WithName("removeMember")
             .Produces<ChangeResponse>(202).Produces(400).Produces(404).Produces(409)
             .WithSummary("Remove a dead member. With 'force', the member is removed even if it is still running or holds the only copy of "
                 + "some data");
         admin.MapPost("/rebalance", RebalanceAsync).WithName("rebalance")
-            .Produces<ChangeResponse>().Produces<ChangeResponse>(202).Produces(409)
-            .WithSummary("Apply the configured zones, and rebalance the cluster");
+            .Produces<ChangeResponse>().Produces<ChangeResponse>(202).Produces(400).Produces(409)
+            .WithSummary("Apply the configured zones, and rebalance the cluster. With 'force', even if the data will not fit");
     }
 
     private async Task<IResult> GetPlanAsync(
@@ -36,9 +40,9 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
         string? by = null,
         bool rebalance = false)
     {
-        if (NotJoinedProblem is { } notJoined)
+        if (NoRingProblem is { } noRing)
         {
-            return notJoined;
+            return noRing;
         }
 
         try
@@ -55,8 +59,13 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
         }
     }
 
-    private IResult Leave()
+    private IResult Leave(bool force = false)
     {
+        if (NoRingProblem is { } noRing)
+        {
+            return noRing;
+        }
+
         var view = running.Membership.Current;
         var own = view.Members.GetValueOrDefault(running.Membership.SelfId);
         if (own is not { IsInCluster: true })
@@ -69,23 +78,52 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
             return new ProblemResult(Problem.Conflict("The last member cannot leave."));
         }
 
-        running.Node.Admin.Leave();
+        var approval = running.Node.Admin.Leave(force);
+        if (approval.IsDenied)
+        {
+            return new ProblemResult(Problem.Conflict(approval.Reason));
+        }
+
         return Accepted(own.State is MemberState.New or MemberState.Pending
             ? $"{own.NodeId} is cancelling its join. See /admin/members for progress."
             : $"{own.NodeId} will leave the cluster as soon as no other ring change is in progress. See /admin/members for progress.");
     }
 
-    private async Task<IResult> RemoveAsync(string id, bool force = false)
+    private async Task<IResult> CancelLeaveAsync()
     {
-        if (NotJoinedProblem is { } notJoined)
+        if (NoRingProblem is { } noRing)
         {
-            return notJoined;
+            return noRing;
         }
 
+        try
+        {
+            var approval = await running.Node.Admin.CancelLeaveAsync();
+            return approval.IsDenied
+                ? new ProblemResult(Problem.Conflict(approval.Reason))
+                : Results.Ok(new ChangeResponse($"The leave was cancelled. {running.Membership.SelfId} remains a member."));
+        }
+        catch (StoreFullException)
+        {
+            return new ProblemResult(new Problem(507, ProblemTypes.StoreFull, "The node's disk is full. Free some space, and try again."));
+        }
+    }
+
+    private async Task<IResult> RemoveAsync(string id, CancellationToken cancellationToken, bool force = false)
+    {
+        if (NoRingProblem is { } noRing)
+        {
+            return noRing;
+        }
+
+        var risk = plan.AssessRemoval(id);
+        var spaceWarning = await FindSpaceWarningAsync(new(Remove: id), cancellationToken);
         var result = await running.Node.Admin.RemoveAsync(id, force);
         if (result is not RingChangeRejected { Reason: var reason })
         {
-            return Accepted($"{id} is being removed. See /admin/members for progress.");
+            var message = $"{id} is being removed. See /admin/members for progress. {risk.Describe()} {spaceWarning}".TrimEnd();
+            return Results.Accepted(
+                uri: null, new ChangeResponse(message) { PartitionsAtRisk = risk.PartitionsAtRisk, PartitionsLost = risk.PartitionsLost });
         }
 
         var isMember = running.Membership.Current.Members.GetValueOrDefault(id) is { IsInCluster: true };
@@ -93,11 +131,17 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
             isMember ? Problem.Conflict(reason) : new Problem(StatusCodes.Status404NotFound, ProblemTypes.NoSuchPath, reason));
     }
 
-    private async Task<IResult> RebalanceAsync()
+    private async Task<IResult> RebalanceAsync(CancellationToken cancellationToken, bool force = false)
     {
-        if (NotJoinedProblem is { } notJoined)
+        if (NoRingProblem is { } noRing)
         {
-            return notJoined;
+            return noRing;
+        }
+
+        var spaceWarning = force ? null : await FindSpaceWarningAsync(new(Rebalance: true), cancellationToken);
+        if (spaceWarning is not null)
+        {
+            return new ProblemResult(Problem.Conflict($"{spaceWarning} Add a node, enlarge the volumes, or force the rebalance."));
         }
 
         var view = running.Membership.Current;
@@ -113,10 +157,23 @@ internal sealed class RingChangeEndpoints(RunningNode running, PlanReport plan, 
         };
     }
 
+    /// <returns>Null if the data fits, or if the change cannot be previewed. The engine then says why it cannot start.</returns>
+    private async Task<string?> FindSpaceWarningAsync(PlanRequest request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await plan.ReadAsync(request, cancellationToken)).SpaceWarning;
+        }
+        catch (Exception failure) when (failure is ArgumentException or InvalidOperationException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>
-    /// The 409 response of a node that has not joined a cluster yet, and so has no ring to change; null if it has joined.
+    /// The 409 response of a node that has no ring to change, because it has not joined a cluster or is a duplicate; otherwise null.
     /// </summary>
-    private ProblemResult? NotJoinedProblem => running.Membership.Current.Members.IsEmpty
+    private ProblemResult? NoRingProblem => running.Membership.Current.Members.IsEmpty || running.Node.HasYielded
         ? new(Problem.Conflict(running.Node.NotServingReason ?? "The node has not joined a cluster yet."))
         : null;
 

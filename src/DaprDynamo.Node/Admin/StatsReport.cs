@@ -12,7 +12,7 @@ namespace DaprDynamo.Node.Admin;
 
 /// <summary>Builds the response of <c>/admin/stats</c> from the node's counters and its store.</summary>
 internal sealed class StatsReport(
-    ServiceIdentity identity, NodeOptions options, RunningNode running, PeerLinks peers,
+    ServiceIdentity identity, NodeOptions options, RunningNode running, PeerLinks peers, OkToStopReport okToStop,
     RequestStatistics requests, HotSpots hotSpots, WatchLimiter watches, LastBackup lastBackup, ProblemReport problems, TimeProvider time)
 {
     private readonly long _startedAt = time.GetTimestamp();
@@ -45,6 +45,9 @@ internal sealed class StatsReport(
                 new(ReplicationMetrics.CountTombstonesByReason(node.Admin.PendingTombstones), node.Admin.Statistics.TombstonesReaped),
             LastBackupAt = lastBackup.StartedAt,
             Problems = problems.Read(totals),
+
+            // This comes second, so that it knows every fault among the problems.
+            Stop = okToStop.EstimateStop(),
         };
     }
 

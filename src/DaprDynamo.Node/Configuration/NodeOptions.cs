@@ -69,6 +69,13 @@ public sealed record NodeOptions : IValidatableObject
     public bool ConsulSkipTlsVerify { get; init; }
 
     /// <summary>
+    /// Internal gRPC port of the node's Dapr sidecar. With Consul discovery, it lets the node register a sidecar that Consul has never
+    /// listed. If it is not set, the node uses the port of the sidecar's last registration.
+    /// </summary>
+    [Range(1, 65_535)]
+    public int? SidecarInternalPort { get; init; }
+
+    /// <summary>
     /// Address at which other nodes reach this node, as <c>http://host:port</c>. If empty, it is the first address that the node listens
     /// on. If that is a wildcard address such as <c>0.0.0.0</c>, the node uses the local IP address from which it reaches the seeds. You
     /// must set this address if the node listens on a wildcard address and uses Consul discovery with the direct transport.

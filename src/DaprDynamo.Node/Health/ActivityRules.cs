@@ -1,6 +1,9 @@
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Text;
 using DaprDynamo.HttpApi.Health;
+using static DaprDynamo.Contracts.Admin.ClusterProblemKinds;
+using static DaprDynamo.Contracts.Admin.ProblemSeverity;
+using static DaprDynamo.HttpApi.Health.ProblemFactory;
 using static DaprDynamo.HttpApi.Health.ProblemText;
 
 namespace DaprDynamo.Node.Health;
@@ -36,63 +39,47 @@ internal static class ActivityRules
     private static ClusterProblem? FindFailures(NodeFacts facts, ActivityCounts last)
     {
         var isFrequent = OftenFails(last) || OftenFails(last.Plus(facts.MinuteOfPeers));
-        return last.Failures <= 0 ? null : new()
-        {
-            Kind = ClusterProblemKinds.RequestsFailing,
-            Severity = isFrequent ? ProblemSeverity.Warning : ProblemSeverity.Info,
-            NodeId = facts.NodeId,
-            Title = "Requests fail",
-            Detail = $"On {facts.NodeId}, {last.Failures:N0} of {CountText.Of(last.Requests, "request")} failed in the last minute.",
-            Impact = "Applications get errors, unless a retry succeeds.",
-            Remedy = "Mend any other problem, or find the cause in the portal's traces and the node's log. "
-                + "If the node is overloaded, reduce the load or add nodes.",
-        };
+        return last.Failures <= 0 ? null : Create(
+            RequestsFailing, isFrequent ? Warning : Info, facts.NodeId, "Requests fail",
+            detail: $"On {facts.NodeId}, {last.Failures:N0} of {CountText.Of(last.Requests, "request")} failed in the last minute.",
+            impact: "Applications get errors, unless a retry succeeds.",
+            [
+                new("Mend any other problem, or find the cause in the portal's traces and the node's log."),
+                new("If the node is overloaded, reduce the load or add nodes."),
+            ]);
     }
 
     private static ClusterProblem? FindRejections(NodeFacts facts, ActivityCounts last)
     {
         var isRepeated = last.Rejections > 0 && IsRepeated(last.Plus(facts.MinuteOfPeers).Rejections);
-        return !isRepeated ? null : new()
-        {
-            Kind = ClusterProblemKinds.RequestsRejected,
-            Severity = ProblemSeverity.Warning,
-            NodeId = facts.NodeId,
-            Title = "Requests are rejected",
-            Detail = $"{facts.NodeId} rejected {CountText.Of(last.Rejections, "request")} in the last minute.",
-            Impact = "An application cannot use the cluster.",
-            Remedy = "Give the caller a valid token (401) or the missing right (403), or slow it down (429). "
-                + "The portal's traces and the node's log give the status.",
-        };
+        return !isRepeated ? null : Create(
+            RequestsRejected, Warning, facts.NodeId, "Requests are rejected",
+            detail: $"{facts.NodeId} rejected {CountText.Of(last.Rejections, "request")} in the last minute.",
+            impact: "An application cannot use the cluster.",
+            [
+                new("Give the caller a valid token (401) or the missing right (403), or slow it down (429)."),
+                new("The portal's traces and the node's log give the status."),
+            ]);
     }
 
     private static ClusterProblem? FindSlowRequests(NodeFacts facts, ActivityCounts last)
     {
         var isSustained = facts.Minutes.TakeWhile(IsSlow).Count() >= SustainedMinutes;
-        return !IsSlow(last) ? null : new()
-        {
-            Kind = ClusterProblemKinds.RequestsSlow,
-            Severity = isSustained ? ProblemSeverity.Warning : ProblemSeverity.Info,
-            NodeId = facts.NodeId,
-            Title = "Requests are slow",
-            Detail = $"On {facts.NodeId}, {last.SlowRequests:N0} of {CountText.Of(last.Requests, "request")} "
+        return !IsSlow(last) ? null : Create(
+            RequestsSlow, isSustained ? Warning : Info, facts.NodeId, "Requests are slow",
+            detail: $"On {facts.NodeId}, {last.SlowRequests:N0} of {CountText.Of(last.Requests, "request")} "
                 + $"took over {Milliseconds(SlowRequestMs)} in the last minute.",
-            Impact = "Applications wait, and may time out.",
-            Remedy = "Look for a node with a slow disk, link or process; 'daprdynamo status' names them. If all are busy, add nodes.",
-        };
+            impact: "Applications wait, and may time out.",
+            [Run("Look for a node with a slow disk, link or process; {0} names them.", "status"), new("If all are busy, add nodes.")]);
     }
 
     private static ClusterProblem? FindDroppedLogEvents(NodeFacts facts)
     {
         var count = facts.Minutes.Sum(minute => minute.DroppedLogEvents);
-        return count == 0 ? null : new()
-        {
-            Kind = ClusterProblemKinds.LogEventsDropped,
-            Severity = ProblemSeverity.Warning,
-            NodeId = facts.NodeId,
-            Title = "Log events dropped",
-            Detail = $"{facts.NodeId} dropped {CountText.Of(count, "event")} in the last {CountText.Of(facts.Minutes.Count, "minute")}.",
-            Impact = "The log is incomplete, and may lack audit events.",
-            Remedy = "For Seq, the node's console gives the cause. For the console, check the program that reads it.",
-        };
+        return count == 0 ? null : Create(
+            LogEventsDropped, Warning, facts.NodeId, "Log events dropped",
+            detail: $"{facts.NodeId} dropped {CountText.Of(count, "event")} in the last {CountText.Of(facts.Minutes.Count, "minute")}.",
+            impact: "The log is incomplete, and may lack audit events.",
+            [new("For Seq, the node's console gives the cause. For the console, check the program that reads it.")]);
     }
 }

@@ -1,6 +1,9 @@
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Text;
 using DaprDynamo.HttpApi.Health;
+using static DaprDynamo.Contracts.Admin.ClusterProblemKinds;
+using static DaprDynamo.Contracts.Admin.ProblemSeverity;
+using static DaprDynamo.HttpApi.Health.ProblemFactory;
 using static DaprDynamo.HttpApi.Health.ProblemText;
 
 namespace DaprDynamo.Node.Health;
@@ -21,6 +24,7 @@ internal static class DataRules
         [
             FindLostRecords(facts),
             FindSecondCluster(facts),
+            FindDuplicate(facts),
             FindNearlyFullDisk(facts),
             FindOldBackup(facts),
             FindStuckTransaction(facts),
@@ -30,49 +34,51 @@ internal static class DataRules
         return problems.OfType<ClusterProblem>();
     }
 
-    private static ClusterProblem? FindLostRecords(NodeFacts facts) => facts.UnacknowledgedLostRecords == 0 ? null : new()
-    {
-        Kind = ClusterProblemKinds.RecordsLost,
-        Severity = ProblemSeverity.Critical,
-        NodeId = facts.NodeId,
-        Title = "Records lost",
-        Detail = $"{facts.NodeId} has lost {CountText.Of(facts.UnacknowledgedLostRecords, "corrupt record")}.",
-        Impact = "The keys read as absent, as no replica could restore them. Backups need --allow-degraded, and the node cannot leave.",
-        Remedy = "Run 'daprdynamo lost-records' for the keys. Write them again, or run 'daprdynamo restore BACKUP'. "
-            + "Then run 'daprdynamo lost-records --acknowledge', and check the disks.",
-    };
+    private static ClusterProblem? FindLostRecords(NodeFacts facts) => facts.UnacknowledgedLostRecords == 0 ? null : Create(
+        RecordsLost, Critical, facts.NodeId, "Records lost",
+        detail: $"{facts.NodeId} has lost {CountText.Of(facts.UnacknowledgedLostRecords, "corrupt record")}.",
+        impact: "The keys read as absent, as no replica could restore them. Backups need --allow-degraded, and the node cannot leave.",
+        [
+            Run("Run {0} for the keys.", "lost-records"),
+            Run("Write them again, or run {0}.", "restore BACKUP"),
+            Run("Then run {0}, and check the disks.", "lost-records --acknowledge"),
+        ]);
 
-    private static ClusterProblem? FindSecondCluster(NodeFacts facts) => facts.OlderClusterSeed is not { } seed ? null : new()
-    {
-        Kind = ClusterProblemKinds.SecondCluster,
-        Severity = ProblemSeverity.Critical,
-        NodeId = facts.NodeId,
-        Title = "In a second cluster",
-        Detail = $"{facts.NodeId} started empty while its seed {seed} was down, and that seed belongs to an older cluster.",
-        Impact = "The node has stopped serving. The writes that it has accepted are intact, but the older cluster lacks them.",
-        Remedy = "First find out which cluster has your data. If the older one is obsolete, remove its nodes from the seeds. Otherwise "
-            + "keep clients away, restart all nodes of this cluster without Dynamo:Seeds or Consul, and run 'daprdynamo backup FILE' with "
-            + "only their --address. Then start them all with their usual settings and empty data directories, and run "
-            + "'daprdynamo restore FILE'.",
-    };
+    private static ClusterProblem? FindSecondCluster(NodeFacts facts) => facts.OlderClusterSeed is not { } seed ? null : Create(
+        SecondCluster, Critical, facts.NodeId, "In a second cluster",
+        detail: $"{facts.NodeId} started empty while its seed {seed} was down, and that seed belongs to an older cluster.",
+        impact: "The node has stopped serving. The writes that it has accepted are intact, but the older cluster lacks them.",
+        [
+            new("First find out which cluster has your data."),
+            new("If the older one is obsolete, remove its nodes from the seeds."),
+            Run("Otherwise keep clients away, restart all nodes of this cluster without Dynamo:Seeds or Consul, and run {0} with "
+                + "only their --address.", "backup FILE"),
+            Run("Then start them all with their usual settings and empty data directories, and run {0}.", "restore FILE"),
+        ]);
+
+    private static ClusterProblem? FindDuplicate(NodeFacts facts) => facts.Duplicate is not { } duplicate ? null : Create(
+        DuplicateProcess, Critical, facts.NodeId, "Two processes run as one member",
+        detail: $"{facts.NodeId} runs at {duplicate.ContinuingLocation}, and a duplicate at {duplicate.YieldedLocation}.",
+        impact: "The duplicate neither votes nor serves, so requests that Dapr or a load balancer sends to it get 503. "
+            + "If it restarts while the member is down, it takes the member's place.",
+        [
+            new("Stop the duplicate, and keep it from starting again."),
+            new("For a restore drill, give the copies their own Dynamo:ClusterToken."),
+        ]);
 
     private static ClusterProblem? FindNearlyFullDisk(NodeFacts facts)
     {
-        if (facts.Diagnostics.Disk?.SpaceBytes is not { Used: { } used, Limit: { } size } space || !ProblemLimits.IsNearLimit(space))
+        if (facts.Diagnostics.Disk?.SpaceBytes is not { Used: { } used, Limit: > 0 and var size })
         {
             return null;
         }
 
-        return new()
-        {
-            Kind = ClusterProblemKinds.DiskNearlyFull,
-            Severity = ProblemSeverity.Warning,
-            NodeId = facts.NodeId,
-            Title = "Disk nearly full",
-            Detail = $"The volume of {facts.NodeId} is {ProblemLimits.PercentOf(used, size)} % full, and has {Size(size - used)} left.",
-            Impact = "Once it is full, the node rejects the writes that need more space.",
-            Remedy = ClusterRules.DescribeHowToFreeSpace(facts),
-        };
+        var percent = ProblemLimits.DiskPercentOf(used, size);
+        return !ProblemLimits.IsDiskNearlyFull(percent) ? null : Create(
+            DiskNearlyFull, MemberCondition.DiskNearlyFull, facts.NodeId,
+            detail: $"The volume of {facts.NodeId} is {percent} % full, and has {Size(size - used)} left.",
+            impact: "Once it is full, the node rejects the writes that need more space.",
+            ClusterRules.DescribeHowToFreeSpace(facts));
     }
 
     private static ClusterProblem? FindOldBackup(NodeFacts facts)
@@ -83,49 +89,34 @@ internal static class DataRules
         }
 
         var ageText = age.Days >= 3 ? CountText.Of(age.Days, "day") : CountText.Of((long)age.TotalHours, "hour");
-        return new()
-        {
-            Kind = ClusterProblemKinds.BackupOld,
-            Severity = ProblemSeverity.Warning,
-            Title = "The last backup is old",
-            Detail = $"It began {ageText} ago.",
-            Impact = "A restore would lose all writes since then.",
-            Remedy = "Run 'daprdynamo backup FOLDER', and read the output of the scheduled backup. "
-                + "If backups are not daily, set Dynamo:MaxBackupAgeHours.",
-        };
+        return Create(
+            BackupOld, Warning, nodeId: null, "The last backup is old",
+            detail: $"It began {ageText} ago.",
+            impact: "A restore would lose all writes since then.",
+            [
+                Run("Run {0}, and read the output of the scheduled backup.", "backup FOLDER"),
+                new("If backups are not daily, set Dynamo:MaxBackupAgeHours."),
+            ]);
     }
 
-    private static ClusterProblem? FindStuckTransaction(NodeFacts facts) => facts.OldestIntentAge <= MaxIntentAge ? null : new()
-    {
-        Kind = ClusterProblemKinds.TransactionStuck,
-        Severity = ProblemSeverity.Warning,
-        NodeId = facts.NodeId,
-        Title = "A transaction does not finish",
-        Detail = $"A key on {facts.NodeId} has been locked for {CountText.Of((long)facts.OldestIntentAge.TotalSeconds, "second")}.",
-        Impact = "Conditional writes, transactions and strong reads of its keys wait or fail.",
-        Remedy = "Start the members that are down, because each of its keys needs a majority. "
-            + "If all are up, make the transactions smaller.",
-    };
+    private static ClusterProblem? FindStuckTransaction(NodeFacts facts) => facts.OldestIntentAge <= MaxIntentAge ? null : Create(
+        TransactionStuck, Warning, facts.NodeId, "A transaction does not finish",
+        detail: $"A key on {facts.NodeId} has been locked for {CountText.Of((long)facts.OldestIntentAge.TotalSeconds, "second")}.",
+        impact: "Conditional writes, transactions and strong reads of its keys wait or fail.",
+        [
+            new("Start the members that are down, because each of its keys needs a majority."),
+            new("If all are up, make the transactions smaller."),
+        ]);
 
-    private static ClusterProblem DescribeHints(NodeFacts facts, string ownerId, long count) => new()
-    {
-        Kind = ClusterProblemKinds.HintsPending,
-        Severity = ProblemSeverity.Warning,
-        NodeId = ownerId,
-        Title = "Missed writes are pending",
-        Detail = $"{facts.NodeId} holds {CountText.Of(count, "hint")} for {ownerId}.",
-        Impact = "These writes are not on all their replicas yet.",
-        Remedy = "Wait for their delivery, which needs the member to respond and to have disk space.",
-    };
+    private static ClusterProblem DescribeHints(NodeFacts facts, string ownerId, long count) => Create(
+        HintsPending, Warning, ownerId, "Missed writes are pending",
+        detail: $"{facts.NodeId} holds {CountText.Of(count, "hint")} for {ownerId}.",
+        impact: "These writes are not on all their replicas yet.",
+        [new("Wait for their delivery, which needs the member to respond and to have disk space.")]);
 
-    private static ClusterProblem DescribeOverdue(NodeFacts facts, string memberId, int count) => new()
-    {
-        Kind = ClusterProblemKinds.ReapingOverdue,
-        Severity = ProblemSeverity.Warning,
-        NodeId = memberId,
-        Title = "Holding up the removal of deleted keys",
-        Detail = $"{CountText.Of(count, "key")} on {facts.NodeId} wait for {memberId}.",
-        Impact = "Deleted and expired keys fill the disks of all nodes.",
-        Remedy = $"Start or repair the member. {ClusterRules.DescribeHowToReplace(memberId)}",
-    };
+    private static ClusterProblem DescribeOverdue(NodeFacts facts, string memberId, int count) => Create(
+        ReapingOverdue, Warning, memberId, "Holding up the removal of deleted keys",
+        detail: $"{CountText.Of(count, "key")} on {facts.NodeId} wait for {memberId}.",
+        impact: "Deleted and expired keys fill the disks of all nodes.",
+        [new("Start or repair the member."), .. ClusterRules.DescribeHowToReplace(facts, memberId)]);
 }

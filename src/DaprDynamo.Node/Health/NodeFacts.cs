@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using DaprDynamo.Cluster.Diagnostics;
+using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HttpApi.Health;
 
@@ -20,6 +21,9 @@ internal sealed record NodeFacts(MembersResponse Members, RingResponse Ring, Dia
     /// <inheritdoc cref="Cluster.StorageNode.OlderClusterSeed"/>
     internal string? OlderClusterSeed { get; init; }
 
+    /// <inheritdoc cref="Cluster.StorageNode.Duplicate"/>
+    internal DuplicateProcess? Duplicate { get; init; }
+
     /// <summary>Null if no backup has been reported to any member.</summary>
     internal TimeSpan? BackupAge { get; init; }
 
@@ -30,6 +34,8 @@ internal sealed record NodeFacts(MembersResponse Members, RingResponse Ring, Dia
     internal IReadOnlyList<string> SecretErrors { get; init; } = [];
 
     internal bool HasClientsWithoutClusterToken { get; init; }
+
+    internal TlsFacts Tls { get; init; } = TlsFacts.None;
 
     /// <inheritdoc cref="Cluster.AdminService.Violations"/>
     internal ViolationSummary? Violations { get; init; }

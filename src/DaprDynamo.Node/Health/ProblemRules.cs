@@ -11,11 +11,17 @@ namespace DaprDynamo.Node.Health;
 internal static class ProblemRules
 {
     internal static List<ClusterProblem> Evaluate(NodeFacts facts) =>
+        List(facts).ConvertAll(problem => TlsRules.CorrectRemedy(problem, facts.Tls));
+
+    private static List<ClusterProblem> List(NodeFacts facts) =>
     [
-        .. ClusterRules.List(facts),
+        // A duplicate has no contact with the members, so it must not report them as down and advise their removal.
+        .. ClusterRules.List(facts)
+            .Where(problem => facts.Duplicate is not { IsThisProcess: true } || problem.Kind == ClusterProblemKinds.NotServing),
         .. DataRules.List(facts),
         .. SelfCheckRules.List(facts),
         .. AccessRules.List(facts),
+        .. TlsRules.List(facts.Tls, facts.NodeId),
         .. ResourceRules.List(facts),
         .. ActivityRules.List(facts),
     ];

@@ -1,4 +1,8 @@
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
+using static DaprDynamo.Contracts.Admin.ClusterProblemKinds;
+using static DaprDynamo.Contracts.Admin.ProblemSeverity;
+using static DaprDynamo.HttpApi.Health.ProblemFactory;
 using static DaprDynamo.HttpApi.Health.ProblemLimits;
 using static DaprDynamo.HttpApi.Health.ProblemText;
 
@@ -36,20 +40,23 @@ internal static class ResourceRules
         var busyHost = FindBusyHost(node);
         var slowLinks = busyHost is null ? ListSlowLinks(node) : [];
         ClusterProblem?[] causes = FindStall(node) is { } stall ? [stall] : [FindSlowDisk(node), .. slowLinks];
-        ClusterProblem?[] problems = [FindSidecarOutage(node), FindLowMemory(node), FindLowDescriptors(node), .. causes, busyHost];
+        var sidecar = FindSidecarOutage(node) ?? FindConsulProblem(node);
+        var descriptors = FindLowDescriptors(node.NodeId, node.Process.FileDescriptors);
+        ClusterProblem?[] problems = [sidecar, FindLowMemory(node), descriptors, .. causes, busyHost];
         return problems.OfType<ClusterProblem>();
     }
 
-    private static ClusterProblem? FindSidecarOutage(DiagnosticsResponse node) => node.Sidecar?.OutageReason is null ? null : new()
-    {
-        Kind = ClusterProblemKinds.SidecarUnavailable,
-        Severity = ProblemSeverity.Warning,
-        NodeId = node.NodeId,
-        Title = "Sidecar unavailable",
-        Detail = node.Sidecar.OutageReason,
-        Impact = "Other nodes cannot reach the node.",
-        Remedy = "Start the node's Dapr sidecar, and read the sidecar's log.",
-    };
+    private static ClusterProblem? FindSidecarOutage(DiagnosticsResponse node) => node.Sidecar?.OutageReason is null ? null : Create(
+        SidecarUnavailable, Warning, node.NodeId, "Sidecar unavailable",
+        detail: node.Sidecar.OutageReason,
+        impact: "Other nodes cannot reach the node.",
+        [new("Start the node's Dapr sidecar, and read the sidecar's log.")]);
+
+    private static ClusterProblem? FindConsulProblem(DiagnosticsResponse node) => node.Sidecar?.ConsulProblem is null ? null : Create(
+        SidecarUnavailable, Warning, node.NodeId, "Not found through Consul",
+        detail: node.Sidecar.ConsulProblem,
+        impact: "Calls by app ID and new connections between nodes fail. Open connections keep working.",
+        [new("Check that the host's Consul agent is running, and has a leader."), new(ReportFailures.LostRegistrationAdvice)]);
 
     private static ClusterProblem? FindLowMemory(DiagnosticsResponse node)
     {
@@ -60,28 +67,18 @@ internal static class ResourceRules
             return null;
         }
 
-        return new()
-        {
-            Kind = ClusterProblemKinds.MemoryLow,
-            Severity = ProblemSeverity.Warning,
-            NodeId = node.NodeId,
-            Title = "Memory nearly exhausted",
-            Detail = $"{node.NodeId} uses {Size(used)} of {Size(limit)}{(isProcessLimited ? "" : " on the managed heap")}.",
-            Impact = "The node may reject requests, or be killed.",
-            Remedy = "Raise the node's memory limit. The managed heap gets a share of it.",
-        };
+        return Create(
+            MemoryLow, Warning, node.NodeId, "Memory nearly exhausted",
+            detail: $"{node.NodeId} uses {Size(used)} of {Size(limit)}{(isProcessLimited ? "" : " on the managed heap")}.",
+            impact: "The node may reject requests, or be killed.",
+            [new("Raise the node's memory limit. The managed heap gets a share of it.")]);
     }
 
-    private static ClusterProblem? FindLowDescriptors(DiagnosticsResponse node) => !IsNearLimit(node.Process.FileDescriptors) ? null : new()
-    {
-        Kind = ClusterProblemKinds.FileDescriptorsLow,
-        Severity = ProblemSeverity.Warning,
-        NodeId = node.NodeId,
-        Title = "File descriptors nearly exhausted",
-        Detail = $"{node.NodeId} uses {node.Process.FileDescriptors.Used:N0} of {node.Process.FileDescriptors.Limit:N0}.",
-        Impact = "The node may be unable to accept connections or open files.",
-        Remedy = "Raise the limit of open files (LimitNOFILE), or reduce client connections.",
-    };
+    private static ClusterProblem? FindLowDescriptors(string nodeId, ResourceUsage usage) => !IsNearLimit(usage) ? null : Create(
+        FileDescriptorsLow, Warning, nodeId, "File descriptors nearly exhausted",
+        detail: $"{nodeId} uses {usage.Used:N0} of {usage.Limit:N0}.",
+        impact: "The node may be unable to accept connections or open files.",
+        [new("Raise the limit of open files (LimitNOFILE), or reduce client connections.")]);
 
     private static ClusterProblem? FindStall(DiagnosticsResponse node)
     {
@@ -111,16 +108,8 @@ internal static class ResourceRules
             ? Describe("CPU limit", $"{DescribeCpu(node)} in the last minute{throttling}.", "Raise the node's CPU limit, or add nodes.")
             : null;
 
-        ClusterProblem Describe(string title, string detail, string remedy) => new()
-        {
-            Kind = ClusterProblemKinds.ProcessStalled,
-            Severity = ProblemSeverity.Info,
-            NodeId = node.NodeId,
-            Title = title,
-            Detail = detail,
-            Impact = SlowerRequests,
-            Remedy = remedy,
-        };
+        ClusterProblem Describe(string title, string detail, string remedy) => Create(
+            ProcessStalled, Info, node.NodeId, title, detail, SlowerRequests, [new(remedy)]);
     }
 
     private static string DescribePauses(PauseSummary pauses) =>
@@ -130,16 +119,11 @@ internal static class ResourceRules
         FormattableString.Invariant($"{node.NodeId} used {node.Process.CpuCores.Used:0.##} of {node.Process.CpuCores.Limit:0.##} cores");
 
     private static ClusterProblem? FindBusyHost(DiagnosticsResponse node) =>
-        node.Process.HostCpuShare is not (>= NearLimitShare and var share) ? null : new()
-        {
-            Kind = ClusterProblemKinds.HostBusy,
-            Severity = ProblemSeverity.Info,
-            NodeId = node.NodeId,
-            Title = "Host CPU saturated",
-            Detail = $"{DescribeCpu(node)}, and its machine was busy for {Percent(share)} of the last minute.",
-            Impact = SlowerRequests,
-            Remedy = "Move other programs off the machine, or give it more processors.",
-        };
+        node.Process.HostCpuShare is not (>= NearLimitShare and var share) ? null : Create(
+            HostBusy, Info, node.NodeId, "Host CPU saturated",
+            detail: $"{DescribeCpu(node)}, and its machine was busy for {Percent(share)} of the last minute.",
+            impact: SlowerRequests,
+            [new("Move other programs off the machine, or give it more processors.")]);
 
     private static ClusterProblem? FindSlowDisk(DiagnosticsResponse node)
     {
@@ -149,16 +133,11 @@ internal static class ResourceRules
             return null;
         }
 
-        return new()
-        {
-            Kind = ClusterProblemKinds.SlowDisk,
-            Severity = ProblemSeverity.Info,
-            NodeId = node.NodeId,
-            Title = "Slow disk",
-            Detail = $"An fsync takes {Milliseconds(fsync.P50Ms)} on {node.NodeId} (p90: {Milliseconds(fsync.P90Ms)}).",
-            Impact = SlowerRequests,
-            Remedy = "Check the volume's I/O limits, and whether other programs use the same disk.",
-        };
+        return Create(
+            SlowDisk, Info, node.NodeId, "Slow disk",
+            detail: $"An fsync takes {Milliseconds(fsync.P50Ms)} on {node.NodeId} (p90: {Milliseconds(fsync.P90Ms)}).",
+            impact: SlowerRequests,
+            [new("Check the volume's I/O limits, and whether other programs use the same disk.")]);
     }
 
     /// <summary>Blames the peer for a slow link, unless all links of this node are slow, so that one bad node is named alone.</summary>
@@ -169,17 +148,14 @@ internal static class ResourceRules
         var isOwnFault = slow.Count > 1 && slow.Count == measured.Count;
         return slow.Select(Describe);
 
-        ClusterProblem Describe(PeerDiagnostics peer) => new()
-        {
-            Kind = ClusterProblemKinds.SlowLink,
-            Severity = ProblemSeverity.Info,
-            NodeId = isOwnFault ? node.NodeId : peer.NodeId,
-            Title = "Slow link",
-            Detail = $"A heartbeat from {node.NodeId} to {peer.NodeId} takes {Milliseconds(peer.RoundTrip!.P50Ms)}.",
-            Impact = SlowerRequests,
-            Remedy = "Check the CPU load at both ends, then the network and any proxy or Dapr sidecar on the path. "
-                + "Give distant nodes their own Dynamo:Zone.",
-        };
+        ClusterProblem Describe(PeerDiagnostics peer) => Create(
+            SlowLink, Info, isOwnFault ? node.NodeId : peer.NodeId, "Slow link",
+            detail: $"A heartbeat from {node.NodeId} to {peer.NodeId} takes {Milliseconds(peer.RoundTrip!.P50Ms)}.",
+            impact: SlowerRequests,
+            [
+                new("Check the CPU load at both ends, then the network and any proxy or Dapr sidecar on the path."),
+                new("Give distant nodes their own Dynamo:Zone."),
+            ]);
     }
 
     /// <summary>A link between two zones must take twice as long as usual for them, because their distance is no fault.</summary>

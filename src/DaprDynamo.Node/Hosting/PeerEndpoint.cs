@@ -24,6 +24,9 @@ internal sealed class PeerEndpoint
     private const string Name = "Peer";
     private const string EndpointsSection = ListenAddresses.EndpointsSection;
 
+    /// <summary>The section of the endpoint's settings.</summary>
+    internal const string Section = $"{EndpointsSection}:{Name}";
+
     /// <summary>The configuration key of the peer port.</summary>
     internal const string PeerPortKey = $"{NodeOptions.Section}:{nameof(NodeOptions.PeerPort)}";
     private const string DefaultAddress = "http://localhost:5000";
@@ -52,12 +55,12 @@ internal sealed class PeerEndpoint
             }
         }
 
-        if (builder.Configuration[$"{EndpointsSection}:{Name}:Url"] is not { Length: > 0 })
+        if (builder.Configuration[$"{Section}:Url"] is not { Length: > 0 })
         {
-            var hasCertificate = builder.Configuration.GetSection($"{EndpointsSection}:{Name}:Certificate").Exists();
+            var hasCertificate = builder.Configuration.GetSection($"{Section}:Certificate").Exists();
             var scheme = hasCertificate ? Uri.UriSchemeHttps : Uri.UriSchemeHttp;
             var authority = PeerHostAndPort(BindingAddress.Parse(publicAddresses[0]), builder.Configuration[PeerPortKey], usesDapr);
-            settings[$"{EndpointsSection}:{Name}:Url"] = $"{scheme}://{authority}";
+            settings[$"{Section}:Url"] = $"{scheme}://{authority}";
         }
 
         builder.Configuration.AddInMemoryCollection(settings);

@@ -5,6 +5,7 @@ using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Dapr;
 using DaprDynamo.Node.Access;
 using DaprDynamo.Node.Configuration;
+using DaprDynamo.ServiceDefaults.Credentials;
 using DaprDynamo.ServiceDefaults.Startup;
 using DaprDynamo.Transport.Carriers;
 using DaprDynamo.Transport.Configuration;
@@ -25,6 +26,10 @@ internal static class PeerTransport
         services.AddSidecar();
         services.AddSingleton<HostResolver>(HostAddresses.ResolveAsync);
         services.AddSingleton(CreateMembershipOptions);
+        services.AddSingleton<PeerAuthorityFile>();
+        services.AddSingleton<IReloadable>(static provider => provider.GetRequiredService<PeerAuthorityFile>());
+        services.AddSingleton<ICertificateSource>(static provider => provider.GetRequiredService<PeerAuthorityFile>());
+        services.AddSingleton<ICertificateSource, ConsulCertificates>();
         services.AddSingleton(CreateTls);
         services.AddSingleton(CreateCarrier);
         services.AddSingleton(CreateLinks);
@@ -40,6 +45,7 @@ internal static class PeerTransport
         services.AddSingleton(CreateConsulAgent);
         services.AddSingleton(CreateConsulNode);
         services.AddSingleton(CreateConsulRegistration);
+        services.AddSidecarRegistration();
 
         // Choose the background services in a factory, because they depend on options that are not bound yet at registration time.
         services.AddHostedService(CreateBackgroundServices);
@@ -66,6 +72,8 @@ internal static class PeerTransport
     private static CompositeHostedService CreateBackgroundServices(IServiceProvider provider) =>
         provider.GetRequiredService<NodeOptions>() switch
         {
+            { Transport: TransportKind.Dapr, Discovery: DiscoveryKind.Consul } =>
+                new([provider.GetRequiredService<SidecarReadiness>(), provider.GetRequiredService<SidecarRegistration>()]),
             { Transport: TransportKind.Dapr } => new([provider.GetRequiredService<SidecarReadiness>()]),
             { Transport: TransportKind.Direct, Discovery: DiscoveryKind.Consul } =>
                 new([provider.GetRequiredService<ConsulRegistration>()]),
@@ -83,7 +91,10 @@ internal static class PeerTransport
     {
         var options = provider.GetRequiredService<NodeOptions>();
         var tokens = provider.GetRequiredService<NodeTokens>();
-        return new(options.NodeId, provider.GetRequiredService<ClusterSettings>().HandshakeIdentity, () => tokens.Links);
+        return new(options.NodeId, provider.GetRequiredService<ClusterSettings>().HandshakeIdentity, () => tokens.Links)
+        {
+            ProcessId = (ulong)Random.Shared.NextInt64(1, long.MaxValue),
+        };
     }
 
     private static MembershipOptions CreateMembershipOptions(IServiceProvider provider)
@@ -96,6 +107,7 @@ internal static class PeerTransport
             Settings = provider.GetRequiredService<ClusterSettings>(),
             NodeId = options.NodeId,
             Address = address,
+            ProcessName = $"process {Environment.ProcessId} on {Environment.MachineName}",
             Zone = options.Zone,
             HasSimulatedZones = provider.GetService<SimulatedZones>() is not null,
             Discovery = options.Discovery == DiscoveryKind.Consul
@@ -155,9 +167,10 @@ internal static class PeerTransport
     {
         var options = provider.GetRequiredService<NodeOptions>();
         var endpoint = provider.GetRequiredService<PeerEndpoint>();
+        var authorities = provider.GetRequiredService<PeerAuthorityFile>();
         return new PeerTls
         {
-            TrustedCertificateAuthorities = options.PeerAuthority.Length > 0 ? PeerTls.ReadCaCertificates(options.PeerAuthority) : null,
+            TrustedAuthorities = () => authorities.Current,
             OwnCertificate = () => endpoint.Certificate,
             IsTlsRequired = options.PeerTlsOnly,
         };
@@ -168,12 +181,7 @@ internal static class PeerTransport
         var transport = provider.GetRequiredService<TransportOptions>();
         if (provider.GetRequiredService<NodeOptions>().Transport != TransportKind.Dapr)
         {
-            // Also use the peer TLS settings for the HTTP request that asks another node for its peer port. That request goes to the other
-            // node's client port, whose certificate usually comes from the same certificate authority.
-            var tls = provider.GetRequiredService<PeerTls>();
-            var handler = DirectHandler.Create();
-            handler.SslOptions.CertificateChainPolicy = tls.NewChainPolicy();
-            return new TcpCarrier(handler, transport, tls);
+            return new TcpCarrier(DirectHandler.Create, transport, provider.GetRequiredService<PeerTls>());
         }
 
         var sidecar = provider.GetRequiredService<DaprSettings>();
@@ -191,7 +199,8 @@ internal static class PeerTransport
             provider.GetRequiredService<TransportOptions>(),
             provider.GetRequiredService<TimeProvider>(),
             provider.GetRequiredService<ILogger<PeerLinks>>(),
-            () => readiness?.NotReadyReason);
+            () => readiness?.NotReadyReason,
+            () => readiness?.OutageReason);
     }
 
     private static LinkServer CreateLinkServer(IServiceProvider provider) => new(

@@ -9,6 +9,7 @@ using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Storage;
+using DaprDynamo.Transport.Links;
 
 namespace DaprDynamo.Node.Hosting;
 
@@ -23,6 +24,7 @@ internal sealed class RunningNode(
     RecordStoreFactory stores,
     BoundAddress bound,
     IReplicaTransport peers,
+    LinkIdentity link,
     IOperationObserver observer,
     IContentionObserver contention,
     TimeProvider time,
@@ -94,7 +96,11 @@ internal sealed class RunningNode(
         StorageGeneration = _store.StorageGeneration;
         // The engine's only source of randomness. A cryptographic seed keeps nodes that start simultaneously from sharing a sequence.
         var random = new Random(RandomNumberGenerator.GetInt32(int.MaxValue));
-        var ports = new NodePorts(_store, peers, time, random, loggers.CreateLogger<StorageNode>(), observer) { Contention = contention };
+        var ports = new NodePorts(_store, peers, time, random, loggers.CreateLogger<StorageNode>(), observer)
+        {
+            Contention = contention,
+            ProcessId = link.ProcessId,
+        };
         RestoreMarkerPaths = RestoreMarker.FindAll(options);
         var engine = EngineOptions.From(options with { RenewGeneration = options.RenewGeneration || RestoreMarkerPaths.Count > 0 });
         _node = await StorageNode.StartAsync(engine, membership, ports, cancellationToken);
@@ -109,9 +115,10 @@ internal sealed class RunningNode(
     public Task StartedAsync(CancellationToken cancellationToken) =>
         membership.Address.Port == 0 ? Node.SetAddressAsync(bound.WithBoundPort(membership.Address)) : Task.CompletedTask;
 
-    // Leave before the server stops listening, because peers must still fetch this node's data during the leave.
+    // Leave before the server stops listening, because peers must still fetch this node's data during the leave. A duplicate process has
+    // no partitions to hand over, so it stops immediately.
     public Task StoppingAsync(CancellationToken cancellationToken) =>
-        options.LeaveOnShutdown && _node is { } node ? LeaveAsync(node, cancellationToken) : Task.CompletedTask;
+        options.LeaveOnShutdown && _node is { HasYielded: false } node ? LeaveAsync(node, cancellationToken) : Task.CompletedTask;
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -126,10 +133,16 @@ internal sealed class RunningNode(
     private async Task LeaveAsync(StorageNode node, CancellationToken cancellationToken)
     {
         var deadline = Deadline.After(TimeSpan.FromSeconds(options.LeaveTimeoutSeconds), time);
-        node.Admin.Leave();
+        var approval = node.Admin.Leave();
+        if (approval.IsDenied)
+        {
+            _logger.LogWarning("The node stops without leaving the cluster: {Reason}", approval.Reason);
+            return;
+        }
+
         try
         {
-            while (!node.Admin.HasLeftCluster && !deadline.HasPassed(time))
+            while (node.Admin.IsLeaveRequested && !node.Admin.HasLeftCluster && !deadline.HasPassed(time))
             {
                 await Task.Delay(LeavePollInterval, time, cancellationToken);
             }

@@ -1,3 +1,4 @@
+using DaprDynamo.Core.Ring;
 using DaprDynamo.Node.Access;
 using DaprDynamo.ServiceDefaults.Credentials;
 
@@ -30,6 +31,9 @@ internal sealed class PublicRequest
 
     /// <summary>Null unless the request's body has been read, and is a transaction.</summary>
     internal ReceivedTransaction? Transaction { get; set; }
+
+    /// <summary>The key for which admission has queued or rejected the request; null if there is none.</summary>
+    internal Key? BusyKey { get; set; }
 
     /// <summary>Returns the state of a request. A request that was rejected before or by authentication gets one without rights.</summary>
     internal static PublicRequest Of(HttpContext context) => context.Features.Get<PublicRequest>() ?? Attach(context, rights: null);

@@ -21,7 +21,7 @@ internal static class RequestEventFactory
             At = trace.StartedAt,
             TraceId = traceId,
             Verb = ExecutedOperation.VerbOf(trace.Operation),
-            IsDecided = trace.Operation.IsLinearizable,
+            IsDecided = trace.Operation.IsLinearizable || result.IsOrdered,
             IsTransaction = trace.IsTransaction,
             Key = trace.Operation.Key.ToString(),
             Status = outcome.Status,

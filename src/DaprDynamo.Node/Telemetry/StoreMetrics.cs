@@ -1,8 +1,12 @@
 using System.Diagnostics.Metrics;
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Disk;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.ServiceDefaults.Options;
+using DaprDynamo.Storage;
 
 namespace DaprDynamo.Node.Telemetry;
 
@@ -10,7 +14,12 @@ namespace DaprDynamo.Node.Telemetry;
 /// <param name="Keys">The keys of which the node holds a replica, without expired and deleted ones.</param>
 /// <param name="SizeBytes">The size of the store's files, or of its records in memory.</param>
 /// <param name="Volume">The volume of the data directory; null for a store in memory, or if the system does not report it.</param>
-internal sealed record StoreUsage(long Keys, long SizeBytes, (long FreeBytes, long SizeBytes)? Volume);
+/// <param name="Space">The data and the space for more; null if the system does not report the free space.</param>
+internal sealed record StoreUsage(long Keys, long SizeBytes, (long FreeBytes, long SizeBytes)? Volume, StoreSpace? Space)
+{
+    internal int? DiskUsedPercent =>
+        Volume is (var freeBytes, > 0 and var sizeBytes) ? ProblemLimits.DiskPercentOf(sizeBytes - freeBytes, sizeBytes) : null;
+}
 
 /// <summary>
 /// Publishes the number of keys, the disk use and the last backup. The store maintains its counts, so no record is read. Samples are
@@ -38,7 +47,8 @@ internal sealed class StoreMetrics : BackgroundService
         Gauge("dynamo.keys", "{key}", "Keys of which this node holds a replica.", static usage => usage.Keys);
         Gauge("dynamo.store.size", "By", "Size of this node's store.", static usage => usage.SizeBytes);
         Gauge("dynamo.disk.free", "By", "Available space on the volume of the data directory.", static usage => usage.Volume?.FreeBytes);
-        Gauge("dynamo.disk.size", "By", "Size of the volume of the data directory.", static usage => usage.Volume?.SizeBytes);
+        Gauge("dynamo.disk.size", "By", "Used plus available space of the data directory's volume.",
+            static usage => usage.Volume?.SizeBytes);
         meter.CreateObservableGauge("dynamo.backup.last_complete", () => lastBackup.StartedAt?.ToUnixTimeSeconds() ?? 0, "s",
             "When the last complete backup that was reported to any member began, as a Unix time; 0 before the first.");
 
@@ -54,7 +64,9 @@ internal sealed class StoreMetrics : BackgroundService
         try
         {
             var store = await _running.Store.ReadStatisticsAsync(CancellationToken.None);
-            _latestUsage = new StoreUsage(Math.Max(0, store.LiveKeys - _running.Node.Admin.ExpiredKeyCount), store.SizeBytes, ReadVolume());
+            var keys = Math.Max(0, store.LiveKeys - _running.Node.Admin.ExpiredKeyCount);
+            var volume = _options.Storage == StorageKind.Memory ? null : DiskSpace.Read(_options.EffectiveDataDirectory);
+            _latestUsage = new StoreUsage(keys, store.SizeBytes, volume, ReadSpace());
             await _lastBackup.SynchronizeStoreAsync();
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidOperationException)
@@ -82,21 +94,10 @@ internal sealed class StoreMetrics : BackgroundService
     private IEnumerable<Measurement<long>> Measure(Func<StoreUsage, long?> read) =>
         _latestUsage is { } usage && read(usage) is { } value ? [new Measurement<long>(value)] : [];
 
-    private (long FreeBytes, long SizeBytes)? ReadVolume()
+    private StoreSpace? ReadSpace() => _running.Store switch
     {
-        if (_options.Storage == StorageKind.Memory)
-        {
-            return null;
-        }
-
-        try
-        {
-            var volume = new DriveInfo(Path.GetFullPath(_options.EffectiveDataDirectory));
-            return (volume.AvailableFreeSpace, volume.TotalSize);
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
-        {
-            return null;
-        }
-    }
+        SqliteRecordStore durable => durable.ReadSpace(),
+        MemoryRecordStore inMemory => inMemory.ReadSpace(),
+        _ => null,
+    };
 }

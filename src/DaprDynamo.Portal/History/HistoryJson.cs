@@ -7,6 +7,7 @@ using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Live.Health;
 
 namespace DaprDynamo.Portal.History;
 
@@ -27,6 +28,7 @@ internal static class HistoryJson
         (typeof(PortalSnapshot), nameof(PortalSnapshot.TraceSummary)),
         (typeof(ClusterSnapshot), nameof(ClusterSnapshot.Ring)),
         (typeof(ClusterSnapshot), nameof(ClusterSnapshot.Scope)),
+        (typeof(ClusterHealth), nameof(ClusterHealth.Assessment)),
         (typeof(StatsResponse), nameof(StatsResponse.Requests)),
         (typeof(StatsResponse), nameof(StatsResponse.Hot)),
         (typeof(OperationStatsResponse), nameof(OperationStatsResponse.Latencies)),

@@ -229,18 +229,19 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
     }
 
     /// <summary>
-    /// Loads the keys that start with the search text, ahead of the other matches. One prefix query finds them quickly, whereas keys that
-    /// only contain the text need a full scan.
+    /// Loads the matches that start with the search text, up to its first wildcard, ahead of the others. One prefix query finds them
+    /// quickly, whereas keys that only contain the text need a full scan.
     /// </summary>
     private async Task ReadPrefixMatchesAsync(KeyQuery query, CancellationToken cancellationToken)
     {
         _prefixMatches.Clear();
-        if (query.Search.Length == 0 || _current.IsSeek)
+        var start = query.SearchParts[0];
+        if (start.Length == 0 || _current.IsSeek)
         {
             return;
         }
 
-        var page = await pages.ReadAsync(query.Prefix + query.Search, "", KeyPageReader.PageSize, cancellationToken);
+        var page = await pages.ReadAsync(query.Prefix + start, "", KeyPageReader.PageSize, cancellationToken);
         var matches = await FilterAsync(query, page.Keys, cancellationToken);
         if (_prefersSeek && page.Keys.Count > 0)
         {

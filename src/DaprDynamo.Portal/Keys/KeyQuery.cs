@@ -1,10 +1,11 @@
+using System.Text.RegularExpressions;
 using DaprDynamo.Backup.Usage;
 using DaprDynamo.Contracts.Admin;
 
 namespace DaprDynamo.Portal.Keys;
 
 /// <summary>The filter of a key listing. A key must meet all of its conditions.</summary>
-public sealed record KeyQuery
+public sealed partial record KeyQuery
 {
     /// <summary>The filter that accepts all keys.</summary>
     public static KeyQuery All { get; } = new();
@@ -12,7 +13,10 @@ public sealed record KeyQuery
     /// <summary>The required prefix; empty for all keys.</summary>
     public string Prefix { get; init; } = "";
 
-    /// <summary>Text that the key must contain, ignoring case; empty for all keys.</summary>
+    /// <summary>
+    /// Text that the key must contain, ignoring case; empty for all keys. As in Redis, <c>*</c> matches any text, and <c>\*</c> only an
+    /// asterisk.
+    /// </summary>
     public string Search { get; init; } = "";
 
     /// <summary>Whether to list only keys that have siblings.</summary>
@@ -27,12 +31,17 @@ public sealed record KeyQuery
     /// <summary>Whether any condition other than the prefix is set.</summary>
     public bool HasFilterBeyondPrefix => Search.Length > 0 || ConflictsOnly || DivergentReplicasOnly;
 
+    /// <summary>The literal texts before, between and after the wildcards of the search. There is at least one.</summary>
+    internal string[] SearchParts => Array.ConvertAll(Wildcard.Split(Search), part => part.Replace(@"\*", "*", StringComparison.Ordinal));
+
+    [GeneratedRegex(@"(?<!\\)\*")]
+    private static partial Regex Wildcard { get; }
+
     /// <summary>Whether a key matches the prefix and the search text.</summary>
     public bool MatchesPrefixAndSearch(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return key.StartsWith(Prefix, StringComparison.Ordinal)
-            && (Search.Length == 0 || key.Contains(Search, StringComparison.OrdinalIgnoreCase));
+        return key.StartsWith(Prefix, StringComparison.Ordinal) && (Search.Length == 0 || ContainsInOrder(key, SearchParts));
     }
 
     /// <summary>
@@ -47,4 +56,21 @@ public sealed record KeyQuery
     /// <summary>Returns the folder that stands for a key with the prefix; null if the key is listed itself.</summary>
     internal string? FolderOf(string key) =>
         key.StartsWith(Prefix, StringComparison.Ordinal) && Delimiters?.FindFolderEnd(key, Prefix.Length) is { } end ? key[..end] : null;
+
+    // The first occurrence of a part leaves the most room for the others, so no pattern can cause backtracking.
+    private static bool ContainsInOrder(ReadOnlySpan<char> key, string[] parts)
+    {
+        foreach (var part in parts)
+        {
+            var index = key.IndexOf(part, StringComparison.OrdinalIgnoreCase);
+            if (index < 0)
+            {
+                return false;
+            }
+
+            key = key[(index + part.Length)..];
+        }
+
+        return true;
+    }
 }

@@ -54,7 +54,7 @@ public sealed record ListedKeys
     internal bool IsSeek { get; init; }
 
     /// <summary>The filter that is in effect.</summary>
-    internal KeyQuery Scope => IsSeek ? Query with { Prefix = Query.Prefix + Query.Search, Search = "" } : Query;
+    internal KeyQuery Scope => IsSeek ? Query with { Prefix = Query.Prefix + Query.SearchParts[0] } : Query;
 
     /// <summary>The range that may be read again. It ends where a running scan continues, so that the two never overlap.</summary>
     internal KeyRange LoadedRange => State switch

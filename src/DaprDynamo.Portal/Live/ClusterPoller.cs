@@ -1,7 +1,6 @@
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Configuration;
-using DaprDynamo.Portal.Live.Health;
 using DaprDynamo.Portal.Live.Rights;
 using DaprDynamo.Portal.Nodes;
 using DaprDynamo.Portal.Polling;
@@ -25,6 +24,10 @@ internal sealed class ClusterPoller(
 {
     private const int BestMemberListRank = 3;
     private const string ProcessingError = "The portal failed to process a node's report. See the portal's log.";
+
+    // The message of the 401 names only settings of the nodes.
+    private const string TokenError = "The nodes reject the portal's Portal:ClusterToken.";
+
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
 
@@ -35,13 +38,25 @@ internal sealed class ClusterPoller(
 
     public IEnumerable<PollJob> ListJobs() =>
     [
-        new("read the cluster's members", async cancellationToken => await RefreshAsync(cancellationToken) ? PollInterval : RetryInterval)
+        new("read the cluster's members", PollAsync)
         {
-            // Pages show the members beside the nodes' problems, so the list must follow those at once.
-            Inputs = (stores.Events.Current, stores.Cluster.DescribeNodeStates()),
-            OnFailure = () => SetError(ProcessingError),
+            // An event announces each step of a ring change. The members' conditions come with the statistics instead.
+            Inputs = stores.Events.Current,
+            OnFailure = () => SetError(ClusterErrorKind.Processing, ProcessingError),
         },
     ];
+
+    private async Task<TimeSpan> PollAsync(CancellationToken cancellationToken)
+    {
+        var starting = local?.StartingNodeCount;
+        if (starting != stores.Cluster.Current.StartingNodeCount)
+        {
+            stores.Cluster.Update(snapshot => snapshot with { StartingNodeCount = starting });
+        }
+
+        var isServing = await RefreshAsync(cancellationToken);
+        return isServing && starting is null ? PollInterval : RetryInterval;
+    }
 
     /// <summary>Polls the nodes for the member list and the ring, and updates the cluster snapshot.</summary>
     /// <returns>True if a node that serves clients returned the member list.</returns>
@@ -49,7 +64,7 @@ internal sealed class ClusterPoller(
     {
         var clusterId = stores.Cluster.Current.Members?.Formation;
         (NodeAddress Node, MembersResponse Members)? best = null;
-        string? firstError = null;
+        DaprDynamoException? firstFailure = null;
         foreach (var (candidate, isRemembered) in GetNodesToPoll(await remembered.ReadAsync(cancellationToken)))
         {
             try
@@ -74,13 +89,13 @@ internal sealed class ClusterPoller(
             }
             catch (DaprDynamoException failure)
             {
-                firstError ??= IsClusterTokenRejected(failure) ? ClusterHealth.TokenError : failure.Message;
+                firstFailure ??= failure;
             }
         }
 
         if (best is not var (node, response))
         {
-            ReportUnreachable(firstError ?? "No node is configured.");
+            ReportUnreachable(firstFailure);
             return false;
         }
 
@@ -104,7 +119,8 @@ internal sealed class ClusterPoller(
             }
 
             DateTimeOffset? since = response.Trouble is null ? null : snapshot.ErrorSince ?? time.GetUtcNow();
-            return snapshot with { Members = response, Ring = ring, Error = response.Trouble, ErrorSince = since };
+            var updated = snapshot with { Members = response, Ring = ring };
+            return updated with { Error = response.Trouble, ErrorKind = ClusterErrorKind.NotServing, ErrorSince = since };
         });
         return response.Trouble is null;
     }
@@ -126,11 +142,15 @@ internal sealed class ClusterPoller(
             && snapshot.Error == response.Trouble;
 
     // Dapr's two tokens also cause a 401, and their errors name the variable to correct.
-    private static bool IsClusterTokenRejected(DaprDynamoException failure) =>
+    private static bool IsClusterTokenRejected(DaprDynamoException? failure) =>
         failure is DaprDynamoUnauthorizedException && !failure.Message.Contains("APP_API_TOKEN", StringComparison.Ordinal);
 
-    private void ReportUnreachable(string error)
+    private void ReportUnreachable(DaprDynamoException? failure)
     {
+        var (kind, error) = IsClusterTokenRejected(failure)
+            ? (ClusterErrorKind.TokenRejected, TokenError)
+            : (ClusterErrorKind.Unreachable, failure?.Message ?? "No node is configured.");
+
         // Do not log unreachable nodes of a local cluster: they run in this process and log their own startup progress.
         var shouldLog = local is null && _unreachableLogGate.RecordError();
         if (shouldLog)
@@ -140,12 +160,12 @@ internal sealed class ClusterPoller(
                 + "{Trouble}", error);
         }
 
-        SetError(error);
+        SetError(kind, error);
     }
 
-    private void SetError(string error) => stores.Cluster.Update(snapshot => snapshot.Error == error
+    private void SetError(ClusterErrorKind kind, string error) => stores.Cluster.Update(snapshot => snapshot.Error == error
         ? snapshot
-        : snapshot with { Error = error, ErrorSince = snapshot.ErrorSince ?? time.GetUtcNow() });
+        : snapshot with { Error = error, ErrorKind = kind, ErrorSince = snapshot.ErrorSince ?? time.GetUtcNow() });
 
     /// <summary>
     /// Lists the nodes to poll, in order of preference: reachable members, configured seeds, other known members, and the members saved by

@@ -21,15 +21,21 @@ public sealed record ClusterSnapshot
     public ImmutableSortedDictionary<string, NodeSnapshot> Nodes { get; init; } =
         ImmutableSortedDictionary.Create<string, NodeSnapshot>(StringComparer.Ordinal);
 
-    /// <summary>Each node's latest result of the safe-to-stop check, by node ID. A node that was not checked yet has no entry.</summary>
+    /// <summary>Each node's verdict, by node ID. Only the history of portals before 0.7.0 has it.</summary>
     public ImmutableSortedDictionary<string, NodeSafety> Safety { get; init; } =
         ImmutableSortedDictionary.Create<string, NodeSafety>(StringComparer.Ordinal);
 
     /// <summary>The node that a rolling restart expects to be out of service; null if there is none.</summary>
     public string? RestartingNodeId { get; init; }
 
+    /// <summary>The number of nodes with which the local cluster is starting; null if it has started, or there is none.</summary>
+    public int? StartingNodeCount { get; init; }
+
     /// <summary>The error that prevents the portal from refreshing this snapshot; null if it is up to date.</summary>
     public string? Error { get; init; }
+
+    /// <summary>The cause of <see cref="Error"/>, if there is one.</summary>
+    public ClusterErrorKind ErrorKind { get; init; }
 
     /// <summary>When refreshing began to fail; null if the snapshot is up to date.</summary>
     public DateTimeOffset? ErrorSince { get; init; }
@@ -61,11 +67,35 @@ public sealed record NodeSnapshot(NodeAddress Address, FeedState Feed, DateTimeO
     /// <summary>The latest statistics; null until the node has reported any.</summary>
     public StatsResponse? Stats { get; init; }
 
+    /// <summary>Whether the next statistics are overdue, as when the node has just frozen.</summary>
+    public bool IsStale { get; init; }
+
     /// <summary>The number of events that the node discarded before the portal read them.</summary>
     public long EventsDropped { get; init; }
 
     /// <summary>The number of requests that the node did not trace because it samples under heavy load.</summary>
     public long UntracedRequestCount { get; init; }
+}
+
+/// <summary>A node's verdict in the history of an earlier portal.</summary>
+/// <param name="Conditions">A fingerprint of the members' states at the time of the check.</param>
+/// <param name="IsUnsupported">Whether the node's release had no check.</param>
+public sealed record NodeSafety(string Conditions, SafetyResponse Stop, bool IsUnsupported);
+
+/// <summary>Why the portal cannot refresh its snapshot.</summary>
+public enum ClusterErrorKind
+{
+    /// <summary>No node has returned its member list.</summary>
+    Unreachable,
+
+    /// <summary>The nodes respond, but none serves clients.</summary>
+    NotServing,
+
+    /// <summary>The nodes reject the portal's token.</summary>
+    TokenRejected,
+
+    /// <summary>The portal has failed to process a report.</summary>
+    Processing,
 }
 
 /// <summary>The state of the portal's connection to a node.</summary>

@@ -41,13 +41,11 @@ public sealed class LiveCluster : IChangeSource
         (one with { Nodes = other.Nodes }) == other
         && one.Nodes.Values.Select(StateOf).SequenceEqual(other.Nodes.Values.Select(StateOf));
 
-    /// <summary>Returns a text that changes when the connection to a node or its problems do, but not with its other statistics.</summary>
-    internal string DescribeNodeStates() => string.Concat(Current.Nodes.Values.Select(StateOf));
+    private static (NodeAddress Address, FeedState Feed, bool HasStats, bool IsStale, SafetyVerdict? Stop, string Problems) StateOf(
+        NodeSnapshot node) =>
+        (node.Address, node.Feed, node.Stats is not null, node.IsStale, node.Stats?.Stop?.Verdict, string.Join(' ', ListProblemsOf(node)));
 
-    private static (NodeAddress Address, FeedState Feed, bool HasStats, string Problems) StateOf(NodeSnapshot node) =>
-        (node.Address, node.Feed, node.Stats is not null, string.Join(' ', ListProblemsOf(node)));
-
-    private static IEnumerable<(string Kind, ProblemSeverity Severity, string? NodeId)> ListProblemsOf(NodeSnapshot node) =>
+    private static IEnumerable<(string, ProblemSeverity, string?, MemberCondition?)> ListProblemsOf(NodeSnapshot node) =>
         (node.Stats?.Problems ?? []).Where(problem => problem.Severity != ProblemSeverity.Info)
-            .Select(problem => (problem.Kind, problem.Severity, problem.NodeId));
+            .Select(problem => (problem.Kind, problem.Severity, problem.NodeId, problem.Condition));
 }

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using DaprDynamo.Client;
+using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.Configuration;
@@ -14,6 +15,9 @@ internal sealed class NodeFeed(PortalOptions options, DaprDynamoAdminClient api,
 
     private static readonly TimeSpan StatsInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(2);
+
+    // A frozen node counts as lost only when the request times out. Its last report must stop vouching for it before that.
+    private static readonly TimeSpan StaleAfter = TimeSpan.FromSeconds(2);
 
     // The portal records its own errors, and the passing of time, even if no node responds.
     private static readonly TimeSpan ActivityInterval = TimeSpan.FromSeconds(1);
@@ -100,7 +104,7 @@ internal sealed class NodeFeed(PortalOptions options, DaprDynamoAdminClient api,
     {
         try
         {
-            var stats = await api.ReadStatsAsync(node, cancellationToken);
+            var stats = await ReadStatsAsync(node, cancellationToken);
             stores.Activity.Add(node.Name, stats, time.GetUtcNow());
 
             // The hub publishes these statistics and the history stores them. Neither needs each node's list of hot keys.
@@ -120,12 +124,25 @@ internal sealed class NodeFeed(PortalOptions options, DaprDynamoAdminClient api,
         return StatsInterval;
     }
 
+    private async Task<StatsResponse> ReadStatsAsync(NodeAddress node, CancellationToken cancellationToken)
+    {
+        var request = api.ReadStatsAsync(node, cancellationToken);
+        await ((Task)request.WaitAsync(StaleAfter, time, CancellationToken.None)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!request.IsCompleted)
+        {
+            stores.Cluster.UpdateNode(node, current => current with { IsStale = true });
+        }
+
+        return await request;
+    }
+
     private NodeSnapshot WithResult(NodeSnapshot current, DaprDynamoException? failure)
     {
         var feed = failure is null ? FeedState.Live : FeedState.Lost;
         return current with
         {
             Feed = feed,
+            IsStale = false,
             FeedSince = feed == current.Feed ? current.FeedSince : time.GetUtcNow(),
             Error = failure?.Message,
             Failure = failure is null ? null : ReportFailures.Classify(failure, failure.Status, failure.ProblemType),

@@ -1,4 +1,6 @@
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.Live.Health;
+using DaprDynamo.ServiceDefaults.Credentials;
 
 namespace DaprDynamo.Portal.Live;
 
@@ -6,7 +8,8 @@ namespace DaprDynamo.Portal.Live;
 /// Builds a new <see cref="PortalSnapshot"/> when the polled data has changed, and notifies the open pages. The stores hold immutable
 /// state, so a change is a new instance. Derived data, such as the health, is computed here once for all pages.
 /// </summary>
-public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILogger<SnapshotPublisher> logger)
+public sealed class SnapshotPublisher(
+    LiveStores stores, TimeProvider time, ILogger<SnapshotPublisher> logger, HostCertificates? certificates = null)
     : BackgroundService, IChangeSource
 {
     private const string ProcessingError = "The portal failed to evaluate the cluster's state. See the portal's log.";
@@ -87,8 +90,9 @@ public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILog
     private PortalSnapshot WithHealth(PortalSnapshot snapshot)
     {
         var errors = RecentErrors.Of(snapshot.Activity.LastMinute, snapshot.Traces);
-        var health = ClusterHealth.Evaluate(snapshot.Cluster, errors);
-        var incidents = health is null
+        var ofPortal = CertificateRules.List(certificates?.Read() ?? CertificateState.None, nodeId: null);
+        var health = ClusterHealth.Evaluate(snapshot.Cluster, errors, ofPortal);
+        var incidents = health is null or { StartProgress: not null }
             ? snapshot.Incidents
             : _incidents.Advance(snapshot.Cluster.Members?.Formation, health, errors, snapshot.Activity.Steps);
         return snapshot with { Health = health, Incidents = incidents };
@@ -144,12 +148,13 @@ public sealed class SnapshotPublisher(LiveStores stores, TimeProvider time, ILog
     private PortalSnapshot MarkAsStale(PortalSnapshot previous)
     {
         var next = WithLatestLogs(previous);
-        if (previous.Cluster.Error == ProcessingError)
+        if (previous.Cluster is { Error: not null, ErrorKind: ClusterErrorKind.Processing })
         {
             return next;
         }
 
-        var cluster = previous.Cluster with { Error = ProcessingError, ErrorSince = previous.Cluster.ErrorSince ?? time.GetUtcNow() };
+        var since = previous.Cluster.ErrorSince ?? time.GetUtcNow();
+        var cluster = previous.Cluster with { Error = ProcessingError, ErrorKind = ClusterErrorKind.Processing, ErrorSince = since };
         return next with { Cluster = cluster, Health = ClusterHealth.Evaluate(cluster, RecentErrors.None) };
     }
 

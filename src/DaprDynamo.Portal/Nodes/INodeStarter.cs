@@ -9,6 +9,9 @@ public interface INodeStarter
     /// <summary>The running nodes, in the format of <see cref="PortalOptions.Nodes"/>. They replace the configured seeds.</summary>
     IReadOnlyList<string> RunningNodeIdsAndAddresses { get; }
 
+    /// <summary>The number of nodes with which the cluster is starting; null once they have all become ready.</summary>
+    int? StartingNodeCount => null;
+
     /// <summary>The ID that the next node will have.</summary>
     string NextId { get; }
 

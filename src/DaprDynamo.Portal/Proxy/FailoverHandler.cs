@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net;
 using DaprDynamo.Client;
 using DaprDynamo.Client.Http;
 using DaprDynamo.Client.Routing;
@@ -75,9 +74,6 @@ internal sealed class FailoverHandler(
             : SendForPageAsync(request, cancellationToken);
     }
 
-    private static bool IsMethodRejectedByNode(HttpResponseMessage? response) =>
-        response is { StatusCode: HttpStatusCode.MethodNotAllowed, Content.Headers.ContentType.MediaType: Problem.ContentType };
-
     private async Task<HttpResponseMessage> SendForPageAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         using var trace = PageRequestTrace.Start(request);
@@ -111,13 +107,6 @@ internal sealed class FailoverHandler(
             return Problem.NotSupportedYet($"{unsupported}. Upgrade all nodes.").ToResponse();
         }
 
-        // An older node would call the patch a malformed operation, in a body that the proxy relays without reading it.
-        var hasPatch = batch is not null && batch.Changes.Any(static change => change.Verb == "patch");
-        if (hasPatch && UnsupportedNodes.AnyLacksPatches(cluster.Current))
-        {
-            return Problem.NotSupportedYet(ExceptionFactory.NoPatchesDetail).ToResponse();
-        }
-
         var forwarded = await ForwardedRequest.ReadAsync(request, description, cancellationToken);
         var nodes = KeyNodes.InPreferenceOrder(cluster.Current, target.Key, SeedNodes.Of(options, local));
         var startedAt = Stopwatch.GetTimestamp();
@@ -138,11 +127,6 @@ internal sealed class FailoverHandler(
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, interruption, signInEnd);
         deadline.CancelAfter(TimeSpan.FromMilliseconds(options.ProxyTimeoutMs) + description.ExtraTimeout);
         var result = await _failover.SendAsync(send, deadline.Token, cancellationToken);
-        if (request.Method == HttpMethod.Patch && target.Key is not null && IsMethodRejectedByNode(result.Response))
-        {
-            result.Response!.Dispose();
-            return Problem.NotSupportedYet(ExceptionFactory.NoPatchesDetail).ToResponse();
-        }
 
         // Do not relay a node's rejection of a TTL renewal (a read that extends the key's expiry) if an earlier attempt has an unknown
         // outcome. That attempt may have extended the expiry, so a 503 would wrongly tell the caller that nothing changed.

@@ -66,36 +66,33 @@ internal sealed class RestartProbe(DaprDynamoAdminClient admin, LiveCluster clus
     }
 
     /// <summary>
-    /// Finds another node whose stop check says that a partition needs this node; see <see cref="StopVerdicts"/>. The polled verdicts may
-    /// date from the previous node's restart, so the nodes that objected are asked again.
+    /// Finds another node whose stop check says that a partition needs this node. The reported verdicts may date from the previous node's
+    /// restart, so the nodes that objected are asked again, and so are those whose release reports none.
     /// </summary>
     /// <returns>The objection, as an "unsafe" verdict; null if there is none.</returns>
     private async Task<SafetyResponse?> FindObjectionAsync(string nodeId, CancellationToken cancellationToken)
     {
         var snapshot = cluster.Current;
-        bool Objects(SafetyResponse result) => StopVerdicts.FindNeededNodeIds(snapshot, [result]).Contains(nodeId);
-
-        var peerIds = StopVerdicts.ListResponsiveIds(snapshot);
-        var checks = snapshot.ReachableNodes
-            .Where(peer => peer.Name != nodeId && peerIds.Contains(peer.Name))
-            .Where(peer => snapshot.Safety.TryGetValue(peer.Name, out var polled) && Objects(polled.Stop))
-            .Select(async peer => (peer.Name, Result: await RepeatCheckAsync(peer, snapshot.Safety[peer.Name].Stop, cancellationToken)));
+        var checks = snapshot.Nodes.Values
+            .Where(peer => peer.Address.Name != nodeId && snapshot.Assess().Stops.ContainsKey(peer.Address.Name))
+            .Where(peer => peer.Stats?.Stop is not { } reported || RestartRules.IsNeeded(nodeId, reported, snapshot))
+            .Select(async peer => (peer.Address.Name, Result: await RepeatCheckAsync(peer, cancellationToken)));
         var results = await Task.WhenAll(checks);
-        return results.Where(peer => Objects(peer.Result))
-            .Select(peer => peer.Result with { Reasons = [$"{peer.Name} reports:", .. peer.Result.Reasons], NeedsMoreNodes = false })
+        return results.Where(peer => peer.Result is not null && RestartRules.IsNeeded(nodeId, peer.Result, snapshot))
+            .Select(peer => peer.Result! with { Reasons = [$"{peer.Name} reports:", .. peer.Result!.Reasons], NeedsMoreNodes = false })
             .FirstOrDefault();
     }
 
-    /// <summary>Repeats a peer's stop check. If the peer does not respond, its earlier result stands.</summary>
-    private async Task<SafetyResponse> RepeatCheckAsync(NodeAddress peer, SafetyResponse earlier, CancellationToken cancellationToken)
+    /// <summary>Runs a peer's stop check. If the peer does not respond, the verdict that it has reported stands.</summary>
+    private async Task<SafetyResponse?> RepeatCheckAsync(NodeSnapshot peer, CancellationToken cancellationToken)
     {
         try
         {
-            return await admin.CheckStopOnlyAsync(peer, cancellationToken);
+            return await admin.CheckStopOnlyAsync(peer.Address, cancellationToken);
         }
         catch (DaprDynamoException)
         {
-            return earlier;
+            return peer.Stats?.Stop;
         }
     }
 }

@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
 
@@ -58,7 +59,8 @@ internal static class RestartRules
             return reason;
         }
 
-        if (!ownView.Members.Any(member => member.IsSelf && IsServing(member)))
+        var self = ownView.Members.FirstOrDefault(member => member is { IsSelf: true, IsReady: not false });
+        if (self is null || MemberConditions.StageOf(self) != MemberCondition.Ready)
         {
             return $"{nodeId} is not ready yet.";
         }
@@ -71,10 +73,9 @@ internal static class RestartRules
             return FormattableString.Invariant($"Missed writes (hints) that other nodes must still deliver: {hintCount:N0}.");
         }
 
-        var member = cluster.Members?.Members.FirstOrDefault(member => member.NodeId == nodeId);
-        return member?.IsResponsive(cluster.Nodes.GetValueOrDefault(nodeId)) == true
-            ? null
-            : $"The portal or another node still considers {nodeId} unreachable.";
+        return cluster.Assess().ConditionOf(nodeId) is MemberCondition.NotResponding or MemberCondition.Unknown
+            ? $"The portal or another node still considers {nodeId} unreachable."
+            : null;
     }
 
     /// <summary>Returns whether waiting may never turn a verdict into "safe", so that an operator may accept the risk instead.</summary>
@@ -96,6 +97,15 @@ internal static class RestartRules
         ? verdicts.Stop
         : CreateVerdict(SafetyVerdict.Unsafe, [$"{verdicts.NodeId} loses its data when it stops.", .. verdicts.LoseDisk.Reasons]);
 
+    /// <summary>
+    /// Returns whether another node's stop check shows that a node must keep running. A partition that cannot spare the node that ran the
+    /// check cannot spare any of its other available replicas either.
+    /// </summary>
+    internal static bool IsNeeded(string nodeId, SafetyResponse ofPeer, ClusterSnapshot cluster) =>
+        ofPeer.Verdict == SafetyVerdict.Unsafe && ofPeer.PartitionsAtRisk.Any(partition =>
+            cluster.Ring?.PreferenceLists.ElementAtOrDefault(partition)?.Contains(nodeId) == true
+            && cluster.Assess().Availability.IsAvailable(nodeId, partition));
+
     private static NodeRestart ApplyStopCheck(NodeRestart node, SafetyResponse safety)
     {
         var canAcceptRisk = IsOverridable(safety);
@@ -108,30 +118,15 @@ internal static class RestartRules
         };
     }
 
-    /// <summary>
-    /// Describes each member that cannot be relied on. Both member lists count: the node's own is newer, but the portal's may come from
-    /// another node, which can see other faults.
-    /// </summary>
+    /// <summary>Describes each member that cannot be relied on. The node's own list is newer, but others may see more faults.</summary>
     private static List<string> ListFaults(MembersResponse ownView, ClusterSnapshot cluster, string exceptNodeId) =>
     [
-        .. ownView.Members.Concat(cluster.Members?.Members ?? []).Where(member => member.NodeId != exceptNodeId)
-            .Select(member => DescribeFault(member, cluster.Nodes.GetValueOrDefault(member.NodeId)))
-            .OfType<string>().Distinct(StringComparer.Ordinal),
+        .. ownView.Members.Select(member => KeyValuePair.Create(member.NodeId, MemberConditions.Of(member)))
+            .Concat(cluster.Assess().Conditions).Distinct()
+            .Where(member => member.Key != exceptNodeId)
+            .Where(member => member.Value.IsFault() || member.Value.IsChange() || member.Value == MemberCondition.WaitingToJoin)
+            .Select(member => $"{HealthWording.Describe(member.Key, member.Value)}."),
     ];
-
-    private static string? DescribeFault(MemberResponse member, NodeSnapshot? node) => member switch
-    {
-        // This includes a removed member, whose partitions lack a copy until the change completes.
-        { Phase: not ChangePhase.None } => $"{HealthWording.DescribeChange(member)}.",
-        _ when !member.IsPresent() => null,
-        _ when !member.IsResponsive(node) => $"{member.NodeId} is not responding.",
-        _ when member.GetHealthProblemLabel() is { } problem => $"{member.NodeId}: {problem}.",
-        _ when member.CountIncompletePartitions(node) > 0 => $"{member.NodeId} has incomplete copies of some partitions.",
-        _ => IsServing(member) ? null : $"{member.NodeId} is not ready.",
-    };
-
-    private static bool IsServing(MemberResponse member) =>
-        member is { State: MemberState.Ready, Phase: ChangePhase.None, IsReady: not false };
 
     private static SafetyResponse CreateVerdict(SafetyVerdict verdict, IReadOnlyList<string> reasons) =>
         new() { Verdict = verdict, PartitionsAtRisk = [], Reasons = reasons };

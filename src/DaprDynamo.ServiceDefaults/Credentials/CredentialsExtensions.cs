@@ -55,6 +55,8 @@ public static class CredentialsExtensions
         services.AddSingleton<IReloadable>(static provider => provider.GetRequiredService<TokenLoader<TOptions>>());
         services.AddSingleton<RenewedCertificates>();
         services.AddSingleton<IReloadable>(static provider => provider.GetRequiredService<RenewedCertificates>());
+        services.AddSingleton<ICertificateSource>(static provider => provider.GetRequiredService<RenewedCertificates>());
+        services.AddSingleton<HostCertificates>();
         services.AddHostedService<FileMonitor>();
         builder.WebHost.ConfigureKestrel(static (host, kestrel) =>
         {

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace DaprDynamo.ServiceDefaults.Credentials;
 
 /// <summary>Credentials that a host reads from files, and reads again when the files change.</summary>
-internal interface IReloadable
+public interface IReloadable
 {
     /// <summary>What the files hold, for the log: a plural such as "tokens".</summary>
     string Description { get; }

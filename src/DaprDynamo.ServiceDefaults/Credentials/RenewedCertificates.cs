@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
@@ -9,12 +10,14 @@ namespace DaprDynamo.ServiceDefaults.Credentials;
 /// <summary>
 /// Supplies renewed TLS certificates to new connections. Kestrel's own reloading closes the port and its connections, which fails requests.
 /// </summary>
-public sealed class RenewedCertificates : IReloadable
+public sealed class RenewedCertificates : IReloadable, ICertificateSource
 {
     /// <summary>The section of Kestrel's settings.</summary>
     internal const string Section = "Kestrel";
 
+    private readonly ConcurrentDictionary<string, CertificateLifetime> _fromStoreBySection = new(StringComparer.Ordinal);
     private volatile ImmutableList<Entry> _entries;
+    private volatile string? _fileError;
 
     /// <summary>Reads the certificates that Kestrel's settings name. Kestrel itself reports a certificate that it cannot load.</summary>
     public RenewedCertificates(IConfiguration configuration, IHostEnvironment environment)
@@ -33,6 +36,8 @@ public sealed class RenewedCertificates : IReloadable
 
     string IReloadable.Description => "TLS certificates";
 
+    string? ICertificateSource.FileError => _fileError;
+
     /// <summary>Returns the current version of a certificate that Kestrel loaded at startup; null if it is not from a file.</summary>
     /// <param name="initial">Kestrel's certificate.</param>
     /// <param name="endpointSection">The endpoint's settings. They decide between files that started with one certificate.</param>
@@ -50,7 +55,20 @@ public sealed class RenewedCertificates : IReloadable
             handshake.ServerCertificate = null;
             handshake.ServerCertificateContext = current;
         }
+        else if (initial is X509Certificate2 fromStore)
+        {
+            // Only a handshake reveals which certificate Kestrel has chosen from a store.
+            _fromStoreBySection.GetOrAdd(endpointSection, CertificateLifetime.Of, fromStore);
+        }
     }
+
+    IEnumerable<CertificateLifetime> ICertificateSource.ListLifetimes() =>
+    [
+        .. from entry in _entries
+           from certificate in entry.Current.IntermediateCertificates.Prepend(entry.Current.TargetCertificate)
+           select CertificateLifetime.Of(entry.File.SettingPath, certificate),
+        .. _fromStoreBySection.Values,
+    ];
 
     IEnumerable<string> IReloadable.ListFiles() => _entries.SelectMany(static entry => entry.File.Files);
 
@@ -58,7 +76,8 @@ public sealed class RenewedCertificates : IReloadable
     {
         var results = _entries.Select(static entry => (Entry: entry, Read: entry.File.ReadRenewal())).ToList();
         _entries = [.. results.Select(static each => each.Entry with { Current = each.Read.Certificate ?? each.Entry.Current })];
-        return results.Select(static each => each.Read.Error).FirstOrDefault(static error => error is not null);
+        _fileError = results.Select(static each => each.Read.Error).FirstOrDefault(static error => error is not null);
+        return _fileError;
     }
 
     private static IEnumerable<IConfigurationSection> FindCertificateSettings(IConfigurationSection section) =>

@@ -1,5 +1,5 @@
+using System.Globalization;
 using DaprDynamo.ServiceDefaults.Options;
-using DaprDynamo.ServiceDefaults.Startup;
 using Microsoft.Extensions.Configuration;
 using OpenTelemetry.Exporter;
 
@@ -53,32 +53,23 @@ internal sealed class OtlpSignal(IConfiguration configuration, string name)
         }
     }
 
-    /// <summary>Applies the signal-specific variables to the exporter's options.</summary>
-    /// <exception cref="StartupFailureException">A variable has an invalid value.</exception>
+    /// <summary>Applies the signal-specific variables, which <see cref="OtelVariable"/> has validated, to the exporter's options.</summary>
     internal void Configure(OtlpExporterOptions options)
     {
         if (ReadVariable("ENDPOINT") is { } endpoint)
         {
-            options.Endpoint = Uri.TryCreate(endpoint, UriKind.Absolute, out var address) && address.Scheme is "http" or "https"
-                ? address : throw Invalid("ENDPOINT", endpoint, "is not an http or https URL");
+            options.Endpoint = new(endpoint);
         }
 
         if (ReadVariable("PROTOCOL") is { } protocol)
         {
-            options.Protocol = protocol switch
-            {
-                "grpc" => OtlpExportProtocol.Grpc,
-                "http/protobuf" => OtlpExportProtocol.HttpProtobuf,
-                _ => throw Invalid("PROTOCOL", protocol, "is neither grpc nor http/protobuf"),
-            };
+            options.Protocol = protocol == "grpc" ? OtlpExportProtocol.Grpc : OtlpExportProtocol.HttpProtobuf;
         }
 
         options.Headers = ReadVariable("HEADERS") ?? options.Headers;
         if (ReadVariable("TIMEOUT") is { } timeout)
         {
-            options.TimeoutMilliseconds = int.TryParse(timeout, out var limitMs)
-                ? limitMs
-                : throw Invalid("TIMEOUT", timeout, "is not a number of milliseconds");
+            options.TimeoutMilliseconds = int.Parse(timeout, CultureInfo.InvariantCulture);
         }
     }
 
@@ -86,10 +77,5 @@ internal sealed class OtlpSignal(IConfiguration configuration, string name)
         (exporter.ToLowerInvariant(), name) is (OtlpExporter or NoExporter, _) or ("prometheus", "METRICS");
 
     private string? ReadVariable(string suffix) =>
-        configuration[NameOf(suffix)] is { } value && !string.IsNullOrWhiteSpace(value) ? value.Trim() : null;
-
-    private string NameOf(string suffix) => $"OTEL_EXPORTER_OTLP_{name}_{suffix}";
-
-    private StartupFailureException Invalid(string suffix, string value, string reason) =>
-        new($"Invalid setting '{NameOf(suffix)}': '{value}' {reason}.", StartupFailure.ExitCodeBadOptions);
+        configuration[$"OTEL_EXPORTER_OTLP_{name}_{suffix}"] is { } value && !string.IsNullOrWhiteSpace(value) ? value : null;
 }

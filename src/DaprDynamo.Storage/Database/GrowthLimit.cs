@@ -1,4 +1,5 @@
 using System.Globalization;
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Disk;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
@@ -63,16 +64,21 @@ internal sealed class GrowthLimit(SqliteConnection connection, SqliteFile file) 
     /// <summary>
     /// Returns whether the space for values is down to half the size of the reserve, which a few large writes would use up. Thread-safe.
     /// </summary>
-    public static bool IsNearlyReached(SqliteFile file)
+    public static bool IsNearlyReached(SqliteFile file) => ReadSpace(file) is { AvailableBytes: 0 };
+
+    /// <summary>Measures the data, and the space that remains until <see cref="IsNearlyReached"/>. Thread-safe.</summary>
+    /// <returns>Null if the system does not report the free space.</returns>
+    public static StoreSpace? ReadSpace(SqliteFile file)
     {
         if (file.ReadVolumeSpace() is not { } volume)
         {
-            return false;
+            return null;
         }
 
         var reserveBytes = SpaceReserve.FreeBytesRequiredAfter(SpaceUse.Value, volume.TotalBytes);
         var usedBytes = file.DatabaseSizeBytes - file.UnusedSizeBytes;
-        return MaxSizeBytesOf(file, volume.FreeBytes, reserveBytes) - usedBytes < reserveBytes / 2;
+        var availableBytes = MaxSizeBytesOf(file, volume.FreeBytes, reserveBytes) - usedBytes - (reserveBytes / 2);
+        return new(Math.Max(0, usedBytes), Math.Max(0, availableBytes));
     }
 
     /// <summary>Lets a new transaction use the reserve, as the flush of acknowledged writes must be able to.</summary>

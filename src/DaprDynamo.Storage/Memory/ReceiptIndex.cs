@@ -18,6 +18,8 @@ internal sealed class ReceiptIndex
 
     public bool Contains(ReceiptKey key) => _table.Find(key) is not null;
 
+    public int CountOf(ulong keyHash) => _countsByKeyHash.GetValueOrDefault(keyHash);
+
     public void Add(IReadOnlyList<StoredReceipt> receipts)
     {
         for (var i = 0; i < receipts.Count; i++)

@@ -24,7 +24,9 @@ internal sealed class MemoryCluster : IAsyncDisposable
     /// <param name="nodeCount">The number of nodes.</param>
     /// <param name="settings">The configuration of every node.</param>
     /// <param name="log">Receives the nodes' log lines; null to discard them.</param>
-    internal MemoryCluster(int nodeCount, IReadOnlyDictionary<string, string?> settings, Action<string>? log)
+    /// <param name="configureServices">Adds services to every node.</param>
+    internal MemoryCluster(
+        int nodeCount, IReadOnlyDictionary<string, string?> settings, Action<string>? log, Action<IServiceCollection> configureServices)
     {
         Nodes = [.. Enumerable.Range(1, nodeCount).Select(static number => new MemoryNode(FormattableString.Invariant($"node-{number}")))];
         _shared = new InProcessNodeOptions
@@ -32,7 +34,7 @@ internal sealed class MemoryCluster : IAsyncDisposable
             IsIsolated = true,
             Settings = settings,
             IsolatedLog = log,
-            ConfigureServices = services => services.AddSingleton<TimeProvider>(_clock).AddSingleton(DescribeMembership),
+            ConfigureServices = services => configureServices(services.AddSingleton<TimeProvider>(_clock).AddSingleton(DescribeMembership)),
         };
     }
 
@@ -43,7 +45,7 @@ internal sealed class MemoryCluster : IAsyncDisposable
     // A minority can neither confirm the cluster time nor become ready.
     private bool HasMajority => Nodes.Count(static node => node.IsRunning) * 2 > Nodes.Count;
 
-    /// <summary>Starts the nodes of a new cluster. They have missed no writes, so there is no catching up to wait for.</summary>
+    /// <summary>Starts or restarts all nodes without data. They have missed no writes, so there is no catching up to wait for.</summary>
     /// <exception cref="OptionsValidationException">A setting is unknown or invalid.</exception>
     internal Task CreateAsync(CancellationToken cancellationToken)
     {
@@ -51,6 +53,7 @@ internal sealed class MemoryCluster : IAsyncDisposable
 
         async Task StartAndCheckAsync()
         {
+            await Task.WhenAll(Nodes.Select(static node => node.EraseAsync())).ConfigureAwait(false);
             await StartTogetherAsync(Nodes, cancellationToken).ConfigureAwait(false);
 
             // A node only logs an invalid client, and waits for a correction that cannot come in a test.

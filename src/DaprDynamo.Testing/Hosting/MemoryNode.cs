@@ -48,6 +48,13 @@ internal sealed class MemoryNode(string id) : IAsyncDisposable
         }
     }
 
+    /// <summary>Stops the node, and discards all that it has stored.</summary>
+    internal async Task EraseAsync()
+    {
+        await StopAsync().ConfigureAwait(false);
+        _store.Discard();
+    }
+
     public async ValueTask DisposeAsync()
     {
         using (_port)

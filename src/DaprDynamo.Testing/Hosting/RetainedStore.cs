@@ -15,6 +15,9 @@ internal sealed class RetainedStore
 
     internal void AddTo(IServiceCollection services) => services.AddSingleton(this).AddSingleton<RecordStoreFactory, Factory>();
 
+    /// <summary>Makes the next run start with an empty store. The node must be stopped.</summary>
+    internal void Discard() => _store = null;
+
     private sealed class Factory(
         RetainedStore retained, NodeOptions options, ClusterSettings settings, TimeProvider time, ILogger<SqliteRecordStore> logger)
         : RecordStoreFactory(options, settings, time, logger)

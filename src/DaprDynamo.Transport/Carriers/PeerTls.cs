@@ -10,8 +10,8 @@ namespace DaprDynamo.Transport.Carriers;
 /// </summary>
 public sealed record PeerTls
 {
-    /// <summary>The CAs that sign the nodes' certificates; null to use the machine's trust store.</summary>
-    public X509Certificate2Collection? TrustedCertificateAuthorities { get; init; }
+    /// <summary>Returns the CAs that currently sign the nodes' certificates; null to use the machine's trust store.</summary>
+    public Func<X509Certificate2Collection?> TrustedAuthorities { get; init; } = static () => null;
 
     /// <summary>Returns the client certificate and its intermediates, for peers that request one; null if the node has none yet.</summary>
     public Func<SslStreamCertificateContext?> OwnCertificate { get; init; } = static () => null;
@@ -22,14 +22,14 @@ public sealed record PeerTls
     /// <summary>Creates the policy for validating one peer's certificate; null for the system default.</summary>
     public X509ChainPolicy? NewChainPolicy()
     {
-        if (TrustedCertificateAuthorities is null)
+        if (TrustedAuthorities() is not { } authorities)
         {
             return null;
         }
 
         // Trust only the configured CAs. Skip revocation checks, because private CAs rarely publish revocation lists.
         var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
-        policy.CustomTrustStore.AddRange(TrustedCertificateAuthorities);
+        policy.CustomTrustStore.AddRange(authorities);
         return policy;
     }
 
@@ -54,5 +54,8 @@ public sealed record PeerTls
         TargetHost = host,
         CertificateChainPolicy = NewChainPolicy(),
         ClientCertificateContext = OwnCertificate(),
+
+        // A resumed session would keep the certificates from before a renewal.
+        AllowTlsResume = false,
     };
 }

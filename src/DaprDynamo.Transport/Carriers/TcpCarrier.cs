@@ -28,22 +28,27 @@ public sealed partial class TcpCarrier : ILinkCarrier, IDisposable
 
     private readonly TransportOptions _options;
     private readonly PeerTls _tls;
-    private readonly HttpClient _http;
+    private readonly Func<SocketsHttpHandler> _createHandler;
     private readonly SocketConnectionContextFactory _connectionFactory = new(
         // Run continuations inline on the socket's I/O thread. That is safe, because the loop that receives responses only completes tasks
         // and never blocks.
         new SocketConnectionFactoryOptions { UnsafePreferInlineScheduling = true }, NullLogger.Instance);
 
+    private volatile bool _hasUsedTls;
+
     /// <summary>Creates the carrier.</summary>
-    /// <param name="handler">Sends the HTTP requests for peer ports. It is disposed of with the carrier.</param>
+    /// <param name="createHandler">Creates the handler of one HTTP request for a peer port.</param>
     /// <param name="options">The transport's limits and timeouts.</param>
     /// <param name="tls">The TLS settings for peers whose port uses TLS.</param>
-    public TcpCarrier(HttpMessageHandler handler, TransportOptions options, PeerTls tls)
+    public TcpCarrier(Func<SocketsHttpHandler> createHandler, TransportOptions options, PeerTls tls)
     {
         _options = options;
         _tls = tls;
-        _http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
+        _createHandler = createHandler;
     }
+
+    /// <summary>Whether this node requires TLS, or has tried to connect to a peer that uses it.</summary>
+    public bool UsesTls => _tls.IsTlsRequired || _hasUsedTls;
 
     /// <inheritdoc/>
     public async Task<ICarrierConnection> ConnectAsync(string peerId, Uri address, CancellationToken cancellationToken)
@@ -58,9 +63,7 @@ public sealed partial class TcpCarrier : ILinkCarrier, IDisposable
 
         if (_tls.IsTlsRequired && !peer.HasTls)
         {
-            throw new LinkRejectedException(
-                new PeerFailure(PeerFailureKind.Unreachable, $"{peerId} does not use TLS, but this node requires it (Dynamo:PeerTlsOnly)."),
-                isUnexpectedPeer: true);
+            throw CreateTlsRejection(new($"{peerId} does not use TLS, but this node requires it (Dynamo:PeerTlsOnly)."));
         }
 
         var socket = await ConnectAsync(address.DnsSafeHost, peer.Port, cancellationToken).ConfigureAwait(false);
@@ -70,11 +73,14 @@ public sealed partial class TcpCarrier : ILinkCarrier, IDisposable
     }
 
     /// <inheritdoc/>
-    public void Dispose()
-    {
-        _http.Dispose();
-        _connectionFactory.Dispose();
-    }
+    public void Dispose() => _connectionFactory.Dispose();
+
+    /// <summary>Creates the rejection for any failure of TLS. <see cref="TlsProbe"/> recognizes it by its inner exception.</summary>
+    private static LinkRejectedException CreateTlsRejection(AuthenticationException cause) =>
+        new(new PeerFailure(PeerFailureKind.Unreachable, cause.Message), isUnexpectedPeer: true, inner: cause);
+
+    private static LinkRejectedException RejectCertificate(string peerId, string host, Exception cause) =>
+        CreateTlsRejection(new($"The TLS certificate of {peerId} at {host} was rejected: {cause.Message}", cause));
 
     private async Task<Socket> ConnectAsync(string host, int port, CancellationToken cancellationToken)
     {
@@ -101,6 +107,7 @@ public sealed partial class TcpCarrier : ILinkCarrier, IDisposable
 
     private async Task<ICarrierConnection> AuthenticateAsync(string peerId, string host, Socket socket, CancellationToken cancellationToken)
     {
+        _hasUsedTls = true;
         var stream = new SslStream(new NetworkStream(socket, ownsSocket: true));
         try
         {
@@ -112,11 +119,7 @@ public sealed partial class TcpCarrier : ILinkCarrier, IDisposable
             await stream.DisposeAsync().ConfigureAwait(false);
             if (failure is AuthenticationException)
             {
-                throw new LinkRejectedException(
-                    new PeerFailure(
-                        PeerFailureKind.Unreachable, $"The TLS certificate of {peerId} at {host} was rejected: {failure.Message}"),
-                    isUnexpectedPeer: true,
-                    inner: failure);
+                throw RejectCertificate(peerId, host, failure);
             }
 
             throw;
@@ -125,13 +128,35 @@ public sealed partial class TcpCarrier : ILinkCarrier, IDisposable
 
     private async Task<PeerPort> GetPeerPortAsync(string peerId, Uri address, CancellationToken cancellationToken)
     {
+        if (address.Scheme == Uri.UriSchemeHttps)
+        {
+            _hasUsedTls = true;
+        }
+
+        // The certificate of the client port usually has the same CA as that of the peer port. A handler cannot change its CAs after its
+        // first request, so each request has its own.
+        using var handler = _createHandler();
+        handler.SslOptions = new() { CertificateChainPolicy = _tls.NewChainPolicy(), AllowTlsResume = false };
+        using var http = new HttpMessageInvoker(handler, disposeHandler: false);
+        try
+        {
+            return await RequestPeerPortAsync(http, peerId, address, cancellationToken).ConfigureAwait(false);
+        }
+        catch (HttpRequestException failure) when (failure.InnerException is AuthenticationException cause)
+        {
+            throw RejectCertificate(peerId, $"{HostNameOf(address)}:{address.Port}", cause);
+        }
+    }
+
+    private static async Task<PeerPort> RequestPeerPortAsync(
+        HttpMessageInvoker http, string peerId, Uri address, CancellationToken cancellationToken)
+    {
         // Do not reuse connections: a firewall may have expired an idle one and would then drop its packets silently.
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(address, PeerPort.Path))
         {
             Headers = { ConnectionClose = true, Host = address.UserInfo.Length > 0 ? $"{HostNameOf(address)}:{address.Port}" : null },
         };
-        using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken)
-            .ConfigureAwait(false);
+        using var response = await http.SendAsync(request, cancellationToken).ConfigureAwait(false);
         var body = await ReadBodyUpToLimitAsync(response.Content, cancellationToken).ConfigureAwait(false);
         if (response.StatusCode == HttpStatusCode.OK
             && ParseJsonOrNull(body, PeerPortJson.Default.PeerPort) is { Port: > 0 and <= IPEndPoint.MaxPort } peer)

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Net;
 using System.Net.Http.Headers;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -35,6 +36,9 @@ public sealed class ConsulAgent : IDisposable
         }
     }
 
+    /// <summary>The trusted CAs and the client's own chain, each with the variable that names it.</summary>
+    public IReadOnlyList<(string Variable, X509Certificate2 Certificate)> Certificates { get; internal init; } = [];
+
     /// <summary>The Consul agent's address or Unix socket path, as shown in error messages.</summary>
     internal string DisplayAddress { get; init; }
 
@@ -67,7 +71,8 @@ public sealed class ConsulAgent : IDisposable
                 string.IsNullOrEmpty(entry!.Service!.Address) ? entry.Node?.Address ?? "" : entry.Service.Address,
                 entry.Service.Port,
                 entry.Service.Meta ?? new Dictionary<string, string>(StringComparer.Ordinal),
-                (entry.Checks ?? []).All(check => check?.Status == "passing"))),
+                (entry.Checks ?? []).All(check => check?.Status == "passing"),
+                entry.Service.ID)),
         ];
     }
 
@@ -99,6 +104,14 @@ public sealed class ConsulAgent : IDisposable
     {
         var path = $"/v1/agent/service/{Uri.EscapeDataString(serviceId)}";
         return await GetAsync(path, Json.NullableJsonElement, cancellationToken).ConfigureAwait(false) is not null;
+    }
+
+    /// <summary>The instances of a service that are registered with this agent.</summary>
+    /// <exception cref="ConsulException">The request to Consul failed.</exception>
+    internal async Task<List<AgentService>> LocalInstancesOfAsync(string service, CancellationToken cancellationToken)
+    {
+        var all = await GetAsync("/v1/agent/services", Json.ServiceById, cancellationToken).ConfigureAwait(false);
+        return [.. (all ?? []).Values.OfType<AgentService>().Where(instance => instance.Service == service)];
     }
 
     /// <summary>Registers a service with this agent.</summary>

@@ -49,6 +49,7 @@ public sealed class ConsulEnvironment(Func<string, string?> variable, ILogger lo
         {
             DisplayAddress = socket is null ? uri.ToString() : $"{UnixScheme}://{socket}",
             TlsServerName = tls?.ServerName,
+            Certificates = tls?.ListCertificates(_variables) ?? [],
             Authorization = ReadBasicAuthentication(),
         };
     }

@@ -4,4 +4,5 @@ namespace DaprDynamo.Transport.Discovery;
 /// <param name="Host">The host name or IP address.</param>
 /// <param name="Meta">The metadata of the registration.</param>
 /// <param name="IsHealthy">Whether all its health checks pass.</param>
-public sealed record ConsulInstance(string Host, int Port, IReadOnlyDictionary<string, string> Meta, bool IsHealthy);
+/// <param name="Id">The ID of the registration, which is unique only at its agent.</param>
+public sealed record ConsulInstance(string Host, int Port, IReadOnlyDictionary<string, string> Meta, bool IsHealthy, string? Id);

@@ -43,6 +43,15 @@ internal sealed record ConsulTls(SslClientAuthenticationOptions Options, string?
         return new ConsulTls(options, ReadServerName(variables));
     }
 
+    /// <inheritdoc cref="ConsulAgent.Certificates"/>
+    internal List<(string Variable, X509Certificate2 Certificate)> ListCertificates(ConsulVariables variables)
+    {
+        var caVariable = variables.ReadString(CaFileVariable) is null ? CaPathVariable : CaFileVariable;
+        var trusted = Options.CertificateChainPolicy?.CustomTrustStore ?? [];
+        var own = Options.ClientCertificateContext is { } client ? client.IntermediateCertificates.Prepend(client.TargetCertificate) : [];
+        return [.. trusted.Select(each => (caVariable, each)), .. own.Select(static each => (CertificateVariable, each))];
+    }
+
     /// <summary>
     /// Builds the policy for validating Consul's certificate from the CAs in <c>CONSUL_CACERT</c> or <c>CONSUL_CAPATH</c>.
     /// </summary>

@@ -7,6 +7,7 @@ using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Transport.Configuration;
 using DaprDynamo.Transport.Frames;
+using DaprDynamo.Transport.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace DaprDynamo.Transport.Links;
@@ -17,7 +18,7 @@ namespace DaprDynamo.Transport.Links;
 /// the thread pool until handlers are fast again. Heartbeats always start inline, so they are not delayed.
 /// </summary>
 internal sealed class InboundLink(
-    IPeerRequestHandler handler, string senderId, IDuplexPipe pipe, TransportOptions options, MemoryBudget requestsOfAllLinks,
+    IPeerRequestHandler handler, Hello hello, IDuplexPipe pipe, TransportOptions options, MemoryBudget requestsOfAllLinks,
     TimeProvider time, ILogger logger)
 {
     /// <summary>Requests up to this size do not count toward the limit of all links.</summary>
@@ -121,7 +122,7 @@ internal sealed class InboundLink(
         PeerRequest request;
         try
         {
-            request = PeerRequest.Decode(frame.Payload.ToArray(), senderId);
+            request = PeerRequest.Decode(frame.Payload.ToArray(), hello.Sender, hello.ProcessId);
         }
         catch (InvalidDataException malformed)
         {

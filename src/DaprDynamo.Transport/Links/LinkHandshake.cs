@@ -37,6 +37,7 @@ internal static class LinkHandshake
             Features = (ulong)LinkFeatures.All,
             Cluster = self.Cluster,
             Sender = self.NodeId,
+            ProcessId = self.ProcessId,
             Recipient = NodeId.IsValid(peerId) ? peerId : "",
             Nonce = NewNonce(),
         };

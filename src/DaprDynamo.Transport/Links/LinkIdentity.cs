@@ -3,7 +3,11 @@ namespace DaprDynamo.Transport.Links;
 /// <summary>The identity and credentials that a node uses in the handshake.</summary>
 /// <param name="Cluster">The cluster's name, partition count and replication factor, such as <c>name/Q256/N3</c>.</param>
 /// <param name="ReadTokens">Returns the current cluster tokens. Null, or a null result, means that peers are not authenticated.</param>
-public sealed record LinkIdentity(string NodeId, string Cluster, Func<LinkTokens?>? ReadTokens);
+public sealed record LinkIdentity(string NodeId, string Cluster, Func<LinkTokens?>? ReadTokens)
+{
+    /// <summary>A random number that distinguishes this process from others with its node ID; 0 for none.</summary>
+    public ulong ProcessId { get; init; }
+}
 
 /// <summary>A node's cluster tokens at one moment. They differ from each other only while the token is rotated.</summary>
 /// <param name="Own">The token with which the node opens links.</param>

@@ -51,7 +51,7 @@ public sealed class LinkServer(
 
             using var use = token?.BeginUse(hello.Sender);
             using var endedOrRevoked = CancellationTokenSource.CreateLinkedTokenSource(ended.Token, token?.Revoked ?? default);
-            var link = new InboundLink(handler, hello.Sender, pipe, options, _requestsInFlight, time, logger);
+            var link = new InboundLink(handler, hello, pipe, options, _requestsInFlight, time, logger);
             _links[link] = true;
             try
             {

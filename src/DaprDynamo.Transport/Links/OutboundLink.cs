@@ -151,12 +151,27 @@ internal sealed class OutboundLink(
                 // Find the request that this response belongs to. The result is null if the request has already timed out or was cancelled,
                 // and the response is then dropped.
                 var request = TakeInFlightRequest(frame.Id);
-                request?.Complete(DecodeResponse(frame));
+                if (request is not null)
+                {
+                    Complete(request, connection, DecodeResponse(frame));
+                }
+
                 break;
             case FrameKind.GoAway:
                 DrainConnection(connection);
                 break;
         }
+    }
+
+    private void Complete(LinkRequest request, LinkConnection connection, PeerResponse response)
+    {
+        if (response is PeerFailure { IsFromDuplicate: true })
+        {
+            // A sidecar picks any instance of an app ID, so connect again until the link leads to the one that serves.
+            DrainConnection(connection);
+        }
+
+        request.Complete(response);
     }
 
     private PeerResponse DecodeResponse(Frame frame)

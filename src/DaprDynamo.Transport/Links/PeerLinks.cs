@@ -26,6 +26,7 @@ public sealed class PeerLinks : IReplicaTransport, IDisposable
     private readonly TimeProvider _time;
     private readonly RejectionLog _rejectionLog;
     private readonly Func<string?> _notReadyReason;
+    private readonly Func<string?>? _outageReason;
 
     /// <summary>Creates the transport.</summary>
     /// <param name="carrier">Opens the connections.</param>
@@ -34,13 +35,15 @@ public sealed class PeerLinks : IReplicaTransport, IDisposable
     /// <param name="time">The clock for deadlines.</param>
     /// <param name="logger">Receives warnings when a peer rejects this node.</param>
     /// <param name="notReadyReason">Supplies <see cref="NotReadyReason"/>. Omit it if the carrier is always ready.</param>
+    /// <param name="outageReason">Supplies <see cref="OutageReason"/>. Omit it if the carrier needs no other process.</param>
     public PeerLinks(
         ILinkCarrier carrier,
         LinkIdentity self,
         TransportOptions options,
         TimeProvider time,
         ILogger<PeerLinks> logger,
-        Func<string?>? notReadyReason = null)
+        Func<string?>? notReadyReason = null,
+        Func<string?>? outageReason = null)
     {
         _carrier = carrier;
         _self = self;
@@ -48,10 +51,14 @@ public sealed class PeerLinks : IReplicaTransport, IDisposable
         _time = time;
         _rejectionLog = new RejectionLog(new AlertLog(time, logger));
         _notReadyReason = notReadyReason ?? (() => null);
+        _outageReason = outageReason;
     }
 
     /// <inheritdoc/>
     public string? NotReadyReason => _notReadyReason();
+
+    /// <inheritdoc/>
+    public string? OutageReason => _outageReason?.Invoke();
 
     /// <summary>The counters of sent requests.</summary>
     public PeerTraffic Traffic { get; } = new();

@@ -46,7 +46,7 @@ internal sealed class PeerRun(int reads) : IPeerRequestHandler
             this, new LinkIdentity("node-2", Cluster, null), options, TimeProvider.System, NullLogger<LinkServer>.Instance);
         await using var server = await StartServerAsync(links);
         var addresses = server.Urls.Select(url => new Uri(url)).ToList();
-        using var tcp = new TcpCarrier(DirectHandler.Create(), options, new PeerTls());
+        using var tcp = new TcpCarrier(DirectHandler.Create, options, new PeerTls());
         var carriers = new (string Name, Uri Address, ILinkCarrier Carrier)[]
         {
             ("TCP", addresses[0], tcp),

@@ -109,13 +109,14 @@ public sealed class ClientTelemetryTests(RunningStore store) : IClassFixture<Run
     }
 
     [Fact]
-    public async Task Durations_are_recorded_by_operation_and_error()
+    public async Task Durations_are_recorded_by_operation_node_and_error()
     {
         using var host = Build(("DisableTracing", "true"));
         var client = host.Services.GetRequiredService<DaprDynamoClient>();
 
         await client.GetAsync<int>($"{Key}/absent");
         await Assert.ThrowsAsync<DaprDynamoRequestException>(() => client.PutAsync(Key, 1, "invalid"));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => client.DeleteAsync(Key, cancellationToken: new(canceled: true)));
         host.Services.GetRequiredService<MeterProvider>().ForceFlush();
 
         var series = new List<string>();
@@ -130,7 +131,9 @@ public sealed class ClientTelemetryTests(RunningStore store) : IClassFixture<Run
             series.Add(string.Join(' ', values));
         }
 
-        Assert.Equal(["1 Get daprdynamo", $"1 Put 400 daprdynamo {ProblemTypes.BadClock}"], series);
+        var node = $"{store.Address.Host} {store.Address.Port}";
+        Assert.Equal([$"1 Get daprdynamo {node}", $"1 Put 400 daprdynamo {ProblemTypes.BadClock} {node}"], series[..2]);
+        Assert.StartsWith("1 Delete daprdynamo System.OperationCanceledException", series[2], StringComparison.Ordinal);
     }
 
     [Fact]

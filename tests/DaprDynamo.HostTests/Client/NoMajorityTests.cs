@@ -4,8 +4,11 @@ using DaprDynamo.Client;
 using DaprDynamo.Client.Caching;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Node.Hosting;
 using DaprDynamo.TestKit.Fakes;
 using DaprDynamo.TestKit.InProcess;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Testing;
 using Xunit;
 
@@ -61,6 +64,45 @@ public sealed class NoMajorityTests(NoMajorityTests.OneOfThreeNodes cluster) : I
         Assert.ThrowsAny<DaprDynamoException>(() => keys.StoreElement(new XElement("another"), "name"));
     }
 
+    [Theory]
+    [InlineData("GET", "/v1/a", null)]
+    [InlineData("GET", "/v1/a?ttl=60", null)]
+    [InlineData("GET", "/v1/a?consistency=strong", null)]
+    [InlineData("GET", "/v1/a?consistency=strong&quorum=1", null)]
+    [InlineData("POST", "/v1/a", """{"value":1}""")]
+    [InlineData("PUT", "/v1/a?overwrite=true", """{"value":1}""")]
+    [InlineData("DELETE", "/v1/a", null)]
+    [InlineData("POST", "/v1", """{"atomic":true,"operations":[{"put":"a","value":1},{"put":"b","value":2}]}""")]
+    [InlineData("POST", "/v1", """{"atomic":true,"operations":[{"get":"a"},{"get":"b"}]}""")]
+    public async Task Problem_counts_the_running_replica(string method, string path, string? body)
+    {
+        using var request = new HttpRequestMessage(new(method), path);
+        request.Content = body is null ? null : new StringContent(body, encoding: null, "application/json");
+
+        using var response = await cluster.Http.SendAsync(request);
+
+        var problem = (await response.Content.ReadFromJsonAsync<ProblemResponse>())!;
+        Assert.Equal((1, 0, 2, 3), (problem.Answered, problem.StandIns, problem.Needed, problem.Replicas));
+        Assert.StartsWith("1 of 3 ", problem.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Tier", "Second")]
+    public async Task Problem_of_a_transaction_counts_the_replicas_of_the_key_without_a_majority()
+    {
+        await using var four = await TestCluster.StartAsync(4);
+        await OneOfThreeNodes.StopTwoNodesAsync(four);
+        var view = four[1].Host.Services.GetRequiredService<RunningNode>().Membership.Current;
+        var keys = Enumerable.Range(0, 100).Select(number => $"key-{number}")
+            .ToLookup(key => view.PreferenceListOf(Key.FromText(key)).ReplicaIds.Count(nodeId => nodeId is "node-1" or "node-4"));
+        var operations = new[] { new { get = keys[2].First() }, new { get = keys[1].First() } };
+
+        using var response = await four[1].Http.PostAsJsonAsync("/v1", new { atomic = true, operations });
+
+        var problem = (await response.Content.ReadFromJsonAsync<ProblemResponse>())!;
+        Assert.Equal((1, 2, 3), (problem.Answered, problem.Needed, problem.Replicas));
+    }
+
     /// <summary>
     /// A cluster of three nodes, two of which were stopped after all three had stored an ASP.NET Core data protection key ring.
     /// </summary>
@@ -70,18 +112,25 @@ public sealed class NoMajorityTests(NoMajorityTests.OneOfThreeNodes cluster) : I
 
         private TestCluster? _cluster;
 
+        internal HttpClient Http => _cluster![1].Http;
+
         public async Task InitializeAsync()
         {
             _cluster = await TestCluster.StartAsync(3);
             await Client().CreateAsync<string[]>(KeyRing, ["<key />"], quorum: 3);
-            await _cluster.StopAsync("node-2");
-            await _cluster.StopAsync("node-3");
+            await StopTwoNodesAsync(_cluster);
+        }
+
+        internal static async Task StopTwoNodesAsync(TestCluster nodes)
+        {
+            await nodes.StopAsync("node-2");
+            await nodes.StopAsync("node-3");
 
             // Wait until the remaining node has detected that its peers are down. Before that, a conditional write may end with an unknown
             // outcome instead of being rejected.
             await Poll.UntilAsync(
-                async () => (await _cluster[1].Http.GetFromJsonAsync<MembersResponse>("/admin/members"))!.Members
-                    .All(static member => member.IsSelf || member.Health != MemberHealth.Up),
+                async () => (await nodes[1].Http.GetFromJsonAsync<MembersResponse>("/admin/members"))!.Members
+                    .All(static member => (member.Health != MemberHealth.Up) == (member.NodeId is "node-2" or "node-3")),
                 () => "The node does not notice that its peers have stopped.");
         }
 

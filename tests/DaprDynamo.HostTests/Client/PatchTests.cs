@@ -106,6 +106,68 @@ public sealed class PatchTests(RunningStore store) : IClassFixture<RunningStore>
         Assert.Equal(2, (await _client.GetAsync<int>(_key)).Value);
     }
 
+    [Theory]
+    [InlineData(Form.Alone, null)]
+    [InlineData(Form.Batch, null)]
+    [InlineData(Form.Alone, "\"AAAAAAAAAAAAAAAAAAAAAA\"")]
+    [InlineData(Form.Batch, "\"AAAAAAAAAAAAAAAAAAAAAA\"")]
+    public async Task Rejection_and_its_replay_report_the_expiry_of_the_key(Form form, string? etag)
+    {
+        var created = await _client.IncrementAsync(_key, options: new() { InitialTtl = TimeSpan.FromHours(1) });
+        var patch = new KeyPatch().Increment("", max: 1);
+        var once = new PatchOptions { IdempotencyKey = "hit", ETag = etag };
+
+        PatchResult[] results = [await SendAsync(_client, form, patch, once), await SendAsync(_client, form, patch, once)];
+
+        Assert.All(results, result => Assert.Equal((false, created.ExpiresAt, null), (result.Applied, result.ExpiresAt, result.ETag)));
+        Assert.All([created, .. results], result => Assert.InRange(result.ExpiresIn?.TotalSeconds ?? 0, 1, 3_600));
+    }
+
+    [Theory]
+    [InlineData(Form.Alone)]
+    [InlineData(Form.Batch)]
+    public async Task Increment_without_a_receipt_is_not_sent_again_after_its_response_is_lost(Form form)
+    {
+        var client = CreateClientThatLosesOneResponse(() => Task.CompletedTask);
+        var options = new PatchOptions { CreateIfMissing = true, SkipReceipt = true };
+        var patch = new KeyPatch().Increment("");
+
+        var failure = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => SendAsync(client, form, patch, options));
+
+        Assert.Equal((OperationOutcome.Unknown, 1), (failure.Outcome, (await _client.GetAsync<int>(_key, ReadConsistency.Strong)).Value));
+    }
+
+    [Fact]
+    public async Task Batch_retries_an_unknown_outcome_only_for_the_increment_that_has_a_receipt()
+    {
+        List<bool> hasHeader = [];
+        var client = store.Client(new InterceptingHandler(async (request, send) =>
+        {
+            hasHeader.Add(request.Headers.Contains(KeyApi.IdempotencyKeyHeader));
+            var response = await send();
+            const string Unknown = $$"""{"type":"{{ProblemTypes.QuorumNotReached}}","status":504}""";
+            response.Content = hasHeader.Count > 1 ? response.Content : new StringContent($$"""{"results":[{{Unknown}},{{Unknown}}]}""");
+            return response;
+        }));
+        var batch = new KeyBatch();
+        var exact = batch.Increment(_key);
+        var skipping = batch.Increment($"{_key}/hits", options: new() { SkipReceipt = true });
+
+        await client.BatchAsync(batch);
+
+        Assert.Equal((1, OperationOutcome.Unknown, false), (exact.Result.GetInt64(), skipping.Failure?.Outcome, hasHeader[0]));
+        Assert.Equal(1, (await _client.GetAsync<int>($"{_key}/hits", ReadConsistency.Strong)).Value);
+    }
+
+    [Fact]
+    public async Task Receipt_cannot_be_skipped_with_an_idempotency_key_or_in_a_transaction()
+    {
+        var options = new PatchOptions { SkipReceipt = true };
+
+        await Assert.ThrowsAsync<ArgumentException>(() => _client.IncrementAsync(_key, options: options with { IdempotencyKey = "a" }));
+        Assert.Throws<ArgumentException>(() => new KeyTransaction().Increment(_key, options: options));
+    }
+
     [Fact]
     public async Task Identical_increments_in_a_retried_batch_each_count_once()
     {

@@ -103,6 +103,49 @@ public sealed class UpdateModeTests(RunningStore store) : IClassFixture<RunningS
     }
 
     [Fact]
+    public async Task Merge_does_not_bring_back_a_value_that_was_deleted_after_its_read()
+    {
+        var other = store.Client();
+        await other.CreateAsync<int[]>(_key, [1]);
+        var client = Client(new InterceptingHandler(async (request, forward) =>
+        {
+            if (request.Method == HttpMethod.Put)
+            {
+                await other.DeleteAsync(_key);
+            }
+
+            return await forward();
+        }));
+
+        var merged = await client.MergeAsync<int[]>(_key, sets => [.. sets.SelectMany(set => set), 2]);
+
+        Assert.Equal([2], merged.Value);
+    }
+
+    [Theory]
+    [InlineData(503, ProblemTypes.NoMajority, false)]
+    [InlineData(504, ProblemTypes.QuorumNotReached, false)]
+    [InlineData(504, ProblemTypes.QuorumNotReached, true)]
+    public async Task Merge_writes_with_its_clock_if_the_conditional_write_fails(int status, string type, bool isApplied)
+    {
+        await store.Client().CreateAsync<int[]>(_key, [1]);
+        var client = Client(new InterceptingHandler(async (request, forward) =>
+        {
+            if (request.Headers.IfMatch.Count == 0)
+            {
+                return await forward();
+            }
+
+            using var applied = isApplied ? await forward() : null;
+            return ScriptedNodes.Problem(status, type);
+        }));
+
+        var merged = await client.MergeAsync<int[]>(_key, sets => [.. sets.SelectMany(set => set).Append(2).Distinct()]);
+
+        Assert.Equal([1, 2], merged.Value);
+    }
+
+    [Fact]
     public async Task MergeAsync_succeeds_even_if_the_read_after_its_write_fails()
     {
         var isWritten = false;

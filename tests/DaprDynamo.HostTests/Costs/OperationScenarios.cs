@@ -80,6 +80,7 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
         yield return Row("Atomic read of 3 keys", PrepareAtomicReadAsync);
         yield return Row("Strong read", PrepareStrongReadAsync);
         yield return Row("Renewal", PrepareRenewalAsync);
+        yield return Row("Renewal of a key without a register", PrepareRenewalOfCreatedKeyAsync);
 
         var listedKeys = CreateKeys("listed/", ListedKeyCount);
         yield return Row("List of 100 keys", () => Task.FromResult(() => ListAsync("listed/", listedKeys)), BulkSampleCount);
@@ -338,6 +339,13 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
         var key = NewKey();
         var expiresAt = (await _client.OverwriteAsync(key, Value, ttl: TimeSpan.FromMinutes(10))).ExpiresAt;
         await SendCommitsAsync();
+        return async () => Assert.True((await _client.RenewAsync<string>(key, TimeSpan.FromMinutes(20))).ExpiresAt > expiresAt);
+    }
+
+    private async Task<Func<Task>> PrepareRenewalOfCreatedKeyAsync()
+    {
+        var key = NewKey();
+        var expiresAt = (await _client.CreateAsync(key, Value, TimeSpan.FromMinutes(10), quorum: 3)).Current.ExpiresAt;
         return async () => Assert.True((await _client.RenewAsync<string>(key, TimeSpan.FromMinutes(20))).ExpiresAt > expiresAt);
     }
 

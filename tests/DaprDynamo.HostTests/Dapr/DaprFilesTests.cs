@@ -210,10 +210,13 @@ public class DaprFilesTests
     {
         var mdns = YamlFile.Read("dapr/dapr.yaml");
         var consul = YamlFile.Read("dapr/dapr.consul.yaml");
+        const string PortKey = "env.Dynamo__SidecarInternalPort";
 
+        Assert.All(NodesOf(consul.Items("apps")), node => Assert.Equal(node["daprInternalGRPCPort"], node[PortKey]));
         Assert.Equal(
             mdns.Items("apps"),
-            consul.Items("apps").Select(app => app.Where(pair => pair.Key != "configFilePath").ToDictionary(StringComparer.Ordinal)));
+            consul.Items("apps")
+                .Select(app => app.Where(pair => pair.Key is not ("configFilePath" or PortKey)).ToDictionary(StringComparer.Ordinal)));
         // The portal needs its own configuration: the nodes' configuration would register it in Consul as a storage node.
         var portal = YamlFile.Read(ConfigurationPathOf(consul, PortalOf(consul.Items("apps"))));
         Assert.Equal(

@@ -3,6 +3,7 @@ using System.Net;
 using System.Text.RegularExpressions;
 using DaprDynamo.Client;
 using DaprDynamo.HostTests.Testing;
+using DaprDynamo.Portal.Components.Pages.Api;
 using DaprDynamo.Testing;
 using DaprDynamo.TestKit.Documentation;
 using Microsoft.AspNetCore.Builder;
@@ -109,6 +110,27 @@ public sealed partial class RecipeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Extension_data_example_keeps_the_unknown_member()
+    {
+        await new CSharpExample(Recipe("Values")[0]).RunAsync(Shop);
+
+        Assert.Equal("""{"name":"Anna","phone":"555"}""", (await Shop.GetAsync<object>("users/ann")).Value.ToString());
+    }
+
+    [Fact]
+    public async Task Portal_API_page_runs_with_the_methods_of_the_recipes()
+    {
+        var steps = new ApiSnippets(_cluster.Nodes[0].Address, requiresToken: false).CSharp;
+        string[] writes = [.. steps.Skip(1).Select(step => step.Text)];
+        const string Read = """testResult = await store.GetAsync<object>("demo/hello");""";
+        var code = string.Join('\n', ["var store = client;", .. writes[..^1], Read, writes[^1]]);
+
+        var patched = await new CSharpExample(code).RunAsync(CreateClient(ExampleServers.ApiToken, LongTimeouts.ClientTimeoutMs));
+
+        Assert.Equal("""{"text":"good night","views":1}""", Assert.IsType<Versioned<object>>(patched).Value.ToString());
+    }
+
+    [Fact]
     public async Task Counter_example_increments_the_counter_by_one()
     {
         await new CSharpExample(Recipe("Counter")[0]).RunAsync(Shop);
@@ -119,7 +141,7 @@ public sealed partial class RecipeTests : IAsyncLifetime
     [Fact]
     public async Task Stock_examples_sell_and_move_only_what_is_left()
     {
-        var example = new CSharpExample(string.Join('\n', Recipe("Stock")));
+        var example = new CSharpExample(Recipe("Stock")[0]);
 
         await example.RunAsync(Shop);
         await example.RunAsync(Shop);
@@ -141,8 +163,11 @@ public sealed partial class RecipeTests : IAsyncLifetime
         await Shop.IncrementAsync("limits/127.0.0.1", 98);
 
         Assert.Equal("Found.", await browser.GetStringAsync("/search"));
-        Assert.Equal(HttpStatusCode.TooManyRequests, (await browser.GetAsync("/search")).StatusCode);
-        await _cluster.AdvanceTimeAsync(TimeSpan.FromHours(1));
+        await _cluster.AdvanceTimeAsync(TimeSpan.FromMinutes(30));
+        using var rejected = await browser.GetAsync("/search");
+        Assert.Equal(HttpStatusCode.TooManyRequests, rejected.StatusCode);
+        Assert.InRange(rejected.Headers.RetryAfter?.Delta?.TotalMinutes ?? 0, 2, 30);
+        await _cluster.AdvanceTimeAsync(rejected.Headers.RetryAfter!.Delta!.Value);
         Assert.Equal("Found.", await browser.GetStringAsync("/search"));
     }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using DaprDynamo.HostTests.Dapr;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.ServiceDefaults.Startup;
 using DaprDynamo.TestKit.InProcess;
@@ -49,6 +50,29 @@ public class DaprNodeTests
         var ready = await node.Http.GetAsync("/healthz/ready");
         Assert.Equal(HttpStatusCode.ServiceUnavailable, ready.StatusCode);
         Assert.Contains("sidecar", await ready.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Tier", "Second")]
+    public async Task Node_whose_sidecar_is_lost_in_Consul_says_so_in_readiness_and_problems()
+    {
+        await using var consul = await FakeConsul.StartAsync();
+        await using var sidecar = await InProcessSidecar.StartAsync("node-7");
+        await using var node = await StartAsync($"APP_ID=node-7;Dynamo:Discovery=Consul;Dynamo:ConsulAddress={consul.Address};"
+            + $"DAPR_HTTP_ENDPOINT={sidecar.HttpAddress};DAPR_GRPC_ENDPOINT={sidecar.GrpcAddress}");
+
+        foreach (var path in new[] { "/healthz/ready", "/admin/problems" })
+        {
+            var report = "";
+            await Poll.UntilAsync(
+                async () =>
+                {
+                    using var response = await node.Http.GetAsync(path);
+                    report = await response.Content.ReadAsStringAsync();
+                    return report.Contains("Dynamo:SidecarInternalPort", StringComparison.Ordinal);
+                },
+                () => report);
+        }
     }
 
     [Theory]

@@ -8,7 +8,8 @@ namespace DaprDynamo.HostTests.Node;
 /// <summary>A certificate authority that issues one loopback certificate, which all nodes of a test share.</summary>
 internal sealed class TestCertificateAuthority
 {
-    internal TestCertificateAuthority(string name, TempFolder folder, bool hasIntermediate = false, bool isExpired = false)
+    internal TestCertificateAuthority(
+        string name, TempFolder folder, bool hasIntermediate = false, bool isExpired = false, int ageDays = 1)
     {
         string Write(string suffix, string pem)
         {
@@ -17,7 +18,7 @@ internal sealed class TestCertificateAuthority
             return path;
         }
 
-        var from = DateTimeOffset.UtcNow.AddDays(-1);
+        var from = DateTimeOffset.UtcNow.AddDays(-ageDays);
         var to = DateTimeOffset.UtcNow.AddDays(1);
         using var authorityKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var authority = new CertificateRequest($"CN={name}", authorityKey, HashAlgorithmName.SHA256);

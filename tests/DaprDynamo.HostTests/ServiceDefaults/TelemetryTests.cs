@@ -48,6 +48,8 @@ public sealed class TelemetryTests
     [InlineData("OTEL_METRICS_EXPORTER", "none", "/v1/logs /v1/traces")]
     [InlineData("OTEL_METRICS_EXPORTER", "prometheus", "/v1/logs /v1/traces")]
     [InlineData("OTEL_METRICS_EXPORTER", "prometheus, otlp", "/v1/logs /v1/metrics /v1/traces")]
+    [InlineData("OTEL_EXPORTER_OTLP_LOGS_PROTOCOL", "HTTP/Protobuf", "/v1/logs /v1/metrics /v1/traces")]
+    [InlineData("OTEL_BSP_MAX_EXPORT_BATCH_SIZE", "5000", "/v1/logs /v1/metrics /v1/traces")]
     [InlineData("OTEL_SDK_DISABLED", "TRUE", "")]
     [InlineData("OTEL_SDK_DISABLED", "false", "/v1/logs /v1/metrics /v1/traces")]
     public async Task Standard_variables_turn_exports_off_but_keep_the_metrics_endpoint(string variable, string value, string exported)
@@ -74,6 +76,27 @@ public sealed class TelemetryTests
 
         ShouldContain(host.Log, "OTEL_TRACES_EXPORTER", "zipkin");
         ShouldContain(collector.BodiesAt("/v1/traces"), "some operation");
+    }
+
+    [Theory]
+    [InlineData("EXPORTER_OTLP_TRACES_PROTOCOL=http/json EXPORTER_OTLP_LOGS_TIMEOUT=10s EXPORTER_OTLP_METRICS_ENDPOINT=secret")]
+    [InlineData("EXPORTER_OTLP_HEADERS=secret EXPORTER_OTLP_TIMEOUT=-5 EXPORTER_OTLP_COMPRESSION=zip")]
+    [InlineData("EXPORTER_OTLP_HEADERS=a=secret,a=2")]
+    [InlineData("DOTNET_EXPERIMENTAL_OTLP_RETRY=disk")]
+    [InlineData("BSP_MAX_QUEUE_SIZE=0 BLRP_SCHEDULE_DELAY=-2 METRIC_EXPORT_INTERVAL=0 ATTRIBUTE_VALUE_LENGTH_LIMIT=-3")]
+    [InlineData("TRACES_SAMPLER=xray TRACES_SAMPLER_ARG=2 SDK_DISABLED=yes METRICS_EXEMPLAR_FILTER=some")]
+    public async Task Invalid_values_are_reported_by_name_and_ignored(string variables)
+    {
+        var invalid = variables.Split(' ').Select(each => each.Split('=', 2)).Select(each => ($"OTEL_{each[0]}", (string?)each[1]))
+            .ToList();
+        await using var collector = await FakeCollector.StartAsync();
+        var host = await StartAsync([.. Otlp(collector.Url), .. invalid]);
+
+        await UseAndStopAsync(host);
+
+        ShouldContain(host.Log, [.. invalid.Select(variable => variable.Item1)]);
+        Assert.DoesNotContain("secret", host.Log, StringComparison.Ordinal);
+        Assert.Equal(3, collector.All.DistinctBy(received => received.Path).Count());
     }
 
     [Fact]

@@ -4,6 +4,7 @@ using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.LocalCluster.Settings;
 using DaprDynamo.TestKit.InProcess;
+using DaprDynamo.TestKit.Snapshots;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -57,7 +58,7 @@ public sealed class AdvertisedAddressTests : IDisposable
         await using var foreign = await TestNode.StartAsync();
         var self = Member("node-2", "http://127.0.0.1:1") with { IsSelf = true };
         var members = MembersOf(Member("node-1", foreign.Address.ToString()), self);
-        await using var own = await ServeAsync(_ => Results.Json(members));
+        await using var own = await ServeAsync(request => RingOrMembers(request, members));
 
         var result = await _tool.RunAsync([.. command.Split(' '), "--address", own.Urls.Single()]);
 
@@ -92,6 +93,9 @@ public sealed class AdvertisedAddressTests : IDisposable
 
     internal static MembersResponse MembersOf(params MemberResponse[] members) =>
         new() { Members = members, Formation = "own", ViewDigest = "digest", Epoch = 1 };
+
+    internal static IResult RingOrMembers(HttpRequest request, MembersResponse members) =>
+        request.Path == "/admin/ring" ? Results.Json(TestSnapshots.Of(members.Members.Count).Ring) : Results.Json(members);
 
     internal static MemberResponse Member(string nodeId, string address) => new()
     {

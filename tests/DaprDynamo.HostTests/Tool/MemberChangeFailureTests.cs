@@ -18,11 +18,14 @@ public sealed class MemberChangeFailureTests
     [InlineData("/admin/members", ExitCodes.Unavailable)]
     [InlineData("/admin/leave", ExitCodes.OutcomeUnknown)]
     public async Task Failed_leave_command_exits_with_outcome_unknown_if_its_request_may_have_arrived(string failingPath, int exitCode) =>
-        Assert.Equal(exitCode, await ExitCodeAsync(failingPath, static changes => changes.LeaveAsync("node-2", CancellationToken.None)));
+        Assert.Equal(
+            exitCode,
+            await ExitCodeAsync(failingPath, static changes => changes.LeaveAsync("node-2", isForced: false, CancellationToken.None)));
 
     [Fact]
     public async Task Failure_after_a_rebalance_has_started_exits_with_outcome_unknown() => Assert.Equal(
-        ExitCodes.OutcomeUnknown, await ExitCodeAsync("/admin/plan", static changes => changes.RebalanceAsync(CancellationToken.None)));
+        ExitCodes.OutcomeUnknown,
+        await ExitCodeAsync("/admin/plan", static changes => changes.RebalanceAsync(isForced: false, CancellationToken.None)));
 
     private static async Task<int> ExitCodeAsync(string failingPath, Func<MembershipChanger, Task> change)
     {

@@ -83,6 +83,46 @@ public sealed class PurgeCommandTests(RunningStore store) : IClassFixture<Runnin
         Assert.Equal(keys, await store.Client().ListAsync(_app).ToListAsync());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Instance_stays_until_all_its_descendants_have_ended(bool isPacked)
+    {
+        var grandchild = Create("c", isPacked, Schedule(0));
+        await SaveAsync(Create("a", isPacked, Child(0, "purged"), Child(1, "b"), Complete(1), End()));
+        await SaveAsync(Create("b", isPacked, Child(0, "a"), Child(1, "c"), End()));
+        await SaveAsync(grandchild);
+        await SaveAsync(Create("detaches", isPacked, new() { DetachedWorkflowInstanceCreated = new() { InstanceId = "c" } }, End()));
+
+        (await PurgeAsync("a", "--dry-run")).ShouldEndWith(ExitCodes.ConditionNotMet);
+        Assert.Contains("descendant", (await PurgeAsync()).ShouldSucceed().Messages, StringComparison.Ordinal);
+        Assert.Equal(["a", "b", "c"], await ListIdsOfKeysAsync());
+
+        await SaveAsync(grandchild.Turn(End()));
+        (await PurgeAsync()).ShouldSucceed();
+        Assert.Empty(await ListIdsOfKeysAsync());
+    }
+
+    [Fact]
+    public async Task Instance_stays_while_a_descendant_cannot_be_checked()
+    {
+        var otherApp = $"other{_app}";
+        var corrupt = StateValue.Encode(new byte[] { 0xFF });
+        var hidesChild = Create("corrupt-event", isPacked: false, Child(0, "x"), Schedule(1), Complete(1)).Turn(End());
+        await SaveAsync(hidesChild);
+        await store.Client().OverwriteAsync(hidesChild.KeyOf(2), corrupt);
+        await store.Client().OverwriteAsync(Create("unreadable", isPacked: false).Id.MetadataKey, corrupt);
+        await SaveAsync(new("ended", appId: otherApp, events: [End()]));
+        await SaveAsync(Create("of-unreadable", isPacked: true, Child(0, "unreadable"), End()));
+        await SaveAsync(Create("of-invisible", isPacked: true, Child(0, "x", otherApp), End()));
+        await SaveAsync(Create("of-reported", isPacked: true, Child(0, "x", otherApp), Complete(0), End()));
+        await SaveAsync(Create("of-ended", isPacked: true, Child(0, "ended", otherApp), End()));
+
+        Assert.Contains("descendant", (await PurgeAsync()).ShouldSucceed().Messages, StringComparison.Ordinal);
+
+        Assert.Equal(["corrupt-event", "of-invisible", "of-unreadable", "unreadable"], await ListIdsOfKeysAsync());
+    }
+
     [Fact]
     [Trait("Tier", "Second")]
     public async Task Long_history_and_the_rest_of_an_interrupted_purge_are_removed()
@@ -136,6 +176,9 @@ public sealed class PurgeCommandTests(RunningStore store) : IClassFixture<Runnin
     }
 
     public void Dispose() => _tool.Dispose();
+
+    private static HistoryEvent Child(int taskId, string id, string appId = "") =>
+        new() { EventId = taskId, ChildWorkflowInstanceCreated = new() { InstanceId = id }, Router = new() { TargetAppID = appId } };
 
     private static TestWorkflow MakeRecent(TestWorkflow workflow)
     {

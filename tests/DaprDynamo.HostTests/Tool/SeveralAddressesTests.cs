@@ -192,7 +192,7 @@ public sealed class SeveralAddressesTests : IDisposable
 
             var members = Enumerable.Range(1, 3).Select(number => $"node-{number}")
                 .Select(id => AdvertisedAddressTests.Member(id, $"http://{id}/") with { IsSelf = id == nodeId });
-            return Task.FromResult(Results.Json(AdvertisedAddressTests.MembersOf([.. members])));
+            return Task.FromResult(AdvertisedAddressTests.RingOrMembers(request, AdvertisedAddressTests.MembersOf([.. members])));
         });
 
     private async Task SaveAsync(string addresses)

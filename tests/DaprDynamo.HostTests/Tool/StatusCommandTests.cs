@@ -122,9 +122,9 @@ public sealed partial class StatusCommandTests
     {
         string[] projects = ["DaprDynamo.Node", "DaprDynamo.HttpApi"];
         var commands = projects.SelectMany(project => Directory.GetFiles(Path.Combine(Programs.RepositoryRoot, "src", project, "Health")))
-            .SelectMany(file => QuotedCommand().Matches(File.ReadAllText(file))).Select(match => match.Groups[1].Value).ToList();
+            .SelectMany(file => CommandOfStep().Matches(File.ReadAllText(file))).Select(match => match.Groups[1].Value).ToList();
 
-        Assert.NotEmpty(commands);
+        Assert.Contains("backup FILE", commands);
         Assert.All(commands, command => Assert.Empty(ToolRun.CreateCommandTree().Parse(command).Errors));
     }
 
@@ -148,6 +148,6 @@ public sealed partial class StatusCommandTests
             .Any(sample => sample.Name == name && sample.Labels.ContainsValue($"node-{number}") && $"{sample.Value}" == "1"),
         () => $"{name} is not 1. {cluster[number].Output(20)}");
 
-    [GeneratedRegex("'daprdynamo ([^']+)'")]
-    private static partial Regex QuotedCommand();
+    [GeneratedRegex("""\bRun\(\$?".*?", \$?"([^"]+)"\)""", RegexOptions.Singleline)]
+    private static partial Regex CommandOfStep();
 }

@@ -118,25 +118,6 @@ public sealed class ClusterPollerTests : IDisposable
         Assert.Contains("APP_API_TOKEN", cluster.Current.Error, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void Members_are_read_again_when_problems_change_but_not_when_only_figures_do()
-    {
-        using var api = new DaprDynamoAdminClient(new StubHandler());
-        var cluster = new LiveCluster();
-        var poller = CreateSources(api, cluster, new TraceLog(), []).OfType<ClusterPoller>().Single();
-        var healthy = TestSnapshots.Of(3).WithProblems();
-        var full = healthy.With("node-2", member => member with { Disk = MemberDisk.Full }).WithProblems();
-
-        Assert.Equal(InputsFor(healthy), InputsFor(healthy.With("node-2", node => node with { Stats = TestStats.Of(2) })));
-        Assert.NotEqual(InputsFor(healthy), InputsFor(full with { Members = healthy.Members }));
-
-        object? InputsFor(ClusterSnapshot snapshot)
-        {
-            cluster.Update(_ => snapshot);
-            return Assert.Single(poller.ListJobs()).Inputs;
-        }
-    }
-
     private Task<RunningPolls> StartAsync(DaprDynamoAdminClient api, LiveCluster cluster, TraceLog traces, params string[] nodes) =>
         RunningPolls.StartAsync(CreateSources(api, cluster, traces, nodes));
 

@@ -77,38 +77,6 @@ public sealed class FailoverHandlerTests
     }
 
     [Theory]
-    [InlineData("patch", "0.5.0", HttpStatusCode.ServiceUnavailable)]
-    [InlineData("patch", "0.6.0", HttpStatusCode.OK)]
-    [InlineData("put", "0.5.0", HttpStatusCode.OK)]
-    public async Task Batch_with_a_patch_is_rejected_if_a_node_is_too_old(string verb, string version, HttpStatusCode expected)
-    {
-        var cluster = new LiveCluster();
-        cluster.Update(_ => TestSnapshots.Of(1).With("node-1", node => node with { Stats = TestStats.Of(1) with { Version = version } }));
-        using var http = CreateInvoker(new ScriptedHandler(Ok), Options, cluster);
-        using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(FailoverHandler.PlaceholderBaseAddress, "/v1"));
-        request.Options.Set(FailoverHandler.BatchKey, BatchEffects.Of(Encoding.UTF8.GetBytes($$"""{"operations":[{"{{verb}}":"a"}]}""")));
-
-        using var response = await http.SendAsync(request, CancellationToken.None);
-
-        Assert.Equal(expected, response.StatusCode);
-    }
-
-    [Theory]
-    [InlineData("/v1/cart", ProblemTypes.NotSupportedYet)]
-    [InlineData("/v1", ProblemTypes.MethodNotAllowed)]
-    public async Task Status_405_means_an_older_node_only_for_a_patch_of_a_key(string path, string expected)
-    {
-        const string body = $$"""{"type":"{{ProblemTypes.MethodNotAllowed}}"}""";
-        var nodes = new ScriptedHandler(_ => CreateResponse(HttpStatusCode.MethodNotAllowed, Problem.ContentType, body));
-        using var http = CreateInvoker(nodes, Options);
-        using var request = new HttpRequestMessage(HttpMethod.Patch, new Uri(FailoverHandler.PlaceholderBaseAddress, path));
-
-        using var response = await http.SendAsync(request, CancellationToken.None);
-
-        Assert.Contains(expected, await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
-    }
-
-    [Theory]
     [InlineData("Idempotency-Key", 2)]
     [InlineData("X-Any", 1)]
     public async Task Patch_with_a_lost_response_fails_over_only_with_an_idempotency_key(string header, int attempts)

@@ -96,9 +96,9 @@ public sealed class RestartRulesTests
         Assert.Equal(
             "node-3 is being removed.",
             ReasonWith(member => member with { IsRemoved = true, State = MemberState.Leaving, Phase = ChangePhase.Copying }));
-        Assert.Equal("node-3: not ready.", ReasonWith(member => member with { IsReady = false }));
+        Assert.Equal("node-3 is not ready.", ReasonWith(member => member with { IsReady = false }));
         Assert.Equal(
-            "node-3 has incomplete copies of some partitions.", ReasonWith(member => member with { IncompleteCopies = new(1, []) }));
+            "node-3 is copying missing data.", ReasonWith(member => member with { IncompleteCopies = new(1, []) }));
     }
 
     [Fact]

@@ -85,6 +85,8 @@ internal sealed record BugSearch(InjectedBug Bug, string Checker)
         new(InjectedBug.HidesDeletesFromBackups, nameof(BackupsAreConsistent)),
         new(InjectedBug.HidesRenewalsFromBackups, nameof(BackupsAreConsistent)),
         new(InjectedBug.HidesGapsFromBackups, nameof(BackupsAreConsistent)),
+        new(InjectedBug.LeavesDeletesUnordered, $"{nameof(DeletesAndRenewalsAreOrdered)}: {DeletesAndRenewalsAreOrdered.UndoneDelete}"),
+        new(InjectedBug.LeavesRenewalsUnordered, $"{nameof(DeletesAndRenewalsAreOrdered)}: {DeletesAndRenewalsAreOrdered.UndoneRenewal}"),
     ];
 
     /// <summary>Runs one seed with the bug injected.</summary>

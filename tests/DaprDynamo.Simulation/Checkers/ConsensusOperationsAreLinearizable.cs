@@ -112,8 +112,11 @@ internal sealed class ConsensusOperationsAreLinearizable : IChecker
         var earlier = entries.FindAll(entry => entry.InvokedAt < failed.CompletedAt);
         var mayHaveExpired = earlier.Exists(entry => entry is { SetsExpiry: true, IsInDoubt: true })
             || run.Writes[failed.Key].Writes.Any(write => state.Context.Contains(write.Dot) && write.MayHaveExpiredBy(latestMs));
-        var hasConcurrentWrite =
-            earlier.Exists(entry => entry != failed && entry.IsLinearizableWrite && !(entry.CompletedAt < failed.InvokedAt));
+
+        // A delete without a clock can be in the same batch too, but explains only a state without a value.
+        var hasConcurrentWrite = run.History.Any(entry => entry.Key == failed.Key && entry != failed
+            && entry.InvokedAt < failed.CompletedAt && !(entry.CompletedAt < failed.InvokedAt)
+            && (entry.IsLinearizableWrite || (entry.MayBeProposersWrite && !state.IsLive)));
         return !mayHaveExpired && !hasConcurrentWrite;
     }
 

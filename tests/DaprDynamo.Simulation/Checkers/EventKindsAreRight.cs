@@ -38,7 +38,16 @@ internal sealed class EventKindsAreRight : IChecker
     };
 
     private static bool MayBeDuplicateEvent(CheckedRun run, MirrorEvent received) =>
-        WasWrittenRecently(run, received) || WasRenewedJustBeforeExpiry(run, received) || MayComeFromLaggingReplica(run, received);
+        WasWrittenRecently(run, received) || WasRenewedJustBeforeExpiry(run, received) || MayComeFromLaggingReplica(run, received)
+        || WasHintedRecently(run, received);
+
+    /// <summary>
+    /// Returns whether a fallback has just stored the event's values as a hint. It does not know the key's earlier state, so it logs a
+    /// change even for a write that has changed nothing, such as a delete with an outdated context.
+    /// </summary>
+    private static bool WasHintedRecently(CheckedRun run, MirrorEvent received) =>
+        run.StoredRecordHistory.HintsStoredBetween(received.Change.Key, received.At - MaxEventDelay, received.At)
+            .Any(hint => hint.IsLive && RecordTag.Of(hint) == received.Change.Tag);
 
     /// <summary>
     /// Returns whether a duplicate watch event may have been caused by a lagging replica that caught up. That is assumed if the values with

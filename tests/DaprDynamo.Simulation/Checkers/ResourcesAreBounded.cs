@@ -12,7 +12,8 @@ internal sealed class ResourcesAreBounded : IChecker
 
     private static IEnumerable<string> CheckContexts(CheckedRun run)
     {
-        var begun = run.History.Where(entry => entry.Value is not null || entry.IsLinearizableWrite).GroupBy(entry => entry.Key)
+        // A proposer gives each write a dot of its own actor, even a delete.
+        var begun = run.History.Where(entry => entry.Value is not null || entry.MayBeProposersWrite).GroupBy(entry => entry.Key)
             .ToDictionary(group => group.Key, group => group.Count());
         foreach (var snapshot in run.Snapshots)
         {
@@ -27,7 +28,7 @@ internal sealed class ResourcesAreBounded : IChecker
                     // Allow each node two actors (writer IDs in the causal context) if the key has linearizable writes, which use a
                     // separate actor. A node also needs a new actor when its data gets a new identity (storage generation), or when it
                     // gives up a ring partition and later regains it.
-                    var maxOfNode = run.History.Any(entry => entry.IsLinearizableWrite && entry.Key == key) ? 2 : 1;
+                    var maxOfNode = run.History.Any(entry => entry.MayBeProposersWrite && entry.Key == key) ? 2 : 1;
                     var maxActors = run.UsesStrictQuorums && run.RingChangeCount == 0
                         ? Math.Min(
                             begun.GetValueOrDefault(key),

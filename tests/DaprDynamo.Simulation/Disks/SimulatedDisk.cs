@@ -62,8 +62,14 @@ internal sealed class SimulatedDisk(PartitionSpace space, Random random, DiskOpt
     /// <summary>The extra latency of every read and sync.</summary>
     internal TimeSpan ExtraLatency { get; set; }
 
+    /// <summary>A key whose receipts have used up their share of the store; null for none.</summary>
+    internal Key? KeyWithoutSpaceForReceipts { get; set; }
+
     /// <summary>Lookups of receipts wait for this task, as for a page that is slow to read.</summary>
     internal Task ReceiptGate { get; set; } = Task.CompletedTask;
+
+    /// <summary>Queries for due keys wait for this task, which holds a sweep at its start.</summary>
+    internal Task DueKeysGate { get; set; } = Task.CompletedTask;
 
     /// <summary>A callback that runs once, when the next write starts waiting for its disk sync.</summary>
     internal Action? OnNextWriteQueued { get; set; }

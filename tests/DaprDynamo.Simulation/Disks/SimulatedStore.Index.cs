@@ -24,11 +24,15 @@ internal sealed partial class SimulatedStore : IRecordIndex
         int partition, ulong leaves, Key? after, int limit, CancellationToken cancellationToken) =>
         ReadIndex(index => index.ReadDigestsAsync(partition, leaves, after, limit, CancellationToken.None), cancellationToken);
 
-    ValueTask<DuePage> IRecordIndex.ReadDueKeysAsync(DueQuery query, CancellationToken cancellationToken) => ReadIndex(
-        index => query.Partition == disk.UnreadablePartition
-            ? throw new StoreCorruptException("The simulated disk returned an I/O error.")
-            : ReadDueKeysAsync(index, query),
-        cancellationToken);
+    async ValueTask<DuePage> IRecordIndex.ReadDueKeysAsync(DueQuery query, CancellationToken cancellationToken)
+    {
+        await disk.DueKeysGate;
+        return await ReadIndex(
+            index => query.Partition == disk.UnreadablePartition
+                ? throw new StoreCorruptException("The simulated disk returned an I/O error.")
+                : ReadDueKeysAsync(index, query),
+            cancellationToken);
+    }
 
     async ValueTask<VerifiedPage> IRecordIndex.VerifyRecordsAsync(
         int partition, Key? after, Action<Key> onCorrupt, CancellationToken cancellationToken)

@@ -14,6 +14,8 @@ internal sealed partial class SimulatedStore : IReceiptStore
         return await Read(() => _paxos.FindReceiptsAsync(key, requestIds), cancellationToken);
     }
 
+    bool IReceiptStore.HasSpaceFor(Key key) => !key.Equals(disk.KeyWithoutSpaceForReceipts);
+
     ValueTask<IReadOnlyList<StoredReceipt>> IReceiptStore.ReadPageAsync(
         ReceiptKey after, ulong lastPosition, int limit, CancellationToken cancellationToken) =>
         Read(() => disk.DurableStore.Receipts.ReadPageAsync(after, lastPosition, limit, CancellationToken.None), cancellationToken);

@@ -29,6 +29,9 @@ internal sealed class FaultInjector(
     /// <summary>The maximum duration of an injected disk stall: about twice as long as a node takes to detect one.</summary>
     private static readonly TimeSpan MaxStall = TimeSpan.FromSeconds(9);
 
+    private static readonly TimeSpan MeanCloneLifetime = TimeSpan.FromSeconds(4);
+
+    private readonly CloneInjector _clones = new(simulator, cluster, random);
     private bool _isStopped;
     private bool _failsRequestsByType = true;
     private SimulatedNode? _skewedNode;
@@ -43,6 +46,11 @@ internal sealed class FaultInjector(
     {
         cluster.Network.Conditions.IsUnreliable = options.IsNetworkUnreliable;
         ScheduleNext();
+        _clones.Start();
+        if (options.StartsClones)
+        {
+            ScheduleNextClone();
+        }
     }
 
     /// <summary>
@@ -55,7 +63,11 @@ internal sealed class FaultInjector(
     }
 
     /// <summary>Stops injecting faults, and keeps those in progress from ending, except for the restarts that are scheduled.</summary>
-    internal void Stop() => _isStopped = true;
+    internal void Stop()
+    {
+        _isStopped = true;
+        _clones.StopClone();
+    }
 
     /// <summary>
     /// Ends the faults that let a link deliver one round of Paxos and lose the next, against which a retry is the only remedy. Cuts,
@@ -98,6 +110,15 @@ internal sealed class FaultInjector(
             });
         }
     }
+
+    private void ScheduleNextClone() => simulator.Schedule(work.RemainingPause + random.Exponential(MeanCloneLifetime), null, () =>
+    {
+        if (!_isStopped)
+        {
+            TryInject(FaultKind.Clone, random.Pick(cluster.Nodes), duration: null);
+            ScheduleNextClone();
+        }
+    });
 
     /// <summary>Injects one fault now.</summary>
     /// <param name="kind">The kind of fault.</param>
@@ -208,6 +229,9 @@ internal sealed class FaultInjector(
                 return restores.TryTakeSnapshot(node);
             case FaultKind.Restore:
                 return restores.TryRestore();
+            case FaultKind.Clone when node.Engine is { NotReadyReason: null }:
+                _clones.StartCloneOf(node);
+                return true;
             default:
                 return false;
         }

@@ -51,6 +51,9 @@ internal enum FaultKind
 
     /// <summary><see cref="RestoreInjector"/> restores its nodes now.</summary>
     Restore,
+
+    /// <summary><see cref="CloneInjector"/> starts a copy of a node beside it.</summary>
+    Clone,
 }
 
 /// <summary>The kinds and frequency of faults, generated once per run.</summary>
@@ -66,6 +69,9 @@ internal sealed record FaultOptions(IReadOnlyList<FaultKind> Kinds, TimeSpan Int
     /// </summary>
     internal bool PausesOneNodeAtATime { get; init; }
 
+    /// <summary>Whether clones start. They are not among the <see cref="Kinds"/>, because they must excuse no monitor.</summary>
+    internal bool StartsClones { get; init; }
+
     /// <summary>Whether a running node can lose contact with its peers. A paused node looks partitioned to them.</summary>
     internal bool MayIsolateNodes => Kinds.Any(kind => kind is FaultKind.CutBothWays or FaultKind.CutOneWay or FaultKind.CutSomeLines
         or FaultKind.Pause or FaultKind.RequestsFail or FaultKind.SomeRequestsFail or FaultKind.GossipFails);
@@ -73,5 +79,6 @@ internal sealed record FaultOptions(IReadOnlyList<FaultKind> Kinds, TimeSpan Int
     /// <inheritdoc/>
     public override string ToString() =>
         $"FaultOptions {{ every {Interval}, for up to {MaxDuration}, "
-            + $"network {(IsNetworkUnreliable ? "unreliable" : "reliable")}: {string.Join(", ", Kinds)} }}";
+            + $"network {(IsNetworkUnreliable ? "unreliable" : "reliable")}: {string.Join(", ", Kinds)}"
+            + $"{(StartsClones ? ", clones" : "")} }}";
 }

@@ -44,8 +44,12 @@ internal sealed record RingChangeOptions(IReadOnlyList<OperatorAction> Kinds, Ti
     /// <summary>The number of zones that the machines are configured with; 0 for none. The initial ring never has zones.</summary>
     internal int ZoneCount { get; init; }
 
+    /// <summary>The probability that the operator cancels an attempt to leave.</summary>
+    internal double CancelProbability { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() =>
         $"RingChangeOptions {{ {MaxCount}, every {Interval}: {string.Join(", ", Kinds)}; "
-            + $"{MinMembers?.ToString(CultureInfo.InvariantCulture) ?? "N"} members at least; {ZoneCount} zones }}";
+            + $"{MinMembers?.ToString(CultureInfo.InvariantCulture) ?? "N"} members at least; {ZoneCount} zones; "
+            + FormattableString.Invariant($"cancels {CancelProbability:P0} of the leaves }}");
 }

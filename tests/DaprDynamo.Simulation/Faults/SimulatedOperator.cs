@@ -1,4 +1,6 @@
+using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Rebalancing;
+using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Runs;
@@ -13,6 +15,7 @@ namespace DaprDynamo.Simulation.Faults;
 internal sealed class SimulatedOperator(Simulator simulator, SimulatedCluster cluster, RunOptions options, Random random)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan MeanCancellationDelay = TimeSpan.FromMilliseconds(80);
 
     private readonly List<Func<bool>> _openTasks = [];
     private readonly SortedDictionary<string, long> _counts = new(StringComparer.Ordinal);
@@ -50,7 +53,13 @@ internal sealed class SimulatedOperator(Simulator simulator, SimulatedCluster cl
         }
 
         _leavers.Add(leaver);
-        _openTasks.Add(() => AdvanceLeave(leaver));
+        var attempt = new LeaveAttempt(leaver);
+        _openTasks.Add(() => AdvanceLeave(attempt));
+        if (options.Changes.CancelProbability > 0 && random.Chance(options.Changes.CancelProbability))
+        {
+            ScheduleCancellation(attempt, waitsForCopying: random.Chance(0.8));
+        }
+
         return true;
     }
 
@@ -93,7 +102,7 @@ internal sealed class SimulatedOperator(Simulator simulator, SimulatedCluster cl
         if (TryBegin(kind))
         {
             _startedChangeCount++;
-            _counts[kind.ToString()] = _counts.GetValueOrDefault(kind.ToString()) + 1;
+            Count(kind.ToString());
             simulator.Digest.Add((int)kind);
             simulator.Trace.Write(simulator.NowTicks, "operator", $"{kind}");
         }
@@ -194,9 +203,22 @@ internal sealed class SimulatedOperator(Simulator simulator, SimulatedCluster cl
     }
 
     /// <summary>Repeats the leave command until the member has left, and then retires its machine.</summary>
-    /// <returns>True once the machine is retired.</returns>
-    private bool AdvanceLeave(SimulatedNode leaver)
+    /// <returns>True once the machine is retired, or the leave is cancelled.</returns>
+    private bool AdvanceLeave(LeaveAttempt attempt)
     {
+        var leaver = attempt.Leaver;
+        if (attempt.IsCancelled)
+        {
+            // A second attempt must not rely on what the first has copied, so often start one immediately.
+            _leavers.Remove(leaver);
+            if (!_isOver && random.Chance(0.6))
+            {
+                simulator.Schedule(TimeSpan.Zero, null, () => TryLeave(leaver));
+            }
+
+            return true;
+        }
+
         if (cluster.RetiredNodes.Contains(leaver))
         {
             return true;
@@ -208,9 +230,62 @@ internal sealed class SimulatedOperator(Simulator simulator, SimulatedCluster cl
             return true;
         }
 
-        RunOn(leaver, node => node.Engine!.Admin.Leave());
+        // A paused node runs the command later, so check only then that it does not follow a cancellation.
+        RunOn(leaver, node =>
+        {
+            if (!attempt.IsCancelled && attempt.CancellingProcess != node.Process)
+            {
+                node.Engine!.Admin.Leave();
+            }
+        });
         return false;
     }
+
+    /// <summary>Cancels a leave at a random moment after it was requested, or after it has begun. That may be too late.</summary>
+    private void ScheduleCancellation(LeaveAttempt attempt, bool waitsForCopying) =>
+        simulator.Schedule(random.Exponential(MeanCancellationDelay), null, () =>
+        {
+            var leaver = attempt.Leaver;
+            var isDue = leaver.IsUp
+                && (waitsForCopying ? RecordOf(leaver)?.State == MemberState.Leaving : leaver.Engine!.Admin.IsLeaveRequested);
+            if (isDue && random.Chance(0.6))
+            {
+                RunOn(leaver, node => _ = CancelLeaveAsync(attempt));
+            }
+            else if (!_isOver && !cluster.RetiredNodes.Contains(leaver))
+            {
+                ScheduleCancellation(attempt, waitsForCopying);
+            }
+        });
+
+    /// <summary>If the node rejects the command or crashes before it responds, the operator lets it leave after all.</summary>
+    private async Task CancelLeaveAsync(LeaveAttempt attempt)
+    {
+        var leaver = attempt.Leaver;
+        var wasCopying = RecordOf(leaver)?.State == MemberState.Leaving;
+        attempt.CancellingProcess = leaver.Process;
+        Approval result;
+        try
+        {
+            result = await leaver.Engine!.Admin.CancelLeaveAsync();
+        }
+        catch (StoreException failure)
+        {
+            result = Approval.Denied(failure.Message);
+        }
+
+        attempt.CancellingProcess = null;
+        attempt.IsCancelled = !result.IsDenied;
+        simulator.Trace.Write(simulator.NowTicks, "operator", $"{leaver.NodeId} on cancelling its leave: {result.Reason ?? "cancelled"}");
+        Count((attempt.IsCancelled, wasCopying) switch
+        {
+            (false, _) => "LeaveNotCancelled",
+            (true, true) => "LeaveCancelledWhileCopying",
+            (true, false) => "LeaveCancelledWhileWaiting",
+        });
+    }
+
+    private void Count(string name) => _counts[name] = _counts.GetValueOrDefault(name) + 1;
 
     private bool AdvanceRemoval(SimulatedNode dead, bool mayRemove)
     {
@@ -275,5 +350,15 @@ internal sealed class SimulatedOperator(Simulator simulator, SimulatedCluster cl
             _ => "even",
         };
         simulator.Trace.Write(simulator.NowTicks, "operator", $"{node.NodeId} on rebalancing: {outcome}");
+    }
+
+    private sealed class LeaveAttempt(SimulatedNode leaver)
+    {
+        internal SimulatedNode Leaver => leaver;
+
+        /// <summary>The process that has yet to respond to a cancellation; null for none.</summary>
+        internal SimulatedProcess? CancellingProcess { get; set; }
+
+        internal bool IsCancelled { get; set; }
     }
 }

@@ -54,7 +54,7 @@ internal sealed class StepObserver(Simulator simulator, SimulatedCluster cluster
         PrepareRequest => ProtocolStep.Prepare,
         AcceptRequest => ProtocolStep.Accept,
         CommitRequest or CommitByIdRequest => ProtocolStep.Commit,
-        MergeReplica { Cause: MergeCause.Write } => ProtocolStep.Write,
+        MergeReplica { Cause: MergeCause.Write } or DirectWriteRequest => ProtocolStep.Write,
         MergeReplica => ProtocolStep.CatchUp,
         PullRecords or PushPaxosState => ProtocolStep.Transfer,
         ConfirmTombstones or ReapTombstones => ProtocolStep.Reap,

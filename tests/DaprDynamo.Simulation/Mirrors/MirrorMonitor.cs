@@ -42,6 +42,9 @@ internal sealed class MirrorMonitor(Simulator simulator, SimulatedCluster cluste
 
     internal StoredStates States { get; } = new();
 
+    /// <summary>How many records and hints the nodes have stored; 0 in a run without mirrors.</summary>
+    internal int StoreCount { get; private set; }
+
     public IReadOnlyList<string> Violations => _violations;
 
     public string? Excuse => run.Mirrors is null ? Excuses.NoMirrors : null;
@@ -68,7 +71,8 @@ internal sealed class MirrorMonitor(Simulator simulator, SimulatedCluster cluste
 
     internal void OnFaultsHealed() => _mirrors.ForEach(static mirror => mirror.OnFaultsHealed());
 
-    internal void OnReplicasConverged() => _maxDelay ??= MaxConvergedDelay;
+    // With tiny pages, a stream reads one log entry per round trip, so the backlog of a long run takes longer.
+    internal void OnReplicasConverged() => _maxDelay ??= run.Engine.Watches.PageSizeBytes < 1000 ? MaxCatchUpTime : MaxConvergedDelay;
 
     /// <summary>
     /// Waits until every watching client (mirror) is connected and has the same ETags as the store, and then disconnects them all. Reports
@@ -88,7 +92,11 @@ internal sealed class MirrorMonitor(Simulator simulator, SimulatedCluster cluste
 
     private void Observe(SimulatedNode node)
     {
-        node.Disk.HintStored += (key, hint) => Add(node, "hint", key, hint);
+        node.Disk.HintStored += (key, hint) =>
+        {
+            States.AddHint(key, hint, simulator.Now);
+            Add(node, "hint", key, hint);
+        };
         node.Disk.RecordStored += OnStored;
         node.Disk.CorruptionChanged += (key, restored) =>
         {
@@ -105,6 +113,7 @@ internal sealed class MirrorMonitor(Simulator simulator, SimulatedCluster cluste
 
     private void Add(SimulatedNode node, string what, Key key, DottedVersionVectorSet record)
     {
+        StoreCount++;
         States.Add(key, record, simulator.Now);
         simulator.Trace.Write(
             simulator.NowTicks, node.NodeId, $"stores {what} '{key}' {RecordTag.Of(record)} {record} {ExpiriesOf(record)}");

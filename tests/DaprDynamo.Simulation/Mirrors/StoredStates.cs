@@ -25,6 +25,7 @@ internal sealed class StoredStates
     private const int MaxMerges = 5_000;
 
     private readonly Dictionary<Key, List<(TimeSpan At, DottedVersionVectorSet Record)>> _states = [];
+    private readonly List<(Key Key, TimeSpan At, DottedVersionVectorSet Hint)> _hints = [];
 
     internal IEnumerable<Key> Keys => _states.Keys;
 
@@ -36,6 +37,12 @@ internal sealed class StoredStates
             _states[key].Add((now, record));
         }
     }
+
+    /// <summary>Notes that a fallback has stored a hint, even if its state is not new.</summary>
+    internal void AddHint(Key key, DottedVersionVectorSet hint, TimeSpan now) => _hints.Add((key, now, hint));
+
+    internal IEnumerable<DottedVersionVectorSet> HintsStoredBetween(Key key, TimeSpan from, TimeSpan to) =>
+        _hints.Where(stored => stored.Key == key && stored.At > from && stored.At <= to).Select(static stored => stored.Hint);
 
     /// <summary>Returns the versions of a key's record that any disk had stored by the given time, oldest first.</summary>
     internal IEnumerable<(TimeSpan At, DottedVersionVectorSet Record)> VersionsStoredUntil(Key key, TimeSpan time) =>

@@ -8,20 +8,34 @@
  *   ring epoch   0          1, 2                3          4, 5                6
  *   replicas     {0, 1, 2}  copying, switched   {0, 1, 3}  copying, switched   {0, 1}
  *
+ * The first change also stands for a leave of node 2 whose successor is node 3. With CANCEL_AT=1 or 4, only the change that begins in
+ * that epoch runs, which keeps the search small. It is cancelled while it copies, before or after the transfers, and then runs again.
+ * That inserts two epochs: one of copying, and one with the old replicas.
+ *
  * Each of these macros removes one rule of the engine, and makes the assertion fail:
  *   NO_FENCE            a replica still votes in the previous ring epoch after it was copied (RingEpochTracker)
  *   NO_RECHECK          a vote that passed the gate before the fence is acknowledged after it (RingEpochGate)
  *   NO_REGISTER_HANDOFF a shrinking replica set hands over records only (LeaveHandoff)
+ *   CANCELLED_COPY_KEPT a change skips the transfers that its cancelled attempt has done (TransferTask, LeaveHandoff)
  */
 
 #define NODES 4
 #define SKIPPED 0
 
+/* Step maps an epoch to its column in the table above. */
+#ifdef CANCEL_AT
+#define FIRST_EPOCH (CANCEL_AT - 1)
+#define Step(e) (e <= CANCEL_AT -> e : e - 2)
+#else
+#define FIRST_EPOCH 0
+#define Step(e) e
+#endif
+
 /* Sets of nodes are bit masks. */
 #define Has(set, n) (((set) >> (n)) & 1)
 #define Size(set) (Has(set, 0) + Has(set, 1) + Has(set, 2) + Has(set, 3))
-#define OldSet(e) (e < 3 -> 7 : (e < 6 -> 11 : 3))
-#define NewSet(e) (e < 1 -> 7 : (e < 4 -> 11 : 3))
+#define OldSet(e) (Step(e) < 3 -> 7 : (Step(e) < 6 -> 11 : 3))
+#define NewSet(e) (Step(e) < 1 -> 7 : (Step(e) < 4 -> 11 : 3))
 #define IsMajority(votes, set) (2 * Size((votes) & set) > Size(set))
 #define IsQuorum(votes, e) (IsMajority(votes, OldSet(e)) && IsMajority(votes, NewSet(e)))
 #define Max(a, b) (a > b -> a : b)
@@ -33,11 +47,11 @@
 
 #define IDLE 255
 
-byte newestEpoch, confirmedEpoch;
+byte newestEpoch = FIRST_EPOCH, confirmedEpoch = FIRST_EPOCH;
 byte fence[NODES];
 byte activeEpoch[NODES] = IDLE;
 byte promised[NODES], acceptedBallot[NODES], acceptedValue[NODES], record[NODES];
-bool hasJoinerCopied;
+bool hasJoinerCopied = (FIRST_EPOCH > 0);
 byte chosen;
 
 /* A replica with a committed record fails the proposer's condition, which has the same effect as a proposer that stops. */
@@ -92,7 +106,9 @@ proctype Proposer(byte self; byte ballot)
     do
     :: Promise(0)
     :: Promise(1)
+#if FIRST_EPOCH == 0
     :: Promise(2)
+#endif
     :: Promise(3)
     :: Has(votes, self) && IsQuorum(votes, epoch) -> break
     :: goto stop
@@ -109,7 +125,9 @@ proctype Proposer(byte self; byte ballot)
     do
     :: Accept(0)
     :: Accept(1)
+#if FIRST_EPOCH == 0
     :: Accept(2)
+#endif
     :: Accept(3)
     :: IsQuorum(votes, epoch) -> break
     :: goto stop
@@ -125,7 +143,9 @@ proctype Proposer(byte self; byte ballot)
     if
     :: Commit(0)
     :: Commit(1)
+#if FIRST_EPOCH == 0
     :: Commit(2)
+#endif
     :: Commit(3)
     :: skip
     fi;
@@ -136,10 +156,15 @@ stop:
 }
 
 /* RingChangeBarrier: every member but the skipped one learns the epoch, and finishes its older requests. */
-inline Advance(e)
+inline Drain()
 {
-    newestEpoch = e;
-    atomic { activeEpoch[1] >= e && activeEpoch[3] >= e -> confirmedEpoch = e }
+    atomic { activeEpoch[1] >= newestEpoch && activeEpoch[3] >= newestEpoch -> confirmedEpoch = newestEpoch }
+}
+
+inline Advance()
+{
+    newestEpoch++;
+    Drain()
 }
 
 /* KeyStateTransfer. */
@@ -166,6 +191,27 @@ inline Transfer(source, target, hasRegister)
 #define HANDS_OFF_REGISTER true
 #endif
 
+/* Node 3 joins, and replaces node 2. */
+inline CopyToSuccessor()
+{
+    Transfer(2, 3, true);
+    hasJoinerCopied = true
+}
+
+/* Node 3 leaves, and no member is left to replace it. The skipped member must receive the handoff, but need not send one. */
+inline HandOff()
+{
+    Transfer(3, 1, HANDS_OFF_REGISTER);
+    Transfer(3, SKIPPED, HANDS_OFF_REGISTER);
+    Transfer(1, SKIPPED, HANDS_OFF_REGISTER)
+}
+
+#if FIRST_EPOCH == 0
+#define Copy CopyToSuccessor
+#else
+#define Copy HandOff
+#endif
+
 init
 {
     atomic {
@@ -176,18 +222,33 @@ init
         fi
     }
 
-    /* Node 3 joins, and replaces node 2. */
-    Advance(1);
-    Transfer(2, 3, true);
-    hasJoinerCopied = true;
-    Advance(2);
-    Advance(3);
+#ifdef CANCEL_AT
+    newestEpoch++;
+    if
+    :: Drain(); Copy()
+#ifndef CANCELLED_COPY_KEPT
+    :: skip
+#endif
+    fi;
 
-    /* Node 3 leaves, and no member is left to replace it. The skipped member must receive the handoff, but need not send one. */
-    Advance(4);
-    Transfer(3, 1, HANDS_OFF_REGISTER);
-    Transfer(3, SKIPPED, HANDS_OFF_REGISTER);
-    Transfer(1, SKIPPED, HANDS_OFF_REGISTER);
-    Advance(5);
-    Advance(6)
+    /* RingChangeCoordinator.CancelLeaveAsync: the abort waits for no member. */
+#ifdef CANCELLED_COPY_KEPT
+    newestEpoch++;
+    Advance();
+#else
+    atomic { newestEpoch++; hasJoinerCopied = (FIRST_EPOCH > 0) }
+    Advance();
+    Copy();
+#endif
+#else
+    Advance();
+    CopyToSuccessor();
+    Advance();
+    Advance();
+
+    Advance();
+    HandOff();
+#endif
+    Advance();
+    Advance()
 }

@@ -31,6 +31,12 @@ internal sealed class NetworkConditions
     /// <summary>The ID of a node whose handshakes all others reject, as if it had other settings; null for none.</summary>
     internal string? RejectedNodeId { get; set; }
 
+    /// <summary>Returns whether every message arrives, and within the usual delay.</summary>
+    internal bool IsFaultless(NetworkOptions options) =>
+        !(IsUnreliable && options.LossProbability + options.OverloadProbability > 0) && !(HasStragglers && options.StragglerProbability > 0)
+        && ExtraLossProbability == 0 && _isolated is null && NodeWithoutOutboundLinks is null && RejectedNodeId is null
+        && _cuts.Count + _blocks.Count + _linksThatLoseLargeMessages.Count + _extraLatencyByNode.Count == 0;
+
     internal bool IsCut(string from, string to) =>
         _cuts.Exists(cut => cut.From.Contains(from) && cut.To.Contains(to))
             || (_isolated is { } side && side.Contains(from) != side.Contains(to));

@@ -36,9 +36,10 @@ internal sealed class NodeTransport(
                 new PeerFailure(PeerFailureKind.Overloaded, $"Too much waits for {receiver}.") { WasNeverSent = true });
         }
 
+        var sent = request with { SenderProcessId = process.Id };
         return cancellationToken.IsCancellationRequested
             ? Task.FromCanceled<PeerResponse>(cancellationToken)
-            : new RequestExchange(simulator, network, process, nodeId, receiver, request, deadline.Remaining(clock)).SendAsync(
+            : new RequestExchange(simulator, network, process, nodeId, receiver, sent, deadline.Remaining(clock)).SendAsync(
                 cancellationToken);
     }
 }

@@ -80,7 +80,7 @@ internal sealed class RequestExchange(
 
     private void DeliverRequest(bool isDuplicate)
     {
-        if (network.ListenerAt(to) is not { } receiver)
+        if (network.ListenerAt(to) is not { } receiver || network.IsDeliverable?.Invoke(to, request) == false)
         {
             network.Trace("refused", from, to, _requestTypeName);
             network.MessagesInFlight--;
@@ -134,7 +134,7 @@ internal sealed class RequestExchange(
     {
         try
         {
-            var arrived = _isSerialized ? PeerRequest.Decode(request.Encode().ToArray(), request.SenderId) : request;
+            var arrived = _isSerialized ? PeerRequest.Decode(request.Encode().ToArray(), request.SenderId, sender.Id) : request;
             return await receiver.Handler.HandleAsync(arrived, Deadline.After(remaining, receiver.Clock), gone);
         }
         catch (OperationCanceledException)

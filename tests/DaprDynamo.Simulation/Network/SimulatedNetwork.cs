@@ -41,6 +41,9 @@ internal sealed class SimulatedNetwork(Simulator simulator, Random random, Netwo
     /// <summary>The number of messages in transit or being handled. It must be zero at the end of a run.</summary>
     internal int MessagesInFlight { get; set; }
 
+    /// <summary>Decides, from its receiver and its content, whether an arriving request is delivered; null to deliver all.</summary>
+    internal Func<string, PeerRequest, bool>? IsDeliverable { get; set; }
+
     internal void Listen(NetworkEndpoint endpoint) => _listening.Add(endpoint.NodeId, endpoint);
 
     /// <summary>Removes a crashed node's endpoint, and abandons the requests that it was handling.</summary>

@@ -41,6 +41,12 @@ internal sealed class SimulatedNode(
 
     internal string NodeId { get; } = nodeId;
 
+    /// <summary>The name by which network faults select the machine as a sender. Only a clone's differs from its node ID.</summary>
+    internal string MachineName { get; private init; } = nodeId;
+
+    /// <summary>The host name that the node advertises, such as a shared Dapr app ID; null for <see cref="Host"/>.</summary>
+    internal string? AdvertisedHost { get; set; }
+
     /// <summary>The host name at which the node listens. Change it only while the node is down.</summary>
     internal string Host { get; set; } = nodeId;
 
@@ -51,7 +57,7 @@ internal sealed class SimulatedNode(
     internal ClusterCreation Creation { get; set; }
 
     /// <summary>Whether the node holds the upgrade from its next start on.</summary>
-    internal bool HoldsUpgrade { get; set; } = options.InitialFeature == Feature.Release6Held;
+    internal bool HoldsUpgrade { get; set; } = options.InitialFeature == Feature.Release7Held;
 
     /// <summary>The zone that the node is configured with from its next start on.</summary>
     internal string Zone { get; set; } = ZoneChangeGenerator.PickZone(options.Changes, streams.Open($"zone {nodeId}"));
@@ -92,7 +98,8 @@ internal sealed class SimulatedNode(
             return;
         }
 
-        var process = new SimulatedProcess(simulator, NodeId);
+        var engineRandom = streams.Open($"engine {MachineName} {_startCount}");
+        var process = new SimulatedProcess(simulator, MachineName) { Id = (ulong)engineRandom.NextInt64() };
         var clock = new SimulatedClock(simulator, process, WallClock, _random.NextInt64(TimeSpan.TicksPerDay, 10 * TimeSpan.TicksPerDay));
         var store = new SimulatedStore(simulator, process, disk, NodeId, options.Bug, IsPartitionHidden);
         if (options.Bug == InjectedBug.DropsHintsOnRestart)
@@ -108,16 +115,20 @@ internal sealed class SimulatedNode(
         var member = membership(_startCount == 0);
         member = member with
         {
-            Address = new Uri($"http://{Host}"),
+            Address = new Uri($"http://{AdvertisedHost ?? Host}"),
+            ProcessName = MachineName,
             Discovery = Discovery ?? member.Discovery,
             Creation = Creation,
             HoldsUpgrade = HoldsUpgrade,
             Zone = Zone,
         };
-        var engineRandom = streams.Open($"engine {NodeId} {_startCount}");
         _startCount++;
-        var logger = new NodeLogger(simulator, NodeId);
-        var ports = new NodePorts(store, TransportOf(process, clock), clock, engineRandom, logger, Observer) { Contention = Contention };
+        var logger = new NodeLogger(simulator, MachineName);
+        var ports = new NodePorts(store, TransportOf(process, clock), clock, engineRandom, logger, Observer)
+        {
+            Contention = Contention,
+            ProcessId = process.Id,
+        };
         Process = process;
         Clock = clock;
         _store = store;
@@ -187,6 +198,19 @@ internal sealed class SimulatedNode(
         Crash();
         disk.Restore(copy);
         Trace("has an older copy of its disk");
+    }
+
+    /// <summary>Creates a stopped machine with this node's ID and a snapshot of its disk. The checkers do not know it.</summary>
+    internal SimulatedNode Clone(string host, bool isDeclaredRestore)
+    {
+        var copy = new SimulatedDisk(new PartitionSpace(options.Partitions), streams.Open($"disk {host}"), options.Disks, new DiskCounts());
+        var clone = new SimulatedNode(simulator, network, options, NodeId, _ => membership(false), copy, new EngineCounts(), streams)
+        {
+            MachineName = host,
+            Host = host,
+        };
+        clone.RestoreDisk(disk.TakeSnapshot(), isDeclaredRestore);
+        return clone;
     }
 
     /// <summary>Returns the operation that the engine receives for a client's request, which an injected bug may alter.</summary>
@@ -269,7 +293,7 @@ internal sealed class SimulatedNode(
 
     private IReplicaTransport TransportOf(SimulatedProcess process, TimeProvider clock)
     {
-        var transport = new NodeTransport(simulator, network, process, clock, NodeId);
+        var transport = new NodeTransport(simulator, network, process, clock, MachineName);
         return options.Bug == InjectedBug.None
             ? transport
             : new FaultyTransport(
@@ -298,6 +322,6 @@ internal sealed class SimulatedNode(
         simulator.Digest.Add(simulator.NowTicks);
         simulator.Digest.Add(NodeId);
         simulator.Digest.Add(what);
-        simulator.Trace.Write(simulator.NowTicks, NodeId, $"{what}");
+        simulator.Trace.Write(simulator.NowTicks, MachineName, $"{what}");
     }
 }

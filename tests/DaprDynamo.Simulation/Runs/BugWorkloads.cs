@@ -1,3 +1,4 @@
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Simulation.Clients;
 using DaprDynamo.Simulation.Faults;
@@ -20,6 +21,10 @@ internal static class BugWorkloads
         InjectedBug.AbortsAfterRead or InjectedBug.ForgetsRejectedTransactions or InjectedBug.RepeatsTransactions
             or InjectedBug.RemovesDecisionEarly or InjectedBug.UnlocksChecksEarly or InjectedBug.IgnoresChangesBetweenPasses =>
             Baseline(seed) with { Transactions = new(Clients: 6, Accounts: 4, ThinkTimeMean: Ms(10), Timeout: Ms(2_000)) },
+        InjectedBug.LeavesDeletesUnordered or InjectedBug.LeavesRenewalsUnordered => Baseline(seed) with
+        {
+            Transactions = new(Clients: 4, Accounts: 4, ThinkTimeMean: Ms(10), Timeout: Ms(2_000)) { Requests = 10, SessionRequests = 200 },
+        },
         InjectedBug.SkipsDrainInPause => Baseline(seed).WithBackups().WithSlowDisks(),
         InjectedBug.OverlooksEndOfPause or InjectedBug.HidesDeletesFromBackups => Baseline(seed).WithBackups(),
         InjectedBug.HidesRenewalsFromBackups => Baseline(seed).WithBackups().WithExpiry(share: 0),
@@ -134,8 +139,10 @@ internal static class BugWorkloads
         InjectedBug.IgnoresUnconditionalDeletes =>
             Baseline(seed).WithLinearizableOperations(keys: 1, operations: 1_500).WithUnconditionalDeletes(),
         InjectedBug.ForgetsNewestReceipts => Baseline(seed).WithLinearizableOperations().WithIdempotentRetries().WithMessageLoss(0.2),
-        InjectedBug.RenewsDespiteMismatch or InjectedBug.RenewsWithoutConsensus =>
-            Baseline(seed).WithLinearizableOperations(operations: 400).WithLockContention(),
+        InjectedBug.RenewsDespiteMismatch => Baseline(seed).WithLinearizableOperations(operations: 400).WithLockContention(),
+
+        // Hold the upgrade, because afterwards the proposer orders even a renewal that is not linearizable.
+        InjectedBug.RenewsWithoutConsensus => Of(InjectedBug.RenewsDespiteMismatch, seed) with { InitialFeature = Feature.Release7Held },
         InjectedBug.LogsNoHintsOrRepairs => Baseline(seed).WithWriteWorkload(everyMs: 100, keys: 100).WithSloppyQuorum(OneCopy)
             .With(FaultKind.CutBothWays, everyMs: 2_000, maxForMs: 5_000).WithMirrors(MirrorGuarantee.NoGaps),
         InjectedBug.StallsAtRenewedKeys =>

@@ -24,6 +24,7 @@ internal sealed class IdleTrafficMonitor(Simulator simulator, SimulatedCluster c
     private readonly Dictionary<(string From, string To, string What, Key? Key), int> _sent = [];
     private readonly List<string> _violations = [];
     private TimeSpan _beganAt;
+    private int _loggedChanges;
 
     public IReadOnlyList<string> Violations => _violations;
 
@@ -34,10 +35,12 @@ internal sealed class IdleTrafficMonitor(Simulator simulator, SimulatedCluster c
     /// nonzero only in runs with tiny change log pages, where catching up takes many seconds.
     /// </summary>
     private int WatchBacklogRequestAllowance =>
-        options is { Mirrors: { } mirrors, Engine.Watches.PageSizeBytes: < 1000 } ? mirrors.Count * options.Clients.Operations : 0;
+        options is { Mirrors: { } mirrors, Engine.Watches.PageSizeBytes: < 1000 } ? mirrors.Count * _loggedChanges : 0;
 
-    internal void Start()
+    /// <param name="loggedChanges">How many entries the nodes have logged so far. Each can cause a read in each watch stream.</param>
+    internal void Start(int loggedChanges)
     {
+        _loggedChanges = loggedChanges;
         _beganAt = simulator.Now;
         cluster.Network.OnRequestSending += Count;
     }

@@ -248,4 +248,10 @@ internal enum InjectedBug
 
     /// <summary>A member does not tell a backup that a crash has erased its change log.</summary>
     HidesGapsFromBackups,
+
+    /// <summary>A delete without a clock is always a quorum write, as before the upgrade is final.</summary>
+    LeavesDeletesUnordered,
+
+    /// <summary>A renewal is always a quorum write, as before the upgrade is final.</summary>
+    LeavesRenewalsUnordered,
 }

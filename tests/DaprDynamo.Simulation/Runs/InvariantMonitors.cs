@@ -67,7 +67,7 @@ internal sealed class InvariantMonitors(Simulator simulator, SimulatedCluster cl
     }
 
     /// <summary>Called when the quiet period without client requests begins.</summary>
-    internal void OnQuietPeriodStarted() => _idleTraffic.Start();
+    internal void OnQuietPeriodStarted(int loggedChanges) => _idleTraffic.Start(loggedChanges);
 
     internal void OnQuietPeriodEnded()
     {

@@ -67,7 +67,8 @@ internal sealed class RecordLossMonitor(Simulator simulator, SimulatedCluster cl
 
     private void CheckRemoval(SimulatedNode node, Key key, DottedVersionVectorSet removed)
     {
-        var isDeletedInEveryRun = Account.GroupKeys.Contains(key) || ProgressCheck.IsProbeKey(key) || SequentialWriter.IsOwnKey(key);
+        var isDeletedInEveryRun = Account.GroupKeys.Contains(key) || Session.Keys.Contains(key)
+            || ProgressCheck.IsProbeKey(key) || SequentialWriter.IsOwnKey(key);
         if (!isDeletedInEveryRun && node.Engine?.Membership.Current is { ReadPlacement.Members.IsEmpty: false } view
             && !RecordsOnOtherOwners(node, view.PreferenceListOf(key).ReplicaIds, key).Exists(held => held.Merge(removed).Equals(held)))
         {

@@ -24,13 +24,22 @@ internal static class RunOptionsGenerator
 
     /// <summary>Generates a run's complete options from its seed: either a run with pairs of faults, or a general one.</summary>
     internal static RunOptions Of(long seed) => BackupOptions.AddTo(MayHoldUpgrade(ZoneChangeGenerator.AddTo(ProgressOptions.AddTo(
-        TransactionOptions.AddTo(
-            FaultPairGenerator.FocusOf(seed) is { } focus ? FaultPairGenerator.Of(seed, focus) : General(seed), isForced: false)))));
+        TransactionOptions.AddTo(MayStartClones(MayCancelLeaves(FocusedOrGeneral(seed))), isForced: false)))));
+
+    private static RunOptions FocusedOrGeneral(long seed) =>
+        FaultPairGenerator.FocusOf(seed) is { } focus ? FaultPairGenerator.Of(seed, focus) : General(seed);
+
+    private static RunOptions MayStartClones(RunOptions run) =>
+        run with { Faults = run.Faults with { StartsClones = new SeedStreams(run.Seed).Open("clones").Chance(0.2) } };
+
+    private static RunOptions MayCancelLeaves(RunOptions run) => new SeedStreams(run.Seed).Open("cancelled leaves").Chance(0.5)
+        ? run with { Changes = run.Changes with { CancelProbability = 0.7 } }
+        : run;
 
     /// <summary>Keeps some runs on the previous release's messages and stored formats.</summary>
     private static RunOptions MayHoldUpgrade(RunOptions run) =>
         new SeedStreams(run.Seed).Open("held upgrade").Chance(0.1)
-            ? run with { InitialFeature = Feature.Release6Held }
+            ? run with { InitialFeature = Feature.Release7Held }
             : run;
 
     /// <summary>Generates the options of a general run, which may have every optional feature.</summary>
@@ -63,9 +72,11 @@ internal static class RunOptionsGenerator
     internal static RunOptions Of(long seed, InjectedBug bug, PairFocus? focus = null) => (bug, focus) switch
     {
         (InjectedBug.None, { } chosen) =>
-            BackupOptions.AddTo(ZoneChangeGenerator.AddTo(ProgressOptions.AddTo(FaultPairGenerator.Of(seed, chosen)))),
+            BackupOptions.AddTo(ZoneChangeGenerator.AddTo(ProgressOptions.AddTo(MayCancelLeaves(FaultPairGenerator.Of(seed, chosen))))),
         (_, { } chosen) => FaultPairGenerator.Of(seed, chosen) with { Bug = bug },
         (InjectedBug.None, _) => Of(seed),
+        (InjectedBug.LeavesDeletesUnordered or InjectedBug.LeavesRenewalsUnordered, _) =>
+            BugWorkloads.Of(bug, seed) with { Bug = bug, InitialFeature = Feature.Release7Held },
         _ => BugWorkloads.Of(bug, seed) with { Bug = bug },
     };
 

@@ -197,7 +197,7 @@ internal sealed partial class SimulationRun
     private bool RunQuietPeriod()
     {
         _simulator.Trace.Write(_simulator.NowTicks, "run", $"the quiet period begins");
-        _monitors.OnQuietPeriodStarted();
+        _monitors.OnQuietPeriodStarted(_mirrors.StoreCount);
         _mirrors.OnReplicasConverged();
         _simulator.RunFor(
             _options.Network.MessageLifetime

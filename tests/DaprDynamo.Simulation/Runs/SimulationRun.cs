@@ -170,6 +170,9 @@ internal sealed partial class SimulationRun
         .. Monitors.Select(monitor => new CheckVerdict(monitor.GetType().Name, monitor.Excuse)),
         .. TransactionMonitor.CheckNames.Select(name => new CheckVerdict(name, _transactions is null ? Excuses.NoTransactions : null)),
         new(nameof(PatchesAreExact), _transactions is { HasAppliedPatch: true } ? null : "no applied patches"),
+        new(
+            nameof(DeletesAndRenewalsAreOrdered),
+            _transactions?.SessionClients.History.Any(DeletesAndRenewalsAreOrdered.IsJudged) == true ? null : "no ordered writes"),
         new(nameof(BackupsAreConsistent), _backups is null ? "no backups" : _backups.Excuse),
         .. _progress.Verdicts,
     ];
@@ -196,7 +199,8 @@ internal sealed partial class SimulationRun
     private CheckedRun ToCheckedRun() => new()
     {
         History = _history.Entries,
-        OtherDeletes = [.. _progress.Deletes, .. _transactions?.Clients.Deletes ?? [], .. _backups?.Writer.Deletes ?? []],
+        OtherDeletes =
+            [.. _progress.Deletes, .. _transactions?.AllClients.SelectMany(each => each.Deletes) ?? [], .. _backups?.Writer.Deletes ?? []],
         Snapshots = _snapshots,
         PrimariesOf = key => _cluster.View.PreferenceListOf(key).ReplicaIds,
         PartitionOf = _cluster.View.Settings.Space.PartitionOf,

@@ -10,6 +10,9 @@ internal sealed class SimulatedProcess(Simulator simulator, string name) : Synch
 
     internal string Name { get; } = name;
 
+    /// <summary>The ID that the handshake of a link would tell the peers.</summary>
+    internal ulong Id { get; init; }
+
     internal bool IsAlive { get; private set; } = true;
 
     internal bool IsPaused { get; private set; }

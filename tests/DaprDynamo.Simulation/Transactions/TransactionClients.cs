@@ -39,7 +39,12 @@ internal sealed class TransactionClients(
         where operation.Verb == TransactionVerb.Delete
         select (operation.Key, entry.InvokedAt);
 
+    /// <summary>Judges the requests that are quorum operations; null to excuse all of them.</summary>
+    internal CalmPeriods? Calm { get; init; }
+
     internal int RequestsInFlight { get; private set; }
+
+    internal bool HasRequests => options.Requests > 0;
 
     internal bool IsDone => _history.Count >= options.Requests || simulator.Now - _startedAt > MaxWorkTime;
 
@@ -65,17 +70,18 @@ internal sealed class TransactionClients(
         Send(Audit, AuditTimeout, onEnded: () => { });
     }
 
-    private static async Task<TransactionResult> ExecuteOrdinaryAsync(KeyService keys, Transaction transaction, Deadline deadline)
+    private static async Task<TransactionResult> ExecuteOrdinaryAsync(KeyService keys, TransactionEntry entry, Deadline deadline)
     {
+        var transaction = entry.Transaction;
         var (key, verb, _) = transaction.Operations[0];
-        KeyOperation operation = verb == TransactionVerb.Get
+        var operation = entry.QuorumOperation ?? (verb == TransactionVerb.Get
             ? new ReadKey(key, Quorum: null) { IsLinearizable = true }
-            : SingleWrite.ToWrite(transaction.Operations[0], quorum: null, transaction.IdempotencyIdentity);
+            : SingleWrite.ToWrite(transaction.Operations[0], quorum: null, transaction.IdempotencyIdentity));
         var result = await keys.ExecuteAsync(operation, deadline, CancellationToken.None);
         var status = result.Status switch
         {
             OperationStatus.NotFound => OperationStatus.Found,
-            OperationStatus.Created => OperationStatus.Written,
+            OperationStatus.Created or OperationStatus.Deleted => OperationStatus.Written,
             _ => result.Status,
         };
         var response = new TransactionResult(result with { Status = status });
@@ -143,6 +149,8 @@ internal sealed class TransactionClients(
             RequestsInFlight--;
             entry.Responses.Add(result);
             entry.CompletedAt ??= TransactionEntry.IsFinal(result) ? simulator.Now : null;
+            entry.HadHealthyMajority =
+                entry.QuorumOperation is { Key: var key } && Calm?.HasHealthyMajority(node, key, since: entry.InvokedAt) == true;
             simulator.Digest.Add(simulator.NowTicks);
             simulator.Digest.Add((long)(result?.Outcome.Status ?? 0));
             simulator.Trace.Write(simulator.NowTicks, "transactions", $"{entry} ends at {node.NodeId}");
@@ -196,7 +204,7 @@ internal sealed class TransactionClients(
         {
             var deadline = Deadline.After(timeout, node.Clock!);
             respond(entry.IsOrdinary
-                ? await ExecuteOrdinaryAsync(engine.Keys, entry.Transaction, deadline)
+                ? await ExecuteOrdinaryAsync(engine.Keys, entry, deadline)
                 : await engine.Keys.TransactAsync(entry.Transaction, response: null, deadline));
         }
         catch (Exception failure)

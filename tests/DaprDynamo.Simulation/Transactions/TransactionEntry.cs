@@ -15,6 +15,12 @@ internal sealed record TransactionEntry(int Number, Transaction Transaction, Tim
     /// <summary>Whether the only operation is sent as a strong read or a conditional write instead.</summary>
     internal bool IsOrdinary { get; init; }
 
+    /// <summary>The create, delete or renewal that is sent instead of the only operation; null for a linearizable request.</summary>
+    internal KeyOperation? QuorumOperation { get; init; }
+
+    /// <summary>Whether the faults gave the node of a <see cref="QuorumOperation"/> no reason to do without a majority.</summary>
+    internal bool HadHealthyMajority { get; set; }
+
     /// <summary>For each account with a condition, the number of its writers in the version that the condition names.</summary>
     internal Dictionary<Key, int> ExpectedVersions { get; init; } = [];
 

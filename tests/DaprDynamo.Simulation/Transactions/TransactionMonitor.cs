@@ -22,10 +22,12 @@ internal sealed class TransactionMonitor(
 
     private readonly Dictionary<(Key, Dot), StoredValue> _stored = [];
     private readonly Dictionary<(Key Key, Dot Dot), Ledger> _storedLedgers = [];
+    private readonly Dictionary<(Key Key, Dot Dot), Session> _storedSessions = [];
 
     internal IReadOnlyList<Key> AccountKeys { get; } = [.. Account.KeysOf(options), .. Account.GroupKeys];
 
-    internal IReadOnlyList<Key> Keys => options.PatchRequests == 0 ? AccountKeys : [.. AccountKeys, .. Ledger.Keys];
+    internal IReadOnlyList<Key> Keys =>
+        [.. AccountKeys, .. options.PatchRequests == 0 ? [] : Ledger.Keys, .. options.SessionRequests == 0 ? [] : Session.Keys];
 
     internal TransactionClients Clients { get; } = new(
         simulator, cluster, run, new TransactionGenerator(options, mayExpire: run.Clients.Expiry is not null, random), options, random);
@@ -35,11 +37,20 @@ internal sealed class TransactionMonitor(
         simulator, cluster, run, new PatchGenerator(random),
         options with { Requests = options.PatchRequests, ThinkTimeMean = options.ThinkTimeMean * 2 }, random);
 
-    internal List<TransactionClients> AllClients => options.PatchRequests == 0 ? [Clients] : [Clients, PatchClients];
+    /// <summary>These pause half as long, so that their requests overlap.</summary>
+    internal TransactionClients SessionClients { get; } = new(
+        simulator, cluster, run, new SessionGenerator(options.SessionRequests, random),
+        options with { Requests = options.SessionRequests, ThinkTimeMean = options.ThinkTimeMean / 2 }, random)
+    {
+        // Until the upgrade is final, the nodes promise no order. The bugs that remove the order hold the upgrade too.
+        Calm = run.InitialFeature == Feature.Release7 || run.Bug != InjectedBug.None ? new(simulator, cluster, run) : null,
+    };
 
-    internal bool IsDone => Clients.IsDone && PatchClients.IsDone;
+    internal List<TransactionClients> AllClients => [.. new[] { Clients, PatchClients, SessionClients }.Where(each => each.HasRequests)];
 
-    internal int RequestsInFlight => Clients.RequestsInFlight + PatchClients.RequestsInFlight;
+    internal bool IsDone => Clients.IsDone && PatchClients.IsDone && SessionClients.IsDone;
+
+    internal int RequestsInFlight => Clients.RequestsInFlight + PatchClients.RequestsInFlight + SessionClients.RequestsInFlight;
 
     internal bool HasAppliedPatch => _storedLedgers.Count > 0;
 
@@ -54,6 +65,7 @@ internal sealed class TransactionMonitor(
         }
 
         AllClients.ForEach(static clients => clients.Start());
+        SessionClients.Calm?.SampleWhile(() => !SessionClients.IsDone || SessionClients.RequestsInFlight > 0);
     }
 
     /// <summary>Checks a run that has ended.</summary>
@@ -65,13 +77,17 @@ internal sealed class TransactionMonitor(
             .. TransactionsAreAtomic.Check(log).Select(violation => $"{nameof(TransactionsAreAtomic)}: {violation}"),
             .. TransactionsAreSerializable.Check(log).Select(violation => $"{nameof(TransactionsAreSerializable)}: {violation}"),
             .. CheckPatches().Select(violation => $"{nameof(PatchesAreExact)}: {violation}"),
+            .. CheckSessions().Select(violation => $"{nameof(DeletesAndRenewalsAreOrdered)}: {violation}"),
             .. CheckNothingIsLocked().Select(violation => $"{nameof(TransactionMonitor)}: {violation}"),
         ];
     }
 
-    private IEnumerable<string> CheckPatches() => HasAppliedPatch && run.InitialFeature == Feature.Release6Held
-        ? ["a patch was stored before the upgrade was final."]
-        : new PatchesAreExact(PatchClients.History, _storedLedgers.ToLookup(pair => pair.Key.Key, pair => pair.Value)).Check();
+    private IEnumerable<string> CheckPatches() =>
+        new PatchesAreExact(PatchClients.History, _storedLedgers.ToLookup(pair => pair.Key.Key, pair => pair.Value)).Check();
+
+    private IEnumerable<string> CheckSessions() =>
+        new DeletesAndRenewalsAreOrdered(SessionClients.History, _storedSessions.ToLookup(pair => pair.Key.Key, pair => pair.Value))
+            .Check();
 
     private IEnumerable<string> CheckNothingIsLocked()
     {
@@ -102,6 +118,11 @@ internal sealed class TransactionMonitor(
         foreach (var sibling in record.Siblings.Where(each => Ledger.Keys.Contains(key) && !_storedLedgers.ContainsKey((key, each.Dot))))
         {
             _storedLedgers[(key, sibling.Dot)] = Ledger.Decode(sibling.Value);
+        }
+
+        foreach (var sibling in record.Siblings.Where(each => Session.Keys.Contains(key) && !_storedSessions.ContainsKey((key, each.Dot))))
+        {
+            _storedSessions[(key, sibling.Dot)] = Session.Of(sibling);
         }
     }
 

@@ -17,6 +17,9 @@ internal sealed record TransactionOptions(int Clients, int Accounts, TimeSpan Th
     /// <summary>The number of requests that as many further clients send to the <see cref="Ledger"/> keys.</summary>
     internal int PatchRequests { get; init; }
 
+    /// <summary>The number of requests that as many further clients send to the <see cref="Session"/> keys.</summary>
+    internal int SessionRequests { get; init; }
+
     /// <summary>Adds transactions to some of the runs that promise linearizability, or to all of them.</summary>
     internal static RunOptions AddTo(RunOptions run, bool isForced)
     {
@@ -32,6 +35,7 @@ internal sealed record TransactionOptions(int Clients, int Accounts, TimeSpan Th
         var options = new TransactionOptions(clients, random.Pick([3, 5, 12]), TimeSpan.Zero, random.BetweenMs(500, 5_000))
         {
             PatchRequests = 80,
+            SessionRequests = 96,
         };
         return run with { Transactions = options with { ThinkTimeMean = workTime * clients / options.Requests * random.Pick([0.2, 1]) } };
     }

@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Cluster.Watches;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
@@ -18,7 +19,8 @@ public class TimeToLiveTests
     [Fact]
     public void Renewal_names_the_fallback_that_served_its_read()
     {
-        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 5);
+        // While the upgrade is held, a renewal is a quorum write, as it otherwise is only without a majority.
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 5, feature: Feature.Release7Held);
         var walk = scenario.PreferenceList;
         var nowMs = walk[0].Engine!.ClusterTimeMs!.Value;
         var put = WriteKey.Put(Scenario.SomeKey, quorum: 3, "1"u8.ToArray(), VersionVector.Empty) with { ExpiresAtMs = nowMs + 60_000 };

@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Scenarios;
 using Xunit;
@@ -12,7 +13,9 @@ namespace DaprDynamo.SimulationTests.Paxos;
 /// </summary>
 public sealed class MissedRenewalTests : IDisposable
 {
-    private readonly Scenario _scenario = Scenario.Start(new StorageNodeOptions { SloppyQuorum = false }, nodes: 3);
+    // While the upgrade is held, a renewal bypasses the proposer, as it otherwise does only without a majority.
+    private readonly Scenario _scenario =
+        Scenario.Start(new StorageNodeOptions { SloppyQuorum = false }, nodes: 3, feature: Feature.Release7Held);
     private readonly OperationResult _first;
     private readonly long _renewedToMs;
 

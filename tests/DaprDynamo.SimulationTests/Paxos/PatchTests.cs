@@ -4,7 +4,6 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Cluster.Transactions;
-using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -37,6 +36,65 @@ public class PatchTests
         Assert.InRange(registerChanges, 1, 60);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Increments_of_a_modest_value_share_their_proposals_on_a_small_node(int receiverIndex)
+    {
+        var capacity = new CapacityLimits { MaxSmallRecordSizeBytes = 4_096, OperationMemorySizeBytes = 12 * 1024 * 1024 };
+        using var scenario = Scenario.Start(new StorageNodeOptions { Capacity = capacity }, nodes: 3);
+        scenario.Transact(Put(Scenario.SomeKey, $"[0,\"{new string('x', 5_000)}\"]"));
+        var increment = WriteOf("""[{"op":"increment","path":"/0","value":1}]""");
+        HashSet<RecordTag?> stored = [];
+        scenario.PreferenceList[0].Disk.RecordStored += (_, record) => stored.Add(RecordTag.Of(record));
+
+        var results = scenario.ExecuteAll(Enumerable.Repeat((scenario.PreferenceList[receiverIndex], (KeyOperation)increment), 60));
+
+        Assert.All(results, result => Assert.Equal(OperationStatus.Written, result.Status));
+        Assert.InRange(stored.Count, 1, 4);
+    }
+
+    [Fact]
+    public async Task Later_plan_evaluates_a_patch_again_only_if_its_input_has_changed()
+    {
+        var node = await IdleNode.CreateAsync();
+        var queued = new QueuedOperation(new(node.Members.Current, WriteOf(AddOne), Deadline.Never, Trace: null), node);
+
+        ReadOnlyMemory<byte>[] results = [PlanOver("1"), PlanOver("1"), PlanOver("7")];
+
+        Assert.Equal(["2", "2", "8"], results.Select(static result => Encoding.UTF8.GetString(result.Span)));
+        Assert.True(results[0].Span.Overlaps(results[1].Span));
+
+        ReadOnlyMemory<byte> PlanOver(string value)
+        {
+            var dot = new Dot(new("b", 1, 1), 1);
+            var record = DottedVersionVectorSet.FromParts(VersionVector.Empty.With(dot), [new(dot, Encoding.UTF8.GetBytes(value))]);
+            return ProposalPlan.Of([queued], new(record, new(1_000, IsKnown: true), new("a", 1, 1), new())).NewRecord.Values.Single();
+        }
+    }
+
+    [Fact]
+    public void Key_without_space_for_receipts_rejects_only_new_writes_that_need_one()
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
+        var node = scenario.PreferenceList[1];
+        var first = WriteOf(AddOne) with { IdempotencyIdentity = new(Id: 1, Fingerprint: 1) };
+        var second = first with { IdempotencyIdentity = new(Id: 2, Fingerprint: 1) };
+        var delete = WriteKey.Linearizable(Scenario.SomeKey, quorum: null, value: null, Condition.None);
+        scenario.Execute(node, first);
+        scenario.PreferenceList[0].Disk.KeyWithoutSpaceForReceipts = Scenario.SomeKey;
+
+        var rejected = scenario.Execute(node, second);
+
+        Assert.Equal((OperationStatus.Overloaded, OperationEffect.None), (rejected.Status, rejected.Effect));
+        Assert.Equal(["1", "2", "1"], [Count(first), Count(WriteOf(AddOne)), Count(second with { Key = Key.FromText("other") })]);
+        Assert.Equal(OperationStatus.Deleted, scenario.Execute(node, delete with { IdempotencyIdentity = new(3, 1) }).Status);
+        scenario.PreferenceList[0].Disk.KeyWithoutSpaceForReceipts = null;
+        Assert.Equal("1", Count(second));
+
+        string Count(WriteKey write) => scenario.Execute(node, write).Patch!.Incremented;
+    }
+
     [Fact]
     public void Counter_starts_again_after_its_initial_expiry()
     {
@@ -50,17 +108,6 @@ public class PatchTests
             var increment = WriteOf(AddOne, SimulatedClock.UnixMsAt(scenario.Now) + 10_000);
             return scenario.Execute(scenario.PreferenceList[^1], increment).Patch!.Incremented;
         }
-    }
-
-    [Fact]
-    public void Patch_is_not_supported_while_the_upgrade_is_held()
-    {
-        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3, feature: Feature.Release6Held);
-
-        var single = scenario.Execute(scenario.AnyNode(), WriteOf(AddOne));
-        var transaction = scenario.Transact(Put(Key.FromText("other"), "1"), WriteOf(AddOne).ToTransactionOperation());
-
-        Assert.All([single, transaction.Outcome], result => Assert.Equal(OperationStatus.NotSupportedYet, result.Status));
     }
 
     [Fact]

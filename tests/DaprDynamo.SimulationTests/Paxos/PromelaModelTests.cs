@@ -11,12 +11,14 @@ public class PromelaModelTests
 
     [Theory]
     [InlineData("register.pml")]
+    [InlineData("register.pml", "CANCEL_AT=1")]
+    [InlineData("register.pml", "CANCEL_AT=4")]
     [InlineData("pending.pml")]
     [InlineData("transaction.pml")]
     [InlineData("recovery.pml")]
-    public async Task Assertions_hold_in_every_interleaving(string model)
+    public async Task Assertions_hold_in_every_interleaving(string model, params string[] macros)
     {
-        var report = await VerifyAsync(model);
+        var report = await VerifyAsync(model, macros);
 
         Assert.Contains("errors: 0", report, StringComparison.Ordinal);
 
@@ -28,6 +30,8 @@ public class PromelaModelTests
     [InlineData("register.pml", "NO_FENCE")]
     [InlineData("register.pml", "NO_RECHECK")]
     [InlineData("register.pml", "NO_REGISTER_HANDOFF")]
+    [InlineData("register.pml", "CANCEL_AT=1", "CANCELLED_COPY_KEPT")]
+    [InlineData("register.pml", "CANCEL_AT=4", "CANCELLED_COPY_KEPT")]
     [InlineData("pending.pml", "ACK_ON_MAJORITY")]
     [InlineData("pending.pml", "RECORD_BEFORE_MARK")]
     [InlineData("pending.pml", "NO_SECOND_READ")]
@@ -49,14 +53,14 @@ public class PromelaModelTests
     [InlineData("recovery.pml", "STALE_REFERENCE")]
     [InlineData("recovery.pml", "VOTES_WHILE_REFILLING")]
     [InlineData("recovery.pml", "VOTES_ON_INCOMPLETE")]
-    public async Task Assertion_fails_if_a_rule_is_removed(string model, string macro) =>
-        Assert.Contains("assertion violated (", await VerifyAsync(model, $"-D{macro}"), StringComparison.Ordinal);
+    public async Task Assertion_fails_if_a_rule_is_removed(string model, params string[] macros) =>
+        Assert.Contains("assertion violated (", await VerifyAsync(model, macros), StringComparison.Ordinal);
 
-    private static async Task<string> VerifyAsync(string model, params string[] definitions)
+    private static async Task<string> VerifyAsync(string model, string[] macros)
     {
         Needs.Spin();
         using var folder = new TempFolder();
-        await RunAsync(Programs.Spin!, [.. definitions, "-a", Path.Combine(Models, model)]);
+        await RunAsync(Programs.Spin!, [.. macros.Select(macro => $"-D{macro}"), "-a", Path.Combine(Models, model)]);
         await RunAsync(Programs.Gcc!, ["-O1", "-DSAFETY", "-DCOLLAPSE", "-DMEMLIM=1024", "-o", "pan", "pan.c"]);
 
         // -E ignores blocked processes, because any request may be lost.

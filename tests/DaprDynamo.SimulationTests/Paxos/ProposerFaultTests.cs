@@ -109,7 +109,7 @@ public class ProposerFaultTests
         var other = scenario.PreferenceList[1];
         var first = WriteLinearizable(scenario, leader, TheKey, "first", Condition.NoValue);
         scenario.Cluster.Network.Conditions.Isolate(new HashSet<string> { leader.NodeId });
-        Assert.Equal(OperationStatus.Deleted, scenario.Delete(other).Status);
+        Assert.Equal(OperationStatus.Deleted, scenario.Delete(other, first.CausalContext).Status);
         scenario.Cluster.Network.Conditions.Isolate(null);
 
         Assert.Equal(OperationStatus.ConditionFailed, WriteLinearizable(scenario, leader, TheKey, "back", IfMatch(first)).Status);
@@ -128,7 +128,7 @@ public class ProposerFaultTests
         var first = WriteLinearizable(scenario, leader, TheKey, "first", Condition.NoValue);
         var minority = scenario.PreferenceList.Take(majority - 1).Select(static node => node.NodeId).ToHashSet();
         network.Conditions.Isolate(minority);
-        Assert.Equal(OperationStatus.Deleted, scenario.Delete(other).Status);
+        Assert.Equal(OperationStatus.Deleted, scenario.Delete(other, first.CausalContext).Status);
 
         Assert.Equal(OperationStatus.QuorumNotReached, WriteLinearizable(scenario, leader, TheKey, "back", IfMatch(first)).Status);
 

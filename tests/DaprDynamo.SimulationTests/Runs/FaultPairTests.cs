@@ -47,6 +47,17 @@ public class FaultPairTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
+    public void Seeds_cancel_leaves_while_they_copy()
+    {
+        var result = Enumerable.Range(1, 50).Select(seed => RunOptionsGenerator.Of(seed, InjectedBug.None, PairFocus.RingChanges))
+            .Where(options => options.Changes.CancelProbability > 0).Select(options => SimulationRun.Execute(options))
+            .First(run => run.RingChangeCounts.ContainsKey("LeaveCancelledWhileCopying"));
+
+        Assert.Empty(result.Violations);
+    }
+
+    [Fact]
     public void Report_counts_each_run_once_in_the_row_of_the_first_fault()
     {
         var second = new StepFault(FaultKind.Crash, ProtocolStep.RingPrepared);

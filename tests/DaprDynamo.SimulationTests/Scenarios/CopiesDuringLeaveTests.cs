@@ -89,6 +89,24 @@ public class CopiesDuringLeaveTests
     }
 
     [Fact]
+    public void Fallback_that_replaces_a_leaver_hands_over_its_hints_for_a_dead_owner()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 8);
+        var (key, nodes) = FindKey(scenario, (key, nodes) => scenario.PlanLeave(nodes[0]) is var plan
+            && plan.IsReplica(nodes[3].NodeId, key) && !plan.Ring.ReplicaMoves.NewOwners.Contains(nodes[1].NodeId));
+        var (leaver, fallback) = (nodes[0], nodes[3]);
+        scenario.Cluster.Network.Conditions.Block(
+            (from, to, request) => from == leaver.NodeId && to != fallback.NodeId && request is MergeReplica or StoreHint);
+        var allowDelivery = WriteHint(scenario, key, coordinator: leaver, owner: nodes[1], fallback, quorum: 2);
+        allowDelivery();
+
+        scenario.Leave(leaver);
+        scenario.RunUntil(() => leaver.Engine!.Admin.HasLeftCluster, "the member has left");
+
+        Assert.Equal(2, nodes.Skip(1).Count(node => HasRecord(node, key)));
+    }
+
+    [Fact]
     public void Copy_monitor_accepts_that_a_surplus_copy_disappears_with_a_leaving_member()
     {
         using var scenario = Scenario.Start(Engine with { SloppyQuorum = false }, nodes: 4);

@@ -66,6 +66,27 @@ public class ExpiredValueTests
     }
 
     [Fact]
+    public void Join_that_interrupts_a_sweep_keeps_the_count_of_held_up_keys()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var (down, running) = (scenario.Cluster.Nodes[0], scenario.Cluster.Nodes.Skip(1).ToList());
+        down.Crash();
+        scenario.WriteAll(running[0], Keys, ttlSeconds: TtlSeconds);
+        scenario.RunSeconds(SecondsUntilDropped);
+        var sweeps = new TaskCompletionSource();
+        running.ForEach(node => node.Disk.DueKeysGate = sweeps.Task);
+        scenario.RunSeconds(10);
+        scenario.Cluster.Network.Conditions.Block((_, _, request) => request is PullRecords);
+        scenario.Join();
+        scenario.RunUntil(() => running.TrueForAll(node => node.Engine!.Membership.Current.Ring.IsChanging), "the join has begun");
+
+        sweeps.SetResult();
+        scenario.RunSeconds(5);
+
+        Assert.Equal(Keys.Count, running.Sum(node => node.Engine!.Admin.CountTombstonesHeldUpBy(down.NodeId)));
+    }
+
+    [Fact]
     public void Corrupt_hint_does_not_keep_the_bytes_of_the_others()
     {
         using var scenario = Scenario.Start(Engine, nodes: 4);
@@ -113,10 +134,12 @@ public class ExpiredValueTests
         scenario.Write(renewer, Scenario.SomeKey, "renewed", TtlSeconds);
         scenario.RunSeconds(1);
         var heal = BlockReplication(scenario);
+        var unblock = scenario.Cluster.Network.Conditions.Block(static (_, _, request) => request is IAcceptorRequest);
         var renewal = new ReadKey(Scenario.SomeKey, 1) { ExtendExpiryToMs = renewer.Engine!.ClusterTimeMs!.Value + 3_600_000 };
         Assert.Equal(OperationStatus.Found, scenario.Execute(renewer, renewal).Status);
         renewer.Crash();
         heal();
+        unblock();
         scenario.RunSeconds(SecondsUntilDropped);
         Assert.True(Assert.Single(Scenario.StoredAt(other).Siblings).IsValueDropped);
 

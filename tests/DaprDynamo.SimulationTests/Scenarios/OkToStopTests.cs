@@ -49,6 +49,23 @@ public class OkToStopTests
     }
 
     [Fact]
+    public void Estimate_from_the_latest_heartbeats_follows_the_fresh_check()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 5);
+        var (asked, dead) = (scenario.PreferenceList[0], scenario.PreferenceList[1]);
+        scenario.Run(TimeSpan.FromSeconds(5));
+        var before = Estimate();
+
+        dead.Crash();
+        scenario.Run(TimeSpan.FromSeconds(5));
+
+        Assert.Equal((Safety.Safe, Safety.Unsafe), (before.Safety, Estimate().Safety));
+        Assert.Equal(Check(scenario, asked).Stop.PartitionsAtRisk.ToList(), Estimate().PartitionsAtRisk.ToList());
+
+        StopVerdict Estimate() => scenario.Invoke(asked, node => Task.FromResult(node.Engine!.Admin.EstimateStop()));
+    }
+
+    [Fact]
     public void Node_is_unsafe_to_stop_for_exactly_the_partitions_it_shares_with_a_dead_peer()
     {
         using var scenario = Scenario.Start(Engine, nodes: 5);

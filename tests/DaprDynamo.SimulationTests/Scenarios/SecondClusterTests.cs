@@ -63,6 +63,44 @@ public class SecondClusterTests
         Assert.Equal(isCreated, scenario.Cluster.Nodes[0].Engine!.ClusterId is not null);
     }
 
+    [Theory]
+    [InlineData(new[] { 1, 4, 5 }, false)]
+    [InlineData(new[] { 1, 2, 5 }, true)]
+    public void Nodes_behind_a_headless_name_are_no_majority_of_the_listed_seeds(int[] running, bool isCreated)
+    {
+        using var scenario = Create(5, ClusterCreation.WithSeedMajority);
+        var nodes = running.Select(number => scenario.Cluster.Nodes[number - 1]).ToList();
+        nodes.ForEach(node => node.Discovery = new DnsSeedDiscovery(
+            FixedSeeds.Create(["node-1", "node-2", "node-3", "http://nodes:5081"], node.NodeId, new Uri($"http://{node.Host}")),
+            (_, _) => Task.FromResult<IReadOnlyList<string>>(nodes.ConvertAll(static pod => pod.Host))));
+
+        StartAndWait(scenario, nodes);
+
+        Assert.All(nodes, node => Assert.Equal(isCreated, node.Engine!.ClusterId is not null));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Verdict_ends_with_the_older_cluster_although_another_seed_never_starts(bool isUnlisted)
+    {
+        using var scenario = Scenario.CreateWithoutBootstrap(new(), SeedsOf("node-1", [1, 2, 3]), FixedSeeds.None);
+        var (younger, obsolete) = (scenario.Cluster.Nodes[0], scenario.Cluster.Nodes[1]);
+        StartAndWait(scenario, [obsolete]);
+        obsolete.Crash();
+        StartAndWait(scenario, [younger]);
+        StartAndWait(scenario, [obsolete]);
+        AssertStopped(scenario, younger);
+
+        obsolete.LoseDisk();
+        var restarted = isUnlisted ? younger : obsolete;
+        restarted.Crash();
+        restarted.Discovery = SeedsOf(restarted.NodeId, [1, 3]);
+        StartAndWait(scenario, [restarted]);
+
+        Assert.Equal(OperationStatus.Written, scenario.Put(younger, "new", VersionVector.Empty).Status);
+    }
+
     [Fact]
     public void Two_nodes_that_list_only_each_other_are_a_majority()
     {

@@ -158,7 +158,7 @@ public class ZoneTests
     [Fact]
     public void Zones_are_applied_while_the_upgrade_is_held()
     {
-        using var scenario = Scenario.CreateStopped(Engine, Feature.Release6Held);
+        using var scenario = Scenario.CreateStopped(Engine, Feature.Release7Held);
         RestartWithZones(scenario);
 
         scenario.RunUntil(() => scenario.Cluster.IsRingStable && scenario.Cluster.View.PendingZones.CanBeApplied, "all have a zone");

@@ -1,6 +1,7 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Cluster.Transactions;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Transactions;
 using DaprDynamo.Core.Versioning;
@@ -63,6 +64,31 @@ public sealed class ContentionTests
     }
 
     [Fact]
+    public void Transactions_that_miss_their_turn_deadline_are_rejected_and_name_the_key()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var counter = Key.FromText("unread");
+
+        var results = scenario.Invoke(scenario.AnyNode(), async node =>
+        {
+            var turnDeadline = Deadline.After(TimeSpan.FromMilliseconds(20), node.Clock!);
+            List<Task<TransactionResult>> burst = [.. ManyKeys.Of(50).Select(key => TransactAsync(
+                node, new([Put(key, "1", Condition.NoValue), Put(counter, "1")]) { TurnDeadline = turnDeadline }))];
+            List<TransactionResult> ended = [];
+            foreach (var transaction in burst)
+            {
+                ended.Add(await transaction);
+            }
+
+            return ended;
+        });
+
+        Assert.Equal(
+            [(OperationStatus.Written, OperationEffect.Applied, null), (OperationStatus.Overloaded, OperationEffect.None, counter)],
+            results.Select(result => (result.Outcome.Status, result.Outcome.Effect, result.BusyKey)).Distinct());
+    }
+
+    [Fact]
     public void Writer_of_large_values_gets_its_turns_among_small_ones()
     {
         var large = new string('x', Engine.Capacity.MaxSmallRecordSizeBytes + 1);
@@ -76,6 +102,27 @@ public sealed class ContentionTests
 
         Assert.All(results, result => Assert.True(result.HasWritten));
         Assert.InRange(largeCount, results.Count / 9 / 2, int.MaxValue);
+    }
+
+    [Fact]
+    public void Node_that_does_not_know_the_cluster_time_starves_no_transaction()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var nodes = scenario.Cluster.Nodes;
+        nodes[2].Crash();
+        nodes[0].Crash();
+        nodes[0].WallClock.Skew = TimeSpan.FromMinutes(-4);
+        nodes[0].Start();
+        scenario.Run(TimeSpan.FromSeconds(10));
+
+        // Each node locks the other's anchor, so that only the start order decides between them.
+        var clients = Enumerable.Range(0, 8)
+            .Select(client => scenario.RepeatTransaction(
+                nodes[client % 2], () => [Put(HotKeys[client % 2], "1"), Put(HotKeys[1 - (client % 2)], "1")]))
+            .ToList();
+        scenario.Run(ClientTimeout * 2);
+
+        Assert.All(clients, ofClient => Assert.Equal([OperationStatus.Written], ofClient.Select(result => result.Status).Distinct()));
     }
 
     [Fact]

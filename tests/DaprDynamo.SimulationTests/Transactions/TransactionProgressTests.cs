@@ -149,6 +149,48 @@ public sealed class TransactionProgressTests
         Assert.InRange(changes, 1, 3 * 3 * 3);
     }
 
+    [Fact]
+    public void Replica_whose_failing_disk_keeps_an_intent_leaves_the_other_disks_idle()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var keys = KeysOf(2);
+        var failing = scenario.NodeOf(scenario.Cluster.View.ProposerOrderOf(keys[1])[0]);
+        scenario.Lock(keys[1], "1", keys[0], scenario.Begin(keys[0]));
+        failing.Disk.AreWritesFailing = true;
+        scenario.Run(TimeSpan.FromSeconds(30));
+
+        var changes = scenario.CountRegisterChanges(() => scenario.Run(TimeSpan.FromSeconds(10)), keys[1]);
+        failing.Disk.AreWritesFailing = false;
+
+        Assert.Equal(0, changes);
+        scenario.RunUntil(() => !scenario.IsAnyLocked(keys), "the keys are free");
+    }
+
+    /// <summary>Each question to an anchor takes that key over, and so proposes the other attempt's intent again.</summary>
+    [Fact]
+    public void Abandoned_intents_on_each_others_anchors_end_despite_a_rival_proposer()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 3);
+        var view = scenario.Cluster.View;
+        var proposerIds = view.ProposerOrderOf(Scenario.SomeKey);
+        var pairs = KeysOf(300).Where(key => view.ProposerOrderOf(key).SequenceEqual(proposerIds)).Chunk(2).Take(10);
+        var first = scenario.NodeOf(proposerIds[0]);
+        scenario.Cluster.Network.Conditions.Block((from, to, _) => to == first.NodeId || from == proposerIds[2], isUnreachable: true);
+        scenario.Run(TimeSpan.FromSeconds(10));
+
+        // The result depends on which proposer polls first, so vary that.
+        foreach (var (trial, keys) in pairs.Index())
+        {
+            scenario.Run(TimeSpan.FromMilliseconds(50 * trial));
+            scenario.Step(new WriteIntent(keys[0], AttemptId: 1, StartOrder: 1, [Put(keys[0], "1")], Anchor: keys[1]), first);
+            scenario.Step(new WriteIntent(keys[1], AttemptId: 2, StartOrder: 2, [Put(keys[1], "1")], Anchor: keys[0]), first);
+
+            scenario.Run(TimeSpan.FromSeconds(15));
+
+            Assert.False(scenario.IsAnyLocked(keys));
+        }
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -27,6 +27,31 @@ public sealed class UpdateQueueTests
     }
 
     [Fact]
+    public async Task Attempt_on_several_keys_waits_for_each_and_holds_each()
+    {
+        var (onA, onB) = (Start("a"), Start("b"));
+        var (started, result) = (new TaskCompletionSource(), new TaskCompletionSource<int>());
+        _ = _queue.RunAsync(
+            ["b", "a"],
+            _ =>
+            {
+                started.SetResult();
+                return result.Task;
+            },
+            CancellationToken.None);
+        var last = Start("a");
+
+        onA.Result.SetResult(1);
+        await onA.Call;
+        Assert.Equal((false, false), (started.Task.IsCompleted, last.HasStarted));
+        onB.Result.SetResult(1);
+        await started.Task.WithTimeoutAsync();
+        Assert.False(last.HasStarted);
+        result.SetResult(1);
+        await last.Started.Task.WithTimeoutAsync();
+    }
+
+    [Fact]
     public async Task Cancelled_caller_leaves_the_queue_without_starting_the_next()
     {
         using var cancellation = new CancellationTokenSource();

@@ -88,9 +88,32 @@ public sealed partial class ValueJsonTests
     public void Two_spellings_of_a_name_are_matched_exactly()
     {
         Assert.Equal(new Twins(1, 2), Read<Twins>("""{"Id":1,"ID":2}""", CaseSensitive));
-        Assert.Equal(1, Read<Order>("""{"Total":1,"total":2}""", CaseSensitive).Total);
         Assert.Equal(2, Read<Box<JsonObject>>("""{"Content":{"a":1,"A":2}}""", CaseSensitive).Content.Count);
         Assert.Null(Read<JsonObject>("""{"a":1}""", CaseSensitive)["A"]);
+    }
+
+    [Theory]
+    [InlineData("""{"Total":1,"total":2}""")]
+    [InlineData("""{"total":1,"other":{"a":{}},"TOTAL":2}""")]
+    [InlineData("""{"total":1,"\u0054otal":2}""")]
+    public void Property_in_two_spellings_is_rejected_at_any_depth(string order)
+    {
+        var many = string.Join(',', Enumerable.Range(0, 300).Select(static number => $"\"n{number}\":1"));
+        var nested = $$$"""{ {{{many}}},"content":{"a":[{{{order}}}]}}""";
+
+        Assert.Throws<JsonException>(() => Read<Order>(order, Defaults));
+        Assert.Throws<JsonException>(() => Read<Order>(order, CaseSensitive));
+        Assert.Throws<JsonException>(() => Read<Order>(order, Generated.Default.Options));
+        Assert.Throws<JsonException>(() => Read<Box<Dictionary<string, Order[]>>>(nested, Defaults));
+    }
+
+    [Fact]
+    public void Two_spellings_that_no_property_reads_are_accepted()
+    {
+        Assert.Equal(1, Read<Order>("""{"total":1,"a":1,"A":2}""", Defaults).Total);
+        Assert.Equal(2, Read<Box<Dictionary<string, int>>>("""{"content":{"a":1,"A":2}}""", Defaults).Content.Count);
+        Assert.Equal(2, Read<JsonElement>("""{"a":1,"A":2}""", Defaults).GetPropertyCount());
+        Assert.Equal(["id"], Read<Extensible>("""{"Id":1,"id":"legacy"}""", CaseSensitive).Rest!.Keys);
     }
 
     [Fact]

@@ -2,6 +2,9 @@ using System.Text;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Paxos;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Transactions;
+using DaprDynamo.Core.Versioning;
 using Xunit;
 
 namespace DaprDynamo.UnitTests.Patching;
@@ -74,6 +77,89 @@ public class PatchTests
         Assert.Equal(value.Length + 2_000, Apply(value, Repeat("""{"op":"add","path":"/a/-","value":1}""", 1_000)).Length);
         Assert.StartsWith("TooMuchWork", Apply(value, Repeat(Moves, 500)), StringComparison.Ordinal);
         Assert.Equal("TooLarge at 0", Apply(value, $$"""{"b":{{Repeat("0", 50_000)}}}""", PatchFormat.MergePatch));
+    }
+
+    [Theory]
+    [InlineData("""{"op":"remove","path":"/0"}""")]
+    [InlineData("""{"op":"add","path":"/0","value":1}""")]
+    public void Changes_at_the_start_of_a_long_list_count_their_shifts_but_stay_cheap(string operation)
+    {
+        var list = Encoding.UTF8.GetBytes(Repeat("0", 500_000));
+        var appending = WorkOf("""{"op":"add","path":"/-","value":1}""");
+
+        Assert.InRange(WorkOf(operation), appending + 1, appending * 1.02);
+
+        long WorkOf(string repeated)
+        {
+            var budget = new PatchBudget(list.Length);
+            var patch = Patch.Parse(PatchFormat.JsonPatch, Encoding.UTF8.GetBytes(Repeat(repeated, Patch.MaxOperations)));
+            Assert.False(patch.ApplyTo(list, budget).Outcome.IsFailure);
+            return budget.SpentBytes;
+        }
+    }
+
+    [Theory]
+    [InlineData(0, 3_000)]
+    [InlineData(1_024, 3_000)]
+    [InlineData(2_000, 2)]
+    public void Insertions_and_removals_anywhere_keep_the_order_of_a_long_list(int count, int maxIndex)
+    {
+        var random = new Random(count);
+        var expected = Enumerable.Range(0, count).ToList();
+        var value = $"[{string.Join(',', expected)}]";
+        List<string> operations = [];
+        for (var number = -1; operations.Count < Patch.MaxOperations; number--)
+        {
+            var index = random.Next(Math.Min(expected.Count, maxIndex) + 1);
+            if (index < expected.Count && random.Next(5) > 0)
+            {
+                operations.Add($$"""{"op":"remove","path":"/{{index}}"}""");
+                expected.RemoveAt(index);
+                continue;
+            }
+
+            operations.Add($$"""{"op":"add","path":"/{{index}}","value":{{number}}}""");
+            expected.Insert(index, number);
+        }
+
+        Assert.Equal($"[{string.Join(',', expected)}]", Apply(value, $"[{string.Join(',', operations)}]"));
+    }
+
+    [Fact]
+    public void Patches_of_one_key_parse_their_list_once()
+    {
+        var key = Key.FromText("list");
+        var put = new TransactionOperation(key, TransactionVerb.Put, Condition.None)
+        {
+            Value = Encoding.UTF8.GetBytes($"[{string.Join(',', Enumerable.Range(0, 10_000))}]"),
+        };
+        var json = """[{"op":"increment","path":"/0","value":1}]"""u8.ToArray();
+        var increment = put with { Verb = TransactionVerb.Patch, Value = json, Patch = Patch.Parse(PatchFormat.JsonPatch, json) };
+
+        var effect = KeyEffect.Of(
+            [put, .. Enumerable.Repeat(increment, 50), put, increment], DottedVersionVectorSet.Empty, new(new("a", 1, 1), 1), false);
+
+        Assert.Equal(PatchOutcome.Of(Enumerable.Range(1, 50).Append(1).Select(static number => $"{number}")), effect.Patch);
+    }
+
+    [Theory]
+    [InlineData("data:image/png;base64,", KeyApi.MaxValueSizeBytes, 900, true)]
+    [InlineData("data:image/png;base64,", KeyApi.MaxValueSizeBytes + 1, 1, false)]
+    [InlineData("data:image/png;base64,", 900_000, 980, true)]
+    [InlineData("data:image/png;base64,", 900_000, 981, false)]
+    [InlineData("data:image/png;base64,*", 900_000, 1, false)]
+    [InlineData("data:image/png,", 900_000, 1, false)]
+    [InlineData("blob:image/png;base64,", 900_000, 1, false)]
+    public void Result_with_a_data_URL_has_the_limit_of_a_put(string header, int dataSizeBytes, int nameLength, bool isLegal)
+    {
+        var image = $"\"image\":\"{header}{Convert.ToBase64String(new byte[dataSizeBytes])}\"";
+        var name = $"\"name\":\"{new string('b', nameLength)}\"";
+        var patched = $"{{{name},{image}}}";
+
+        var result = Apply($"{{\"name\":\"a\",{image}}}", $"{{{name}}}", PatchFormat.MergePatch);
+
+        Assert.Equal(isLegal, ValueSize.IsWithinLimit(Encoding.UTF8.GetBytes(patched)));
+        Assert.Equal(isLegal ? patched : "TooLarge at 0", result);
     }
 
     [Fact]

@@ -25,6 +25,7 @@ public class FreeSpaceTests
             readVolumeSpace: _ => (freeMiB << 20, 1L << 30));
 
         Assert.Equal(isFull, await store.IsFullAsync(CancellationToken.None));
+        Assert.Equal(isFull ? 0 : 8, store.ReadSpace()!.AvailableBytes >> 20);
     }
 
     [Fact]

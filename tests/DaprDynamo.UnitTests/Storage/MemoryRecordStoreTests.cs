@@ -19,6 +19,23 @@ public sealed class MemoryRecordStoreTests : HintContract
     }
 
     [Fact]
+    public async Task Receipts_of_one_key_leave_space_for_other_keys_until_they_expire()
+    {
+        await using var store = new MemoryRecordStore(OnePartition, maxSizeBytes: 1024 * 1024);
+        var busy = Key("busy");
+        for (var id = 1ul; store.Receipts.HasSpaceFor(busy); id++)
+        {
+            await store.Receipts.AddAsync([new(busy.RingPosition, new(id, Write: null), StoredAtMs: 1)], None);
+        }
+
+        Assert.InRange((await store.ReadStatisticsAsync(None)).SizeBytes, 900_000, 950_000);
+        Assert.True(store.Receipts.HasSpaceFor(Key("other")));
+        await store.ChangeAsync(Key("other"), Write(new string('a', 50_000)), None);
+        await store.Receipts.DeleteExpiredAsync(after: default, limit: 10_000, (FromMs: 2, ToMs: 3), None);
+        Assert.True(store.Receipts.HasSpaceFor(busy));
+    }
+
+    [Fact]
     public async Task Full_store_rejects_writes_that_grow_it_but_accepts_writes_that_shrink_it()
     {
         await using var store = new MemoryRecordStore(OnePartition, generation: 5, maxSizeBytes: 4096);

@@ -141,16 +141,16 @@ public sealed class SqliteDurabilityTests : IDisposable
     public async Task Unknown_format_version_is_rejected()
     {
         await (await OpenAsync()).DisposeAsync();
-        _folder.Execute("PRAGMA user_version = 11");
+        _folder.Execute("PRAGMA user_version = 12");
         var error = await Assert.ThrowsAsync<StoreMismatchException>(() => OpenAsync());
-        Assert.Contains("has format 11", error.Message, StringComparison.Ordinal);
+        Assert.Contains("has format 12", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Store_keeps_the_format_of_the_previous_release_until_the_upgrade_is_final()
     {
         await (await OpenAsync()).DisposeAsync();
-        Assert.Equal(9, ReadFormat());
+        Assert.Equal(10, ReadFormat());
 
         await using (var store = await OpenAsync())
         {
@@ -162,22 +162,24 @@ public sealed class SqliteDurabilityTests : IDisposable
             Assert.Equal([1], await store.ReadMetadataAsync("item", CancellationToken.None));
         }
 
-        Assert.Equal(10, ReadFormat());
+        Assert.Equal(11, ReadFormat());
 
         // The last byte of user_version in SQLite's file header.
         byte ReadFormat() => File.ReadAllBytes(_folder.DatabasePath)[63];
     }
 
-    /// <summary>Release 0.5.0 keeps format 8 while its upgrade is held.</summary>
-    [Fact]
-    public async Task Store_of_a_held_upgrade_opens_without_a_migration()
+    /// <summary>While their upgrades are held, release 0.5.0 keeps format 8, and release 0.6.0 keeps format 9.</summary>
+    [Theory]
+    [InlineData("8")]
+    [InlineData("9")]
+    public async Task Store_of_a_held_upgrade_opens_without_a_migration(string format)
     {
         await using (var store = await OpenAsync())
         {
             await store.ChangeAsync(Key("k"), Write("v"), None);
         }
 
-        _folder.Execute("PRAGMA user_version = 8");
+        _folder.Execute($"PRAGMA user_version = {format}");
 
         await using (var store = await OpenAsync())
         {
@@ -185,7 +187,7 @@ public sealed class SqliteDurabilityTests : IDisposable
             Assert.NotNull(await store.ReadAsync(Key("k"), None));
         }
 
-        Assert.Equal(9, File.ReadAllBytes(_folder.DatabasePath)[63]);
+        Assert.Equal(10, File.ReadAllBytes(_folder.DatabasePath)[63]);
     }
 
     [Fact]

@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
-using DaprDynamo.Dapr;
 using DaprDynamo.Transport.Carriers;
 using DaprDynamo.Transport.Configuration;
 using DaprDynamo.Transport.Frames;
@@ -242,7 +241,7 @@ public class CarrierTests
             Server.Client(cluster: cluster, carrier: CarrierTo(_kind, Address));
 
         internal static ILinkCarrier CarrierTo(string kind, Uri address) => kind == "tcp"
-            ? new TcpCarrier(DirectHandler.Create(), new TransportOptions(), new PeerTls())
+            ? new TcpCarrier(static () => new SocketsHttpHandler { UseProxy = false }, new() { ConnectTimeoutMs = 60_000 }, new PeerTls())
             : new GrpcCarrier(_ => GrpcChannel.ForAddress(address).CreateCallInvoker());
     }
 }

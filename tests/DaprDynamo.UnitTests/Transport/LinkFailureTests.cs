@@ -30,6 +30,20 @@ public class LinkFailureTests
         Assert.Contains("No route.", failure.Detail, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 2)]
+    public async Task Link_connects_again_if_it_has_led_to_a_duplicate_process(bool isDuplicate, int connections)
+    {
+        using var server = new PeerServer(new PeerFailure(PeerFailureKind.Unreachable, "") { IsFromDuplicate = isDuplicate });
+        using var client = server.Client();
+
+        await client.RequestAsync(SomeRead);
+        await client.RequestAsync(SomeRead);
+
+        Assert.Equal(connections, server.Carrier.Attempts);
+    }
+
     [Fact]
     public async Task Request_on_a_broken_link_has_an_unknown_outcome()
     {

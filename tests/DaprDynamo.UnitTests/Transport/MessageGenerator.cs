@@ -174,6 +174,7 @@ internal sealed class MessageGenerator(ulong seed)
             Bulletin = new(Maybe(new ReportedBackup(Small(), Small())), Flag(), Small(), Small(), Small())
             {
                 DiskUsedPercent = Flag() ? Small() % 101 : null,
+                Space = Maybe(new StoreSpace(Small(), Small())),
             },
         },
         new ConfirmTombstones(ListOf(Tombstone)) { Cutoff = new(Echo(), Small()) },
@@ -202,11 +203,21 @@ internal sealed class MessageGenerator(ulong seed)
         new OperationCoordinated(new OperationResult(OperationStatus.Written, NodeId(), OperationEffect.Applied)
         {
             Patch = PatchOutcome.Of(["1", "-0.5"]),
+            UnpatchedExpiresAtMs = Small(),
         }),
+        new DirectWriteRequest(Key(), Record(), Echo()),
+        new CoordinateOperation(
+            WriteKey.Linearizable(Key(), Quorum(), null, Condition.AnyValue) with { IsOrderedWrite = true }, Id(), Echo()),
+        new ClaimMember(Word(), NodeId(), Process(), Number(), Flag()),
+        new ClaimChecked(Maybe(Process())),
+        new PeerFailure(PeerFailureKind.StaleView, Word()) { NeedsClaim = Flag(), IsFromDuplicate = Flag() },
+        new Pong(Echo(), new MemberStatus(0, 0, 0, 0, TransferProgress.None)) { StartOrderTimeMs = Small() },
     ];
 
     /// <summary>Generates a page of transferred records that is large enough to be compressed.</summary>
     internal RecordsPulled LargePage() => new([.. Enumerable.Range(0, 40).Select(_ => Entry())], IsLastPage: true);
+
+    private MemberProcess Process() => new(Number(), Word(), Number(), Flag(), Small(), Flag(), Small());
 
     private TransactionStep[] Steps(Key key) =>
     [

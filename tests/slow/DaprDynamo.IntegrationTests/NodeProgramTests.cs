@@ -62,6 +62,7 @@ public sealed class NodeProgramTests : IDisposable
             ["POST /admin/lost-records/acknowledge?total=0"] = HttpStatusCode.OK,
             ["POST /admin/rebalance"] = HttpStatusCode.OK,
             [$"POST /admin/members/{other.Id}/remove?force=false"] = HttpStatusCode.Conflict,
+            ["POST /admin/leave/cancel"] = HttpStatusCode.Conflict,
             ["POST /admin/leave"] = HttpStatusCode.Accepted,
         };
 

@@ -5,7 +5,7 @@ using System.Text.Json;
 namespace DaprDynamo.StandInSidecar;
 
 /// <summary>Registers the sidecar in Consul and resolves other app IDs there, as Dapr's Consul name resolver does.</summary>
-internal sealed class ConsulNameResolver(SidecarOptions options, ILogger<ConsulNameResolver> logger) : BackgroundService
+internal sealed class ConsulNameResolver(SidecarOptions options, ILogger<ConsulNameResolver> logger) : IHostedService, IDisposable
 {
     private const string PortMeta = "DAPR_PORT";
 
@@ -22,6 +22,7 @@ internal sealed class ConsulNameResolver(SidecarOptions options, ILogger<ConsulN
     private readonly HttpClient _http = new() { BaseAddress = options.Configuration.Consul, Timeout = TimeSpan.FromSeconds(90) };
     private readonly ConcurrentDictionary<string, CachedAddresses> _watched = new(StringComparer.Ordinal);
     private readonly CancellationTokenSource _stopping = new();
+    private bool _isRegistered;
 
     private string ServiceId => string.Create(CultureInfo.InvariantCulture, $"{options.AppId}-{options.Host}-{options.HttpPort}");
 
@@ -38,25 +39,24 @@ internal sealed class ConsulNameResolver(SidecarOptions options, ILogger<ConsulN
         return addresses.Length == 0 ? null : addresses[Random.Shared.Next(addresses.Length)];
     }
 
-    public override async Task StopAsync(CancellationToken cancellationToken)
+    public async Task StopAsync(CancellationToken cancellationToken)
     {
-        await base.StopAsync(cancellationToken);
         await _stopping.CancelAsync();
-        if (options.Configuration.SelfDeregister)
+        if (options.Configuration.SelfDeregister && _isRegistered)
         {
             using var response = await _http.PutAsync(
                 new Uri($"/v1/agent/service/deregister/{ServiceId}", UriKind.Relative), null, cancellationToken);
         }
     }
 
-    public override void Dispose()
+    public void Dispose()
     {
         _http.Dispose();
         _stopping.Dispose();
-        base.Dispose();
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    /// <summary>Like daprd, registers before the sidecar reports that it is healthy.</summary>
+    public async Task StartAsync(CancellationToken cancellationToken)
     {
         if (!options.Configuration.SelfRegister)
         {
@@ -66,8 +66,9 @@ internal sealed class ConsulNameResolver(SidecarOptions options, ILogger<ConsulN
         try
         {
             using var response = await _http.PutAsJsonAsync(
-                new Uri("/v1/agent/service/register", UriKind.Relative), CreateRegistration(), stoppingToken);
+                new Uri("/v1/agent/service/register", UriKind.Relative), CreateRegistration(), cancellationToken);
             response.EnsureSuccessStatusCode();
+            _isRegistered = true;
         }
         catch (HttpRequestException failure)
         {
@@ -146,12 +147,17 @@ internal sealed class ConsulNameResolver(SidecarOptions options, ILogger<ConsulN
         Uri[] addresses =
         [
             .. entries.Where(entry => entry.Service.Meta.ContainsKey(PortMeta))
-                .Select(entry => new Uri($"http://{entry.Service.Address}:{entry.Service.Meta[PortMeta]}")),
+                .Select(entry => new Uri($"http://{entry.Address}:{entry.Service.Meta[PortMeta]}")),
         ];
         return (addresses, response.Headers.TryGetValues("X-Consul-Index", out var values) ? values.First() : "");
     }
 
-    private sealed record Entry(Service Service);
+    private sealed record Entry(Service Service, Agent? Node)
+    {
+        internal string? Address => Service.Address.Length > 0 ? Service.Address : Node?.Address;
+    }
+
+    private sealed record Agent(string Address);
 
     private sealed record Service(string Address, Dictionary<string, string> Meta);
 

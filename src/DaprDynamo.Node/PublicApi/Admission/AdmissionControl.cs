@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Ring;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.Telemetry;
@@ -48,7 +49,7 @@ internal sealed class AdmissionControl(
     /// <summary>Admits a request until the result is disposed.</summary>
     /// <returns>The permit; null if the request was rejected, or its turn did not come in time.</returns>
     /// <exception cref="OperationCanceledException">The client disconnected while the request was queued.</exception>
-    internal ValueTask<IDisposable?> EnterAsync(HttpContext context, Demand demand, Deadline deadline)
+    internal ValueTask<IDisposable?> EnterAsync(HttpContext context, Demand demand, Deadline deadline, Deadline? waitUntil = null)
     {
         for (var i = 0; i < demand.Operations.Count; i++)
         {
@@ -57,15 +58,18 @@ internal sealed class AdmissionControl(
 
         var permit = new Permit(this, ClientOf(context), demand);
         TicketState state;
+        Key? busyKey;
         bool mustEndPause;
         using (LockPolicy())
         {
             _policy.Enter(permit, Now);
             state = permit.State;
+            busyKey = permit.BusyKey;
             mustEndPause = _policy.MustEndPause;
             permit.Dequeued = permit.IsQueued ? new(TaskCreationOptions.RunContinuationsAsynchronously) : null;
         }
 
+        PublicRequest.Of(context).BusyKey = busyKey;
         if (mustEndPause)
         {
             running.Node.Backups.EndPause();
@@ -73,7 +77,8 @@ internal sealed class AdmissionControl(
 
         if (permit.Dequeued is not null)
         {
-            return WaitAsync(permit, deadline.Remaining(time) * demand.MaxWaitFraction, context.RequestAborted);
+            var ownLimit = Deadline.After(deadline.Remaining(time) * demand.MaxWaitFraction, time);
+            return WaitAsync(permit, ownLimit.Min(waitUntil ?? Deadline.Never).Remaining(time), context.RequestAborted);
         }
 
         return state == TicketState.Outside ? RejectAsync(context) : new(permit);

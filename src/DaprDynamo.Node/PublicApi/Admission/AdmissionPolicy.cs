@@ -39,6 +39,9 @@ internal class Ticket(ClientId client, Demand demand)
 
     internal Grant Grant { get; set; }
 
+    /// <summary>The key whose window was full when the request arrived; null if there is none.</summary>
+    internal Key? BusyKey { get; set; }
+
     /// <summary>The ticket's position in a queue, or among the running requests that may become blocked.</summary>
     internal LinkedListNode<Ticket>? Position { get; set; }
 
@@ -171,6 +174,7 @@ internal sealed class AdmissionPolicy
         ticket.IsContended = isContended || (AreWritesPaused && ticket.Demand.MayWaitForLock);
         if (fullKey is not null)
         {
+            ticket.BusyKey = fullKey.Value.Key;
             QueueForKey(ticket, fullKey.Value, now);
         }
         else if (ticket.Demand.IsSmall && hasLeader && _waitingForKeys.HasRoomFor(ticket.Client))
@@ -351,9 +355,9 @@ internal sealed class AdmissionPolicy
     }
 
     /// <summary>Quorum operations have a queue of their own, because they do not wait for a key's proposer or its locks.</summary>
-    private readonly record struct QueueKey(Key Key, bool IsLinearizable)
+    private readonly record struct QueueKey(Key Key, bool MayUseProposer)
     {
-        internal static QueueKey Of(KeyOperation operation) => new(operation.Key, operation.IsLinearizable);
+        internal static QueueKey Of(KeyOperation operation) => new(operation.Key, operation.MayUseProposer);
     }
 
     /// <summary>The requests on one key. The queue is empty unless the load fills the window.</summary>

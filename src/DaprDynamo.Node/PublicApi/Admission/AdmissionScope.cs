@@ -25,14 +25,15 @@ internal sealed class AdmissionScope(AdmissionControl control, HttpContext conte
     internal int[] RejectedStatuses { get; set; } = [];
 
     /// <summary>Takes a permit in place of any earlier one.</summary>
+    /// <param name="waitUntil">When the client wants a queued request to be rejected; null for the node's own limit.</param>
     /// <returns>False if the node is overloaded.</returns>
     /// <exception cref="OperationCanceledException">The client disconnected while the request was queued.</exception>
-    internal async ValueTask<bool> TryAdmitAsync(Demand demand)
+    internal async ValueTask<bool> TryAdmitAsync(Demand demand, Deadline? waitUntil = null)
     {
         ReleasePermit();
         _startedAt = control.Now;
         Deadline = Deadline == default ? control.NewDeadline(demand.ExtraTimeoutMs) : Deadline;
-        _permit = await control.EnterAsync(context, demand, Deadline);
+        _permit = await control.EnterAsync(context, demand, Deadline, waitUntil);
         response.PermitToReleaseOnWait = _permit;
         _unreported = _permit is null ? [] : demand.Operations;
         return _permit is not null;

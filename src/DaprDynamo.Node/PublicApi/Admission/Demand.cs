@@ -67,7 +67,7 @@ internal readonly struct Demand
     internal int RoundCount => 1 + ((_size - 1) / OperationsPerRound);
 
     /// <summary>Whether a transaction's lock can block the request.</summary>
-    internal bool MayWaitForLock => _kind == Kind.SingleKey ? Operations[0].IsLinearizable : Operations.Any(IsLinearizable);
+    internal bool MayWaitForLock => _kind == Kind.SingleKey ? Operations[0].MayUseProposer : Operations.Any(MayUseProposer);
 
     internal int ExtraTimeoutMs => _kind == Kind.Transaction ? KeyApi.TransactionTimeoutMsPerOperation * _size : 0;
 
@@ -84,12 +84,12 @@ internal readonly struct Demand
     internal int KeyLoadOf(KeyOperation operation) => _kind switch
     {
         // One popular key must not hold up a batch, unless the key's proposer would do so anyway.
-        Kind.Batch when !IsSmall || !operation.IsLinearizable => 0,
+        Kind.Batch when !IsSmall || !operation.MayUseProposer => 0,
         Kind.Transaction when Transaction.TakesTurns(hasWrites: !operation.IsRead, keyCount: _size) =>
             KeyLoadOfTransactionWithTurn + (operation.ValuesSizeBytes / ValueSizeBytesPerKeyLoad),
         Kind.Transaction when _size > 1 => KeyLoadOfTransaction + (operation.ValuesSizeBytes / ValueSizeBytesPerKeyLoad),
         _ => 1 + (operation.ValuesSizeBytes / ValueSizeBytesPerKeyLoad),
     };
 
-    private static bool IsLinearizable(KeyOperation operation) => operation.IsLinearizable;
+    private static bool MayUseProposer(KeyOperation operation) => operation.MayUseProposer;
 }

@@ -108,6 +108,11 @@ internal sealed class ListPageReader(NodeOptions options, RunningNode running, T
 
     private Problem IncompletePageProblem(KeyPage page)
     {
+        if (running.Node.TransportOutageReason is { } outage)
+        {
+            return Problem.NotServing(outage);
+        }
+
         var partitions = running.Membership.Current.Settings.Space.Count;
         return new(504, ProblemTypes.QuorumNotReached, string.Create(
             CultureInfo.InvariantCulture,

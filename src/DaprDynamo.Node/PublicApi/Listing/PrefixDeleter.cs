@@ -1,13 +1,12 @@
-using System.Globalization;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Ring;
-using DaprDynamo.Core.Versioning;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Admission;
 using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.Node.PublicApi.Requests;
+using DaprDynamo.Node.PublicApi.Responses;
 using DaprDynamo.Node.Telemetry;
 
 namespace DaprDynamo.Node.PublicApi.Listing;
@@ -26,8 +25,8 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
 {
     private const int PageSize = 200;
 
-    /// <summary>The number of concurrent deletes. It is low, so that a delete by prefix barely slows down other clients.</summary>
-    private const int MaxConcurrentDeletes = 16;
+    /// <summary>The number of deletes that share their messages. It is low, so that other clients are barely slowed down.</summary>
+    private const int BatchSize = 32;
 
     private static readonly Problem NoMajority = new(
         503, ProblemTypes.NoMajority, "A majority of some keys' replicas could not be reached, or a transaction kept a key locked.")
@@ -43,7 +42,7 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
         var outcome = "Interrupted";
         try
         {
-            var result = await RunPagesAsync(request, scope, () => Interlocked.Increment(ref deleted), cancellationToken);
+            var result = await RunPagesAsync(request, scope, count => deleted += count, cancellationToken);
             outcome = result switch
             {
                 { Problem: not null } => "Failed",
@@ -62,7 +61,7 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
     }
 
     private async Task<PrefixDeleteResult> RunPagesAsync(
-        ListRequest request, AdmissionScope scope, Action onDeleted, CancellationToken cancellationToken)
+        ListRequest request, AdmissionScope scope, Action<int> onDeleted, CancellationToken cancellationToken)
     {
         var effort = request.IsDryRun ? ScanEffort.Thorough : ScanEffort.Candidates;
         var count = 0L;
@@ -112,55 +111,44 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
             new(count, next, count > 0 && next is not null && problem.Status == StatusCodes.Status503ServiceUnavailable ? null : problem);
     }
 
-    /// <summary>Deletes keys concurrently. Deletes start in key order, and none starts after a failure.</summary>
+    /// <summary>Deletes keys in batches. These start in key order, and none starts after a failure.</summary>
     /// <returns>The number of keys that had a value, the index of the first failure (-1 if none), and the problem to report.</returns>
     private async Task<(long Deleted, int FailedAt, Problem? Failure)> DeleteAsync(
-        IReadOnlyList<ListedKey> keys, ListConsistency consistency, Action onDeleted, Deadline deadline,
+        IReadOnlyList<ListedKey> keys, ListConsistency consistency, Action<int> onDeleted, Deadline deadline,
         CancellationToken cancellationToken)
     {
-        var results = new OperationResult?[keys.Count];
-        var taken = -1;
-        var hasFailed = false;
-        await Task.WhenAll(Enumerable.Range(0, Math.Min(MaxConcurrentDeletes, keys.Count)).Select(_ => RunWorkerAsync()));
-        var deleted = results.LongCount(static result => result is { Status: OperationStatus.Deleted });
-        var problem = FailureToReport(results) is { } failure ? ProblemOf(failure, consistency) : null;
-        return (deleted, Array.FindIndex(results, IsFailure), problem);
-
-        async Task RunWorkerAsync()
+        var results = new List<OperationResult>(keys.Count);
+        foreach (var batch in keys.Select(static listed => listed.Key).Chunk(BatchSize))
         {
-            while (!Volatile.Read(ref hasFailed))
+            cancellationToken.ThrowIfCancellationRequested();
+            var batchResults = await DeleteBatchAsync(batch, consistency, deadline);
+            results.AddRange(batchResults);
+            onDeleted(batchResults.Count(IsDeleted));
+            if (batchResults.Any(IsFailure))
             {
-                var i = Interlocked.Increment(ref taken);
-                if (i >= keys.Count)
-                {
-                    return;
-                }
-
-                var result = await DeleteKeyAsync(keys[i].Key, consistency, deadline, cancellationToken);
-                results[i] = result;
-                if (result.Status == OperationStatus.Deleted)
-                {
-                    onDeleted();
-                }
-
-                if (IsFailure(result))
-                {
-                    Volatile.Write(ref hasFailed, true);
-                }
+                break;
             }
         }
+
+        var problem = FailureToReport(results) is { } failure
+            ? ProblemOf(keys[results.FindIndex(result => ReferenceEquals(result, failure))].Key, failure, consistency)
+            : null;
+        return (results.Count(IsDeleted), results.FindIndex(IsFailure), problem);
+
+        static bool IsDeleted(OperationResult result) => result.Status == OperationStatus.Deleted;
     }
 
-    private Task<OperationResult> DeleteKeyAsync(
-        Key key, ListConsistency consistency, Deadline deadline, CancellationToken cancellationToken)
+    /// <summary>A batch continues if the client disconnects, so that the audit log counts its keys.</summary>
+    private async Task<IReadOnlyList<OperationResult>> DeleteBatchAsync(Key[] keys, ListConsistency consistency, Deadline deadline)
     {
-        if (!consistency.IsStrong)
-        {
-            return running.Node.Keys.DeleteListedKeyAsync(key, consistency, deadline, cancellationToken);
-        }
+        var deletes = Array.ConvertAll(
+            keys, key => WriteKey.Delete(key, consistency.Quorum, seen: null) with { IsLinearizable = consistency.IsStrong });
+        var results = await running.Node.Keys.ExecuteAllAsync(deletes, maxReadSizeBytes: 0, deadline, CancellationToken.None);
 
-        var delete = WriteKey.Linearizable(key, consistency.Quorum, value: null, Condition.AnyValue);
-        return running.Node.Keys.ExecuteAsync(delete, deadline, cancellationToken);
+        // Without a majority, "not found" may come from fallbacks, so those keys need a closer look.
+        return await Task.WhenAll(results.Select((result, i) => result is { Status: OperationStatus.NotFound, IsOrdered: false }
+            ? running.Node.Keys.DeleteListedKeyAsync(keys[i], consistency, deadline, CancellationToken.None)
+            : Task.FromResult(result)));
     }
 
     /// <summary>
@@ -176,18 +164,16 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
     private static bool IsFailure(OperationResult? result) =>
         result is { Status: not (OperationStatus.Deleted or OperationStatus.NotFound or OperationStatus.ConditionFailed) };
 
-    private Problem ProblemOf(OperationResult result, ListConsistency consistency) => result.Status switch
+    private Problem ProblemOf(Key key, OperationResult result, ListConsistency consistency) => result.Status switch
     {
         OperationStatus.QuorumNotReached when consistency.IsStrong && result.Effect == OperationEffect.None => NoMajority,
         OperationStatus.Overloaded => Problem.Overloaded with { Detail = "The node is overloaded." },
         OperationStatus.NotServing when result.IsClusterTimeUnknown =>
             Problem.ClusterTimeUnknown with { Detail = Problem.ClusterTimeUnknownReason },
-        OperationStatus.NotServing => Problem.NotServing(running.Node.NotServingReason),
+        OperationStatus.NotServing => Problem.NotServing(running.Node.NotServingReason ?? running.Node.TransportOutageReason),
         OperationStatus.StoreFull => new(507, ProblemTypes.StoreFull, "A node's disk is full."),
         OperationStatus.Failed => new(500, ProblemTypes.Internal, "Internal error. Search the node's log for this trace ID."),
-        _ => new(504, ProblemTypes.QuorumNotReached, string.Create(
-            CultureInfo.InvariantCulture,
-            $"For one of the keys, {result.Responders.Length} of {result.ReplicaCount} replicas responded, "
-                + $"but {result.RequiredResponses} were needed.")),
+        _ => new(504, ProblemTypes.QuorumNotReached,
+            $"The delete of one key failed. {QuorumFailure.Of(key, consistency.IsStrong, result, running).Reason}"),
     };
 }

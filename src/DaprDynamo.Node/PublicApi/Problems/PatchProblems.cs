@@ -37,7 +37,8 @@ internal static class PatchProblems
     internal static Problem Malformed(string detail) => new(400, ProblemTypes.BadPatch, detail);
 
     /// <summary>Returns the error of a patch that could not be applied.</summary>
-    internal static Problem Of(PatchOutcome outcome)
+    /// <param name="expiresAtMs">The key's expiry, in milliseconds since 1970; 0 to report none.</param>
+    internal static Problem Of(PatchOutcome outcome, long expiresAtMs = 0)
     {
         if (outcome.Failure == PatchFailure.NoValue)
         {
@@ -55,6 +56,11 @@ internal static class PatchProblems
                 if (index >= 0)
                 {
                     writer.WriteNumber("patchOperation", index);
+                }
+
+                if (expiresAtMs != 0)
+                {
+                    writer.WriteString("expiresAt", DateTimeOffset.FromUnixTimeMilliseconds(expiresAtMs).UtcDateTime);
                 }
             },
         };

@@ -41,7 +41,7 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
         {
             _ when result.RetryKind == RetryKind.KeyReused => Failed(Problem.IdempotencyKeyReused),
             _ when result.RetryKind == RetryKind.Ambiguous => Failed(Problem.AmbiguousRetry),
-            _ when result.Patch is { IsFailure: true } failure => Failed(PatchProblems.Of(failure)),
+            _ when result.Patch is { IsFailure: true } failure => Failed(PatchProblems.Of(failure, result.UnpatchedExpiresAtMs)),
             OperationStatus.Written when result.Patch is not null => Patched(key, result, omitsValues),
             OperationStatus.Found => MapSuccessfulRead(parsed, result),
             OperationStatus.Created => WriteSucceeded(StatusCodes.Status201Created, "Created.", key, result),
@@ -54,7 +54,7 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
         return outcome with
         {
             Tag = TagOf(result),
-            ExpiresInSeconds = SecondsUntil(result.Versions.ExpiresAtMs),
+            ExpiresInSeconds = SecondsUntil(Math.Max(result.Versions.ExpiresAtMs, result.UnpatchedExpiresAtMs)),
             ValuesSizeBytes = omitsValues ? 0 : result.Versions.ValuesSizeBytes,
         };
     }
@@ -156,7 +156,7 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
         OperationStatus.Overloaded => Problem.Overloaded,
         OperationStatus.NotServing when result.IsTooLate => Problem.TooLate,
         OperationStatus.NotServing when result.IsClusterTimeUnknown => Problem.ClusterTimeUnknown,
-        OperationStatus.NotServing => Problem.NotServing(running.Node.NotServingReason),
+        OperationStatus.NotServing => Problem.NotServing(running.Node.NotServingReason ?? running.Node.TransportOutageReason),
         OperationStatus.NotSupportedYet => Problem.NotSupportedYet,
         OperationStatus.LeftOut => Problem.ResponseSizeLimitReached,
         OperationStatus.StoreFull => new(
@@ -218,21 +218,18 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
 
     private Problem QuorumNotReached(KeyOperation operation, OperationResult result)
     {
-        var view = running.Node.Membership.Current;
-
-        // Fallback nodes take no part in Paxos, and the result of a transaction may come from any of its keys.
-        var replicas = result.Responders.Count(nodeId => operation.IsLinearizable || view.IsReplica(nodeId, operation.Key));
+        var failure = QuorumFailure.Of(operation.Key, operation.IsLinearizable, result, running);
         var hasNoMajority = operation.IsLinearizable && result.Effect == OperationEffect.None;
         var type = hasNoMajority ? ProblemTypes.NoMajority : ProblemTypes.QuorumNotReached;
-        return new(hasNoMajority ? 503 : 504, type, QuorumFailureMessage.Of(operation, result, replicas))
+        return new(hasNoMajority ? 503 : 504, type, failure.Reason + failure.AdviceFor(operation))
         {
             RetryAfterSeconds = hasNoMajority ? 1 : null,
             WriteExtraJsonProperties = writer =>
             {
-                writer.WriteNumber("needed", result.RequiredResponses);
-                writer.WriteNumber("answered", replicas);
-                writer.WriteNumber("standIns", result.Responders.Length - replicas);
-                writer.WriteNumber("replicas", result.ReplicaCount);
+                writer.WriteNumber("needed", failure.Needed);
+                writer.WriteNumber("answered", failure.Answered);
+                writer.WriteNumber("standIns", failure.Fallbacks);
+                writer.WriteNumber("replicas", failure.Replicas);
             },
         };
     }

@@ -2,7 +2,6 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Admission;
-using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.Node.PublicApi.Requests;
 using DaprDynamo.Node.PublicApi.Responses;
 using DaprDynamo.Node.Telemetry;
@@ -12,7 +11,7 @@ namespace DaprDynamo.Node.PublicApi.Transactions;
 /// <summary>Handles <c>POST /v1</c> with <c>"atomic": true</c>.</summary>
 internal sealed class TransactionHandler(
     RunningNode running, TransactionParser parser, AdmissionControl admission, TransactionOutcomeMapper outcomes,
-    BatchResponseWriter writer)
+    BatchResponseWriter writer, TimeProvider time)
 {
     internal async Task HandleAsync(HttpContext context, BatchRequest request)
     {
@@ -27,17 +26,24 @@ internal sealed class TransactionHandler(
             return;
         }
 
-        reported.Operations = parsed.Transaction.Operations;
-        List<KeyOperation> operations = [.. parsed.Operations.Select(static each => each.Operation)];
-        using var scope = admission.Begin(context);
-        var isAdmitted = await scope.TryAdmitAsync(Demand.OfTransaction(operations));
-        if (!isAdmitted)
+        if (MaxWaitHeader.Read(context.Request, time) is not { } waitUntil)
         {
-            await Problem.Overloaded.WriteAsync(context);
+            await TransactionProblems.BadMaxWait.WriteAsync(context);
             return;
         }
 
-        var result = await running.Node.Keys.TransactAsync(parsed.Transaction, scope.Response, scope.Deadline);
+        reported.Operations = parsed.Transaction.Operations;
+        List<KeyOperation> operations = [.. parsed.Operations.Select(static each => each.Operation)];
+        using var scope = admission.Begin(context);
+        var isAdmitted = await scope.TryAdmitAsync(Demand.OfTransaction(operations), waitUntil);
+        if (!isAdmitted)
+        {
+            await TransactionProblems.Overloaded(PublicRequest.Of(context).BusyKey).WriteAsync(context);
+            return;
+        }
+
+        var transaction = parsed.Transaction with { TurnDeadline = waitUntil };
+        var result = await running.Node.Keys.TransactAsync(transaction, scope.Response, scope.Deadline);
         scope.ReleasePermit();
 
         // This code may be running on the loop that receives messages from another node, which must not be blocked.

@@ -4,6 +4,7 @@ using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Transactions;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.Node.PublicApi.Requests;
 using DaprDynamo.Node.PublicApi.Responses;
@@ -11,7 +12,7 @@ using DaprDynamo.Node.PublicApi.Responses;
 namespace DaprDynamo.Node.PublicApi.Transactions;
 
 /// <summary>Maps the engine's result of a transaction to one error, or to a result for each operation.</summary>
-internal sealed class TransactionOutcomeMapper(KeyOutcomeMapper singles)
+internal sealed class TransactionOutcomeMapper(KeyOutcomeMapper singles, RunningNode running)
 {
     /// <summary>Returns the result that each operation of a successful transaction would have as a single request.</summary>
     internal static IReadOnlyList<OperationResult> ResultsOf(Transaction transaction, TransactionResult result)
@@ -58,8 +59,10 @@ internal sealed class TransactionOutcomeMapper(KeyOutcomeMapper singles)
     {
         OperationStatus.ConditionFailed when result.RejectedNumber > 0 =>
             RejectionOf(parsed, result.RejectedNumber - 1, result.Outcome.Patch),
+        OperationStatus.Overloaded => TransactionProblems.Overloaded(result.BusyKey),
         OperationStatus.LeftOut => TransactionProblems.ResponseTooLarge,
-        _ => singles.Of(AsSingleRequest(parsed), WithMajorityNeeded(result.Outcome)).Problem!,
+        OperationStatus.QuorumNotReached => MissedQuorumOf(parsed, result.Outcome),
+        _ => singles.Of(AsSingleRequest(parsed), result.Outcome).Problem!,
     };
 
     /// <summary>Divides the results of each key's increments among its patches.</summary>
@@ -83,9 +86,15 @@ internal sealed class TransactionOutcomeMapper(KeyOutcomeMapper singles)
     private static KeyOutcome OutcomeOfReplacedPatch(PatchOutcome? patch) =>
         new(StatusCodes.Status200OK) { WriteJsonProperties = writer => KeyOutcomeMapper.WriteIncremented(writer, patch) };
 
-    /// <summary>A step asks for a quorum of one, because it always needs a majority.</summary>
-    private static OperationResult WithMajorityNeeded(OperationResult step) =>
-        step with { RequiredResponses = Math.Max(step.RequiredResponses, Majority.Of(step.ReplicaCount)) };
+    /// <summary>The result does not say which key has failed, so the error describes the one with the fewest reachable replicas.</summary>
+    private Problem MissedQuorumOf(ParsedTransaction parsed, OperationResult step)
+    {
+        var view = running.Membership.Current;
+        var key = parsed.Transaction.Operations
+            .MinBy(operation => view.PreferenceListOf(operation.Key).ReplicaIds.Count(running.Node.Admin.IsReachable))!.Key;
+        var single = AsSingleRequest(parsed);
+        return singles.Of(single with { Operation = single.Operation with { Key = key } }, step).Problem!;
+    }
 
     private static OperationStatus StatusOf(TransactionOperation operation, DottedVersionVectorSet record) => operation.Verb switch
     {

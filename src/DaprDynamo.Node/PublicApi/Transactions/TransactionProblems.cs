@@ -22,6 +22,18 @@ internal static class TransactionProblems
     internal static Problem AlreadyExists { get; } = new(
         409, ProblemTypes.AlreadyExists, "The key already has a value. Nothing was changed.");
 
+    internal static Problem BadMaxWait { get; } =
+        Problem.BadRequest($"'{KeyApi.MaxWaitHeader}' must be a single whole number of milliseconds. Nothing was changed.");
+
+    /// <param name="busyKey">The key for which the transaction has waited; null if the whole node is overloaded.</param>
+    internal static Problem Overloaded(Key? busyKey) => busyKey is null
+        ? Problem.Overloaded
+        : Problem.Overloaded with
+        {
+            Detail = $"The key '{busyKey}' is busy, so the transaction did not get its turn. Nothing was changed; try again shortly.",
+            WriteExtraJsonProperties = writer => writer.WriteString("key", busyKey.ToString()),
+        };
+
     /// <summary>Names the operation that has caused a problem.</summary>
     /// <param name="index">The operation's position, from 0.</param>
     /// <param name="key">Its key; null if the operation could not be parsed.</param>

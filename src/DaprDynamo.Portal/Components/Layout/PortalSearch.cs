@@ -3,6 +3,7 @@ using DaprDynamo.Client;
 using DaprDynamo.Portal.Components.Pages.Cluster;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.History;
+using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Live;
 using MudBlazor;
 
@@ -13,7 +14,11 @@ namespace DaprDynamo.Portal.Components.Layout;
 /// <param name="Kind">The category label, such as <c>page</c> or <c>node</c>.</param>
 /// <param name="Icon">The SVG icon.</param>
 /// <param name="Href">The URL, relative to the portal's base URL.</param>
-public sealed record SearchResult(string Title, string Kind, string Icon, string Href);
+public sealed record SearchResult(string Title, string Kind, string Icon, string Href)
+{
+    /// <summary>For an entry that acts on the typed text, the words that precede that text; otherwise null.</summary>
+    public string? Action { get; init; }
+}
 
 /// <summary>Searches pages, nodes, partitions, admin operations, traces and keys by partial name.</summary>
 public sealed class PortalSearch(SnapshotPublisher snapshots, PortalHistory history, DaprDynamoAdminClient nodes)
@@ -70,7 +75,7 @@ public sealed class PortalSearch(SnapshotPublisher snapshots, PortalHistory hist
         }
 
         return [.. pages, .. FindNodes(term), .. FindPartitions(term), .. changes,
-            .. await FindTracesAsync(term, cancellationToken), .. await FindKeysAsync(text, cancellationToken)];
+            .. await FindTracesAsync(term, cancellationToken), .. await FindKeysAsync(text, mayChange, cancellationToken)];
     }
 
     /// <summary>Returns the results for a user who may see no keys: only health pages, nodes and partitions.</summary>
@@ -141,25 +146,40 @@ public sealed class PortalSearch(SnapshotPublisher snapshots, PortalHistory hist
             .Select(id => new SearchResult(id, "trace", Icons.Material.Outlined.Timeline, $"traces/{id}"));
     }
 
-    /// <summary>Returns the keys that start with the text, and the text itself, which may be a key that does not exist yet.</summary>
-    private async Task<IEnumerable<SearchResult>> FindKeysAsync(string text, CancellationToken cancellationToken)
+    /// <summary>
+    /// Returns a few keys that start with the text. Finding those that only contain it takes a scan, which is too slow for a keystroke, so
+    /// the next entry opens the Keys page's search. The last opens the text as a key, unless that was found.
+    /// </summary>
+    private async Task<IEnumerable<SearchResult>> FindKeysAsync(string text, bool mayChange, CancellationToken cancellationToken)
     {
-        IEnumerable<string> found = [];
+        var query = new KeyQuery { Search = text };
+        List<string> found = [];
         try
         {
             if (Cluster.ReachableNodes.FirstOrDefault() is { } node)
             {
-                found = (await nodes.ReadKeysAsync(node, text, after: "", MaxKeys, cancellationToken)).Keys.Select(listed => listed.Key);
+                var page = await nodes.ReadKeysAsync(node, query.SearchParts[0], after: "", MaxKeys, cancellationToken);
+                found.AddRange(page.Keys.Where(query.Accepts).Select(listed => listed.Key));
             }
         }
         catch (DaprDynamoException)
         {
-            // Ignore the failure to list keys. The search text itself is still offered as a key to open.
+            // Ignore the failure to list keys. Both remaining entries lead to pages that report it.
         }
 
-        return found.Append(text).Distinct(StringComparer.Ordinal)
-            .Select(key => new SearchResult(key, KeyKind, Icons.Material.Outlined.Key, $"keys?key={Uri.EscapeDataString(key)}"));
+        var keys = found.Select(key => new SearchResult(key, KeyKind, Icons.Material.Outlined.Key, HrefOfKey(key)));
+        var search = new SearchResult(text, "search", Icons.Material.Outlined.Search, $"keys?search={Uri.EscapeDataString(text)}")
+        {
+            Action = "Find keys with",
+        };
+        var open = new SearchResult(text, "action", Icons.Material.Outlined.ArrowForward, HrefOfKey(text))
+        {
+            Action = mayChange ? "Open or create" : "Look up",
+        };
+        return found.Contains(text) ? [.. keys, search] : [.. keys, search, open];
     }
+
+    private static string HrefOfKey(string key) => $"keys?key={Uri.EscapeDataString(key)}";
 
     private static bool Matches(string name, string term) => name.Contains(term, StringComparison.OrdinalIgnoreCase);
 }

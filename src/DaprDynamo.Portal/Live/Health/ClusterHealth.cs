@@ -31,6 +31,9 @@ public sealed record HealthReason(string Text, string Href)
     /// <summary>What the operator should do, as sentences; null if nothing is needed.</summary>
     public string? Remedy { get; init; }
 
+    /// <summary>The <see cref="Remedy"/> as steps; null in the history of earlier portals.</summary>
+    public IReadOnlyList<RemedyStep>? Steps { get; init; }
+
     /// <summary>Whether the reason is part of an incident.</summary>
     public ReasonKind Kind { get; init; }
 
@@ -47,25 +50,31 @@ public sealed record HealthReason(string Text, string Href)
 
     /// <summary>The evidence, as sentences. In the history of earlier portals, it is null or includes the impact.</summary>
     public string? Explanation { get; init; }
+
+    internal HealthReason WithRemedy(string step) => this with { Remedy = step, Steps = [new(step)] };
 }
 
 /// <summary>A kind of request that does not work as clients expect.</summary>
 /// <param name="Headline">What fails and where, without a final period.</param>
-/// <param name="Detail">The affected requests and what they lack, as sentences.</param>
-public sealed record Impact(string Headline, string Detail);
+/// <param name="Detail">The affected requests, as sentences.</param>
+/// <param name="Evidence">What they lack; null in the history of earlier portals, where the detail includes it.</param>
+public sealed record Impact(string Headline, string Detail, string? Evidence = null);
 
 /// <summary>
-/// The <see cref="ClusterStatus"/> in the form that pages show and the history stores: a verdict, the requests that fail, and the other
+/// The <see cref="ClusterAssessment"/> in the form that pages show and the history stores: a verdict, the requests that fail, and the other
 /// problems with their remedies. Problems that are only informative are left to the nodes' pages.
 /// </summary>
 /// <param name="Level">The verdict.</param>
 /// <param name="Reasons">The causes, most severe first; empty if the cluster is healthy.</param>
 public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason> Reasons)
 {
-    /// <summary>The <see cref="ClusterSnapshot.Error"/> after a 401, whose own message names only settings of the nodes.</summary>
-    internal const string TokenError = "The nodes reject the portal's Portal:ClusterToken.";
-
     private const string ClusterPagePath = "cluster";
+
+    /// <inheritdoc cref="ClusterAssessment.Effect"/>
+    public string? Effect { get; init; }
+
+    /// <summary>How far the cluster has formed; null unless it is starting.</summary>
+    public string? StartProgress { get; init; }
 
     /// <summary>Whether a node can fail without making keys unavailable.</summary>
     public DataSafety Safety { get; init; } = DataSafety.Checking;
@@ -74,66 +83,40 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
     [JsonPropertyName("ConditionalWriteOutages")]
     public IReadOnlyList<Impact> Impacts { get; init; } = [];
 
+    /// <summary>What this was derived from; null after it was read from the history.</summary>
+    internal ClusterAssessment? Assessment { get; init; }
+
     /// <summary>Merges the nodes' problems; returns null while the cluster may be healthy, but a node has yet to respond.</summary>
-    public static ClusterHealth? Evaluate(ClusterSnapshot cluster, RecentErrors errors)
+    /// <param name="ofPortal">The portal's own problems, besides its errors.</param>
+    public static ClusterHealth? Evaluate(ClusterSnapshot cluster, RecentErrors errors, params IEnumerable<ClusterProblem> ofPortal)
     {
         ArgumentNullException.ThrowIfNull(cluster);
         ArgumentNullException.ThrowIfNull(errors);
-        var health = cluster.Error == TokenError ? DescribeRejectedToken() : Of(ReadStatus(cluster, errors), cluster, errors);
-        var isIncomplete = cluster.Members is null || cluster.Ring is null
-            || cluster.Nodes.Values.Any(node => node.Feed == FeedState.Connecting);
-        if (health.Level == HealthLevel.Healthy && isIncomplete)
+        var assessment = cluster.Assess().With(errors.ListProblemsOfPortal().Concat(ofPortal));
+        var isIncomplete = cluster.Ring is null || cluster.Nodes.Values.Any(node => node.Feed == FeedState.Connecting);
+        var progress = ClusterStart.DescribeProgress(cluster);
+        if (assessment.Level == HealthLevel.Healthy && isIncomplete && progress is null)
         {
             return null;
         }
 
-        var safety = DataSafety.Of(cluster);
-        return health with { Safety = Contradicts(safety, health, cluster) ? DataSafety.Checking : safety };
-    }
-
-    /// <summary>The safety rests on the member list, which arrives in another response than the nodes' problems.</summary>
-    private static bool Contradicts(DataSafety safety, ClusterHealth health, ClusterSnapshot cluster) => safety.Level switch
-    {
-        SafetyLevel.Safe =>
-            health.Reasons.Any(reason => reason is { Kind: ReasonKind.Fault } or { ProblemKind: ClusterProblemKinds.NotReady })
-            && !ReplicaAvailability.Of(cluster).HasUnavailableCopies,
-        SafetyLevel.Unsafe or SafetyLevel.Critical =>
-            health.Level == HealthLevel.Healthy && ReplicaAvailability.Of(cluster).HasUnavailableCopies,
-        _ => false,
-    };
-
-    private static ClusterStatus ReadStatus(ClusterSnapshot cluster, RecentErrors errors)
-    {
-        if (cluster.Error is { } error && error != cluster.Members?.Trouble)
+        var problems = assessment.Problems.Where(problem => problem.Severity > ProblemSeverity.Info).ToList();
+        var reasons = cluster is { ErrorKind: ClusterErrorKind.TokenRejected, Error: { } error }
+            ? [DescribeRejectedToken(error)]
+            : problems.Where(problem => !IsImpact(problem)).Select(problem => ToReason(problem, cluster, errors));
+        return new(assessment.Level, [.. reasons])
         {
-            return ClusterStatus.Unreachable(error);
-        }
-
-        // One node that has failed quickly says nothing about those whose first response is still awaited.
-        var nodes = cluster.ListNodeProblems();
-        var isPremature = nodes.Count < cluster.Nodes.Count && nodes.TrueForAll(node => node.IsDown);
-        return ClusterStatus.Of(isPremature ? [] : nodes, cluster.Members, cluster.Ring, errors.ListProblemsOfPortal());
-    }
-
-    private static ClusterHealth DescribeRejectedToken() => new(
-        HealthLevel.Unreachable,
-        [
-            new(TokenError.TrimEnd('.'), ClusterPagePath)
-            {
-                Kind = ReasonKind.Fault,
-                Impact = "Applications are not affected.",
-                Remedy = "Set it to the nodes' Dynamo:ClusterToken, and restart the portal.",
-            },
-        ]);
-
-    private static ClusterHealth Of(ClusterStatus status, ClusterSnapshot cluster, RecentErrors errors)
-    {
-        var byIsImpact = status.Problems.Where(problem => problem.Severity > ProblemSeverity.Info).ToLookup(IsImpact);
-        return new(status.Level, [.. byIsImpact[false].Select(problem => ToReason(problem, cluster, errors))])
-        {
-            Impacts = [.. byIsImpact[true].Select(problem => new Impact(problem.Title, $"{problem.Impact} {problem.Detail}"))],
+            Impacts = [.. problems.Where(IsImpact).Select(problem => new Impact(problem.Title, problem.Impact, problem.Detail))],
+            Assessment = assessment,
+            Effect = assessment.Effect,
+            Safety = DataSafety.Of(cluster),
+            StartProgress = progress,
         };
     }
+
+    private static HealthReason DescribeRejectedToken(string error) =>
+        new HealthReason(error.TrimEnd('.'), ClusterPagePath) { Kind = ReasonKind.Fault, Impact = "Applications are not affected." }
+            .WithRemedy("Set it to the nodes' Dynamo:ClusterToken, and restart the portal.");
 
     /// <summary>Whether a problem is the consequence of others in the list, whose remedies mend it too.</summary>
     private static bool IsImpact(MergedProblem problem) => problem is
@@ -147,21 +130,21 @@ public sealed record ClusterHealth(HealthLevel Level, IReadOnlyList<HealthReason
         var reason = new HealthReason(problem.FormatHeadline(), HrefOf(problem))
         {
             Kind = IsFault(problem) ? ReasonKind.Fault : ReasonKind.Notice,
-            NodeIds = problem.Kind == ClusterStatus.UnreachableKind ? [.. cluster.Nodes.Keys] : problem.NodeIds,
+            NodeIds = problem.Kind == ClusterAssessment.UnreachableKind ? [.. cluster.Nodes.Keys] : problem.NodeIds,
             ProblemKind = problem.Kind,
             Severity = problem.Severity,
             Explanation = string.Join(' ', new[] { problem.Detail, callers }.OfType<string>()),
             Impact = problem.Impact,
             Remedy = problem.Remedy,
+            Steps = problem.Steps,
         };
         var isPlanned = problem is { Kind: ClusterProblemKinds.MemberDown, NodeIds: [var nodeId] } && nodeId == cluster.RestartingNodeId;
-        return !isPlanned ? reason : reason with
+        return !isPlanned ? reason : reason.WithRemedy("The rolling restart continues when the node is ready again.") with
         {
             Text = $"Restarting as planned: {cluster.RestartingNodeId}",
             Kind = ReasonKind.PlannedRestart,
             Explanation = null,
             Impact = null,
-            Remedy = "The rolling restart continues when the node is ready again.",
         };
     }
 

@@ -21,28 +21,26 @@ internal static class HealthWording
     /// <summary>Returns the relative URL of a node's page.</summary>
     internal static string PathOf(string nodeId) => $"cluster/{Uri.EscapeDataString(nodeId)}";
 
-    /// <summary>Returns the remedy for the loss of a majority.</summary>
-    internal static string AdviseRecovery(ClusterSnapshot cluster)
-    {
-        // A node that the portal calls through Dapr has only its app ID as an address, which the tool cannot use.
-        var survivor = cluster.ReachableNodes.FirstOrDefault(node => !node.Uri.IsDefaultPort || node.Uri.Host != node.Name);
-        return "If the unresponsive nodes are permanently lost, make sure that they cannot start again. Then run "
-            + $"'daprdynamo recover --address {survivor?.Uri.ToString().TrimEnd('/') ?? "URL-OF-A-SURVIVOR"}', with --cluster-token if the "
-            + "cluster has a token, and add new nodes.";
-    }
+    /// <summary>Returns the remedy for the loss of a majority, which every ring change needs; null while there is a majority.</summary>
+    internal static string? AdviseRecovery(ClusterSnapshot cluster) =>
+        cluster.Assess().Problems.FirstOrDefault(problem => problem.Kind == ClusterProblemKinds.MostMembersDown)?.Remedy;
 
     /// <summary>Returns why a member's ring change is blocked, as sentences; null if no obstacle is known.</summary>
-    internal static string? ExplainWait(MemberResponse member, ClusterSnapshot cluster) => cluster.NeedsRecovery()
-        ? "This needs a majority of the members. It continues when they respond again, or after the cluster has been recovered."
-        : member.ChangeWaitsFor;
+    internal static string? ExplainWait(MemberResponse member, ClusterSnapshot cluster) => AdviseRecovery(cluster) is null
+        ? member.ChangeWaitsFor
+        : "This needs a majority of the members. It continues when they respond again, or after the cluster has been recovered.";
 
-    /// <summary>Describes a member's ring change, such as "node-6 is joining".</summary>
-    internal static string DescribeChange(MemberResponse member) => member switch
+    /// <summary>Puts a member's condition into a clause, such as "node-6 is joining" or "node-2: disk full".</summary>
+    internal static string Describe(string nodeId, MemberCondition condition)
     {
-        { IsRemoved: true } => $"{member.NodeId} is being removed",
-        { State: MemberState.Leaving or MemberState.Left } => $"{member.NodeId} is leaving",
-        { State: MemberState.Ready } => $"{member.NodeId} is rebalancing",
-        { State: MemberState.New } => $"{member.NodeId} is waiting to join",
-        _ => $"{member.NodeId} is joining",
-    };
+        var isOfDisk = condition is MemberCondition.DiskNearlyFull or (>= MemberCondition.DiskFull and <= MemberCondition.DiskFailing);
+        return $"{nodeId}{(isOfDisk ? ":" : " is")} {NameOf(condition)}";
+    }
+
+    /// <summary>Returns a condition's label as it appears within a sentence or a table.</summary>
+    internal static string NameOf(MemberCondition condition)
+    {
+        var label = MemberConditions.LabelOf(condition);
+        return char.ToLowerInvariant(label[0]) + label[1..];
+    }
 }

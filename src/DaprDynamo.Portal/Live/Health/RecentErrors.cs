@@ -1,7 +1,10 @@
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.Text;
 using DaprDynamo.HttpApi.Requests;
+using static DaprDynamo.Contracts.Admin.ClusterProblemKinds;
+using static DaprDynamo.Contracts.Admin.ProblemSeverity;
 using static DaprDynamo.HttpApi.Health.ProblemLimits;
+using static DaprDynamo.HttpApi.Health.ProblemFactory;
 
 namespace DaprDynamo.Portal.Live.Health;
 
@@ -57,28 +60,20 @@ public sealed record RecentErrors(long Failures, IReadOnlyList<Rejections> Rejec
     {
         if (PortalFailures >= MinRepeatedErrors)
         {
-            yield return new()
-            {
-                Kind = ClusterProblemKinds.RequestsFailing,
-                Severity = ProblemSeverity.Warning,
-                Title = "Requests fail at the portal",
-                Detail = $"{CountText.Of(PortalFailures, "request")} failed in the last minute.",
-                Impact = "Applications that use the portal's key API get errors.",
-                Remedy = "Their traces show whether the portal was overloaded, or reached no node.",
-            };
+            yield return Create(
+                RequestsFailing, Warning, nodeId: null, "Requests fail at the portal",
+                detail: $"{CountText.Of(PortalFailures, "request")} failed in the last minute.",
+                impact: "Applications that use the portal's key API get errors.",
+                [new("Their traces show whether the portal was overloaded, or reached no node.")]);
         }
 
         if (PortalRejections >= MinRepeatedErrors)
         {
-            yield return new()
-            {
-                Kind = ClusterProblemKinds.RequestsRejected,
-                Severity = ProblemSeverity.Warning,
-                Title = "The portal rejects requests",
-                Detail = $"It rejected {CountText.Of(PortalRejections, "request")} in the last minute.",
-                Impact = "An application cannot use the portal's key API.",
-                Remedy = "Give the caller a valid token (401) or the missing right (403), or slow it down (429).",
-            };
+            yield return Create(
+                RequestsRejected, Warning, nodeId: null, "The portal rejects requests",
+                detail: $"It rejected {CountText.Of(PortalRejections, "request")} in the last minute.",
+                impact: "An application cannot use the portal's key API.",
+                [new("Give the caller a valid token (401) or the missing right (403), or slow it down (429).")]);
         }
     }
 

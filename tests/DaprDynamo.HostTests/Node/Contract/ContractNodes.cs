@@ -8,6 +8,7 @@ public sealed class ContractNodes : IAsyncLifetime
 {
     private TestCluster _healthy = null!;
     private TestCluster _degraded = null!;
+    private TestCluster _bareMajority = null!;
 
     /// <summary>A client of a healthy one-node cluster.</summary>
     public HttpClient Healthy => _healthy[1].Http;
@@ -20,6 +21,9 @@ public sealed class ContractNodes : IAsyncLifetime
     /// linearizable operations fail.
     /// </summary>
     public HttpClient Degraded => _degraded[1].Http;
+
+    /// <summary>A client of a three-node cluster in which one node is stopped. Only a quorum of three fails.</summary>
+    public HttpClient BareMajority => _bareMajority[1].Http;
 
     public static string NewPrefix() => $"{Guid.NewGuid():N}-";
 
@@ -38,12 +42,15 @@ public sealed class ContractNodes : IAsyncLifetime
             },
             () => _degraded.Output(20));
         await _degraded.StopAsync("node-2");
+        _bareMajority = await TestCluster.StartAsync(3);
+        await _bareMajority.StopAsync("node-3");
     }
 
     public async Task DisposeAsync()
     {
         await _healthy.DisposeAsync();
         await _degraded.DisposeAsync();
+        await _bareMajority.DisposeAsync();
     }
 }
 

@@ -97,7 +97,7 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
     {
         "value" or "mergePatch" => 6,
         "jsonPatch" => new JsonArray(),
-        "quorum" => 2,
+        "quorum" => 3,
         "encoding" => "base64url",
         "consistency" => "strong",
         "overwrite" or "values" or "sizes" or "allReplicas" or "dryRun" or "atomic" or "create" or "createIfMissing" => true,

@@ -92,8 +92,13 @@ public sealed class OptionTests(ContractNodes nodes)
             var name = location == OptionLocation.Header ? option.HeaderName ?? option.Name : option.Name;
             var label = location switch { OptionLocation.Query => "?", OptionLocation.Property => ".", _ => "" } + name;
 
-            // Test quorum and consistency on the cluster with a stopped node, because they make a difference only if replicas are missing.
-            var http = option.Name is "quorum" or "consistency" && endpoint != KeyEndpoint.Watch ? nodes.Degraded : nodes.Healthy;
+            // Quorum and consistency make a difference only if replicas are missing. A patch needs a majority whatever its quorum is.
+            var http = (option.Name, endpoint) switch
+            {
+                ("quorum", KeyEndpoint.Patch or KeyEndpoint.BatchPatch) => nodes.BareMajority,
+                ("quorum" or "consistency", not KeyEndpoint.Watch) => nodes.Degraded,
+                _ => nodes.Healthy,
+            };
             var observed = await new OptionProbe(http, endpoint, option).RunAsync(location);
             if (observed.Status == 400)
             {

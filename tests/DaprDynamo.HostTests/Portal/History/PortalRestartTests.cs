@@ -3,6 +3,7 @@ using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using DaprDynamo.Portal.History;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Live.Health;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
 using Microsoft.Extensions.DependencyInjection;
@@ -28,7 +29,7 @@ public sealed class PortalRestartTests
             traceId = (string)(await response.Content.ReadFromJsonAsync<JsonNode>())!["traceId"]!;
             var publisher = portal.Host.Services.GetRequiredService<SnapshotPublisher>();
             await Poll.UntilAsync(
-                () => publisher.Current is { Cluster.Safety.Count: 1, Traces.Count: > 0, Health: not null }, () => portal.Output(20));
+                () => publisher.Current is { Traces.Count: > 0, Health.Safety.Level: SafetyLevel.Unsafe }, () => portal.Output(20));
             shown = publisher.Current;
         }
 
@@ -39,7 +40,7 @@ public sealed class PortalRestartTests
 
         Assert.True(Assert.Single(await history.FindTracesAsync(traceId, CancellationToken.None)).IsRejected);
         Assert.Equivalent(shown.Cluster.Ring, past!.Cluster.Ring, strict: true);
-        Assert.Equivalent(shown.Cluster.Safety, past.Cluster.Safety, strict: true);
+        Assert.Equivalent(shown.Cluster.Assess().Stops, past.Cluster.Assess().Stops, strict: true);
         Assert.Equal(shown.Health!.Safety, past.Health!.Safety);
     }
 }

@@ -270,6 +270,9 @@ public sealed partial class TeamPortalTests : IAsyncLifetime, IDisposable
 
         await File.WriteAllBytesAsync(path, bytes);
         await StartNodeAsync();
+
+        // A read finds the corruption at once. The scrubber pauses on a busy machine.
+        await Task.WhenAll(Teams.Select(team => CallNodeAsync("api", $"GET /v1/{team.Folder}{team.Mark}-lost")));
         await Poll.ForValueAsync(
             () => CallNodeAsync("cluster", "GET /admin/lost-records"), reply => (int)reply.Json["total"]! == 2, "No records are lost.");
     }

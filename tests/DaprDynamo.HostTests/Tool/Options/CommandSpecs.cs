@@ -60,13 +60,22 @@ internal static partial class CommandSpecs
             new CommandForm(_ => [], t => Posted(t, ControlEndpoints.Path)) { Always = ["--port"] },
             new CommandForm(_ => [Member], t => t.Prints(Member)) { Rejects = ["--port", "--zone"] }),
         ["leave"] = new(
-            ForMembers([]),
-            new CommandForm(_ => [Member], t => Posted(t, "/admin/leave") || t.RequestsTo($"{ControlEndpoints.Path}/{Member}").Any())),
+            ForMembers(new()
+            {
+                ["--force"] = Flag(t => t.SentQuery("force=true")),
+                ["--cancel"] = Flag(t => Posted(t, "/admin/leave/cancel")),
+            }),
+            new CommandForm(_ => [Member], t => Posted(t, "/admin/leave") || t.RequestsTo($"{ControlEndpoints.Path}/{Member}").Any()))
+        {
+            Exclusive = [["--force", "--cancel"]],
+        },
         ["remove"] = new(
             ForMembers(new() { ["--force"] = Flag(t => t.SentQuery("force=true")), ["--yes"] = Yes }),
             new CommandForm(_ => [Member], t => Posted(t, $"/admin/members/{Member}/remove")) { Always = ["--yes"] }),
         ["recover"] = new(ForMembers(new() { ["--yes"] = FaultFlag }), new CommandForm(_ => [], t => t.RequestsTo("/admin/ring").Any())),
-        ["rebalance"] = new(ForMembers([]), new CommandForm(_ => [], t => Posted(t, "/admin/rebalance"))),
+        ["rebalance"] = new(
+            ForMembers(new() { ["--force"] = Flag(t => t.SentQuery("force=true")) }),
+            new CommandForm(_ => [], t => Posted(t, "/admin/rebalance"))),
         ["config"] = new(ForOutput([]), new CommandForm(_ => [], t => t.Prints("address"))),
         ["config set"] = new(ForOutput([]), new CommandForm(_ => ["api-token", "new"], t => t.Settings.ApiToken == "new")),
         ["config unset"] = new(ForOutput([]), new CommandForm(_ => ["api-token"], t => t.Settings.ApiToken is null)),

@@ -100,7 +100,7 @@ public sealed class RecordingNode : IAsyncLifetime, IStartupFilter
         ("GET", "/admin/members") => Results.Json(Members()),
         ("GET", "/admin/lost-records") => Results.Json(
             new LostRecordsResponse { NodeId = MemberId, Total = 3, Unacknowledged = 1, Keys = ["orders/7"] }),
-        ("POST", "/admin/lost-records/acknowledge") => Results.Json(new ChangeResponse("OK")),
+        ("POST", "/admin/lost-records/acknowledge" or "/admin/leave/cancel") => Results.Json(new ChangeResponse("OK")),
         ("GET", "/admin/tokens") => Results.Json(
             new TokensResponse { NodeId = MemberId, Tokens = [new() { Setting = "Dynamo:ApiToken", Fingerprint = "0badc0de" }] }),
         ("GET", "/admin/ok-to-stop") => Results.Json(

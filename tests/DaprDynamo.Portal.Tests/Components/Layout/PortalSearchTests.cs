@@ -1,6 +1,7 @@
 using System.Reflection;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Layout;
+using DaprDynamo.Portal.Tests.Keys;
 using DaprDynamo.TestKit.Traces;
 using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
@@ -19,17 +20,16 @@ public sealed class PortalSearchTests : PortalTestContext
     [InlineData("stop", "Remove a dead node", "cluster?change=remove")]
     [InlineData("audit", "Audit log", "cluster?tab=audit")]
     [InlineData("rolling", "Rolling restart", "cluster/actions/restart")]
-    [InlineData("not there/yet", "not there/yet", "keys?key=not%20there%2Fyet")]
     public async Task Search_finds_pages_nodes_and_partitions(string text, string title, string href) =>
         Assert.Contains((title, href), (await FindAsync(text)).Select(found => (found.Title, found.Href)));
 
     [Theory]
     [InlineData("")]
     [InlineData("node")]
-    public async Task Search_offers_no_actions_to_viewers(string text) =>
+    public async Task Search_offers_no_membership_changes_to_viewers(string text) =>
         Assert.DoesNotContain(
             await Services.GetRequiredService<PortalSearch>().FindAsync(text, mayChange: false, CancellationToken.None),
-            found => found.Kind == "action");
+            found => found.Href.StartsWith("cluster?change=", StringComparison.Ordinal));
 
     [Fact]
     public async Task Search_offers_every_page_that_needs_no_parameter()
@@ -70,6 +70,16 @@ public sealed class PortalSearchTests : PortalTestContext
             FakeNodes.Json(new KeysResponse { Keys = [new("cart/1", 1, 5, default)], MissingPartitions = [] }));
         Assert.Contains("cart/1", (await FindAsync("cart")).Select(found => found.Title));
         Assert.Contains("GET /admin/keys?prefix=cart&after=&limit=8", Nodes.Requests);
+    }
+
+    [Theory]
+    [InlineData("a&b", "search keys?search=a%26b", "action keys?key=a%26b")]
+    [InlineData("user-1", "key keys?key=user-1", "search keys?search=user-1")]
+    [InlineData("user*2", "key keys?key=user-2", "search keys?search=user%2A2", "action keys?key=user%2A2")]
+    public async Task Search_offers_existing_keys_then_the_key_search_then_an_action(string text, params string[] expected)
+    {
+        Nodes.Respond = request => Task.FromResult(new FakeKeySet("user-1", "user-2").Respond(request));
+        Assert.Equal(expected, (await FindAsync(text)).Select(found => $"{found.Kind} {found.Href}"));
     }
 
     private Task<IReadOnlyList<SearchResult>> FindAsync(string text) =>

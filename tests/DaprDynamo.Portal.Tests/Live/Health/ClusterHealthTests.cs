@@ -14,15 +14,87 @@ public sealed class ClusterHealthTests
     private static readonly ClusterSnapshot Three = TestSnapshots.Of(3);
 
     [Fact]
-    public void Safety_is_being_checked_while_the_member_list_lags_behind_the_problems()
+    public void Member_list_that_lags_behind_the_reports_changes_no_condition_or_verdict()
     {
         var full = Three.With("node-2", member => member with { Disk = MemberDisk.Full });
 
-        var failed = (full.WithProblems() with { Members = Three.Members }).WithVerdicts();
-        var recovered = (Three.WithProblems() with { Members = full.Members }).WithVerdicts("node-2");
+        var failed = full.WithProblems() with { Members = Three.Members };
+        var recovered = Three.WithProblems() with { Members = full.Members };
 
-        Assert.All([failed, recovered], cluster => Assert.Equal(DataSafety.Checking, Evaluate(cluster)!.Safety));
-        Assert.Equal(SafetyLevel.Unsafe, Evaluate(full.WithProblems().WithVerdicts("node-2"))!.Safety.Level);
+        Assert.Equal((MemberCondition.DiskFull, SafetyLevel.Unsafe), Read(failed));
+        Assert.Equal((MemberCondition.Ready, SafetyLevel.Safe), Read(recovered));
+
+        static (MemberCondition, SafetyLevel) Read(ClusterSnapshot it) => (it.Assess().ConditionOf("node-2"), Evaluate(it)!.Safety.Level);
+    }
+
+    [Theory]
+    [InlineData(3, 0, null)]
+    [InlineData(3, 1, "Reads and writes still work")]
+    [InlineData(5, 2, "Requests fail for some keys")]
+    [InlineData(3, 2, null)]
+    public void Effect_on_applications_is_stated_unless_the_level_says_it(int count, int deadCount, string? effect) => Assert.Equal(
+        effect,
+        Evaluate(TestSnapshots.Of(count).WithDead([.. Three.Nodes.Keys.Take(deadCount)]).WithProblems())!.Effect);
+
+    [Theory]
+    [InlineData(10, 0, false, "2 of 3 nodes ready")]
+    [InlineData(600, 0, false, null)]
+    [InlineData(10, 1, false, null)]
+    [InlineData(10, 0, true, null)]
+    public void Only_a_young_and_empty_cluster_without_a_fault_is_starting(int uptimeSeconds, int keys, bool isDiskFull, string? progress)
+    {
+        var forming = Three.With("node-3", member => member with { IsReady = false })
+            .With("node-1", member => member with { Disk = isDiskFull ? MemberDisk.Full : MemberDisk.Healthy }).WithProblems();
+        var aged = Three.Nodes.Keys.Aggregate(forming, (all, nodeId) => all.With(nodeId, node => node with
+        {
+            Stats = node.Stats! with { UptimeSeconds = uptimeSeconds, Store = new(keys, 0, 0, 0) },
+        }));
+
+        var health = Evaluate(aged)!;
+
+        Assert.Equal(progress, health.StartProgress);
+        Assert.NotEqual(HealthLevel.Healthy, health.Level);
+    }
+
+    [Theory]
+    [InlineData(null, null)]
+    [InlineData(5, "0 of 5 nodes ready")]
+    public void Cluster_without_a_member_is_starting_only_if_this_process_starts_it(int? nodeCount, string? progress)
+    {
+        var cluster = ClusterSnapshot.Empty with { Error = "No node is configured.", StartingNodeCount = nodeCount };
+
+        Assert.Equal(progress, Evaluate(cluster)!.StartProgress);
+    }
+
+    [Theory]
+    [InlineData(ChangePhase.None, null)]
+    [InlineData(ChangePhase.Switched, "1 of 2 nodes ready")]
+    public void Small_cluster_is_starting_until_its_last_join_has_ended(ChangePhase phase, string? progress)
+    {
+        var cluster = TestSnapshots.Of(2).With("node-2", member => member with { Phase = phase }).WithProblems();
+        var young = cluster.Nodes.Keys.Aggregate(cluster, (all, nodeId) =>
+            all.With(nodeId, node => node with { Stats = node.Stats! with { UptimeSeconds = 1, Store = new(0, 0, 0, 0) } }));
+
+        Assert.Equal(progress, Evaluate(young)!.StartProgress);
+        Assert.Null(Evaluate(young.With("node-2", member => member with { State = MemberState.Left }))!.StartProgress);
+    }
+
+    [Fact]
+    public void Reports_of_release_0_6_0_yield_conditions_and_steps_but_no_verdict()
+    {
+        var current = TestSnapshots.Of(8).WithDead("node-2").WithProblems();
+        var old = current.ReachableNodes.Aggregate(current, (all, reachable) => all.With(reachable.Name, node => node with
+        {
+            Stats = node.Stats! with
+            {
+                Problems = [.. node.Stats.Problems!.Select(problem => problem with { Steps = null, Condition = null })],
+                Stop = null,
+            },
+        }));
+
+        Assert.Equal(current.Assess().Conditions, old.Assess().Conditions);
+        Assert.Equal(Assert.Single(current.Assess().Problems).Steps, Assert.Single(old.Assess().Problems).Steps);
+        Assert.Equal([SafetyVerdict.Unknown], old.Assess().Stops.Values.Select(stop => stop.Verdict).Distinct());
     }
 
     [Fact]
@@ -49,7 +121,7 @@ public sealed class ClusterHealthTests
     {
         var cluster = TestSnapshots.Of(50).WithProblems(facts => facts with { UnacknowledgedLostRecords = 1 });
 
-        var problem = Assert.Single(cluster.Merge().Problems);
+        var problem = Assert.Single(cluster.Assess().Problems);
 
         Assert.Equal(50, problem.NodeIds.Count);
         Assert.InRange(problem.FormatHeadline().Length + problem.Detail!.Length, 1, 400);
@@ -77,7 +149,7 @@ public sealed class ClusterHealthTests
     {
         var full = Three.Nodes.Keys.Aggregate(Three, (all, id) => all.With(id, member => member with { Disk = MemberDisk.Full }));
 
-        Assert.Equal(HealthLevel.Unavailable, Report(full.WithProblems(), "node-2", problems: null).Merge().Level);
+        Assert.Equal(HealthLevel.Unavailable, Report(full.WithProblems(), "node-2", problems: null).Assess().Level);
     }
 
     [Fact]
@@ -110,6 +182,17 @@ public sealed class ClusterHealthTests
         "Degraded: no-quorum node-3, member-down node-3", Split(Three, "node-3").Summarize());
 
     [Fact]
+    public void Survivor_is_believed_once_the_reports_of_the_frozen_nodes_are_overdue()
+    {
+        var ofSurvivor = Three.WithDead("node-2", "node-3").WithProblems().Nodes["node-1"];
+
+        var cluster = Three.WithProblems().With("node-1", (NodeSnapshot _) => ofSurvivor)
+            .With("node-2", node => node with { IsStale = true }).With("node-3", node => node with { IsStale = true });
+
+        Assert.Equal("Unavailable: no-quorum, most-members-down, member-down node-2 node-3", cluster.Summarize());
+    }
+
+    [Fact]
     public void Minority_that_still_serves_does_not_advise_a_recovery() => Assert.Equal(
         "AtRisk: too-few-copies, no-majority, member-down node-1 node-2", Split(TestSnapshots.Of(5), "node-1", "node-2").Summarize());
 
@@ -118,7 +201,8 @@ public sealed class ClusterHealthTests
     [InlineData(false)]
     public void Cluster_is_unavailable_if_no_node_serves(bool hasLists)
     {
-        var cluster = Three with { Error = "It waits.", Members = Three.Members! with { Trouble = "It waits." } };
+        var waiting = Three.Members! with { Trouble = "It waits." };
+        var cluster = Three with { Error = "It waits.", ErrorKind = ClusterErrorKind.NotServing, Members = waiting };
 
         var health = Evaluate(hasLists ? cluster.WithProblems() : cluster with { Nodes = cluster.Nodes.Clear() })!;
 
@@ -132,7 +216,7 @@ public sealed class ClusterHealthTests
             .With("node-5", node => node with { Failure = ReportFailure.TimedOut });
 
         Assert.Equal(
-            ["Not responding: node-2", "Paused or cut off: node-5"],
+            ["Not responding: node-2", "Not responding (paused or cut off): node-5"],
             Evaluate(cluster.WithProblems())!.Reasons.Select(reason => reason.Text));
     }
 

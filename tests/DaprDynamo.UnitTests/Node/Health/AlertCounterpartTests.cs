@@ -18,13 +18,14 @@ public sealed partial class AlertCounterpartTests
 
     private static readonly Dictionary<string, (string Kind, ClusterSnapshot State)> Counterparts = new(StringComparer.Ordinal)
     {
-        ["DynamoAllNodesDown"] = (ClusterStatus.UnreachableKind, Cluster.WithDead("node-1", "node-2", "node-3")),
+        ["DynamoAllNodesDown"] = (ClusterAssessment.UnreachableKind, Cluster.WithDead("node-1", "node-2", "node-3")),
         ["DynamoNodeNotReady"] = (ClusterProblemKinds.NotReady, OfMember(member => member with { IsReady = false })),
         ["DynamoRequestsFail"] = (ClusterProblemKinds.RequestsFailing, OfMinutes(new(1000, Failures: 11))),
         ["DynamoMemberDown"] = (ClusterProblemKinds.MemberDown, OfMember(member => member with { Health = MemberHealth.Suspect })),
         ["DynamoRemovedMemberRunning"] = (
             ClusterProblemKinds.RemovedMemberRunning,
             OfMember(member => member with { IsRemoved = true, State = MemberState.Left, Warning = "It runs." })),
+        ["DynamoDuplicateProcess"] = (ClusterProblemKinds.DuplicateProcess, OfNode(facts => facts with { Duplicate = new("a", "b") })),
         ["DynamoZoneLossNotSurvived"] = (ClusterProblemKinds.ZoneLossNotSurvived, OfNode(facts => facts with
         {
             Members = facts.Members with
@@ -52,6 +53,15 @@ public sealed partial class AlertCounterpartTests
             {
                 BackupAge = TimeSpan.FromHours(26.1),
                 MaxBackupAge = TimeSpan.FromHours(new NodeOptions().MaxBackupAgeHours),
+            })),
+        ["DynamoCertificateExpiring"] = (
+            ClusterProblemKinds.CertificateExpiring,
+            OfNode(facts => facts with { Tls = TlsRulesTests.WithCertificate("Dynamo:PeerAuthority", lifetimeDays: 365, daysLeft: 29) })),
+        ["DynamoTlsBroken"] = (
+            ClusterProblemKinds.TlsHandshakeFailed,
+            OfNode(facts => facts with
+            {
+                Tls = TlsFacts.None with { HandshakeFailures = new Dictionary<string, string> { ["node-1"] = "Untrusted." } },
             })),
         ["DynamoLogEventsDropped"] = (ClusterProblemKinds.LogEventsDropped, OfMinutes(new(DroppedLogEvents: 1))),
     };

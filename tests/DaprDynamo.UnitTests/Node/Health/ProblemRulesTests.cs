@@ -2,6 +2,7 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Node.Health;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Live.Health;
 using DaprDynamo.TestKit.Snapshots;
 using Xunit;
 
@@ -42,7 +43,7 @@ public sealed class ProblemRulesTests
     {
         var cluster = Five.WithProblems("node-2", facts => facts with { Violations = new(2, "A ballot fell.", DateTimeOffset.UnixEpoch) });
 
-        var problem = Assert.Single(cluster.Merge().Problems);
+        var problem = Assert.Single(cluster.Assess().Problems);
         Assert.Equal((ClusterProblemKinds.InvariantViolated, ProblemSeverity.Critical), (problem.Kind, problem.Severity));
         Assert.EndsWith("A ballot fell.", problem.Detail, StringComparison.Ordinal);
     }
@@ -62,7 +63,7 @@ public sealed class ProblemRulesTests
         var cluster = Five.With("node-2", member => member with { State = state, Phase = phase, IsRemoved = isRemoved, IsReady = false })
             .WithProblems();
 
-        Assert.Equal(("Degraded: ring-change node-2", title), (cluster.Summarize(), cluster.Merge().Problems[0].Title));
+        Assert.Equal(("Degraded: ring-change node-2", title), (cluster.Summarize(), cluster.Assess().Problems[0].Title));
     }
 
     [Theory]
@@ -87,7 +88,7 @@ public sealed class ProblemRulesTests
         var cluster = OneOfFiveDown.WithDead("node-3").WithProblems();
 
         Assert.Equal("AtRisk: too-few-copies, no-majority, member-down node-2 node-3", cluster.Summarize());
-        Assert.All(cluster.Merge().Problems.Take(2), problem => Assert.StartsWith("8 of 20", problem.Detail, StringComparison.Ordinal));
+        Assert.All(cluster.Assess().Problems.Take(2), problem => Assert.StartsWith("8 of 20", problem.Detail, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -128,26 +129,35 @@ public sealed class ProblemRulesTests
 
         Assert.Equal("Unavailable: no-quorum, most-members-down, member-down node-2 node-3", cluster.Summarize());
         Assert.Contains(
-            "'daprdynamo recover --address http://10.0.0.1:5081'", cluster.Merge().Problems[1].Remedy, StringComparison.Ordinal);
+            "'daprdynamo recover --address http://10.0.0.1:5081'", cluster.Assess().Problems[1].Remedy, StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData(4, "10 of 20 partitions", "daprdynamo recover")]
+    [InlineData(5, "8 of 20 partitions", "daprdynamo remove")]
+    public void Advice_to_give_up_two_members_counts_the_partitions_at_risk(int count, string share, string command)
+    {
+        var problems = TestSnapshots.Of(count, 20).WithDead("node-2", "node-3").WithProblems().Assess().Problems;
+
+        var advice = Assert.Single(problems, problem => problem.Remedy.Contains("'daprdynamo re", StringComparison.Ordinal));
+        Assert.Matches($"{share}.*{command}", advice.Remedy);
+    }
+
+    [Theory]
+    [InlineData(890, "Healthy")]
+    [InlineData(891, "Degraded: disk-nearly-full node-2")]
+    public void Disk_is_nearly_full_as_soon_as_df_shows_90_percent(int used, string expected) => Assert.Equal(
+        expected,
+        Five.WithProblems(
+            "node-2", facts => facts with { Diagnostics = facts.Diagnostics with { Disk = new(new(used, 1000), null, null) } })
+            .Summarize());
 
     [Fact]
     public void Remedy_has_a_command_for_each_dead_node()
     {
-        var down = OneOfFiveDown.WithDead("node-3").WithProblems().Merge().Problems[^1];
+        var down = OneOfFiveDown.WithDead("node-3").WithProblems().Assess().Problems[^1];
 
         Assert.Equal(["daprdynamo remove node-2", "daprdynamo remove node-3"], down.Remedy.Split('\'').Where((_, index) => index % 2 == 1));
-    }
-
-    [Fact]
-    public void Command_from_a_node_of_the_previous_release_names_the_dead_node()
-    {
-        var report = OneOfFiveDown.WithProblems().Nodes["node-1"].Stats!.Problems!.Single(problem => problem.NodeId == "node-2");
-        var peer = NodeProblems.Of("node-1", [report with { Remedy = "Run 'daprdynamo remove NODE'." }]);
-
-        var status = ClusterStatus.Of([peer, NodeProblems.Down("node-2")], members: null, ring: null);
-
-        Assert.Equal("Run 'daprdynamo remove node-2'.", Assert.Single(status.Problems).Remedy);
     }
 
     [Fact]
@@ -161,7 +171,7 @@ public sealed class ProblemRulesTests
 
     [Fact]
     public void Removal_is_not_advised_without_the_majority_that_it_needs() => Assert.All(
-        Three.WithDead("node-2", "node-3").WithProblems().Merge().Problems,
+        Three.WithDead("node-2", "node-3").WithProblems().Assess().Problems,
         problem => Assert.DoesNotContain("daprdynamo remove", problem.Remedy, StringComparison.Ordinal));
 
     [Theory]
@@ -172,7 +182,7 @@ public sealed class ProblemRulesTests
         var view = Three.WithDead("node-2", "node-3").Members!;
 
         var status = Three.With("node-1", member => member with { IsReady = seemsReady })
-            .WithProblems("node-1", facts => facts with { Members = view, Minutes = [new(10, 10, 0)] }).Merge();
+            .WithProblems("node-1", facts => facts with { Members = view, Minutes = [new(10, 10, 0)] }).Assess();
 
         Assert.Equal(HealthLevel.Degraded, status.Level);
         Assert.All(status.Problems, problem => Assert.DoesNotContain("node-", problem.FormatHeadline(), StringComparison.Ordinal));
@@ -193,7 +203,7 @@ public sealed class ProblemRulesTests
         var cluster = Three.WithDead("node-2").With("node-3", member => member with { Disk = MemberDisk.Full }).WithProblems();
 
         Assert.Equal("Unavailable: no-quorum, member-down node-2, disk-full node-3", cluster.Summarize());
-        Assert.Equal("Writes fail for lack of space", cluster.Merge().Problems[0].Title);
+        Assert.Equal("Writes fail for lack of space", cluster.Assess().Problems[0].Title);
     }
 
     [Fact]
@@ -279,6 +289,6 @@ public sealed class ProblemRulesTests
 
     private static void AssertNoMajority(int partitionCount, ClusterSnapshot cluster) => Assert.StartsWith(
         $"{partitionCount} of",
-        cluster.Merge().Problems.Single(problem => problem.Kind == ClusterProblemKinds.NoMajority).Detail,
+        cluster.Assess().Problems.Single(problem => problem.Kind == ClusterProblemKinds.NoMajority).Detail,
         StringComparison.Ordinal);
 }

@@ -1,5 +1,6 @@
 using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
+using DaprDynamo.Portal.Live.Health;
 using DaprDynamo.TestKit.Snapshots;
 using Xunit;
 using static DaprDynamo.TestKit.Snapshots.TestDiagnostics;
@@ -47,7 +48,7 @@ public sealed class ResourceRulesTests
         var reports = Healthy(5).WithLinks("node-2", 80, onlyPeerId: "node-4");
 
         AssertCauses("node-2 Slow link, node-4 Slow link", reports);
-        var status = TestProblems.Of(reports).Merge();
+        var status = TestProblems.Of(reports).Assess();
         Assert.Equal(HealthLevel.Healthy, status.Level);
         Assert.Contains("node-4 takes 80 ms", Assert.Single(status.Problems).Detail, StringComparison.Ordinal);
     }
@@ -90,7 +91,7 @@ public sealed class ResourceRulesTests
     }
 
     [Theory]
-    [InlineData(ReportFailure.TimedOut, 700.0, "node-2 Paused or cut off")]
+    [InlineData(ReportFailure.TimedOut, 700.0, "node-2 Not responding (paused or cut off)")]
     [InlineData(ReportFailure.Failed, null, "node-2 Not responding")]
     public void Node_without_a_report_causes_no_slow_link_at_its_peers(ReportFailure failure, double? roundTripMs, string causes) =>
         AssertCauses(causes, Healthy(3).WithLinks("node-2", roundTripMs).WithFailure("node-2", failure));
@@ -98,6 +99,17 @@ public sealed class ResourceRulesTests
     [Fact]
     public void Sidecar_outage_is_not_mistaken_for_a_slow_link() => AssertCauses(
         "node-2 Sidecar unavailable", Healthy(3).WithLinks("node-2", 700).With("node-2", node => node with { Sidecar = new("Down.") }));
+
+    [Theory]
+    [InlineData("err: no healthy services found with AppID 'node-1'", true)]
+    [InlineData("err: failed to query healthy consul services: connection refused", true)]
+    [InlineData("Connection refused", false)]
+    public void Unreachable_cluster_names_Consul_if_the_error_of_Dapr_comes_from_it(string error, bool namesConsul)
+    {
+        var problem = Assert.Single(ClusterAssessment.Of([], members: null, ring: null, error).Problems);
+
+        Assert.All([problem.Title, problem.Remedy], text => Assert.Equal(namesConsul, text.Contains("Consul", StringComparison.Ordinal)));
+    }
 
     [Fact]
     public void Nearly_exhausted_resources_are_named() => AssertCauses(

@@ -14,7 +14,7 @@ public class ClusterEventMonitorTests
     {
         // The node is never started, so every attempt to read its members throws.
         await using var running = new RunningNode(
-            new NodeOptions(), null!, null!, null!, null!, null!, null!, null!, TimeProvider.System, NullLoggerFactory.Instance);
+            new NodeOptions(), null!, null!, null!, null!, null!, null!, null!, null!, TimeProvider.System, NullLoggerFactory.Instance);
         var log = new FakeLogger<ClusterEventMonitor>();
         using var watch = new ClusterEventMonitor(running, new EventViews(10), TimeProvider.System, new(TimeProvider.System, log));
 

@@ -123,11 +123,4 @@ public class ConsulRegistrationTests
             return new HttpResponseMessage();
         }
     }
-
-    /// <summary>A clock whose timers all fire after one millisecond, regardless of their due time.</summary>
-    private sealed class FastForwardTime : TimeProvider
-    {
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            base.CreateTimer(callback, state, TimeSpan.FromMilliseconds(1), period);
-    }
 }

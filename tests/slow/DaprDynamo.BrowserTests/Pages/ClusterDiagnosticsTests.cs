@@ -52,7 +52,7 @@ public sealed class ClusterDiagnosticsTests(PortalFixture shared)
         await RepeatUntilCausesAsync(tab, () => WriteAsync(cluster), None, None, "Slow disk", "Slow link");
 
         paused.Freeze();
-        await RepeatUntilCausesAsync(tab, () => Task.CompletedTask, None, "Paused or cut off", "Slow disk", "Slow link");
+        await RepeatUntilCausesAsync(tab, () => Task.CompletedTask, None, "Not responding (paused or cut off)", "Slow disk", "Slow link");
         paused.Thaw();
 
         // Keep the node paused most of the time, until the raw figures also make its links look slow.

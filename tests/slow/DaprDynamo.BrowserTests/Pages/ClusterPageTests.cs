@@ -74,7 +74,7 @@ public sealed class ClusterPageTests(PortalFixture shared)
         var row = tab.Page.Locator("tr.node", new() { HasText = "node-3" });
 
         await cluster.Node("node-3").KillAsync();
-        await Assertions.Expect(row).ToContainTextAsync("unreachable");
+        await Assertions.Expect(row).ToContainTextAsync("not responding");
         await Assertions.Expect(HealthChip(tab)).Not.ToContainTextAsync("Healthy");
         foreach (var key in Enumerable.Range(1, 5))
         {
@@ -88,7 +88,7 @@ public sealed class ClusterPageTests(PortalFixture shared)
         await Assertions.Expect(row).ToContainTextAsync("0 / 0");
 
         await cluster.Node("node-3").KillAsync();
-        await Assertions.Expect(row).ToContainTextAsync("unreachable");
+        await Assertions.Expect(row).ToContainTextAsync("not responding");
         await tab.GoToAsync("/cluster?change=replace&node=node-3");
         await tab.Page.GetByRole(AriaRole.Button, new() { Name = "Preview" }).ClickAsync();
         var confirm = tab.Page.GetByRole(AriaRole.Button, new() { Name = "Show the command" });

@@ -94,7 +94,7 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
         await portal.Cluster.Node("node-3").KillAsync();
         try
         {
-            await Assertions.Expect(node.Locator(".state")).ToHaveTextAsync(UnreachableOrSuspect());
+            await Assertions.Expect(node.Locator(".state")).ToHaveTextAsync("not responding");
             await Assertions.Expect(safety).ToContainTextAsync("Do not stop any node: 256 partitions would have one copy");
             await tab.Page.Locator("[data-node=node-1]").FocusAsync();
             await Assertions.Expect(tab.Page.Locator(".readout")).ToContainTextAsync("256 partitions would have one copy");
@@ -189,7 +189,7 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
         await Assertions.Expect(node).ToHaveAttributeAsync("data-tone", "Good");
 
         await ClickAsync("Stop a node");
-        await Assertions.Expect(node.Locator(".state")).ToHaveTextAsync(UnreachableOrSuspect());
+        await Assertions.Expect(node.Locator(".state")).ToHaveTextAsync("not responding");
         await VisitAllAsync(other);
         await ClickAsync("Restart node-4");
         await VisitAllAsync(other);
@@ -225,9 +225,6 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
                 .ToBeVisibleAsync();
         }
     }
-
-    [GeneratedRegex("unreachable|suspect")]
-    private static partial Regex UnreachableOrSuspect();
 
     [GeneratedRegex("^cart ")]
     private static partial Regex CartTitle();

@@ -28,7 +28,7 @@ public sealed class TracesPageTests(PortalFixture portal)
 
         var box = (await row.BoundingBoxAsync())!;
         await row.ClickAsync(new() { Position = new() { X = box.Width - 8, Y = 8 } });
-        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Table, new() { Name = "response was sent" })).ToContainTextAsync("write to");
+        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Table, new() { Name = "response was ready" })).ToContainTextAsync("write to");
         await Assertions.Expect(tab.Page).ToHaveTitleAsync(new Regex(key));
         await Assertions.Expect(tab.Page.Locator(".pane h2")).ToBeFocusedAsync();
         await tab.Page.Keyboard.PressAsync("Escape");

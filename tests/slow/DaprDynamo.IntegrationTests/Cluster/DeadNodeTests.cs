@@ -92,9 +92,6 @@ public sealed class DeadNodeTests(FiveNodes nodes, ITestOutputHelper output) : C
     {
         Assert.Equal(needed, response.Json.GetProperty("needed").GetInt32());
         Assert.Equal(3, response.Json.GetProperty("replicas").GetInt32());
-
-        // Accept 0 or 1 responses: the request fails as soon as the dead replicas make the quorum impossible, perhaps before the running
-        // replica responds.
-        Assert.InRange(response.Json.GetProperty("answered").GetInt32(), 0, 1);
+        Assert.Equal(1, response.Json.GetProperty("answered").GetInt32());
     }
 }

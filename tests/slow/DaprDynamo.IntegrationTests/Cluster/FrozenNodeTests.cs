@@ -40,7 +40,7 @@ public sealed class FrozenNodeTests(FrozenNodeTests.HedgingNodes nodes, ITestOut
                 var primaries = await Nodes.PrimariesAsync(key);
                 var replica = Nodes.ApiOf(others.First(node => primaries.Contains(node.Id)));
                 var first = await replica.PutAsync(key, "1", clocks[number]);
-                var wasForwarded = $"{first}".Contains("0 of 3 replicas", StringComparison.Ordinal);
+                var wasForwarded = $"{first}".Contains("\"answered\":0", StringComparison.Ordinal);
                 return (wasForwarded ? await replica.PutAsync(key, "1", clocks[number]) : first).ShouldBeJson(200);
             });
         }

@@ -18,8 +18,6 @@ internal sealed class PatchLoad(DaprDynamoClient client, string prefix)
     /// <summary>Awaited before each client's next requests.</summary>
     internal Func<Task> ThrottleAsync { get; init; } = static () => Task.CompletedTask;
 
-    internal int AppliedCount => _numbers.Count + _transferCount;
-
     /// <summary>Runs the load until the action has completed and both kinds of patch have succeeded, and then checks the keys.</summary>
     internal async Task RunDuringAsync(Func<Task> action)
     {

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Json;
 using DaprDynamo.HostTests.PublicApi;
 using DaprDynamo.IntegrationTests.PublicApi;
 using DaprDynamo.TestKit.Processes;
@@ -68,6 +69,50 @@ public sealed class SidecarFailureTests(ITestOutputHelper output)
             output.WriteLine(cluster.Output(linesOfEach: 30));
         }
     }
+
+    [Fact]
+    public async Task Node_rejects_requests_without_its_sidecar_and_restores_a_lost_registration()
+    {
+        Needs.Consul();
+        await using var cluster = await NodeCluster.StartAsync(new NodeClusterOptions { ThroughDapr = true, UsesProductTimeouts = true });
+        var rebooted = cluster.Nodes[2];
+
+        await rebooted.Sidecar!.KillAsync();
+        await WaitForWriteAsync(cluster, rebooted.Address, HttpStatusCode.ServiceUnavailable);
+        await AssertStatusAsync("/v1/key", HttpStatusCode.ServiceUnavailable);
+        await AssertStatusAsync("/v1?prefix=key", HttpStatusCode.ServiceUnavailable);
+        await AssertStatusAsync("/v1/key?quorum=1", HttpStatusCode.NotFound);
+
+        // One sidecar starts before the agent, and its node knows it only from the data directory. The agent forgets the other two.
+        await rebooted.KillAsync();
+        await cluster.Sidecars!.Consul.KillAsync();
+        rebooted.Sidecar.Start();
+        await Poll.UntilAsync(
+            () => rebooted.Sidecar.Output(200).Contains("refused", StringComparison.Ordinal), () => rebooted.Sidecar.Output(30));
+        await using var consul = cluster.Sidecars.Consul.CreateEmptyReplacement();
+        await consul.StartAsync();
+        await rebooted.RestartAsync();
+
+        foreach (var node in cluster.Nodes)
+        {
+            var byAppId = new Uri(cluster.Nodes[0].Sidecar!.HttpAddress, $"/v1.0/invoke/{node.Sidecar!.AppId}/method/");
+            await WaitForWriteAsync(cluster, byAppId, HttpStatusCode.Created);
+        }
+
+        async Task AssertStatusAsync(string path, HttpStatusCode expected)
+        {
+            using var response = await cluster.Http.GetAsync(new Uri(rebooted.Address, path));
+            Assert.Equal(expected, response.StatusCode);
+        }
+    }
+
+    private static Task WaitForWriteAsync(NodeCluster cluster, Uri address, HttpStatusCode expected) => Poll.UntilAsync(
+        async () =>
+        {
+            using var response = await cluster.Http.PostAsJsonAsync(new Uri(address, $"v1/{Guid.NewGuid():N}"), new { value = 1 });
+            return response.StatusCode == expected;
+        },
+        () => $"No write to {address} got {expected}.\n{cluster.Output(linesOfEach: 30)}");
 
     /// <summary>
     /// Asserts that no node has logged a connection that bypassed its sidecar, then checks that such a connection would be logged.

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.HostTests.Node;
 using DaprDynamo.HostTests.ServiceDefaults;
 using DaprDynamo.Node.Telemetry;
 using DaprDynamo.TestKit.Documentation;
@@ -12,7 +13,7 @@ using Xunit;
 namespace DaprDynamo.IntegrationTests.Dapr;
 
 /// <summary>Checks the Grafana dashboard and the Prometheus alerts against the metrics that a real node exports.</summary>
-public sealed partial class ObservabilityFilesTests : IAsyncLifetime
+public sealed partial class ObservabilityFilesTests : IAsyncLifetime, IDisposable
 {
     private static readonly string Folder = Path.Combine(Programs.RepositoryRoot, "dapr", "observability");
     private static readonly string Alerts = Path.Combine(Folder, "prometheus-alerts.yaml");
@@ -21,12 +22,17 @@ public sealed partial class ObservabilityFilesTests : IAsyncLifetime
     // other tests' nodes, which every host in the process also exports.
     private const int ObservedNode = 77;
 
+    private readonly TempFolder _certificates = new();
     private TestCluster? _cluster;
 
     public async Task InitializeAsync()
     {
         _cluster = await TestCluster.StartAsync(1);
-        await _cluster.JoinAsync(ObservedNode, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" });
+        await _cluster.JoinAsync(ObservedNode, new Dictionary<string, string?>
+        {
+            ["Dynamo:Storage"] = "Sqlite",
+            ["Dynamo:PeerAuthority"] = new TestCertificateAuthority("cluster", _certificates).File,
+        });
         await _cluster[ObservedNode].Host.Services.GetRequiredService<StoreMetrics>().SampleAsync();
         using var created = await _cluster[ObservedNode].Http.PostAsync(
             "/v1/key", new StringContent("""{"value":1}""", null, "application/json"));
@@ -38,6 +44,8 @@ public sealed partial class ObservabilityFilesTests : IAsyncLifetime
     }
 
     public async Task DisposeAsync() => await _cluster!.DisposeAsync();
+
+    public void Dispose() => _certificates.Dispose();
 
     [Fact]
     public async Task Dashboard_and_alerts_use_existing_metrics()
@@ -176,7 +184,7 @@ public sealed partial class ObservabilityFilesTests : IAsyncLifetime
         var series = (await ReadSamplesAsync()).Select(sample => Series(sample, sample.Name switch
         {
             "dynamo_members_suspect" or "dynamo_disk_faulty" or "dynamo_records_lost_unacknowledged" => "1+0x160",
-            "dynamo_members_returned" => "1+0x160",
+            "dynamo_members_returned" or "dynamo_certificates_expiring" or "dynamo_problem_severity" => "1+0x160",
             "dynamo_hints_pending" or "dynamo_tombstones_overdue" => "20000+10x160",
             "dynamo_log_events_dropped_total" => "0+1x160",
 

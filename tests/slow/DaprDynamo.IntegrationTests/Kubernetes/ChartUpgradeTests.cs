@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using DaprDynamo.TestKit.Documentation;
 using DaprDynamo.TestKit.Processes;
 using Xunit;
 
@@ -81,7 +82,7 @@ public sealed class ChartUpgradeTests
         string[] added =
         [
             "enabled", "serviceAccount", "nodes.image", "nodes.podLabels", "nodes.skipUpgradeCheckForRevision", "portal.image",
-            "portal.podLabels",
+            "portal.podLabels", "nodes.confirmScaleDownTo",
         ];
 
         var current = await RenderedChart.RenderAsync("dapr.enabled=true");
@@ -104,10 +105,94 @@ public sealed class ChartUpgradeTests
     }
 
     [Theory]
+    [InlineData("RRRR", "nodes.count=3", 3)]
+    [InlineData("RRRUR", "nodes.count=3", 3)]
+    [InlineData("RRRU", "nodes.count=3", 3)]
+    [InlineData("RRR-", "nodes.count=3", 3)]
+    [InlineData("UUUU", "nodes.count=3", 3)]
+    [InlineData("RRRU", "nodes.count=3,nodes.transport=Dapr", 3)]
+    [InlineData("RRRR", "nodes.count=3,nodes.skipUpgradeCheckForRevision=1", 3)]
+    [InlineData("RRRR", "nodes.count=3,nodes.confirmScaleDownTo=4", 3)]
+    [InlineData("RRR", "nodes.count=4,nodes.confirmScaleDownTo=3", 0)]
+    public async Task Count_changes_only_with_a_matching_confirmation(string pods, string values, int confirmation)
+    {
+        var advice = $"nodes.confirmScaleDownTo={confirmation}";
+
+        var refused = await UpgradeAsync(pods, values);
+        Assert.NotEqual(0, refused.ExitCode);
+        Assert.Contains(advice, refused.Output, StringComparison.Ordinal);
+
+        var confirmed = await UpgradeAsync(pods, $"{values},{advice}");
+        Assert.True(confirmed.ExitCode == 0, confirmed.Output);
+    }
+
+    [Theory]
+    [InlineData("RRRR", "Direct")]
+    [InlineData("RRRU", "Direct")]
+    [InlineData("RRRR", "Dapr")]
+    public async Task Older_installation_drops_one_node_unconfirmed_until_it_opts_in(string pods, string transport)
+    {
+        var older = JsonNode.Parse("""{ "apiVersion": "v1", "kind": "Service", "metadata": {} }""")!;
+        var upgraded = await RenderServiceAsync("nodes.count=4");
+        var optedIn = await RenderServiceAsync("nodes.count=4,nodes.confirmScaleDownTo=4");
+
+        Assert.True(await MayScaleAsync(3, upgraded));
+        Assert.False(await MayScaleAsync(2, upgraded));
+        Assert.False(await MayScaleAsync(3, optedIn));
+
+        async Task<bool> MayScaleAsync(int count, JsonNode service) =>
+            (await UpgradeAsync(pods, $"nodes.transport={transport},nodes.count={count}", service)).ExitCode == 0;
+
+        async Task<JsonNode> RenderServiceAsync(string values)
+        {
+            await using var api = await KubernetesApi.StartAsync(pods, service: older);
+            using var folder = new TempFolder();
+            var options = await KubernetesApi.CreateUpgradeOptionsAsync(api, folder);
+            return (await RenderedChart.RenderWithOptionsAsync([.. options, "--set", values])).One("Service", $"{Name}-nodes");
+        }
+    }
+
+    [Fact]
+    public async Task Values_of_the_README_add_the_CA_then_certificates_and_then_require_TLS()
+    {
+        using var folder = new TempFolder();
+        List<string> options = ["--kube-version", "1.35"];
+        var rounds = new List<string>();
+        string[] settings = ["Dynamo__PeerAuthority", "Kestrel__Endpoints__Peer__Certificate__Path", "Dynamo__PeerTlsOnly"];
+        var blocks = MarkdownPage.At("dapr/kubernetes/README.md").Blocks;
+        foreach (var (index, block) in blocks.Where(block => block.Code.Contains("Peer", StringComparison.Ordinal)).Index())
+        {
+            options.AddRange("--values", Path.Combine(folder.Path, $"{index}.yaml"));
+            await File.WriteAllTextAsync(options[^1], block.Code);
+            var chart = await RenderedChart.RenderWithOptionsAsync([.. options]);
+            var pod = new Pod(chart, chart.One("StatefulSet", Name), $"{Name}-0");
+            rounds.Add(string.Concat(settings.Select(setting => pod.Environment.ContainsKey(setting) ? '+' : '-')));
+        }
+
+        Assert.Equal(["+--", "++-", "+++"], rounds);
+    }
+
+    [Fact]
+    public async Task Values_of_the_README_for_Argo_CD_render_no_secret_and_never_differ()
+    {
+        using var folder = new TempFolder();
+        var values = Path.Combine(folder.Path, "values.yaml");
+        var example = MarkdownPage.At("dapr/kubernetes/README.md").Blocks
+            .Single(block => block.Code.Contains("existingSecret:", StringComparison.Ordinal));
+        await File.WriteAllTextAsync(values, example.Code);
+        string[] render = ["template", RenderedChart.Release, RenderedChart.Folder, "--kube-version", "1.35", "--values", values];
+
+        var (_, first) = await RenderedChart.HelmAsync(render);
+
+        Assert.Equal((0, first), await RenderedChart.HelmAsync(render));
+        Assert.DoesNotContain("kind: Secret", first, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("RRR", "nodes.transport=Dapr")]
     [InlineData("RRR", "nodes.count=5")]
     [InlineData("RRU", "image.tag=corrects-a-failed-rollout")]
     [InlineData("UUU", "image.tag=corrects-a-failed-installation")]
-    [InlineData("RRRU", "nodes.count=3")]
     [InlineData("URR", "nodes.skipUpgradeCheckForRevision=1")]
     public async Task Upgrade_proceeds_if_it_is_safe_or_forced(string pods, string value)
     {
@@ -129,9 +214,9 @@ public sealed class ChartUpgradeTests
         Assert.Contains("add --set nodes.skipUpgradeCheckForRevision=1.", output, StringComparison.Ordinal);
     }
 
-    private static async Task<(int ExitCode, string Output)> UpgradeAsync(string pods, string value)
+    private static async Task<(int ExitCode, string Output)> UpgradeAsync(string pods, string value, JsonNode? service = null)
     {
-        await using var api = await KubernetesApi.StartAsync(pods);
+        await using var api = await KubernetesApi.StartAsync(pods, service: service);
         using var folder = new TempFolder();
         var options = await KubernetesApi.CreateUpgradeOptionsAsync(api, folder);
         return await RenderedChart.HelmAsync(

@@ -7,13 +7,14 @@ using Microsoft.Extensions.Logging;
 
 namespace DaprDynamo.IntegrationTests.Kubernetes;
 
-/// <summary>A fake Kubernetes API server with what Helm's <c>lookup</c> needs: discovery, the nodes' pods and the tokens' secret.</summary>
+/// <summary>A fake Kubernetes API server with what Helm's <c>lookup</c> needs: discovery, the nodes and the tokens' secret.</summary>
 internal static class KubernetesApi
 {
     /// <summary>Starts the server on a free port.</summary>
     /// <param name="pods">One letter for each ordinal: <c>R</c> ready, <c>U</c> unready, <c>T</c> terminating, <c>-</c> missing.</param>
     /// <param name="secret">The tokens' secret; null if it does not exist.</param>
-    internal static async Task<WebApplication> StartAsync(string pods, JsonNode? secret = null)
+    /// <param name="service">The headless service; null if it does not exist.</param>
+    internal static async Task<WebApplication> StartAsync(string pods, JsonNode? secret = null, JsonNode? service = null)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
@@ -21,7 +22,9 @@ internal static class KubernetesApi
         var server = builder.Build();
         server.MapGet("/version", () => new { major = "1", minor = "35", gitVersion = "v1.35.0" });
         server.MapGet("/api", () => new { kind = "APIVersions", versions = (string[])["v1"] });
-        server.MapGet("/apis", () => new { kind = "APIGroupList", groups = new[] { Group("apps"), Group("policy") } });
+        object[] groups = [Group("apps"), Group("policy"), Group("dapr.io", "v1alpha1")];
+        server.MapGet("/apis", () => new { kind = "APIGroupList", groups });
+        server.MapGet("/apis/dapr.io/v1alpha1", () => Resources("dapr.io/v1alpha1", "HTTPEndpoint", "Resiliency"));
         server.MapGet("/api/v1", () => Resources("v1", "Pod", "Secret", "Service"));
         server.MapGet("/apis/apps/v1", () => Resources("apps/v1", "StatefulSet", "Deployment"));
         server.MapGet("/apis/policy/v1", () => Resources("policy/v1", "PodDisruptionBudget"));
@@ -31,6 +34,12 @@ internal static class KubernetesApi
         server.MapGet(
             $"/api/v1/namespaces/{RenderedChart.Namespace}/secrets/{RenderedChart.Release}-daprdynamo-tokens",
             () => secret is null ? Results.NotFound() : Results.Json(secret));
+        server.MapGet(
+            $"/api/v1/namespaces/{RenderedChart.Namespace}/services/{RenderedChart.Release}-daprdynamo-nodes",
+            () => service is null ? Results.NotFound() : Results.Json(service));
+        var sets = $"/apis/apps/v1/namespaces/{RenderedChart.Namespace}/statefulsets/{RenderedChart.Release}-daprdynamo";
+        server.MapGet(sets, () => SetOf(pods.Length));
+        server.MapGet($"{sets}-{{ordinal:int}}", (int ordinal) => ordinal < pods.Length ? Results.Json(SetOf(1)) : Results.NotFound());
         await server.StartAsync();
         return server;
     }
@@ -48,7 +57,8 @@ internal static class KubernetesApi
         return ["--is-upgrade", "--dry-run=server", "--disable-openapi-validation", "--kubeconfig", kubeconfig];
     }
 
-    private static object Group(string name) => new { name, versions = new[] { new { groupVersion = $"{name}/v1", version = "v1" } } };
+    private static object Group(string name, string version = "v1") =>
+        new { name, versions = new[] { new { groupVersion = $"{name}/{version}", version } } };
 
     private static object Resources(string groupVersion, params string[] kinds) => new
     {
@@ -56,6 +66,8 @@ internal static class KubernetesApi
         groupVersion,
         resources = kinds.Select(kind => new { name = $"{kind.ToLowerInvariant()}s", kind, namespaced = true }),
     };
+
+    private static object SetOf(int replicas) => new { apiVersion = "apps/v1", kind = "StatefulSet", spec = new { replicas } };
 
     private static object PodIn(char state) => new
     {

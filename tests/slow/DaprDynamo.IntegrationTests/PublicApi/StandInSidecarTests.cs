@@ -88,7 +88,7 @@ public sealed class StandInSidecarTests(SidecarApi api)
                 Assert.Equal(node.PeerPort, entry.GetProperty("Service").GetProperty("Port").GetInt32());
                 var checks = entry.GetProperty("Checks").EnumerateArray()
                     .ToDictionary(check => check.GetProperty("CheckID").GetString()!, check => check.GetProperty("Status").GetString());
-                return checks[$"sidecar:{node.Id}"] == "passing" && checks[$"node:{node.Id}"] == "passing";
+                return checks[$"sidecar:{node.Id}:127.0.0.1"] == "passing" && checks[$"node:{node.Id}:127.0.0.1"] == "passing";
             },
             () => seen);
     }

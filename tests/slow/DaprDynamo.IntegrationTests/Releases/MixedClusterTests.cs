@@ -55,6 +55,11 @@ public sealed class MixedClusterTests
                 {
                     Assert.Equal("opened True, again False, 7 and 3", await program.RunAsync("Transact", node.Address));
                 }
+
+                if (Release.Since("0.6.0").Contains(Release.Of(version)))
+                {
+                    Assert.Equal("1 2 3, above-max at 1", await program.RunAsync("IncrementAndPatch", node.Address));
+                }
             }
         }
     }

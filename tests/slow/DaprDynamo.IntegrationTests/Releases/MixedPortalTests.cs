@@ -27,6 +27,7 @@ public sealed class MixedPortalTests
     [InlineData("0.3.0", RequestStatus.ConditionFailed)]
     [InlineData("0.4.0", RequestStatus.ConditionFailed)]
     [InlineData("0.5.0", RequestStatus.ConditionFailed)]
+    [InlineData("0.6.0", RequestStatus.ConditionFailed)]
     public async Task Released_portal_shows_request_traces_of_current_nodes(string version, RequestStatus expected)
     {
         var portal = await ReleasedBuilds.PortalAsync(Release.Of(version));

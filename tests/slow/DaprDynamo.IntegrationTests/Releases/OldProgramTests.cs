@@ -121,6 +121,11 @@ public sealed class OldProgramTests(OldProgramTests.ThreeNodes nodes) : IClassFi
     public async Task Old_program_can_read_problems_and_the_upgrade(string version, ClientBuild client) =>
         Assert.Equal("3 lists, can go back False", await new OldProgram(version, client).RunAsync("ReadProblemsAndUpgrade", Node));
 
+    [Theory]
+    [MemberData(nameof(ProgramsSince), "0.6.0")]
+    public async Task Old_program_can_increment_and_patch(string version, ClientBuild client) =>
+        Assert.Equal("1 2 3, above-max at 1", await new OldProgram(version, client).RunAsync("IncrementAndPatch", Node));
+
     /// <summary>A cluster of current nodes that the tests share.</summary>
     public sealed class ThreeNodes : IAsyncLifetime
     {

@@ -24,9 +24,7 @@ public sealed class RollbackTests(ITestOutputHelper output)
         var client = new DaprDynamoClient(cluster.Http, new DaprDynamoClientOptions { Nodes = addresses, TimeoutMs = 60_000 });
         var bank = new BankLoad(client, output);
         var counters = new CounterLoad(client);
-
-        // Unsupported patches are rejected so fast that a plain loop would take the CPU from the other loads.
-        var patches = new PatchLoad(client, "patched/") { ThrottleAsync = counters.WaitForProgressAsync };
+        var patches = new PatchLoad(client, "patched/");
         var nodes = cluster.Nodes;
 
         await patches.RunDuringAsync(() => counters.RunDuringAsync(() => bank.RunDuringAsync(async () =>
@@ -38,7 +36,6 @@ public sealed class RollbackTests(ITestOutputHelper output)
             await InstallAsync(Held, [.. nodes]);
             Assert.True(await CanRollBackAsync(nodes[0]));
             await InstallAsync(previous, [.. nodes]);
-            Assert.Equal(0, patches.AppliedCount);
 
             await InstallAsync(Current, [.. nodes]);
             await Poll.UntilAsync(() => nodes.All(node => node.OutputContains("The upgrade is final")), () => cluster.Output(20));
@@ -53,7 +50,7 @@ public sealed class RollbackTests(ITestOutputHelper output)
         await Assert.ThrowsAnyAsync<Exception>(nodes[0].WaitUntilReadyAsync);
 
         // The last output can arrive after the exit is noticed.
-        await Poll.UntilAsync(() => nodes[0].OutputContains("has format 10"), () => nodes[0].Output(20));
+        await Poll.UntilAsync(() => nodes[0].OutputContains("has format 11"), () => nodes[0].Output(20));
 
         Task WaitForProgressAsync() => Task.WhenAll(bank.WaitForProgressAsync(), counters.WaitForProgressAsync());
 

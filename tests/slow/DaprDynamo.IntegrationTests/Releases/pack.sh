@@ -46,9 +46,10 @@ start_portal() {
     until curl -fs -o "$work/answer" "http://127.0.0.1:$port/healthz/ready"; do kill -0 "$portal"; sleep 0.2; done
     wait_for_history 5
 }
-wait_for_history() { # NUMBER OF AN EntryKind
+wait_for_history() { # NUMBER OF AN EntryKind [COUNT]
+    local query="SELECT 1 FROM entries WHERE kind = $1 LIMIT 1 OFFSET ${2:-1} - 1"
     # Query a copy, because the portal locks the database.
-    until cp "$work"/history/history.db* "$work" && [ -n "$(sqlite3 "$work/history.db" "SELECT 1 FROM entries WHERE kind = $1")" ]; do
+    until cp "$work"/history/history.db* "$work" && [ -n "$(sqlite3 "$work/history.db" "$query")" ]; do
         kill -0 "$portal"
         sleep 1
     done
@@ -131,7 +132,8 @@ if since 8ed23d1; then
         call PUT "large/$i?overwrite=true" '{"value":"small"}' 'Idempotency-Key: first'
         call PUT "large/$i?overwrite=true" "$(printf '{"value":"%0100000d"}' "$i")" 'Idempotency-Key: second' >"$work/answer"
     done
-    wait_for_history 8
+    # The first steps of activity can lack a node that the portal has yet to reach.
+    wait_for_history 8 4
 fi
 
 # Folders of backups, the portal's incidents and transactions exist since 0.4.0.

@@ -67,30 +67,6 @@ internal static class TestSnapshots
         (rest, nodeId) => rest.With(nodeId, node => node with { Feed = FeedState.Lost })
             .With(nodeId, member => member with { Health = MemberHealth.Suspect }));
 
-    /// <summary>
-    /// Returns a copy of the snapshot in which every reachable node has a current verdict. A node is unsafe to stop if it stores a
-    /// partition whose other replicas include one of the given failed nodes, and safe otherwise.
-    /// </summary>
-    internal static ClusterSnapshot WithVerdicts(this ClusterSnapshot cluster, params string[] failedIds) => cluster with
-    {
-        Safety = cluster.ReachableNodes.ToImmutableSortedDictionary(
-            node => node.Name,
-            node => new NodeSafety(SafetyConditions.Of(cluster), Verdict(cluster.Ring!, node.Name, failedIds)),
-            StringComparer.Ordinal),
-    };
-
-    private static SafetyResponse Verdict(RingResponse ring, string nodeId, string[] failedIds)
-    {
-        var atRisk = ring.PreferenceLists.Index().Where(list => list.Item.Contains(nodeId) && list.Item.Intersect(failedIds).Any())
-            .Select(list => list.Index).ToList();
-        return new()
-        {
-            Verdict = atRisk.Count == 0 ? SafetyVerdict.Safe : SafetyVerdict.Unsafe,
-            PartitionsAtRisk = atRisk,
-            Reasons = atRisk.Count == 0 ? [] : [.. failedIds.Select(failedId => $"{failedId} is not responding.")],
-        };
-    }
-
     private static MemberResponse Member(string id) => new()
     {
         NodeId = id,

@@ -1,3 +1,5 @@
+using DaprDynamo.Contracts.PublicApi;
+
 namespace DaprDynamo.Portal.Components.Pages.Api;
 
 /// <summary>One step of a code example.</summary>
@@ -6,8 +8,9 @@ namespace DaprDynamo.Portal.Components.Pages.Api;
 public sealed record ApiSnippet(string Title, string Text);
 
 /// <summary>
-/// Generates the same example in several languages: create, read, update and delete a key. The steps must run in order. The code reads any
-/// required token from the environment variable <see cref="TokenVariable"/>, and never contains it.
+/// Generates the same example in several languages: create, read, update, patch and delete a key, with writes that are safe beside each
+/// other. The steps must run in order. The code reads any required token from the environment variable <see cref="TokenVariable"/>, and
+/// never contains it.
 /// </summary>
 /// <param name="address">The base URL of the portal or a node.</param>
 /// <param name="requiresToken">Whether requests to that URL require a bearer token.</param>
@@ -34,16 +37,20 @@ public sealed class ApiSnippets(Uri address, bool requiresToken)
                 BaseAddress = new Uri("{{_baseUrl}}/"),{{CSharpTokenOption}}
             });
             """),
-        new("Create", $$"""await store.CreateAsync("{{Key}}", new Greeting("hello"));"""),
+        new("Create", $$"""await store.TryCreateAsync("{{Key}}", new Greeting("hello"));"""),
         new("Read", $$"""
             var greeting = await store.GetAsync<Greeting>("{{Key}}");
             Console.WriteLine(greeting.Value.Text);
             """),
-        new("Update", $$"""await store.PutAsync("{{Key}}", new Greeting("good morning"), greeting.Clock!);"""),
+        new("Update", $$"""await store.UpdateAsync<Greeting>("{{Key}}", old => old[0] with { Text = "good morning" });"""),
+        new("Patch", $$"""
+            await store.IncrementAsync<Greeting>("{{Key}}", x => x.Views);
+            await store.PatchAsync("{{Key}}", new KeyPatch<Greeting>().Replace(x => x.Text, "good night"));
+            """),
         new("Delete", $$"""
             await store.DeleteAsync("{{Key}}");
 
-            record Greeting(string Text);
+            record Greeting(string Text, int Views = 0);
             """),
     ];
 
@@ -54,13 +61,30 @@ public sealed class ApiSnippets(Uri address, bool requiresToken)
             const address = "{{_baseUrl}}/v1/{{Key}}";
             const headers = { "Content-Type": "application/json"{{JavaScriptTokenHeader}} };
             """),
-        new("Create", """await fetch(address, { method: "POST", headers, body: JSON.stringify({ value: { text: "hello" } }) });"""),
+        new("Create", """
+            await fetch(address, {
+              method: "POST",
+              headers: { ...headers, "If-None-Match": "*" },
+              body: JSON.stringify({ value: { text: "hello" } }),
+            });
+            """),
         new("Read", """
-            const { value, clock } = await (await fetch(address, { headers })).json();
+            const { value, etag } = await (await fetch(address, { headers })).json();
             console.log(value[0].text);
             """),
         new("Update", """
-            await fetch(address, { method: "PUT", headers, body: JSON.stringify({ value: { text: "good morning" }, clock }) });
+            await fetch(address, {
+              method: "PUT",
+              headers: { ...headers, "If-Match": etag },
+              body: JSON.stringify({ value: { text: "good morning" } }),
+            });
+            """),
+        new("Patch", $$"""
+            await fetch(address, {
+              method: "PATCH",
+              headers: { ...headers, "Content-Type": "{{PatchApi.JsonPatchMediaType}}" },
+              body: JSON.stringify([{ op: "increment", path: "/views", value: 1 }]),
+            });
             """),
         new("Delete", """await fetch(address, { method: "DELETE", headers });"""),
     ];
@@ -83,11 +107,15 @@ public sealed class ApiSnippets(Uri address, bool requiresToken)
         return
         [
             new("Connect", $"url={url}"),
-            new("Create", $$$"""curl -X POST "$url"{{{token}}}{{{Json}}} -d '{"value": {"text": "hello"}}'"""),
+            new("Create", $$$"""curl -X POST "$url"{{{token}}}{{{Json}}} -H 'If-None-Match: *' -d '{"value": {"text": "hello"}}'"""),
             new("Read", $"""curl "$url"{token}"""),
-            new("Update", $$"""
-                clock=$(curl -s "$url"{{token}} | sed 's/.*"clock":"\([^"]*\)".*/\1/')
-                curl -X PUT "$url"{{token}}{{Json}} -d '{"value": {"text": "good morning"}, "clock": "'$clock'"}'
+            new("Update", $$$"""
+                etag=$(curl -s "$url"{{{token}}} | sed 's/.*"etag":"\\"\([^\\]*\).*/"\1"/')
+                curl -X PUT "$url"{{{token}}}{{{Json}}} -H "If-Match: $etag" -d '{"value": {"text": "good morning"}}'
+                """),
+            new("Patch", $$"""
+                curl -X PATCH "$url"{{token}} \
+                  -H 'Content-Type: {{PatchApi.JsonPatchMediaType}}' -d '[{"op": "increment", "path": "/views", "value": 1}]'
                 """),
             new("Delete", $"""curl -X DELETE "$url"{token}"""),
         ];

@@ -11,6 +11,9 @@ public enum ChangeOutcome
 
     /// <summary>The change did not start within its timeout.</summary>
     FailedToStart,
+
+    /// <summary>The node no longer leaves: an operator cancelled the leave, or a restart discarded the waiting request.</summary>
+    LeaveCancelled,
 }
 
 internal static class ChangeOutcomeExtensions
@@ -21,6 +24,7 @@ internal static class ChangeOutcomeExtensions
         ChangeOutcome.Done => "done",
         ChangeOutcome.Cancelled => "cancelled before it started",
         ChangeOutcome.FailedToStart => "failed to start",
+        ChangeOutcome.LeaveCancelled => "cancelled",
         _ => throw new ArgumentOutOfRangeException(nameof(outcome)),
     };
 }

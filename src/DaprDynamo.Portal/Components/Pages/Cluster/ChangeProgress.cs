@@ -64,7 +64,7 @@ public sealed record ChangeProgress(
             _ => ComputeRebalanceProgress(members),
         };
         var obstacle = member is null ? null : HealthWording.ExplainWait(member, cluster);
-        var advice = obstacle is not null && cluster.NeedsRecovery() ? $" {HealthWording.AdviseRecovery(cluster)}" : null;
+        var advice = HealthWording.AdviseRecovery(cluster) is { } remedy ? $" {remedy}" : null;
         return progress with { Obstacle = obstacle is null ? cluster.Members?.ChangeWaitsFor : obstacle + advice };
     }
 

@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
@@ -27,8 +28,8 @@ public static class ChangeRisks
             return [];
         }
 
-        var unresponsive = members.Members.Where(member => IsUnresponsive(member, cluster)).Select(member => member.NodeId)
-            .ToHashSet(StringComparer.Ordinal);
+        var unresponsive = cluster.Assess().Conditions.Where(member => member.Value == MemberCondition.NotResponding)
+            .Select(member => member.Key).ToHashSet(StringComparer.Ordinal);
         var quorum = Math.Max(ring.ReadQuorum, ring.WriteQuorum);
         // Count the node failures that are tolerable while data is being transferred. The current preference lists, which include any dead
         // or leaving node, apply until the transfer is complete.
@@ -36,14 +37,19 @@ public static class ChangeRisks
         var tolerableFailuresAfter = CountTolerableFailures(plan.PreferenceListsAfter, unresponsive, quorum);
         var copiesAfter = plan.PreferenceListsAfter.Count == 0 ? ring.Replicas : plan.PreferenceListsAfter.Min(owners => owners.Count);
         var risks = new List<ChangeRisk>();
-        if (cluster.NeedsRecovery())
+        if (HealthWording.AdviseRecovery(cluster) is { } advice)
         {
-            risks.Add(new(Tone.Bad, $"This change cannot start without a majority of the nodes. {HealthWording.AdviseRecovery(cluster)}"));
+            risks.Add(new(Tone.Bad, $"This change cannot start without a majority of the nodes. {advice}"));
         }
 
         if (change.CanLoseData)
         {
-            risks.Add(new(Tone.Bad, $"Any data stored only on {change.NodeId} will be lost."));
+            risks.Add(new(Tone.Bad, RemovalRisk.Of(members, ring, change.NodeId).Describe()));
+        }
+
+        if (plan.SpaceWarning is { } shortage)
+        {
+            risks.Add(new(Tone.Bad, $"{shortage} Writes fail once the disks are full."));
         }
 
         if (copiesAfter < ring.Replicas)
@@ -89,9 +95,6 @@ public static class ChangeRisks
     /// <summary>Returns how many more nodes can fail before some key has fewer reachable replicas than the quorum.</summary>
     private static int CountTolerableFailures(IReadOnlyList<IReadOnlyList<string>> lists, HashSet<string> unresponsive, int quorum) =>
         lists.Count == 0 ? 0 : lists.Min(owners => owners.Count(owner => !unresponsive.Contains(owner))) - quorum;
-
-    private static bool IsUnresponsive(MemberResponse member, ClusterSnapshot cluster) =>
-        member.IsPresent() && !member.IsResponsive(cluster.Nodes.GetValueOrDefault(member.NodeId));
 
     private static string FormatReplicas(int count) => count == 1 ? "1 replica" : $"{count} replicas";
 }

@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
@@ -14,11 +15,13 @@ public sealed record MemberView
     /// <summary>The portal's view of the node; null if the portal does not poll it.</summary>
     public required NodeSnapshot? Node { get; init; }
 
-    /// <summary>The severity with which the state is displayed.</summary>
-    public required Tone Tone { get; init; }
+    public required MemberCondition Condition { get; init; }
 
-    /// <summary>The state's label, such as <c>joining</c>.</summary>
-    public required string State { get; init; }
+    /// <summary>The severity with which the condition is displayed.</summary>
+    public Tone Tone => MemberStates.Of(Condition).Tone;
+
+    /// <summary>The condition's label, such as <c>joining</c>.</summary>
+    public string State => MemberStates.Of(Condition).Label;
 
     /// <summary>A short explanation of the state; null if none is needed.</summary>
     public required string? Reason { get; init; }
@@ -53,8 +56,8 @@ public sealed record MemberView
     /// <summary>Whether the member is ready and has no ring change in progress.</summary>
     public bool IsReadyAndIdle => IsCurrentMember && Member is { State: MemberState.Ready, Phase: ChangePhase.None };
 
-    /// <summary>Whether the member responds both to the portal and to the node that supplied the member list.</summary>
-    public bool IsResponsive => Member.IsResponsive(Node);
+    /// <summary>Whether the member responds both to the portal and to the other nodes.</summary>
+    public bool IsResponsive => Condition != MemberCondition.NotResponding;
 
     /// <summary>Whether the cluster has lost the majority that every ring change needs.</summary>
     public bool ClusterNeedsRecovery { get; init; }
@@ -78,6 +81,11 @@ public sealed record MemberView
         { Replaces: { } replacedId } => new(RingChangeKind.Replace, replacedId, ReplacementId: Member.NodeId),
         _ => new(RingChangeKind.Join, Member.NodeId),
     };
+
+    /// <summary>The member's leave while it copies; otherwise null.</summary>
+    public RingChange? CancellableLeave => Member is { State: MemberState.Leaving, Phase: ChangePhase.Copying, IsRemoved: false }
+        ? new(RingChangeKind.Leave, Member.NodeId)
+        : null;
 
     /// <summary>Creates the view models of all members, with their latencies and start times.</summary>
     /// <param name="snapshot">The current snapshot.</param>
@@ -109,7 +117,7 @@ public sealed record MemberView
         var hints = snapshot.Nodes.Values.SelectMany(node => node.Stats?.Hints.Pending ?? new Dictionary<string, long>())
             .GroupBy(hint => hint.Key, hint => hint.Value, StringComparer.Ordinal)
             .ToDictionary(hint => hint.Key, hint => hint.Sum(), StringComparer.Ordinal);
-        var needsRecovery = snapshot.NeedsRecovery();
+        var assessment = snapshot.Assess();
         var latencies = (lastMinute?.Nodes ?? []).ToDictionary(
             node => node.NodeId,
             node => node.Counters.Latencies.PercentileMs(0.99),
@@ -125,14 +133,13 @@ public sealed record MemberView
             var id = member.NodeId;
             var node = snapshot.Nodes.GetValueOrDefault(id);
             var load = loads.GetValueOrDefault(id);
-            var (tone, state) = MemberStates.Of(member, node);
+            var condition = assessment.ConditionOf(id);
             return new MemberView
             {
                 Member = member,
                 Node = node,
-                ClusterNeedsRecovery = needsRecovery,
-                Tone = tone,
-                State = state,
+                ClusterNeedsRecovery = assessment.Has(ClusterProblemKinds.MostMembersDown),
+                Condition = condition,
                 Reason = DescribeStateReason(member, node, snapshot, zone ?? BrowserZone.Utc),
                 PrimaryPartitionCount = load?.Primaries ?? 0,
                 StoredPartitionCount = load?.ReplicaPartitions ?? 0,
@@ -149,14 +156,13 @@ public sealed record MemberView
             { IsRemoved: true, State: not MemberState.Left } => "other nodes are copying its data",
             { IsRemoved: true } or { State: MemberState.Left } => member.Warning,
             _ when node?.Feed == FeedState.Lost => $"no response since {zone.Format(node.FeedSince)}",
-            { Health: MemberHealth.Suspect } => "unreachable from other nodes",
-            { State: MemberState.New } when HealthWording.ExplainWait(member, cluster) is { } cause => $"waiting to join. {cause}",
-            { State: MemberState.New } => "waiting to join",
+            _ when cluster.Assess().ConditionOf(member.NodeId) == MemberCondition.NotResponding => "other nodes cannot reach it",
+            { State: MemberState.New } when HealthWording.ExplainWait(member, cluster) is { } cause => cause,
             { State: MemberState.Pending, Phase: ChangePhase.Copying } => "copying its data",
             { State: MemberState.Leaving, Phase: ChangePhase.Copying } => "other nodes are copying its data",
             { Phase: ChangePhase.Copying } => "copying additional partitions",
             { Phase: not ChangePhase.None } => "propagating the ring change",
-            { IncompleteCopies: { } incomplete } =>
+            { IncompleteCopies: { } incomplete } when cluster.Assess().ConditionOf(member.NodeId).IsFault() =>
                 $"may be missing older writes in {DisplayFormat.Count(incomplete.Partitions, "partition")} "
                 + $"until {(incomplete.WaitsFor.Count == 0 ? "all nodes are" : $"{string.Join(" or ", incomplete.WaitsFor)} is")} back",
             _ when node?.EventsError is { } error => error,

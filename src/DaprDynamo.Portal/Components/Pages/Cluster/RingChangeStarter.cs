@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Claims;
 using DaprDynamo.Client;
 using DaprDynamo.Portal.Access;
@@ -30,7 +31,7 @@ public sealed class RingChangeStarter(
     /// <summary>Starts a change.</summary>
     /// <param name="user">The requesting user.</param>
     /// <param name="change">The change, which must name its nodes.</param>
-    /// <param name="isForced">Whether to remove a member even if it still responds.</param>
+    /// <param name="isForced">Whether to remove a member that still responds, or to move data that will not fit.</param>
     /// <returns>The tracked change. After a join in a local cluster, it has the new node's actual ID.</returns>
     /// <exception cref="DaprDynamoException">The user is not authorized, or the cluster did not accept the change.</exception>
     public async Task<TrackedChange> BeginAsync(ClaimsPrincipal user, RingChange change, bool isForced)
@@ -52,13 +53,19 @@ public sealed class RingChangeStarter(
         }
     }
 
-    /// <summary>Cancels a join or replacement that is still pending. A new node that is already waiting is told to leave.</summary>
+    /// <summary>Cancels a leave, or a pending join or replacement. A new node that is already waiting is told to leave.</summary>
     /// <param name="user">The requesting user.</param>
     /// <param name="tracked">The change's record; null if it was not started through this portal.</param>
-    /// <exception cref="DaprDynamoException">The user is not authorized, or the new node did not accept the request.</exception>
+    /// <exception cref="DaprDynamoException">The user is not authorized, or the node did not accept the request.</exception>
     internal async Task CancelAsync(ClaimsPrincipal user, RingChange change, TrackedChange? tracked)
     {
         await AuthorizeAsync(user);
+        if (change.Kind == RingChangeKind.Leave)
+        {
+            await CancelLeaveAsync(user, change.NodeId);
+            return;
+        }
+
         var snapshot = cluster.Current;
         var progress = ChangeProgress.Of(change, snapshot);
         if (!progress.IsPending)
@@ -79,6 +86,24 @@ public sealed class RingChangeStarter(
     private static NodeAddress GetAddress(ClusterSnapshot snapshot, string nodeId) =>
         snapshot.Nodes.GetValueOrDefault(nodeId)?.Address ?? throw new DaprDynamoException($"Unknown node {nodeId}.");
 
+    /// <summary>Audits only the request. The tracker records the leave's outcome, as it does if the tool cancels it.</summary>
+    private async Task CancelLeaveAsync(ClaimsPrincipal user, string nodeId)
+    {
+        var description = $"cancel the leave of {nodeId}";
+        try
+        {
+            await nodes.CancelLeaveAsync(GetAddress(cluster.Current, nodeId), CancellationToken.None);
+        }
+        catch (DaprDynamoException failure)
+        {
+            var reason = failure.Status == HttpStatusCode.NotFound ? $"{nodeId} needs release 0.7.0 to cancel a leave." : failure.Message;
+            await audit.WriteAsync(user, description, $"rejected: {reason}");
+            throw new DaprDynamoException(reason);
+        }
+
+        await audit.WriteAsync(user, description, ChangeOutcome.Done.Describe());
+    }
+
     private async Task AuthorizeAsync(ClaimsPrincipal user)
     {
         var result = await authorization.AuthorizeAsync(user, null, Policies.ModifyPolicy);
@@ -96,13 +121,13 @@ public sealed class RingChangeStarter(
             case RingChangeKind.Join when starter is not null:
                 return change with { NodeId = await starter.StartAsync(change.Zone, CancellationToken.None) };
             case RingChangeKind.Leave:
-                await nodes.LeaveAsync(GetAddress(cluster.Current, change.NodeId), CancellationToken.None);
+                await nodes.LeaveAsync(GetAddress(cluster.Current, change.NodeId), isForced, CancellationToken.None);
                 break;
             case RingChangeKind.Remove:
                 await nodes.RemoveAsync(PickNodeExcept(except: change.NodeId), change.NodeId, isForced, CancellationToken.None);
                 break;
             case RingChangeKind.Rebalance:
-                await nodes.RebalanceAsync(PickNodeExcept(except: ""), CancellationToken.None);
+                await nodes.RebalanceAsync(PickNodeExcept(except: ""), isForced, CancellationToken.None);
                 break;
         }
 

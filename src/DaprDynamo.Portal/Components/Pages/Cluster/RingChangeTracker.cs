@@ -95,6 +95,12 @@ public sealed class RingChangeTracker(AuditLog audit, LiveCluster cluster, DaprD
             return ChangeOutcome.Done;
         }
 
+        if (tracked.Change.Kind == RingChangeKind.Leave && progress.IsPending
+            && await IsStayingAsync(snapshot, tracked.Change.NodeId, cancellationToken))
+        {
+            return ChangeOutcome.LeaveCancelled;
+        }
+
         if (!progress.IsPending || members.Members.Any(member => member.Phase != ChangePhase.None))
         {
             return null;
@@ -107,6 +113,25 @@ public sealed class RingChangeTracker(AuditLog audit, LiveCluster cluster, DaprD
 
         var timeout = tracked.Change.Kind is RingChangeKind.Join or RingChangeKind.Replace ? ManualStartTimeout : StartTimeout;
         return time.GetUtcNow() - tracked.Entry.At > timeout ? ChangeOutcome.FailedToStart : null;
+    }
+
+    /// <summary>Asks the node itself, because a cancelled leave looks like a waiting one to the other members.</summary>
+    private async Task<bool> IsStayingAsync(ClusterSnapshot snapshot, string nodeId, CancellationToken cancellationToken)
+    {
+        if (snapshot.Nodes.GetValueOrDefault(nodeId)?.Address is not { } address)
+        {
+            return false;
+        }
+
+        try
+        {
+            var own = await nodes.ReadMembersAsync(address, cancellationToken);
+            return own.Members.Any(member => member.NodeId == nodeId && member is { State: MemberState.Ready, IsLeaveRequested: false });
+        }
+        catch (DaprDynamoException)
+        {
+            return false;
+        }
     }
 
     /// <summary>

@@ -50,7 +50,6 @@ public sealed class MetricsCharts
         HostCpu = CreateResourceLines(steps, resources => resources.HostCpuPercent);
         Memory = CreateResourceLines(steps, resources => resources.MemoryBytes);
         FreeDisk = CreateResourceLines(steps, resources => resources.FreeDiskBytes);
-        HasNoReplicationActivity = new[] { Siblings, ReroutedRequests, Repairs, Hints }.All(lines => lines.All(line => line.IsEmptyOrZero));
 
         ChartLine CreateRateLine(string name, Func<ActivityCounters, long> count) =>
             new(name, steps.ConvertAll(step => step.PerSecond(count)));
@@ -106,9 +105,6 @@ public sealed class MetricsCharts
 
     /// <summary>Each node's free disk space, in bytes.</summary>
     public IReadOnlyList<ChartLine> FreeDisk { get; }
-
-    /// <summary>Whether the range has no siblings, rerouted requests, repairs or hints.</summary>
-    public bool HasNoReplicationActivity { get; }
 
     private static List<ChartLine> CreateResourceLines(List<ActivityStep> steps, Func<ResourceGauges, double?> select)
     {

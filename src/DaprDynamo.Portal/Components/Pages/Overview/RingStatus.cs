@@ -1,5 +1,5 @@
 using DaprDynamo.Contracts.Admin;
-using DaprDynamo.Portal.Live;
+using DaprDynamo.HttpApi.Health;
 
 namespace DaprDynamo.Portal.Components.Pages.Overview;
 

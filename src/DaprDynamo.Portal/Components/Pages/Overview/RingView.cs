@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
@@ -17,7 +18,7 @@ namespace DaprDynamo.Portal.Components.Pages.Overview;
 public sealed record RingNode(
     string NodeId, Tone Tone, string State, bool IsUnresponsive, int Primaries, int Replicas, long? KeyCopies, long? SizeBytes, long Hints)
 {
-    /// <summary>Whether the node can stop, according to <see cref="StopVerdicts"/>; unknown if the node does not respond.</summary>
+    /// <summary>Whether the node can stop; unknown if the node does not respond.</summary>
     public SafetyVerdict StopVerdict { get; init; } = SafetyVerdict.Unknown;
 
     /// <inheritdoc cref="MemberResponse.DiskUsedPercent"/>
@@ -64,7 +65,9 @@ public sealed record RingView
     /// <param name="snapshot">The cluster snapshot.</param>
     /// <param name="animation">The animated ring change; null for none.</param>
     /// <param name="before">The previous view model, whose layout and status are reused if they are still valid.</param>
-    public static RingView? Of(ClusterSnapshot snapshot, RingAnimation? animation = null, RingView? before = null)
+    /// <param name="assessment">The assessment that the page shows; null for that of the snapshot.</param>
+    public static RingView? Of(
+        ClusterSnapshot snapshot, RingAnimation? animation = null, RingView? before = null, ClusterAssessment? assessment = null)
     {
         ArgumentNullException.ThrowIfNull(snapshot);
         if (snapshot is not { Ring: { } ring, Members: { } members })
@@ -78,22 +81,23 @@ public sealed record RingView
             .SelectMany(node => node.Stats?.Hints.Pending ?? new Dictionary<string, long>())
             .GroupBy(hint => hint.Key, hint => hint.Value, StringComparer.Ordinal)
             .ToDictionary(hint => hint.Key, hint => hint.Sum(), StringComparer.Ordinal);
-        var verdicts = StopVerdicts.Of(snapshot);
+        assessment ??= snapshot.Assess();
         var present = members.Members.Where(member => member.IsPresent())
             .Select(member => Of(
                 member,
+                assessment.ConditionOf(member.NodeId),
                 loads.GetValueOrDefault(member.NodeId),
                 snapshot.Nodes.GetValueOrDefault(member.NodeId),
                 hints.GetValueOrDefault(member.NodeId),
                 animation))
-            .Select(node => node with { StopVerdict = verdicts.GetValueOrDefault(node.NodeId, SafetyVerdict.Unknown) })
+            .Select(node => node with { StopVerdict = assessment.Stops.GetValueOrDefault(node.NodeId)?.Verdict ?? SafetyVerdict.Unknown })
             .ToList();
-        var availability = ReplicaAvailability.Of(snapshot);
+        var availability = assessment.Availability;
 
         // Keep showing a node that was removed or has left for as long as the displayed preference lists name it.
         var departed = lists.SelectMany(list => list).Except(present.Select(node => node.NodeId), StringComparer.Ordinal)
             .Select(nodeId => availability.IsUnavailable(nodeId)
-                ? new RingNode(nodeId, Tone.Unknown, "removed", IsUnresponsive: true, 0, 0, null, null, 0)
+                ? new RingNode(nodeId, Tone.Unknown, "being removed", IsUnresponsive: true, 0, 0, null, null, 0)
                 : new RingNode(nodeId, Tone.Busy, "leaving", IsUnresponsive: false, 0, 0, null, null, 0));
         var nodes = present.Concat(departed).OrderBy(node => node.NodeId, NodePalette.NaturalOrder).ToList();
         var canReuseLayout = before is not null
@@ -113,14 +117,15 @@ public sealed record RingView
             Status = canReuseStatus ? before!.Status : new RingStatus(ring, lists, availability),
             TrackCount = lists.Select(list => list.Count).Append(1).Max(),
             IsStale = snapshot.Error is not null || present.TrueForAll(node => node.IsUnresponsive),
-            HasLostRecords = snapshot.Nodes.Values.Where(node => node.Feed == FeedState.Live)
-                .SelectMany(node => node.Stats?.Problems ?? []).Any(problem => problem.Kind == ClusterProblemKinds.RecordsLost),
+            HasLostRecords = assessment.Has(ClusterProblemKinds.RecordsLost),
         };
     }
 
-    private static RingNode Of(MemberResponse member, RingMemberResponse? load, NodeSnapshot? node, long hints, RingAnimation? animation)
+    private static RingNode Of(
+        MemberResponse member, MemberCondition condition, RingMemberResponse? load, NodeSnapshot? node, long hints,
+        RingAnimation? animation)
     {
-        var (tone, state) = MemberStates.Of(member, node);
+        var (tone, state) = MemberStates.Of(condition);
         if (tone == Tone.Good && animation is not null && animation.Moves.ContainsKey(member.NodeId)
             && !animation.PreferenceListsBefore.Any(list => list.Contains(member.NodeId)))
         {
@@ -130,7 +135,7 @@ public sealed record RingView
         }
 
         return new RingNode(
-            member.NodeId, tone, state, !member.IsResponsive(node), load?.Primaries ?? 0, load?.ReplicaPartitions ?? 0,
+            member.NodeId, tone, state, condition == MemberCondition.NotResponding, load?.Primaries ?? 0, load?.ReplicaPartitions ?? 0,
             node?.Stats?.Store.LiveKeys, node?.Stats?.Store.SizeBytes, hints)
         {
             DiskUsedPercent = member.DiskUsedPercent,

@@ -69,7 +69,7 @@ public static class RequestLabels
     /// <summary>Says how many nodes responded. Fallbacks and a ring change's new owners respond too, but are not replicas.</summary>
     internal static string OfResponders(RequestEvent request) => request.Answered.Count > request.Replicas
         ? $"{request.Replicas}; with fallbacks or new owners, {request.Answered.Count} nodes responded (quorum: {request.Needed})"
-        : $"{request.Answered.Count} of {request.Replicas} responded (quorum: {request.Needed})";
+        : $"{request.Answered.Count} of {request.Replicas} had responded by the end (quorum: {request.Needed})";
 
     /// <summary>Returns the severity and label of a call's outcome.</summary>
     public static (Tone Tone, string Label) OfOutcome(RequestCall call)

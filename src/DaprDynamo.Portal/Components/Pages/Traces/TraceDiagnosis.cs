@@ -69,7 +69,7 @@ public sealed record TraceDiagnosis(Tone Tone, string Text)
     private static string DescribeFailure(RequestEvent request, string nodeId, List<RequestCall> calls) => request.Status switch
     {
         RequestStatus.QuorumNotReached =>
-            $"only {request.Answered.Count} of {request.Needed} required replicas responded{DescribeUnresponsive(calls)}"
+            $"the quorum of {request.Needed} was not reached{DescribeUnresponsive(calls)}"
             + (request.Verb == RequestVerbs.Get ? "" : ". The write may still take effect"),
         RequestStatus.GivenUp => $"the client cancelled the request{DescribeUnresponsive(calls)}",
         RequestStatus.Overloaded => $"{nodeId} was overloaded",

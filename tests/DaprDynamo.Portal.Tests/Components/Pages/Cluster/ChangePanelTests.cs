@@ -40,6 +40,38 @@ public sealed class ChangePanelTests : ClusterPageTestContext
         Assert.DoesNotContain("/admin", panel.Markup, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(RingChangeKind.Leave, "node-3", "Decommission node-3", "POST /admin/leave?force=true")]
+    [InlineData(RingChangeKind.Rebalance, "", "Rebalance", "POST /admin/rebalance?force=true")]
+    public async Task Change_whose_data_will_not_fit_must_be_forced(RingChangeKind kind, string nodeId, string button, string expected)
+    {
+        var plan = TestPlans.WithNodes(2, moved: 5, unavoidable: 5) with { SpaceWarning = "node-1 is too small." };
+        Nodes.Respond = request =>
+            Task.FromResult(request.Method == HttpMethod.Get ? FakeNodes.Json(plan) : FakeNodes.Json(new ChangeResponse("Started.")));
+        var panel = RenderPanel(new RingChange(kind, nodeId));
+        AssertShows(panel, plan.SpaceWarning);
+        Assert.True(Button(panel, button).HasAttribute("disabled"));
+
+        await panel.InvokeAsync(() => panel.Find("input[type=checkbox]").Change(true));
+        await ClickAsync(panel, button);
+
+        panel.WaitForAssertion(() => Assert.Contains(expected, Nodes.Requests));
+    }
+
+    [Fact]
+    public async Task Leave_can_be_cancelled_while_it_copies()
+    {
+        Cluster.Update(
+            cluster => cluster.With("node-3", member => member with { State = MemberState.Leaving, Phase = ChangePhase.Copying }));
+        var panel = RenderPanel(MemberView.Of(Cluster.Current).Single(view => view.Member.NodeId == "node-3").CancellableLeave!);
+
+        await ClickAsync(panel, "Cancel the leave");
+
+        panel.WaitForAssertion(() => Assert.EndsWith("/cluster", Navigation.Uri, StringComparison.Ordinal));
+        Assert.Equal(["POST /admin/leave/cancel"], Nodes.Requests);
+        Assert.Equal(["operator: cancel the leave of node-3: done"], await ReadAuditAsync());
+    }
+
     [Fact]
     public async Task Node_that_dies_after_the_panel_has_opened_can_be_chosen()
     {

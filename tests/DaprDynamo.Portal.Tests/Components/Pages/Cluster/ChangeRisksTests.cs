@@ -34,13 +34,17 @@ public sealed class ChangeRisksTests
     public void Join_to_a_healthy_cluster_shows_no_risk_warnings() =>
         Assert.Empty(RisksOf(new RingChange(RingChangeKind.Join, "node-4"), TestSnapshots.Of(3), nodesAfter: 4));
 
-    [Fact]
-    public void Removal_warns_that_unreplicated_data_will_be_lost() => Assert.Equal(
-        ["Any data stored only on node-4 will be lost.", "If one more node fails during the transfer, some keys will be unavailable."],
-        RisksOf(
-            new RingChange(RingChangeKind.Remove, "node-4"),
-            TestSnapshots.Of(4).With("node-4", node => node with { Feed = FeedState.Lost }),
-            nodesAfter: 3));
+    [Theory]
+    [InlineData(" 0 of 16 partitions", "node-4")]
+    [InlineData(" 8 of 16 partitions", "node-3", "node-4")]
+    public void Removal_counts_the_partitions_that_may_lose_writes(string share, params string[] deadIds)
+    {
+        var risks = RisksOf(new RingChange(RingChangeKind.Remove, "node-4"), TestSnapshots.Of(4).WithDead(deadIds), nodesAfter: 3).ToList();
+
+        // Without a majority, the advice to recover comes first.
+        Assert.Contains(share, risks[deadIds.Length - 1], StringComparison.Ordinal);
+        Assert.Equal("If one more node fails during the transfer, some keys will be unavailable.", risks[deadIds.Length]);
+    }
 
     [Fact]
     public void Ring_change_warns_that_an_unreachable_node_may_delay_it() => Assert.Contains(

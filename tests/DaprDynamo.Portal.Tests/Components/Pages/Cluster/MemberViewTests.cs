@@ -10,13 +10,13 @@ namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;
 public sealed class MemberViewTests
 {
     [Theory]
-    [InlineData(MemberState.New, ChangePhase.None, MemberHealth.Up, "joining")]
+    [InlineData(MemberState.New, ChangePhase.None, MemberHealth.Up, "waiting to join")]
     [InlineData(MemberState.Pending, ChangePhase.Copying, MemberHealth.Up, "joining")]
     [InlineData(MemberState.Pending, ChangePhase.Switched, MemberHealth.Up, "joining")]
     [InlineData(MemberState.Ready, ChangePhase.None, MemberHealth.Up, "ready")]
     [InlineData(MemberState.Ready, ChangePhase.Copying, MemberHealth.Up, "rebalancing")]
     [InlineData(MemberState.Leaving, ChangePhase.Copying, MemberHealth.Up, "leaving")]
-    [InlineData(MemberState.Ready, ChangePhase.None, MemberHealth.Suspect, "suspect")]
+    [InlineData(MemberState.Ready, ChangePhase.None, MemberHealth.Suspect, "not responding")]
     [InlineData(MemberState.Left, ChangePhase.None, MemberHealth.Up, "left")]
     public void Member_label_reflects_state_phase_and_health(MemberState state, ChangePhase phase, MemberHealth health, string words)
     {
@@ -25,11 +25,11 @@ public sealed class MemberViewTests
     }
 
     [Fact]
-    public void Node_that_the_portal_cannot_reach_is_shown_as_unreachable()
+    public void Node_that_the_portal_cannot_reach_is_shown_as_not_responding()
     {
         var cluster = TestSnapshots.Of(3).With("node-2", node => node with { Feed = FeedState.Lost });
         var view = MemberView.Of(cluster).Single(view => view.Member.NodeId == "node-2");
-        Assert.Equal((Tone.Bad, "unreachable", false), (view.Tone, view.State, view.IsResponsive));
+        Assert.Equal((Tone.Bad, "not responding", false), (view.Tone, view.State, view.IsResponsive));
     }
 
     [Fact]

@@ -110,10 +110,10 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
     }
 
     [Theory]
-    [InlineData("rpc error: code = Unavailable desc = connection error", "Sidecar unavailable", "unavailable")]
-    [InlineData("code = Internal desc = error invoking app channel: connection refused", "Only the sidecar responds", "available")]
-    [InlineData("rpc error: code = Internal desc = app is not in a healthy state", "Only the sidecar responds", "available")]
-    [InlineData("no healthy services found with AppID 'node-1'", "Not found by Dapr", "unknown")]
+    [InlineData("rpc error: code = Unavailable desc = connection error", "Not responding (sidecar unavailable)", "unavailable")]
+    [InlineData("code = Internal desc = error invoking app channel: refused", "Not responding (only its sidecar does)", "available")]
+    [InlineData("rpc error: code = Internal desc = app is not in a healthy state", "Not responding (only its sidecar does)", "available")]
+    [InlineData("no healthy services found with AppID 'node-1'", "Not responding (not found by Dapr)", "unknown")]
     [InlineData("rpc error: code = ResourceExhausted desc = stream too large", "Not responding", "unknown")]
     public async Task Error_from_Dapr_shows_whether_the_node_or_its_sidecar_is_down(string error, string cause, string sidecar)
     {

@@ -70,6 +70,22 @@ public sealed class RingChangeTrackerTests : IDisposable
     }
 
     [Fact]
+    public async Task Leave_that_the_node_no_longer_intends_is_recorded_as_cancelled()
+    {
+        var ownView = TestSnapshots.Of(3).With("node-3", member => member with { IsLeaveRequested = false }).Members!;
+        _nodes.Respond = _ => Task.FromResult(FakeNodes.Json(ownView));
+        var change = new RingChange(RingChangeKind.Leave, "node-3");
+        var tracked = new TrackedChange(await _audit.BeginAsync(Operator, change.AuditDescription, change.QueryString), change);
+        _tracker.Track(tracked);
+
+        await using var polls = await RunningPolls.StartAsync(_tracker);
+
+        await Poll.UntilAsync(
+            () => _tracker.Current.OutcomeOf(tracked) == ChangeOutcome.LeaveCancelled,
+            () => $"Outcome: {_tracker.Current.OutcomeOf(tracked)}");
+    }
+
+    [Fact]
     public async Task Rebalance_is_not_done_until_no_replicas_are_left_to_move()
     {
         var remainingMoves = 12;

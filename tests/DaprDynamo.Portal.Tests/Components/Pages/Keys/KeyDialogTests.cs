@@ -57,6 +57,16 @@ public sealed class KeyDialogTests : PortalTestContext
         Assert.Single(_dialogs.FindAll(".portal-dialog"));
     }
 
+    [Theory]
+    [InlineData("cart/*", "cart/")]
+    [InlineData("cart/*/old", "cart/*/old")]
+    public async Task Delete_by_prefix_never_suggests_a_prefix_that_is_wider_than_the_search(string search, string prefix)
+    {
+        Nodes.Respond = request => Task.FromResult(new FakeKeySet("cart/1").Respond(request));
+        await ShowAsync(new DialogParameters<DeleteByPrefixDialog> { { it => it.ListQuery, new KeyQuery { Search = search } } });
+        Assert.Equal(prefix, _dialogs.Find(".key-field input").GetAttribute("value"));
+    }
+
     [Fact]
     public async Task Delete_by_prefix_says_that_it_ignores_the_Conflicts_filter()
     {

@@ -6,7 +6,9 @@ using DaprDynamo.Portal.Components.Pages.Keys;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Live;
+using DaprDynamo.Portal.Tests.Keys;
 using DaprDynamo.TestKit.Traces;
+using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
 using MudBlazor;
 using Xunit;
@@ -48,6 +50,46 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
         IsReadable = false;
         await WriteAsAnotherClientAsync("7");
         WaitForText(pane, ".watch-notice", "Not live. Too few replicas answered.");
+    }
+
+    [Theory]
+    [InlineData(false, ".key-pane .error-state")]
+    [InlineData(true, ".key-pane .watch-notice")]
+    public void Page_of_a_key_shows_one_error_while_the_nodes_reject_watches(bool isReadable, string error)
+    {
+        IsReadable = isReadable;
+        var respond = Nodes.Respond;
+        Nodes.Respond = request => request switch
+        {
+            _ when FakeWatchStreams.IsWatch(request) =>
+                Task.FromResult(FakeNodes.Json(new { detail = "Too few members." }, HttpStatusCode.ServiceUnavailable)),
+            { RequestUri.AbsolutePath: "/admin/keys" } => Task.FromResult(new FakeKeySet("cart").Respond(request)),
+            _ => respond(request),
+        };
+        Services.GetRequiredService<NavigationManager>().NavigateTo("keys?key=cart");
+
+        var page = Render<KeysPage>();
+
+        page.WaitForAssertion(() =>
+        {
+            Assert.Equal(WatchState.Interrupted, page.FindComponent<ListingStatus>().Instance.Watch.State);
+            Assert.Single(page.FindAll(error));
+            Assert.Single(page.FindAll(".error-state, .watch-notice"));
+            Assert.Single(page.FindAll(".live-state [data-tone=Warn]"));
+        });
+    }
+
+    [Fact]
+    public async Task Pane_replaces_its_notice_with_the_error_of_a_failed_refresh()
+    {
+        var pane = RenderPane();
+        IsReadable = false;
+        await WriteAsAnotherClientAsync("7");
+
+        Press(pane, "Refresh");
+
+        pane.WaitForElement(".error-state");
+        Assert.Empty(pane.FindAll(".watch-notice"));
     }
 
     [Fact]
@@ -179,6 +221,27 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
         var history = Render<KeyHistory>(parameters => parameters.Add(it => it.Key, "cart"));
         Assert.Contains("put in a batch", Assert.Single(history.FindAll("tbody tr")).TextContent, StringComparison.Ordinal);
         Assert.Contains("sampled", history.Find(".head").TextContent, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void History_shows_the_duration_of_the_whole_request_as_the_traces_do()
+    {
+        Traces.Add("node-1", [TestRequests.Put(1) with { Key = "cart", DurationMs = 3720, HttpDurationMs = 5442 }]);
+
+        var history = Render<KeyHistory>(parameters => parameters.Add(it => it.Key, "cart"));
+
+        Assert.Equal("5,442 ms", history.FindAll("td.numeric")[^1].TextContent.Trim());
+    }
+
+    [Fact]
+    public void History_shows_the_duration_of_a_row_beside_that_of_its_batch()
+    {
+        var row = TestRequests.Put(1) with { Key = "cart", DurationMs = 12 };
+        Traces.Add("node-1", [TestRequests.Put(2) with { Key = "", DurationMs = 40, Rows = [row] }]);
+
+        var history = Render<KeyHistory>(parameters => parameters.Add(it => it.Key, "cart"));
+
+        Assert.Equal("12 ms of 40 ms", history.FindAll("td.numeric")[^1].TextContent.Trim());
     }
 
     private static void WaitForText(IRenderedComponent<KeyPane> pane, string selector, string text) =>

@@ -84,6 +84,21 @@ public sealed class KeyTimerTests : PortalTestContext
     }
 
     [Fact]
+    public async Task Count_of_a_closed_folder_follows_a_new_key()
+    {
+        _keys.All[0] = FakeKeySet.Of("cart/1");
+        var list = RenderList();
+        await AdvanceUntilAsync(() => Shows("1 key") && list.FindAll(".live-state [data-tone=Good]").Count == 1);
+
+        _keys.All.Add(FakeKeySet.Of("cart/2"));
+        await _watches.SendAsync(WatchEventNames.Created, "cart/2");
+
+        await AdvanceUntilAsync(() => Shows("2 keys"));
+
+        bool Shows(string count) => list.FindAll("td.numeric").Any(cell => cell.TextContent.Trim() == count);
+    }
+
+    [Fact]
     public async Task Offer_to_restore_closes_by_itself()
     {
         var dialogs = Render<MudDialogProvider>();

@@ -70,6 +70,42 @@ public sealed class KeyTreeTests : PortalTestContext
         AssertRows(list, "cart|| cart||ann shop||");
     }
 
+    [Fact]
+    public void Folder_counts_the_keys_of_its_subfolders_whether_it_is_closed_or_open()
+    {
+        var list = RenderLiveTree();
+        AssertCounts(list, "1 key", "3 keys");
+
+        list.WaitForAssertion(() => list.Find("button[data-row='shop||']").Click());
+
+        AssertCounts(list, "1 key", "3 keys", "2 keys");
+    }
+
+    [Fact]
+    public void Large_folder_shows_the_limit_of_the_count_until_it_is_listed()
+    {
+        _keys.All.AddRange(Enumerable.Range(0, 1_200).Select(number => FakeKeySet.Of($"shop||{number}")));
+        _keys.All.RemoveAll(listed => listed.Key.StartsWith("shop||Order", StringComparison.Ordinal));
+        var list = RenderLiveTree();
+        AssertCounts(list, "1 key", "1,000+ keys");
+
+        list.WaitForAssertion(() => list.Find("button[data-row='shop||']").Click());
+
+        AssertCounts(list, "1 key", "1,201 keys");
+    }
+
+    [Fact]
+    public void Folder_of_a_filtered_tree_says_that_it_counts_matches()
+    {
+        var list = Render<KeyList>(parameters => parameters
+            .Add(it => it.Query, new KeyQuery { Search = "state" }).Add(it => it.Tree, TreeChoice.DefaultTree));
+
+        AssertCounts(list, "2 found");
+    }
+
+    private static void AssertCounts(IRenderedComponent<KeyList> list, params string[] counts) => list.WaitForAssertion(
+        () => Assert.Equal(counts, list.FindAll("tr:has(.folder) td.numeric").Select(cell => cell.TextContent.Trim())));
+
     private Task DeleteAsync(string key)
     {
         _keys.All.RemoveAll(listed => listed.Key == key);

@@ -1,5 +1,6 @@
 using Bunit;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Portal.Components.Charts;
 using DaprDynamo.Portal.Components.Pages.Metrics;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
@@ -38,7 +39,7 @@ public sealed class MetricsPageTests : PortalTestContext
             Activity.Add(nodeId, TestStats.Of(120, 2, (1, 150), (64, 10)), now.AddSeconds(-2));
         }
 
-        Services.GetRequiredService<NavigationManager>().NavigateTo("charts?node=node-2&verb=get");
+        Services.GetRequiredService<NavigationManager>().NavigateTo("charts?node=node-2&verb=get&tab=totals");
         var page = Render<MetricsPage>();
         page.WaitForElement(".tiles");
         var tiles = page.FindAll(".tiles dd").Select(tile => tile.FirstChild!.TextContent.Trim()).ToList();
@@ -97,6 +98,16 @@ public sealed class MetricsPageTests : PortalTestContext
         var card = Render<MetricsPage>().WaitForElement(".contended-keys");
 
         Assert.Equal(["keys?key=stock", "traces?key=stock"], card.QuerySelectorAll("a").Select(link => link.GetAttribute("href")));
+    }
+
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData("The disk is full", false)]
+    public void Chart_of_zeros_is_omitted_unless_zero_is_a_fault(string? warning, bool isOmitted)
+    {
+        var chart = new DetailChart("Free disk space", ChartUnit.Bytes, [new("node-1", [0, 0])]) { ZeroWarning = warning };
+
+        Assert.Equal(isOmitted, chart.IsEmpty);
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using DaprDynamo.Portal.Components.Pages.Metrics;
 using DaprDynamo.Portal.History;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.TestKit.Snapshots;
+using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 using MudBlazor;
@@ -109,22 +110,61 @@ public sealed class MetricsUpdateTests : PortalTestContext
             () => $"The charts did not show the first step.\n{page.Markup}");
     }
 
-    [Fact]
-    public async Task Replication_charts_are_collapsed_without_activity()
+    [Theory]
+    [InlineData("charts", "Who and what")]
+    [InlineData("charts?range=5m&node=node-1&verb=get", "Who and what")]
+    [InlineData("charts?tab=unknown", "Who and what")]
+    [InlineData("charts?tab=replication", "Hints")]
+    [InlineData("charts?tab=resources", "Key copies", "Store size")]
+    [InlineData("charts?tab=totals", "Since the nodes started")]
+    public void Page_shows_three_main_charts_and_the_charts_of_one_tab_that_have_data(string url, params string[] titles)
     {
-        Render<MudPopoverProvider>();
+        RunNode(seconds: 10, requestsPerSecond: 1);
+
+        Assert.Equal(["Requests", "Latency", "Errors by status", .. titles], TitlesOf(Open(url)));
+    }
+
+    [Fact]
+    public void Tabs_keep_the_range_and_the_filters()
+    {
+        RunNode(seconds: 10, requestsPerSecond: 1);
+
+        var page = Open("charts?range=5m&node=node-1&tab=totals");
+
+        Assert.Equal(
+            ["", "&tab=replication", "&tab=resources", "&tab=totals"],
+            page.FindAll("nav a").Select(link => link.GetAttribute("href")!.Split("charts?range=5m&node=node-1")[1]));
+        Assert.EndsWith("totals", page.Find("nav [aria-current]").GetAttribute("href"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Chart_without_data_is_only_named_until_it_has_some()
+    {
         RunNode(seconds: 10, requestsPerSecond: 0, hasHints: false);
-        var page = Render<MetricsPage>();
-        Assert.Contains("None in this time", page.WaitForElement(".group").TextContent, StringComparison.Ordinal);
-        Assert.DoesNotContain(page.FindAll("h2"), title => title.TextContent == "Repairs");
+        var page = Open("charts?tab=replication");
+        Assert.Contains("Hints", page.Find(".omitted").TextContent, StringComparison.Ordinal);
+        Assert.DoesNotContain("Hints", TitlesOf(page));
 
         await Poll.UntilAsync(
             () =>
             {
                 RunNode(seconds: 5, requestsPerSecond: 0);
-                return page.FindAll("h2").Any(title => title.TextContent == "Repairs");
+                return TitlesOf(page).Contains("Hints");
             },
-            () => $"The replication charts stayed collapsed.\n{page.Markup}");
+            () => $"The chart of hints did not appear.\n{page.Markup}");
+        Assert.DoesNotContain("Hints", page.Find(".omitted").TextContent, StringComparison.Ordinal);
+    }
+
+    private static IEnumerable<string> TitlesOf(IRenderedComponent<MetricsPage> page) =>
+        page.FindAll("h2").Select(title => title.TextContent);
+
+    private IRenderedComponent<MetricsPage> Open(string url)
+    {
+        Render<MudPopoverProvider>();
+        Services.GetRequiredService<NavigationManager>().NavigateTo(url);
+        var page = Render<MetricsPage>();
+        page.WaitForElement(".tiles");
+        return page;
     }
 
     /// <summary>Advances the clock while a node reports its statistics once per second.</summary>

@@ -54,11 +54,11 @@ public sealed class OverviewPageTests : PortalTestContext
     [Fact]
     public void Time_in_the_URL_moves_the_whole_page()
     {
-        var then = TestSnapshots.Of(5).With("node-2", node => node with { Feed = FeedState.Lost }).WithVerdicts("node-2");
+        var then = TestSnapshots.Of(5).WithDead("node-2").WithProblems();
         var snapshot = new PortalSnapshot { Cluster = then, Health = ClusterHealth.Evaluate(then, RecentErrors.None) };
         AddPastSnapshot(snapshot, DateTimeOffset.UtcNow.AddMinutes(-3.1));
         AddPastSnapshot(new PortalSnapshot { Cluster = TestSnapshots.Of(3) }, DateTimeOffset.UtcNow.AddMinutes(-1));
-        Cluster.Update(cluster => cluster.WithVerdicts());
+        Cluster.Update(cluster => cluster.WithProblems());
         Events.Add("node-1", new HealthEvent("node-3", IsSuspect: true) { At = DateTimeOffset.UtcNow });
 
         var page = Open($"?at={TimeTravel.FormatForUrl(DateTimeOffset.UtcNow.AddMinutes(-3))}");
@@ -99,7 +99,7 @@ public sealed class OverviewPageTests : PortalTestContext
     [Fact]
     public async Task Focusing_a_row_of_the_node_list_previews_the_loss_of_its_node()
     {
-        Cluster.Update(cluster => cluster.WithVerdicts());
+        Cluster.Update(cluster => cluster.WithProblems());
         var page = Open("");
         await page.FindAll(".nodes tbody tr")[1].FocusInAsync(new());
         Assert.Equal("16 partitions would have 2 copies", page.Find(".readout .preview p").TextContent);
@@ -110,30 +110,30 @@ public sealed class OverviewPageTests : PortalTestContext
     }
 
     [Fact]
-    public void Node_is_not_shown_as_safe_to_stop_if_another_node_reports_its_partitions_at_risk()
+    public void Banner_of_a_dead_node_first_says_that_requests_work()
     {
-        Cluster.Update(cluster => cluster.WithVerdicts("node-3") with
-        {
-            Safety = cluster.WithVerdicts("node-3").Safety.SetItem("node-1", cluster.WithVerdicts().Safety["node-1"]),
-        });
-        Assert.Equal(["no", "no", "no"], Open("").FindAll(".verdict").Select(cell => cell.TextContent));
+        Cluster.Update(cluster => cluster.WithDead("node-3").WithProblems());
+        var page = Open("");
+        Assert.Equal(Cluster.Current.Assess().Effect, page.Find(".safety h2").TextContent);
+        Assert.Equal(["no", "no", "–"], page.FindAll(".verdict").Select(cell => cell.TextContent));
     }
 
     [Fact]
-    public void No_node_is_shown_as_safe_to_stop_while_the_banner_is_still_checking()
+    public void Banner_of_a_new_cluster_is_one_line()
     {
-        var full = Cluster.Current.With("node-2", member => member with { Disk = MemberDisk.Full }).WithProblems();
-        Cluster.Update(cluster => (full with { Members = cluster.Members }).WithVerdicts());
-        Assert.Equal(["unknown", "unknown", "unknown"], Open("").FindAll(".verdict").Select(cell => cell.TextContent));
+        var forming = Cluster.Current.With("node-3", member => member with { IsReady = false }).WithProblems();
+        Cluster.Update(_ => forming.Nodes.Keys.Aggregate(forming, (all, nodeId) =>
+            all.With(nodeId, node => node with { Stats = node.Stats! with { UptimeSeconds = 1, Store = new(0, 0, 0, 0) } })));
+        Assert.Equal("Busy", Assert.Single(Open("").FindAll(".safety .statement")).GetAttribute("data-tone"));
     }
 
     [Fact]
-    public void Outdated_verdicts_are_shown_as_unknown()
+    public void Verdicts_are_shown_as_unknown_while_a_report_is_overdue()
     {
-        Cluster.Update(cluster => cluster.WithVerdicts().With("node-2", member => member with { IsReady = true }));
+        Cluster.Update(cluster => cluster.WithProblems().With("node-2", node => node with { IsStale = true }));
         var page = Open("");
         Assert.Equal(DataSafety.Checking.Headline, page.Find(".stop-check h2").TextContent);
-        Assert.All(page.FindAll(".verdict"), cell => Assert.Equal("unknown", cell.TextContent));
+        Assert.Equal(["unknown", "unknown", "unknown"], page.FindAll(".verdict").Select(cell => cell.TextContent));
     }
 
     [Theory]
@@ -208,7 +208,12 @@ public sealed class OverviewPageTests : PortalTestContext
     [InlineData(90, "90 %", "Warn")]
     public void Node_table_shows_how_full_a_disk_is(int? percent, string text, string tone)
     {
-        Cluster.Update(cluster => cluster.With("node-1", member => member with { DiskUsedPercent = percent }));
+        Cluster.Update(cluster => cluster.With("node-1", member => member with { DiskUsedPercent = percent }).WithProblems(
+            "node-1",
+            facts => facts with
+            {
+                Diagnostics = facts.Diagnostics with { Disk = facts.Diagnostics.Disk! with { SpaceBytes = new(percent, 100) } },
+            }));
 
         var page = Open("");
 

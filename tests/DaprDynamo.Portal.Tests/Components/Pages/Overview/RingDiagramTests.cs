@@ -43,8 +43,8 @@ public sealed class RingDiagramTests : PortalTestContext
     {
         var diagram = RenderDiagram(RingView.Of(TestSnapshots.Of(4).With("node-2", node => node with { Feed = FeedState.Lost }))!);
         var node = diagram.Find("g.node[data-tone=Bad]");
-        Assert.Equal("node-2: unreachable", node.QuerySelector("title")!.TextContent);
-        Assert.Equal("unreachable", node.QuerySelector(".state")!.TextContent);
+        Assert.Equal("node-2: not responding", node.QuerySelector("title")!.TextContent);
+        Assert.Equal("not responding", node.QuerySelector(".state")!.TextContent);
         Assert.Equal(3, diagram.FindAll("path.unavailable").Count);
         Assert.Single(diagram.FindAll("path.under-replicated"));
         Assert.Empty(diagram.FindAll("path.below-quorum"));
@@ -85,7 +85,7 @@ public sealed class RingDiagramTests : PortalTestContext
     {
         var cluster = TestSnapshots.Of(3).With("node-2", member => member with { IsRemoved = true, State = MemberState.Leaving });
         var diagram = RenderDiagram(RingView.Of(cluster)!);
-        Assert.Equal("removed", diagram.Find("[data-node=node-2] .state").TextContent);
+        Assert.Equal("being removed", diagram.Find("[data-node=node-2] .state").TextContent);
         Assert.Equal(3, diagram.FindAll("path.unavailable").Count);
     }
 

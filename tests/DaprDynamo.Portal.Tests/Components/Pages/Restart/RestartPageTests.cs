@@ -7,6 +7,7 @@ using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Components.Pages.Restart;
 using DaprDynamo.Portal.Configuration;
+using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Nodes;
 using DaprDynamo.Portal.Restarts;
 using DaprDynamo.TestKit.Snapshots;
@@ -87,11 +88,9 @@ public sealed class RestartPageTests : PortalTestContext
     [Fact]
     public async Task Node_is_not_offered_while_two_of_its_peers_cannot_reach_each_other()
     {
-        Cluster.Update(cluster => cluster with
-        {
-            Safety = cluster.WithVerdicts().Safety.SetItem("node-2", cluster.WithVerdicts("node-3").Safety["node-2"]),
-        });
-        _stopOfNode2 = Cluster.Current.Safety["node-2"].Stop;
+        var ofNode2 = Cluster.Current.WithDead("node-3").WithProblems().Nodes["node-2"];
+        Cluster.Update(cluster => cluster.WithProblems().With("node-2", (NodeSnapshot _) => ofNode2));
+        _stopOfNode2 = ofNode2.Stats!.Stop;
         await Guide.StartAsync(Ann, ["node-1"]);
         var page = Render<RestartPage>();
         await StepAndExpectAsync(page, "Do not stop node-1 yet", "node-2 reports: node-3 is not responding.");

@@ -90,7 +90,7 @@ public sealed class TraceDiagnosisTests
 
     [Fact]
     public void Diagnosis_of_a_failed_quorum_names_the_missing_replicas() => AssertDiagnosis(
-        "5,000 ms: only 1 of 2 required replicas responded; node-2 (timed out), node-3 (unreachable). The write may still take effect",
+        "5,000 ms: the quorum of 2 was not reached; node-2 (timed out), node-3 (unreachable). The write may still take effect",
         Tone.Bad,
         Put(
             5000,

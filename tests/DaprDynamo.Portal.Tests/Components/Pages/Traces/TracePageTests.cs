@@ -15,7 +15,7 @@ public sealed class TracePageTests()
     : PortalTestContext(services => services.AddSingleton(new PortalOptions { SeqUrl = "http://localhost:5341" }))
 {
     [Theory]
-    [InlineData(3, "2 of 3 responded")]
+    [InlineData(3, "2 of 3 had responded")]
     [InlineData(1, "1; with fallbacks or new owners, 2 nodes responded")]
     public void Trace_never_says_that_more_replicas_responded_than_exist(int replicas, string text)
     {
@@ -65,9 +65,12 @@ public sealed class TracePageTests()
     public void Chart_accounts_for_the_time_outside_the_operation()
     {
         var (nodeId, request) = TestRequests.Forwarded().NodeReports[0];
-        Traces.Add(nodeId, [request with { HttpDurationMs = request.DurationMs + 65 }]);
+        Traces.Add(nodeId, [request with { DurationMs = 115, HttpDurationMs = 180 }]);
 
-        Assert.Contains("65 ms", RenderPage(TestRequests.TraceId).Find(".legend .http").TextContent, StringComparison.Ordinal);
+        var page = RenderPage(TestRequests.TraceId);
+
+        Assert.StartsWith("180 ms", page.Find(".verdict span").TextContent, StringComparison.Ordinal);
+        Assert.Equal(["115 ms", "180 ms", "65 ms"], page.FindAll(".coverage b").Select(figure => figure.TextContent));
     }
 
     [Fact]

@@ -49,7 +49,7 @@ public sealed class TracesPageTests : PortalTestContext
         }
 
         _navigation.NavigateTo(row.QuerySelector("a")!.GetAttribute("href")!);
-        Assert.StartsWith("12 ms: only 1 of 2 required replicas responded", page.Find(".pane h2").TextContent, StringComparison.Ordinal);
+        Assert.StartsWith("12 ms: the quorum of 2 was not reached", page.Find(".pane h2").TextContent, StringComparison.Ordinal);
         Assert.Equal("true", page.Find(".trace-row a").GetAttribute("aria-current"));
         page.Find("[data-closes-pane]").Click();
         page.WaitForAssertion(() => Assert.Empty(page.FindAll(".pane")));

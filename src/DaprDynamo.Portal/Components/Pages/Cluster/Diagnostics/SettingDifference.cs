@@ -10,7 +10,7 @@ internal sealed record SettingDifference(string Key, string Value, ILookup<strin
     private static readonly HashSet<string> PerNodeKeys = new(StringComparer.Ordinal)
     {
         "Dynamo:NodeId", "Dynamo:Zone", "Dynamo:AdvertisedAddress", "Dynamo:PeerPort", "Dynamo:DataDirectory", "Dynamo:Seeds",
-        "Dynamo:ConsulAddress", "Dynamo:Replaces",
+        "Dynamo:ConsulAddress", "Dynamo:SidecarInternalPort", "Dynamo:Replaces",
     };
 
     /// <summary>Compares a node's settings with those of all nodes. A setting that another node's release lacks is no difference.</summary>

@@ -9,7 +9,7 @@ namespace DaprDynamo.Portal.Components.Pages.Cluster.Diagnostics;
 internal static class SlownessCauses
 {
     /// <summary>Returns the titles of those problems, by node ID.</summary>
-    internal static ILookup<string, string> Of(ClusterSnapshot cluster) => ClusterStatus.SelectCredible(cluster.ListNodeProblems())
+    internal static ILookup<string, string> Of(ClusterSnapshot cluster) => cluster.Assess().Reports
         .Where(problem => problem.NodeId is not null && IsCause(problem.Kind))
         .DistinctBy(problem => (problem.NodeId, problem.Title))
         .ToLookup(problem => problem.NodeId!, problem => problem.Title, StringComparer.Ordinal);
@@ -17,5 +17,5 @@ internal static class SlownessCauses
     private static bool IsCause(string kind) => kind is ClusterProblemKinds.MemberDown or ClusterProblemKinds.SidecarUnavailable
         or ClusterProblemKinds.DiskFaulty or ClusterProblemKinds.DiskFull or ClusterProblemKinds.DiskNearlyFull
         or ClusterProblemKinds.MemoryLow or ClusterProblemKinds.FileDescriptorsLow or ClusterProblemKinds.ProcessStalled
-        or ClusterProblemKinds.SlowDisk or ClusterProblemKinds.SlowLink or ClusterProblemKinds.HostBusy or NodeProblems.UncheckedKind;
+        or ClusterProblemKinds.SlowDisk or ClusterProblemKinds.SlowLink or ClusterProblemKinds.HostBusy or HealthReport.UncheckedKind;
 }
