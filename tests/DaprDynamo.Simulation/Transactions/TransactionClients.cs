@@ -58,6 +58,9 @@ internal sealed class TransactionClients(
         {
             ScheduleNextRequest();
         }
+
+        // Clients that are done still send requests until they are stopped, and an unsampled fault would make those look unexcused.
+        Calm?.SampleWhile(() => !_isStopped || RequestsInFlight > 0);
     }
 
     internal void Stop() => _isStopped = true;

@@ -65,7 +65,6 @@ internal sealed class TransactionMonitor(
         }
 
         AllClients.ForEach(static clients => clients.Start());
-        SessionClients.Calm?.SampleWhile(() => !SessionClients.IsDone || SessionClients.RequestsInFlight > 0);
     }
 
     /// <summary>Checks a run that has ended.</summary>
