@@ -96,14 +96,29 @@
         else if (!target.closest?.(".mud-dialog-container")) dialogOpener = target;
     });
 
-    // MudBlazor records the focus that it restores a round trip after the dialog appears. By then, the focus can be in the dialog.
-    const returnFocusWhenClosed = dialog => {
+    const questionOf = dialog => dialog.querySelector("[data-takes-focus]");
+    const focusIn = dialog => {
+        const question = questionOf(dialog);
+        const field = dialog.contains(lastDialogField) ? lastDialogField : dialog.querySelector(dialogFields);
+        if (question) question.focus();
+        else focusUnlessTyping(field ?? dialog.querySelector("[data-dismisses]"));
+    };
+
+    // The focus follows the page and not the server's calls, which can overtake a render that waits for a slow browser.
+    const manageFocus = dialog => {
+        let question = questionOf(dialog);
         const observer = new MutationObserver(() => {
-            if (dialog.isConnected) return;
-            observer.disconnect();
-            if (document.activeElement === document.body) dialogOpener?.focus({ preventScroll: true });
+            if (!dialog.isConnected) {
+                observer.disconnect();
+                // MudBlazor records the focus that it restores a round trip after the dialog appears. By then, it can be in the dialog.
+                if (document.activeElement === document.body) dialogOpener?.focus({ preventScroll: true });
+            } else if (question !== questionOf(dialog)) {
+                question = questionOf(dialog);
+                focusIn(dialog);
+            }
         });
         observer.observe(document.body, { subtree: true, childList: true });
+        focusIn(dialog);
     };
     document.addEventListener("keydown", event => {
         const dialog = [...document.querySelectorAll(".portal-dialog")].at(-1);
@@ -135,14 +150,9 @@
 
         focusUnlessTyping,
 
-        focusInDialog(element) {
+        manageDialogFocus(element) {
             const dialog = element?.closest(".portal-dialog");
-            if (!dialog) return;
-            returnFocusWhenClosed(dialog);
-            const question = dialog.querySelector("[data-takes-focus]");
-            const field = dialog.contains(lastDialogField) ? lastDialogField : dialog.querySelector(dialogFields);
-            if (question) question.focus();
-            else focusUnlessTyping(field ?? dialog.querySelector("[data-dismisses]"));
+            if (dialog) manageFocus(dialog);
         },
 
         focusHeading(isFirstPage) {

@@ -20,8 +20,9 @@ internal static class InputScript
     /// <summary>Focuses the page's heading, unless an input or, on the first page, any control has the focus.</summary>
     internal static Task FocusHeadingAsync(this IJSRuntime js, bool isFirstPage) => CallAsync(js, "focusHeading", isFirstPage);
 
-    /// <summary>Moves the focus into the dialog that contains an element, unless the user is already typing there.</summary>
-    internal static Task FocusInDialogAsync(this IJSRuntime js, ElementReference element) => CallAsync(js, "focusInDialog", element);
+    /// <summary>Makes the browser manage the focus of the dialog that contains an element, until that dialog closes.</summary>
+    internal static Task ManageDialogFocusAsync(this IJSRuntime js, ElementReference element) =>
+        CallAsync(js, "manageDialogFocus", element);
 
     private static async Task CallAsync(IJSRuntime js, string function, params object?[] arguments)
     {
