@@ -19,6 +19,7 @@ public sealed class RecoverCommandTests : IAsyncLifetime
     private WebApplication _server = null!;
     private IResult? _responseOfE;
     private Func<IResult?> _beforeRemoval = static () => null;
+    private Action? _beforeMembers;
 
     public async Task InitializeAsync()
     {
@@ -177,6 +178,22 @@ public sealed class RecoverCommandTests : IAsyncLifetime
         Assert.Equal(["c", "d", "e"], _removedIds);
     }
 
+    [Fact]
+    public async Task Recovery_waits_for_a_survivor_that_is_not_ready_and_also_has_a_full_disk()
+    {
+        _members["b"] = _members["b"] with { IsReady = false, Disk = MemberDisk.Full };
+        var pollsAfterRemovals = 0;
+        _beforeMembers = () =>
+        {
+            pollsAfterRemovals += _removedIds.Count == 3 ? 1 : 0;
+            _members["b"] = _members["b"] with { IsReady = pollsAfterRemovals > 2 };
+        };
+
+        (await RecoverAsync("y")).ShouldSucceed();
+
+        Assert.True(_members["b"].IsReady);
+    }
+
     private async Task AssertRejectedAsync()
     {
         (await RecoverAsync("y")).ShouldEndWith(ExitCodes.Failed);
@@ -205,12 +222,16 @@ public sealed class RecoverCommandTests : IAsyncLifetime
         return Results.Json(new ChangeResponse("Started."));
     }
 
-    private IResult MembersSeenBy(string selfId) => Results.Json(new MembersResponse
+    private IResult MembersSeenBy(string selfId)
     {
-        Members = [.. _members.Values.Select(member => member with { IsSelf = member.NodeId == selfId })],
-        ViewDigest = "digest",
-        Epoch = 1,
-    });
+        _beforeMembers?.Invoke();
+        return Results.Json(new MembersResponse
+        {
+            Members = [.. _members.Values.Select(member => member with { IsSelf = member.NodeId == selfId })],
+            ViewDigest = "digest",
+            Epoch = 1,
+        });
+    }
 
     private RingResponse Ring() => new()
     {

@@ -97,6 +97,18 @@ public sealed class ProblemRulesTests
         OneOfFiveDown.With("node-3", member => member with { IsReady = false }).WithProblems().Summarize());
 
     [Fact]
+    public void Node_that_is_not_ready_is_no_copy_even_if_its_condition_is_another()
+    {
+        var notReady = OneOfFiveDown.With("node-3", member => member with { IsReady = false });
+        var alsoIncomplete = notReady.With("node-3", member => member with { IncompleteCopies = new(1, []) });
+
+        Assert.Equal(TooFewCopiesOf(notReady), TooFewCopiesOf(alsoIncomplete));
+
+        static string? TooFewCopiesOf(ClusterSnapshot cluster) =>
+            cluster.WithProblems().Assess().Problems.Single(problem => problem.Kind == ClusterProblemKinds.TooFewCopies).Detail;
+    }
+
+    [Fact]
     public void Full_disk_does_not_count_towards_a_majority() =>
         AssertNoMajority(8, OneOfFiveDown.With("node-3", member => member with { Disk = MemberDisk.Full }).WithProblems());
 
