@@ -3,7 +3,7 @@ using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client;
 
-/// <content>Listing and deleting by prefix.</content>
+/// <content>Listing and deleting by prefix or range.</content>
 public sealed partial class DaprDynamoClient
 {
     /// <summary>
@@ -25,7 +25,7 @@ public sealed partial class DaprDynamoClient
     {
         KeyAddress.ValidateAndCountUtf8Bytes(prefix);
         KeyAddress.ValidateAndCountUtf8Bytes(after);
-        return new PrefixOperations(_keyConnection).ReadKeysAsync(prefix, after, cancellationToken);
+        return ListRangeAsync(new(prefix), new() { After = after }, cancellationToken);
     }
 
     /// <summary>
@@ -48,8 +48,79 @@ public sealed partial class DaprDynamoClient
     {
         KeyAddress.ValidateAndCountUtf8Bytes(prefix);
         KeyAddress.ValidateAndCountUtf8Bytes(after);
-        return new PrefixOperations(_keyConnection).ReadValuesAsync<T>(prefix, after, Json, cancellationToken);
+        return ListRangeAsync<T>(new(prefix), new() { After = after }, cancellationToken);
     }
+
+    /// <summary>
+    /// Lists the keys of a range that have a value, in either direction. Pages are fetched as you enumerate. The list is not a snapshot:
+    /// keys that are created or deleted concurrently may or may not appear. All other keys appear exactly once.
+    /// </summary>
+    /// <param name="range">The keys to list.</param>
+    /// <param name="options">The direction, limit, position and consistency; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the listing.</param>
+    /// <exception cref="ArgumentException">A bound is empty, the bounds are inverted, or the limit is below 1.</exception>
+    /// <exception cref="DaprDynamoException">
+    /// A request failed. With a bound or in reverse, the problem type is <see cref="ProblemTypes.NotSupportedYet"/> until the upgrade to
+    /// release 0.7.0 is final.
+    /// </exception>
+    public IAsyncEnumerable<string> ListRangeAsync(
+        KeyRange range, ListOptions? options = null, CancellationToken cancellationToken = default) =>
+        new RangeReader(_keyConnection, range, options).ReadKeysAsync(cancellationToken);
+
+    /// <summary>
+    /// Lists keys with their values, ETags and expiries, like <see cref="ListRangeAsync(KeyRange, ListOptions, CancellationToken)"/>.
+    /// </summary>
+    /// <example>
+    /// <code>
+    /// var newest = new ListOptions { IsReversed = true, Limit = 20 };
+    /// await foreach (var (key, order) in client.ListRangeAsync&lt;Order&gt;(new KeyRange("orders/ann/"), newest))
+    /// {
+    ///     Console.WriteLine($"{key}: {order.Value.Total}");
+    /// }
+    /// </code>
+    /// </example>
+    /// <param name="range">The keys to list.</param>
+    /// <param name="options">The direction, limit, position and consistency; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the listing.</param>
+    /// <exception cref="ArgumentException">A bound is empty, the bounds are inverted, or the limit is below 1.</exception>
+    /// <exception cref="DaprDynamoException">
+    /// A request failed. With a bound or in reverse, the problem type is <see cref="ProblemTypes.NotSupportedYet"/> until the upgrade to
+    /// release 0.7.0 is final.
+    /// </exception>
+    public IAsyncEnumerable<KeyValuePair<string, Versioned<T>>> ListRangeAsync<T>(
+        KeyRange range, ListOptions? options = null, CancellationToken cancellationToken = default) =>
+        new RangeReader(_keyConnection, range, options).ReadValuesAsync<T>(Json, cancellationToken);
+
+    /// <summary>
+    /// Reads one page of a range's keys. For the next page, set <see cref="ListOptions.After"/> to <see cref="RangePage{T}.Next"/>.
+    /// </summary>
+    /// <param name="range">The keys to list.</param>
+    /// <param name="options">The direction, limit, position and consistency; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the listing.</param>
+    /// <exception cref="ArgumentException">A bound is empty, the bounds are inverted, or the limit is below 1.</exception>
+    /// <exception cref="DaprDynamoException">
+    /// A request failed. With a bound or in reverse, the problem type is <see cref="ProblemTypes.NotSupportedYet"/> until the upgrade to
+    /// release 0.7.0 is final.
+    /// </exception>
+    public Task<RangePage<string>> ListRangePageAsync(
+        KeyRange range, ListOptions? options = null, CancellationToken cancellationToken = default) =>
+        new RangeReader(_keyConnection, range, options).ReadKeyPageAsync(cancellationToken);
+
+    /// <summary>
+    /// Reads one page of keys with their values, ETags and expiries, like
+    /// <see cref="ListRangePageAsync(KeyRange, ListOptions, CancellationToken)"/>.
+    /// </summary>
+    /// <param name="range">The keys to list.</param>
+    /// <param name="options">The direction, limit, position and consistency; null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the listing.</param>
+    /// <exception cref="ArgumentException">A bound is empty, the bounds are inverted, or the limit is below 1.</exception>
+    /// <exception cref="DaprDynamoException">
+    /// A request failed. With a bound or in reverse, the problem type is <see cref="ProblemTypes.NotSupportedYet"/> until the upgrade to
+    /// release 0.7.0 is final.
+    /// </exception>
+    public Task<RangePage<KeyValuePair<string, Versioned<T>>>> ListRangePageAsync<T>(
+        KeyRange range, ListOptions? options = null, CancellationToken cancellationToken = default) =>
+        new RangeReader(_keyConnection, range, options).ReadValuePageAsync<T>(Json, cancellationToken);
 
     /// <summary>
     /// Lists a folder's keys and subfolders, in the order of their UTF-8 bytes. Keys that contain the delimiter after the prefix are
@@ -78,12 +149,12 @@ public sealed partial class DaprDynamoClient
         KeyAddress.ValidateAndCountUtf8Bytes(prefix);
         KeyAddress.ValidateAndCountUtf8Bytes(delimiter);
         KeyAddress.ValidateAndCountUtf8Bytes(after);
-        return new PrefixOperations(_keyConnection).ReadFolderAsync(prefix, delimiter, after, cancellationToken);
+        return new RangeReader(_keyConnection, new(prefix), new() { After = after }).ReadFolderAsync(delimiter, cancellationToken);
     }
 
     /// <summary>
-    /// Reads one page of keys with their values and each value's expiry. Use it to copy data, or to control paging yourself. Nodes before
-    /// release 0.3.0 report the latest expiry of a key's values for each of them.
+    /// Reads one page of keys with their values and each value's expiry. Use it to copy data. To show pages to a user, use
+    /// <see cref="ListRangePageAsync{T}"/>. Nodes before release 0.3.0 report the latest expiry of a key's values for each of them.
     /// </summary>
     /// <param name="prefix">The prefix of the keys; empty for all keys.</param>
     /// <param name="after">The <see cref="KeyEntryPage{T}.Next"/> of the previous page; empty for the first page.</param>
@@ -130,8 +201,32 @@ public sealed partial class DaprDynamoClient
     {
         ArgumentException.ThrowIfNullOrEmpty(prefix);
         KeyAddress.ValidateAndCountUtf8Bytes(prefix);
-        return Telemetry.ObserveAsync(
-            "DeleteAll", prefix, () => new PrefixOperations(_keyConnection).DeleteAsync(prefix, quorum: null, isDryRun, cancellationToken));
+        return DeleteKeysAsync(new(prefix), isDryRun, cancellationToken);
+    }
+
+    /// <summary>Deletes the keys of a range, like <see cref="DeleteAllAsync"/>.</summary>
+    /// <example>
+    /// <code>
+    /// await client.DeleteRangeAsync(new KeyRange("readings/") { End = "readings/2030" });
+    /// </code>
+    /// </example>
+    /// <param name="range">The keys. It needs a prefix and a bound, so that an unset variable cannot delete the whole prefix.</param>
+    /// <param name="isDryRun">True to count the keys without deleting them.</param>
+    /// <param name="cancellationToken">Cancels the operation. Keys that were already deleted are not restored.</param>
+    /// <returns>The number of keys that were deleted or, in a dry run, counted.</returns>
+    /// <exception cref="ArgumentException">The range has no prefix or no bound, or its bounds are empty or inverted.</exception>
+    /// <exception cref="DaprDynamoException">
+    /// A request failed. The problem type is <see cref="ProblemTypes.NotSupportedYet"/> until the upgrade to release 0.7.0 is final.
+    /// </exception>
+    public Task<long> DeleteRangeAsync(KeyRange range, bool isDryRun = false, CancellationToken cancellationToken = default)
+    {
+        KeyRange.Validate(range);
+        if (range.Prefix.Length == 0 || !range.HasBounds)
+        {
+            throw new ArgumentException("The range needs a prefix and a bound. For a whole prefix, use DeleteAllAsync.", nameof(range));
+        }
+
+        return DeleteKeysAsync(range, isDryRun, cancellationToken);
     }
 
     /// <inheritdoc cref="PrefixOperations.ReadBackupChangesAsync"/>
@@ -145,4 +240,9 @@ public sealed partial class DaprDynamoClient
         KeyAddress.ValidateAndCountUtf8Bytes(prefix);
         return new PrefixOperations(_keyConnection).ReadSizePageAsync(prefix, after, limit, cancellationToken);
     }
+
+    private Task<long> DeleteKeysAsync(KeyRange range, bool isDryRun, CancellationToken cancellationToken) => Telemetry.ObserveAsync(
+        "DeleteAll",
+        range.Prefix,
+        () => new PrefixOperations(_keyConnection).DeleteAsync(range, quorum: null, isDryRun, cancellationToken));
 }

@@ -240,6 +240,29 @@ public interface IDaprDynamoClient
     Task<long> DeleteAllAsync(string prefix, bool isDryRun = false, CancellationToken cancellationToken = default) =>
         throw NotImplemented();
 
+    /// <inheritdoc cref="DaprDynamoClient.ListRangeAsync(KeyRange, ListOptions, CancellationToken)"/>
+    IAsyncEnumerable<string> ListRangeAsync(KeyRange range, ListOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
+    /// <inheritdoc cref="DaprDynamoClient.ListRangeAsync{T}(KeyRange, ListOptions, CancellationToken)"/>
+    IAsyncEnumerable<KeyValuePair<string, Versioned<T>>> ListRangeAsync<T>(
+        KeyRange range, ListOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
+    /// <inheritdoc cref="DaprDynamoClient.ListRangePageAsync(KeyRange, ListOptions, CancellationToken)"/>
+    Task<RangePage<string>> ListRangePageAsync(
+        KeyRange range, ListOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
+    /// <inheritdoc cref="DaprDynamoClient.ListRangePageAsync{T}(KeyRange, ListOptions, CancellationToken)"/>
+    Task<RangePage<KeyValuePair<string, Versioned<T>>>> ListRangePageAsync<T>(
+        KeyRange range, ListOptions? options = null, CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
+    /// <inheritdoc cref="DaprDynamoClient.DeleteRangeAsync"/>
+    Task<long> DeleteRangeAsync(KeyRange range, bool isDryRun = false, CancellationToken cancellationToken = default) =>
+        throw NotImplemented();
+
     /// <inheritdoc cref="DaprDynamoClient.WatchAsync"/>
     IAsyncEnumerable<ChangedKey> WatchAsync(string prefix = "", string? from = null, CancellationToken cancellationToken = default) =>
         throw NotImplemented();

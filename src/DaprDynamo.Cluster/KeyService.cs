@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using DaprDynamo.Cluster.Listing;
+using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Operations;
 using DaprDynamo.Cluster.Scheduling;
@@ -14,6 +15,7 @@ public sealed class KeyService
     /// <summary>The maximum number of keys in a page.</summary>
     public const int MaxKeysPerPage = KeyLister.MaxKeysPerPage;
 
+    private readonly MemberTable _members;
     private readonly OperationRouter _router;
     private readonly BatchExecutor _batchExecutor;
     private readonly TransactionCoordinator _transactions;
@@ -21,8 +23,10 @@ public sealed class KeyService
     private readonly HintCounter _hints;
 
     internal KeyService(
-        OperationRouter router, BatchExecutor batches, TransactionCoordinator transactions, ClusterScan scan, HintCounter hints)
+        MemberTable members, OperationRouter router, BatchExecutor batches, TransactionCoordinator transactions, ClusterScan scan,
+        HintCounter hints)
     {
+        _members = members;
         _router = router;
         _batchExecutor = batches;
         _transactions = transactions;
@@ -85,32 +89,36 @@ public sealed class KeyService
     /// <summary>Lists one page of keys with the cluster's read quorum.</summary>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     public Task<KeyPage> ListKeysAsync(
-        Key? prefix, Key? after, int limit, ScanEffort effort, Deadline deadline, CancellationToken cancellationToken) =>
-        ListKeysAsync(prefix, after, limit, effort, consistency: default, deadline, cancellationToken);
+        ScanRange range, int limit, ScanEffort effort, Deadline deadline, CancellationToken cancellationToken) =>
+        ListKeysAsync(range, limit, effort, consistency: default, deadline, cancellationToken);
 
-    /// <summary>Lists one page of the cluster's keys that have a value, in the order of their bytes.</summary>
-    /// <param name="prefix">The keys' prefix; null for all keys.</param>
-    /// <param name="after">The page starts after this key; null for the first page.</param>
+    /// <summary>Lists one page of the cluster's keys that have a value.</summary>
+    /// <param name="range">The keys and their order. The members must support it; see <see cref="ClusterView.CanList"/>.</param>
     /// <param name="limit">The maximum number of keys, from 1 to <see cref="MaxKeysPerPage"/>.</param>
     /// <param name="effort">How thorough the scan is.</param>
     /// <param name="consistency">How many replicas must list each partition.</param>
     /// <param name="deadline">When the scan ends. The page reports the partitions that were not read by then.</param>
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     public Task<KeyPage> ListKeysAsync(
-        Key? prefix, Key? after, int limit, ScanEffort effort, ListConsistency consistency, Deadline deadline,
-        CancellationToken cancellationToken)
+        ScanRange range, int limit, ScanEffort effort, ListConsistency consistency, Deadline deadline, CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(limit, MaxKeysPerPage);
-        return _scan.ReadPageAsync(new ListKeys([], prefix, after, limit), effort, consistency, deadline, cancellationToken);
+        return _scan.ReadPageAsync(new ListKeys([], range, limit), effort, consistency, deadline, cancellationToken);
     }
 
-    /// <summary>
-    /// Reads a key returned by a listing. Unlike an ordinary operation, it never depends on a fallback node.
-    /// </summary>
-    public Task<OperationResult> ReadListedAsync(
-        Key key, ListConsistency consistency, Deadline deadline, CancellationToken cancellationToken) =>
-        _scan.ReadListedKeyAsync(key, consistency, deadline, cancellationToken);
+    /// <summary>Reads keys returned by a listing, as one batch. Unlike an ordinary read, none depends on a fallback node.</summary>
+    /// <param name="maxSizeBytes">The values' maximum total size. Further reads end with <see cref="OperationStatus.LeftOut"/>.</param>
+    /// <returns>The results, in the order of the keys.</returns>
+    /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
+    public async Task<OperationResult[]> ReadListedAsync(
+        IReadOnlyList<Key> keys, ListConsistency consistency, long maxSizeBytes, Deadline deadline, CancellationToken cancellationToken)
+    {
+        var view = _members.Current;
+        List<KeyOperation> reads = [.. keys.Select(key => ClusterScan.ReadOf(key, consistency))];
+        var results = await ExecuteAllAsync(reads, maxSizeBytes, deadline, cancellationToken);
+        return [.. keys.Zip(results, (key, read) => ClusterScan.Confirm(view, key, consistency, read))];
+    }
 
     /// <summary>Reads a key from all of its replicas that respond, so that the result includes writes that only one of them has.</summary>
     /// <param name="downNodeIds">Replicas that the read does not wait for, because the caller already reports them as unread.</param>

@@ -102,7 +102,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var lister = new KeyLister(local.Records, local.Pending, node.Recovery, node.Space, node.Time, node.Options.Capacity);
         var scan = new ClusterScan(node, ringEpochs, new KeyCoverage(node, replicas, peers.Detector, lister), router.ExecuteAsync);
         var hintCounter = new HintCounter(node, local.Hints, local.Losses, replicas, peers.Detector);
-        Keys = new KeyService(router, batches, transactions, scan, hintCounter);
+        Keys = new KeyService(node.Members, router, batches, transactions, scan, hintCounter);
         Admin = new AdminService(node, local, peers, ring, maintenance, _health, _gossip.RemovedMembers);
         _changeLog = changeLog;
         _transport = transport;

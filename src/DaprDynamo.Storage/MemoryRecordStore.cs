@@ -130,7 +130,7 @@ public sealed partial class MemoryRecordStore : IRecordStore
     {
         KeyScanner.Validate(query, _space);
         return RunLocked(
-            () => KeyScanner.Scan(query, _space, _liveKeys.EnumerateFrom(KeyScanner.FirstKeyOf(query)).Select(ToListedKey)),
+            () => KeyScanner.Scan(query, _space, _liveKeys.Enumerate(query.Range).Select(ToListedKey)),
             cancellationToken);
     }
 

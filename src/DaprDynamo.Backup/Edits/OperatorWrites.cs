@@ -92,21 +92,21 @@ public sealed class OperatorWrites(DaprDynamoClient client)
     }
 
     /// <summary>Returns the number of keys that <see cref="DeleteAllAsync"/> would delete.</summary>
-    public Task<long> CountAllAsync(string prefix, int? quorum, CancellationToken cancellationToken) =>
-        new PrefixOperations(client.KeyConnection).DeleteAsync(prefix, quorum, isDryRun: true, cancellationToken);
+    public Task<long> CountAllAsync(KeyRange range, int? quorum, CancellationToken cancellationToken) =>
+        new PrefixOperations(client.KeyConnection).DeleteAsync(range, quorum, isDryRun: true, cancellationToken);
 
-    /// <summary>Has the nodes delete all keys with a prefix, which they also write to their audit log.</summary>
+    /// <summary>Has the nodes delete all keys of a range, which they also write to their audit log.</summary>
     /// <param name="onProgress">Called every few seconds, with the number of keys so far. Null for no reports.</param>
     /// <returns>The number of deleted keys.</returns>
-    public async Task<long> DeleteAllAsync(string prefix, int? quorum, Action<long>? onProgress, CancellationToken cancellationToken)
+    public async Task<long> DeleteAllAsync(KeyRange range, int? quorum, Action<long>? onProgress, CancellationToken cancellationToken)
     {
-        ArgumentException.ThrowIfNullOrEmpty(prefix);
-        KeyAddress.ValidateAndCountUtf8Bytes(prefix);
+        ArgumentNullException.ThrowIfNull(range);
+        ArgumentException.ThrowIfNullOrEmpty(range.Prefix);
         var countOfRejectedPages = 0L;
         try
         {
             var count = await PrefixOperations.DeleteAsync(
-                prefix, quorum, isDryRun: false, DeletePageAsync, soFar => onProgress?.Invoke(soFar + countOfRejectedPages));
+                range, quorum, isDryRun: false, DeletePageAsync, soFar => onProgress?.Invoke(soFar + countOfRejectedPages));
             return count + countOfRejectedPages;
         }
         catch (DaprDynamoException failure) when (countOfRejectedPages > 0)

@@ -117,11 +117,16 @@ public sealed class DaprDynamoAdminClient : IDisposable
     /// <param name="limit">The maximum number of keys, from 1 to 500.</param>
     /// <param name="cancellationToken">Cancels the request.</param>
     public Task<KeysResponse> ReadKeysAsync(
-        NodeAddress node, string prefix, string after, int limit, CancellationToken cancellationToken = default)
+        NodeAddress node, string prefix, string after, int limit, CancellationToken cancellationToken = default) =>
+        GetAsync<KeysResponse>(node, KeysPath(prefix, after, limit), cancellationToken);
+
+    /// <summary>Gets one page of the cluster's keys in descending order, like <see cref="ReadKeysAsync"/>.</summary>
+    internal async Task<KeysResponse> ReadKeysInReverseAsync(
+        NodeAddress node, string prefix, string after, int limit, CancellationToken cancellationToken)
     {
-        var range = $"prefix={Uri.EscapeDataString(prefix)}&after={Uri.EscapeDataString(after)}";
-        var path = string.Create(CultureInfo.InvariantCulture, $"/admin/keys?{range}&limit={limit}");
-        return GetAsync<KeysResponse>(node, path, cancellationToken);
+        var page = await GetAsync<KeysResponse>(node, $"{KeysPath(prefix, after, limit)}&reverse=true", cancellationToken)
+            .ConfigureAwait(false);
+        return page.IsReversed ? page : throw ExceptionFactory.NotSupportedYet(ExceptionFactory.NoRangesDetail);
     }
 
     /// <summary>Previews a ring change, such as a join or a leave, without applying it.</summary>
@@ -194,6 +199,10 @@ public sealed class DaprDynamoAdminClient : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
+
+    private static string KeysPath(string prefix, string after, int limit) => string.Create(
+        CultureInfo.InvariantCulture,
+        $"/admin/keys?prefix={Uri.EscapeDataString(prefix)}&after={Uri.EscapeDataString(after)}&limit={limit}");
 
     private static string ForceQuery(bool force) => force ? "?force=true" : "";
 

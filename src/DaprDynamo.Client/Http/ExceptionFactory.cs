@@ -6,6 +6,8 @@ namespace DaprDynamo.Client.Http;
 /// <summary>Converts an error response from a node, the portal, a proxy or a sidecar into an exception.</summary>
 internal static class ExceptionFactory
 {
+    internal const string NoRangesDetail = "The node runs a release before 0.7.0, which has no bounds or reverse lists. Upgrade all nodes.";
+
     /// <summary>The media type of problem details (RFC 9457).</summary>
     internal const string ProblemMediaType = "application/problem+json";
 
@@ -47,6 +49,10 @@ internal static class ExceptionFactory
         return failure;
     }
 
+    /// <summary>Creates the error for a response from which the client has learned that the node ignores an option.</summary>
+    internal static DaprDynamoException NotSupportedYet(string message) =>
+        new(message) { ProblemType = ProblemTypes.NotSupportedYet, Outcome = OperationOutcome.NotApplied };
+
     /// <summary>Describes a response that did not come from the store, and quotes its explanation if it has one.</summary>
     internal static string DescribeUnexpectedResponse(HttpResponseMessage response, ErrorBody? body)
     {
@@ -60,10 +66,14 @@ internal static class ExceptionFactory
     {
         HttpStatusCode.MethodNotAllowed when response.RequestMessage?.Method == HttpMethod.Patch => NoPatchesDetail,
         HttpStatusCode.BadRequest when detail.Contains(OldReleasePatchDetail, StringComparison.Ordinal) => NoPatchesDetail,
+        HttpStatusCode.BadRequest when IsRejectionOfBound(detail) => $"{NoRangesDetail} Nothing was deleted.",
         _ when detail.StartsWith(OldReleaseAtomicDetail, StringComparison.Ordinal) =>
             "The node runs a release before 0.4.0, which has no transactions. Upgrade all nodes.",
         _ => null,
     };
+
+    private static bool IsRejectionOfBound(string detail) => detail.StartsWith("Unknown parameter 'start'", StringComparison.Ordinal)
+        || detail.StartsWith("Unknown parameter 'end'", StringComparison.Ordinal);
 
     private static DaprDynamoException FromProxyOrSidecar(HttpResponseMessage response, string detail) => response.StatusCode switch
     {

@@ -1,86 +1,20 @@
 using System.Globalization;
-using System.Net;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client.Keys;
 
-/// <summary>Lists and deletes keys by prefix, requesting one page after another.</summary>
+/// <summary>Reads single pages for backups and tools, and deletes ranges. <see cref="RangeReader"/> lists them.</summary>
 /// <param name="store">The connection to the store.</param>
 internal sealed class PrefixOperations(KeyConnection store)
 {
-    private const int KeysPerPage = KeyApi.MaxPageLimit;
-
-    // The page size of a listing with values. It is smaller than for keys alone, because the caller gets the first entry only after the
-    // node has read the whole page.
-    private const int ValuesPerPage = 100;
-
-    internal async IAsyncEnumerable<string> ReadKeysAsync(
-        string prefix, string after, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        for (string? next = after; next is not null;)
-        {
-            using var response = await ReadPageAsync(prefix, next, delimiter: "", withValues: false, cancellationToken)
-                .ConfigureAwait(false);
-            var page = response.ReadBody(ApiJson.Context.KeyNamePageResponse);
-            foreach (var key in page.Keys)
-            {
-                yield return key;
-            }
-
-            next = page.Next;
-        }
-    }
-
-    internal async IAsyncEnumerable<FolderEntry> ReadFolderAsync(
-        string prefix, string delimiter, string after, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        for (string? next = after; next is not null;)
-        {
-            using var response = await ReadPageAsync(prefix, next, delimiter, withValues: false, cancellationToken).ConfigureAwait(false);
-            var page = response.ReadBody(ApiJson.Context.KeyNamePageResponse);
-            var folders = page.Prefixes ?? throw new DaprDynamoException("Listing folders needs nodes of release 0.4.0 or later.")
-            {
-                ProblemType = ProblemTypes.NotSupportedYet,
-                Outcome = OperationOutcome.NotApplied,
-            };
-            var entries = page.Keys.Select(static key => new FolderEntry(key, IsFolder: false))
-                .Concat(folders.Select(static folder => new FolderEntry(folder, IsFolder: true)));
-            foreach (var entry in entries.OrderBy(static entry => entry.Name, KeyOrder.Instance))
-            {
-                yield return entry;
-            }
-
-            next = page.Next;
-        }
-    }
-
-    internal async IAsyncEnumerable<KeyValuePair<string, Versioned<T>>> ReadValuesAsync<T>(
-        string prefix, string after, JsonSerializerOptions json, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        for (string? next = after; next is not null;)
-        {
-            using var response = await ReadPageAsync(prefix, next, delimiter: "", withValues: true, cancellationToken)
-                .ConfigureAwait(false);
-            var page = response.ReadBody(ApiJson.Context.KeyEntryPageResponse);
-            foreach (var entry in page.Keys)
-            {
-                yield return KeyValuePair.Create(entry.Key, response.ReadEntry<T>(entry, json));
-            }
-
-            next = page.Next;
-        }
-    }
-
     /// <summary>Reads one page of keys with their values and each value's expiry.</summary>
     internal async Task<KeyEntryPage<T>> ReadEntryPageAsync<T>(
         string prefix, string after, int limit, bool readsAllReplicas, JsonSerializerOptions json, CancellationToken cancellationToken)
     {
-        var request = CreateRequest(
-            HttpMethod.Get,
-            (KeyApi.PrefixParameter, prefix),
-            (KeyApi.AfterParameter, after),
+        var request = CreateListRequest(
+            new(prefix),
+            after,
             (KeyApi.LimitParameter, limit.ToString(CultureInfo.InvariantCulture)),
             (KeyApi.ValuesParameter, "true"),
             (KeyApi.AllReplicasParameter, readsAllReplicas ? "true" : ""));
@@ -126,12 +60,7 @@ internal sealed class PrefixOperations(KeyConnection store)
         };
 
         Task<KeyResponse> SendAsync(string flag) => store.SendIdempotentAsync(
-            CreateRequest(
-                HttpMethod.Get,
-                (KeyApi.PrefixParameter, prefix),
-                (KeyApi.AfterParameter, after),
-                (KeyApi.LimitParameter, limit.ToString(CultureInfo.InvariantCulture)),
-                (flag, "true")),
+            CreateListRequest(new(prefix), after, (KeyApi.LimitParameter, limit.ToString(CultureInfo.InvariantCulture)), (flag, "true")),
             cancellationToken);
     }
 
@@ -151,25 +80,26 @@ internal sealed class PrefixOperations(KeyConnection store)
         return response.ReadBody(ApiJson.Context.BackupChangesResponse);
     }
 
-    /// <summary>Deletes the keys with a prefix or, in a dry run, only counts them. A null quorum is the cluster's default.</summary>
+    /// <summary>Deletes the keys of a range or, in a dry run, only counts them. A null quorum is the cluster's default.</summary>
     /// <returns>The number of keys.</returns>
-    internal Task<long> DeleteAsync(string prefix, int? quorum, bool isDryRun, CancellationToken cancellationToken) =>
-        DeleteAsync(prefix, quorum, isDryRun, request => store.SendAtMostOnceAsync(request, cancellationToken), onProgress: null);
+    internal Task<long> DeleteAsync(KeyRange range, int? quorum, bool isDryRun, CancellationToken cancellationToken) =>
+        DeleteAsync(range, quorum, isDryRun, request => store.SendAtMostOnceAsync(request, cancellationToken), onProgress: null);
 
     /// <summary>
-    /// Deletes or counts the keys with a prefix, and lets the caller send the request for each page. After each page,
+    /// Deletes or counts the keys of a range, and lets the caller send the request for each page. After each page,
     /// <paramref name="onProgress"/> receives the number of keys so far.
     /// </summary>
     internal static async Task<long> DeleteAsync(
-        string prefix, int? quorum, bool isDryRun, Func<KeyRequest, Task<KeyResponse>> send, Action<long>? onProgress)
+        KeyRange range, int? quorum, bool isDryRun, Func<KeyRequest, Task<KeyResponse>> send, Action<long>? onProgress)
     {
+        KeyRange.Validate(range);
         var count = 0L;
         for (string? next = ""; next is not null;)
         {
-            var request = CreateRequest(
+            var request = CreateRangeRequest(
                 HttpMethod.Delete,
-                (KeyApi.PrefixParameter, prefix),
-                (KeyApi.AfterParameter, next),
+                range,
+                next,
                 (KeyApi.QuorumParameter, quorum?.ToString(CultureInfo.InvariantCulture) ?? ""),
                 (KeyApi.DryRunParameter, isDryRun ? "true" : ""));
             try
@@ -191,10 +121,20 @@ internal sealed class PrefixOperations(KeyConnection store)
         return count;
     }
 
-    /// <summary>Creates a request that lists or deletes keys by prefix. Query parameters with an empty value are omitted.</summary>
-    private static KeyRequest CreateRequest(HttpMethod method, params ReadOnlySpan<(string Name, string Value)> parameters) =>
-        CreateRequest(method, KeyApi.Path, parameters);
+    /// <summary>Creates the request for a page. It declines the watch position, which would wait for every member.</summary>
+    internal static KeyRequest CreateListRequest(KeyRange range, string after, params ReadOnlySpan<(string Name, string Value)> options) =>
+        CreateRangeRequest(HttpMethod.Get, range, after, [.. options, (KeyApi.ChangesFromParameter, "false")]);
 
+    private static KeyRequest CreateRangeRequest(
+        HttpMethod method, KeyRange range, string after, params ReadOnlySpan<(string Name, string Value)> options) => CreateRequest(
+        method,
+        KeyApi.Path,
+        [
+            (KeyApi.PrefixParameter, range.Prefix), (KeyApi.StartParameter, range.Start ?? ""), (KeyApi.EndParameter, range.End ?? ""),
+            (KeyApi.AfterParameter, after), .. options,
+        ]);
+
+    /// <summary>Query parameters with an empty value are omitted.</summary>
     private static KeyRequest CreateRequest(HttpMethod method, string path, params ReadOnlySpan<(string Name, string Value)> parameters)
     {
         var query = new List<string>();
@@ -207,31 +147,5 @@ internal sealed class PrefixOperations(KeyConnection store)
         }
 
         return new KeyRequest(method, "", Quorum: null) { MultiKeyPathAndQuery = $"{path}?{string.Join('&', query)}" };
-    }
-
-    /// <summary>Reads one page as a call of its own, because a span of the whole enumeration would include the caller's work.</summary>
-    private Task<KeyResponse> ReadPageAsync(
-        string prefix, string after, string delimiter, bool withValues, CancellationToken cancellationToken)
-    {
-        var request = CreateRequest(
-            HttpMethod.Get,
-            (KeyApi.PrefixParameter, prefix),
-            (KeyApi.AfterParameter, after),
-            (KeyApi.LimitParameter, (withValues ? ValuesPerPage : KeysPerPage).ToString(CultureInfo.InvariantCulture)),
-            (KeyApi.ValuesParameter, withValues ? "true" : ""),
-            (KeyApi.DelimiterParameter, delimiter));
-        return store.Telemetry.ObserveAsync("List", prefix, async () =>
-        {
-            var response = await store.SendIdempotentAsync(request, cancellationToken).ConfigureAwait(false);
-            if (response.Status == HttpStatusCode.OK)
-            {
-                return response;
-            }
-
-            using (response)
-            {
-                throw response.ToException();
-            }
-        });
     }
 }

@@ -11,7 +11,7 @@ internal delegate Task<OperationResult> KeyOperationExecutor(
     KeyOperation operation, Deadline deadline, CancellationToken cancellationToken);
 
 /// <summary>
-/// Lists the keys of the whole cluster in byte order, one page at a time. <see cref="KeyCoverage"/> collects keys from R replicas of each
+/// Lists a range of the whole cluster's keys, one page at a time. <see cref="KeyCoverage"/> collects keys from R replicas of each
 /// partition, and keys on which they disagree are resolved by a quorum read. Pages are independent: each contains every key of its range
 /// that a read would have found throughout the request, even if members join or leave between pages.
 /// </summary>
@@ -41,10 +41,21 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
         }
     }
 
-    /// <summary>Reads a key that a listing returned. It succeeds only if a read quorum of the key's own replicas responds.</summary>
-    internal Task<OperationResult> ReadListedKeyAsync(
-        Key key, ListConsistency consistency, Deadline deadline, CancellationToken cancellationToken) =>
-        ReadListedKeyAsync(node.Members.Current, key, consistency, deadline, cancellationToken);
+    /// <summary>
+    /// Creates the read of a key that a listing returned. A fallback node that responds in place of a slow replica may lack the key, or
+    /// still hold an old value as a former owner, and no watch event would correct that.
+    /// </summary>
+    internal static ReadKey ReadOf(Key key, ListConsistency consistency) =>
+        new(key, consistency.Quorum) { IsLinearizable = consistency.IsStrong, UsesOnlyReplicas = !consistency.IsStrong };
+
+    /// <summary>Turns the result of a <see cref="ReadOf">read</see> into a failure, unless R of the key's own replicas responded.</summary>
+    internal static OperationResult Confirm(ClusterView view, Key key, ListConsistency consistency, OperationResult read)
+    {
+        // Fallback nodes take no part in Paxos, so a strong read needs no confirmation.
+        var isUnconfirmed = !consistency.IsStrong
+            && read.Status is OperationStatus.Found or OperationStatus.NotFound && !IsConfirmedByReplicas(view, key, consistency, read);
+        return isUnconfirmed ? read with { Status = OperationStatus.QuorumNotReached } : read;
+    }
 
     /// <summary>Reads a key from all of its replicas that respond.</summary>
     /// <param name="downNodeIds">Replicas that the read does not wait for, because the caller already reports them as unread.</param>
@@ -101,7 +112,7 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
 
             // The delete found no value, but too few of the key's replicas (as opposed to fallbacks) responded to trust that. So read the
             // key. If it has a value, read repair copies it to the replicas that lack it, and the retried delete finds it.
-            var read = await ReadListedKeyAsync(key, consistency, deadline, cancellationToken);
+            var read = await ReadListedKeyAsync(node.Members.Current, key, consistency, deadline, cancellationToken);
             if (read.Status != OperationStatus.Found)
             {
                 return read;
@@ -115,21 +126,8 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
     }
 
     private async Task<OperationResult> ReadListedKeyAsync(
-        ClusterView view, Key key, ListConsistency consistency, Deadline deadline, CancellationToken cancellationToken)
-    {
-        if (consistency.IsStrong)
-        {
-            // Fallback nodes take no part in Paxos, so this read needs no confirmation.
-            return await execute(new ReadKey(key, consistency.Quorum) { IsLinearizable = true }, deadline, cancellationToken);
-        }
-
-        // A fallback node that responds in place of a slow replica may lack the key, or still hold an old value as a former owner, and no
-        // watch event would correct that.
-        var result = await execute(new ReadKey(key, consistency.Quorum) { UsesOnlyReplicas = true }, deadline, cancellationToken);
-        var isUnconfirmed =
-            result.Status is OperationStatus.Found or OperationStatus.NotFound && !IsConfirmedByReplicas(view, key, consistency, result);
-        return isUnconfirmed ? result with { Status = OperationStatus.QuorumNotReached } : result;
-    }
+        ClusterView view, Key key, ListConsistency consistency, Deadline deadline, CancellationToken cancellationToken) =>
+        Confirm(view, key, consistency, await execute(ReadOf(key, consistency), deadline, cancellationToken));
 
     private async Task<KeyPage> ReadPageAsync(
         ClusterView view, ListKeys request, ScanEffort effort, ListConsistency consistency, Deadline deadline,

@@ -9,8 +9,8 @@ namespace DaprDynamo.Cluster.Listing;
 
 /// <summary>
 /// Collects the first keys of a range from R replicas of every partition, so that at least one of them has each acknowledged write. It
-/// picks a small set of members that covers all partitions, and replaces those that fail. Fallbacks are not asked: if only one replica
-/// reports a key, <see cref="ClusterScan"/> resolves it with a quorum read, which includes fallbacks. For
+/// picks a small set of members that covers all partitions, and replaces those that fail or are late. Fallbacks are not asked: if only one
+/// replica reports a key, <see cref="ClusterScan"/> resolves it with a quorum read, which includes fallbacks. For
 /// <see cref="ScanEffort.AllReplicas"/>, it asks every replica.
 /// </summary>
 internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, FailureDetector detector, KeyLister localLister)
@@ -19,43 +19,48 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
 
     /// <summary>
     /// Asks members for their keys, in rounds, until enough replicas have listed every ring partition, no member is left to ask, or the
-    /// deadline has passed.
+    /// deadline has passed. A round lasts for at most the longest hedge delay, but a later response still counts.
     /// </summary>
     /// <param name="view">This node's view of the cluster.</param>
     /// <param name="query">The key range and the page size. Its partitions are ignored.</param>
     /// <param name="effort">Determines how many replicas are needed. Members that are suspected to be down are asked for any partition
     /// with too few responses or, for <see cref="ScanEffort.Quick"/>, only for partitions with no response.</param>
     /// <param name="consistency">Overrides R.</param>
-    /// <param name="deadline">When to stop. Each round gets half of the remaining time, so that another member can be asked if one
-    /// hangs.</param>
+    /// <param name="deadline">When to stop. Each request gets half of the remaining time, so that the caller has time to read the
+    /// listed keys.</param>
     internal async Task<KeyPageMerger> QueryAsync(
         ClusterView view, ListKeys query, ScanEffort effort, ListConsistency consistency, Deadline deadline,
         CancellationToken cancellationToken)
     {
-        var pages = new KeyPageMerger(view.Settings.Space);
+        var pages = new KeyPageMerger(view.Settings.Space, query.Range);
         var failed = new HashSet<string>(StringComparer.Ordinal);
+        List<ListCall> calls = [];
         while (!deadline.HasPassed(node.Time))
         {
-            // Choose the members to ask in this round. The loop terminates, because each chosen member either lists more partitions or is
-            // excluded as failed.
-            var cover = ChooseNextMembersToAsk(view, pages, failed, effort, consistency);
-            if (cover.Count == 0)
+            // The loop terminates, because each member that is asked either lists more partitions or is excluded as failed.
+            var needed = ChooseNextMembersToAsk(view, pages, failed, effort, consistency);
+            if (needed.Count == 0)
             {
                 break;
             }
 
-            var roundDeadline = Deadline.After(deadline.Remaining(node.Time) / 2, node.Time);
-            var responses = await Task.WhenAll(cover.Select(part =>
-                QueryAsync(view, part.Key, RequestFor(query, part.Value, view.Settings.Space), roundDeadline, cancellationToken)));
-            foreach (var (nodeId, request, memberResponse) in responses)
+            var lateIds = calls.Select(static call => call.NodeId);
+            var cover = calls.Count == 0 ? needed : ChooseNextMembersToAsk(view, pages, [.. failed, .. lateIds], effort, consistency);
+            var callDeadline = Deadline.After(deadline.Remaining(node.Time) / 2, node.Time);
+            List<ListCall> round = [.. cover.Select(part =>
+                Ask(view, part.Key, RequestFor(query, part.Value, view.Settings.Space), callDeadline, cancellationToken))];
+            calls.AddRange(round);
+            await WaitForRoundAsync(round, calls);
+            foreach (var call in calls.FindAll(static call => call.Response.IsCompleted))
             {
-                if (memberResponse is KeysListed listed)
+                calls.Remove(call);
+                if (await call.Response is KeysListed listed)
                 {
-                    pages.Add(nodeId, request, listed);
+                    pages.Add(call.NodeId, call.Request, listed);
                 }
                 else
                 {
-                    failed.Add(nodeId);
+                    failed.Add(call.NodeId);
                 }
             }
         }
@@ -140,15 +145,22 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
         return chosen;
     }
 
-    private async Task<(string NodeId, ListKeys Request, PeerResponse Response)> QueryAsync(
-        ClusterView view, string nodeId, ListKeys request, Deadline deadline, CancellationToken cancellationToken)
+    /// <summary>Waits until a round's members have responded or are late. If none could be asked, it waits for a late one.</summary>
+    private Task WaitForRoundAsync(List<ListCall> round, List<ListCall> unfinished) => round.Count == 0
+        ? Task.WhenAny(unfinished.Select(static call => call.Response))
+        : ResponseSignal.WaitForAsync(
+            Task.WhenAll(round.Select(static call => call.Response)), Deadline.After(detector.MaxHedgeDelay, node.Time), node.TimeoutTimer);
+
+    private ListCall Ask(ClusterView view, string nodeId, ListKeys request, Deadline deadline, CancellationToken cancellationToken)
     {
         if (nodeId == node.SelfId)
         {
-            return (nodeId, request, await localLister.ListAsync(request, deadline, cancellationToken));
+            return new(nodeId, request, localLister.ListAsync(request, deadline, cancellationToken));
         }
 
         var response = replicas.RequestAsync(view, nodeId, request, deadline, cancellationToken);
-        return (nodeId, request, await replicas.WaitUntilSuspectAsync(nodeId, response, minWait: detector.MaxHedgeDelay));
+        return new(nodeId, request, replicas.WaitUntilSuspectAsync(nodeId, response, minWait: detector.MaxHedgeDelay));
     }
+
+    private readonly record struct ListCall(string NodeId, ListKeys Request, Task<PeerResponse> Response);
 }

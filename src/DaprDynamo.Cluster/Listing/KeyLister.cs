@@ -10,7 +10,7 @@ using DaprDynamo.Core.Ring;
 namespace DaprDynamo.Cluster.Listing;
 
 /// <summary>
-/// Lists the first keys that this node stores in a set of partitions, in byte order. A page normally takes one scan of the store. Whenever
+/// Lists the first keys that this node stores in a range and a set of partitions. A page normally takes one scan of the store. Whenever
 /// the listing stops (the page is full, the deadline has passed, or it has skipped too many keys), the result is complete up to some key,
 /// and the next page can resume there.
 /// </summary>
@@ -59,9 +59,8 @@ internal sealed class KeyLister(
         var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
         ImmutableArray<ListedKey> listed =
         [
-            .. keys.Where(key => key > request.After && (upTo is null || key <= upTo))
-                .Where(key => key.StartsWith(request.Prefix))
-                .Order()
+            .. keys.Where(key => request.Range.Contains(key) && (upTo is null || request.Range.Compare(key, upTo) <= 0))
+                .Order(request.Range)
                 .Take(request.Limit)
                 .Select(key => new ListedKey(key, SiblingCount: 1, SizeBytes: 0, nowMs)),
         ];
@@ -74,7 +73,7 @@ internal sealed class KeyLister(
         // scan may take all the time, because there is nothing to return without it.
         var partialPageDeadline = Deadline.After(deadline.Remaining(time) / 2, time);
         var isFirstScan = true;
-        var query = new KeyScanQuery(request.Partitions, request.Prefix, request.After, request.Limit)
+        var query = new KeyScanQuery(request.Partitions, request.Range, request.Limit)
         {
             MaxScannedKeys = limits.MaxKeysPerListScan,
         };
@@ -85,7 +84,7 @@ internal sealed class KeyLister(
             var scan = await ScanUntilAsync(query, isFirstScan ? deadline : partialPageDeadline, cancellationToken);
             if (scan is null)
             {
-                return isFirstScan ? TimedOut : new KeysListed(listed.DrainToImmutable(), query.After);
+                return isFirstScan ? TimedOut : new KeysListed(listed.DrainToImmutable(), query.Range.After);
             }
 
             isFirstScan = false;
@@ -101,7 +100,7 @@ internal sealed class KeyLister(
                 return new KeysListed(listed.DrainToImmutable(), scan.ScannedUpTo);
             }
 
-            query = query with { After = scan.ScannedUpTo, Limit = request.Limit - listed.Count };
+            query = query with { Range = query.Range.ContinueAfter(scan.ScannedUpTo), Limit = request.Limit - listed.Count };
         }
     }
 

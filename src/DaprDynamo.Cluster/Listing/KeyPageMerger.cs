@@ -10,7 +10,8 @@ namespace DaprDynamo.Cluster.Listing;
 /// the replicas disagree. It does no I/O.
 /// </summary>
 /// <param name="space">The partitions.</param>
-internal sealed class KeyPageMerger(PartitionSpace space)
+/// <param name="range">The range that the members have listed.</param>
+internal sealed class KeyPageMerger(PartitionSpace space, ScanRange range)
 {
     private readonly Dictionary<Key, KeyReports> _keys = [];
     private readonly ImmutableArray<string>[] _listingMembersByPartition =
@@ -47,22 +48,22 @@ internal sealed class KeyPageMerger(PartitionSpace space)
 
         // The merged result ends with the shortest page, because that member's later keys would be missing from it.
         var upTo = page.LastCoveredKey(request);
-        if (upTo is not null && (LastKeyCoveredByAllPages is null || upTo < LastKeyCoveredByAllPages))
+        if (upTo is not null && IsCoveredByAllPages(upTo))
         {
             LastKeyCoveredByAllPages = upTo;
         }
     }
 
     /// <summary>
-    /// Returns the keys up to <see cref="LastKeyCoveredByAllPages"/> in byte order. A key's <c>IsAgreed</c> is true if all members that
-    /// listed its partition reported the key identically, and none as pending.
+    /// Returns the keys up to <see cref="LastKeyCoveredByAllPages"/> in the range's order. A key's <c>IsAgreed</c> is true if all members
+    /// that listed its partition reported the key identically, and none as pending.
     /// </summary>
     internal IReadOnlyList<(ListedKey Key, bool IsAgreed)> GetSortedKeys()
     {
         var complete = new List<(ListedKey Key, bool IsAgreed)>(_keys.Count);
         foreach (var (key, reports) in _keys)
         {
-            if (LastKeyCoveredByAllPages is null || key <= LastKeyCoveredByAllPages)
+            if (IsCoveredByAllPages(key))
             {
                 complete.Add(
                     (reports.Key, reports.AllReportsAgree
@@ -70,9 +71,11 @@ internal sealed class KeyPageMerger(PartitionSpace space)
             }
         }
 
-        complete.Sort(static (one, other) => one.Key.Key.CompareTo(other.Key.Key));
+        complete.Sort((one, other) => range.Compare(one.Key.Key, other.Key.Key));
         return complete;
     }
+
+    private bool IsCoveredByAllPages(Key key) => LastKeyCoveredByAllPages is null || range.Compare(key, LastKeyCoveredByAllPages) <= 0;
 
     /// <summary>What the members' listings say about one key, combined.</summary>
     /// <param name="Key">The key and its metadata, from the first member that listed it.</param>

@@ -5,7 +5,7 @@ using DaprDynamo.Core.Versioning;
 namespace DaprDynamo.Cluster.Messages;
 
 /// <summary>One page of a listing of the cluster's keys.</summary>
-/// <param name="Keys">The keys, in the order of their bytes.</param>
+/// <param name="Keys">The keys, in the order of the range.</param>
 /// <param name="ContinueAfter">
 /// The key after which the next page starts; null on the last page. A short or empty page can have one too, if the scan stopped early
 /// because of many deleted keys or the deadline.

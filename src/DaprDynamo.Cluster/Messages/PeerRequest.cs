@@ -156,7 +156,13 @@ public abstract record PeerRequest
             ?? VariantField(ref f, 17, m as PullRecords, (ref f, m) =>
                 new(f.Number(1, m?.Partition), f.OptionalKey(2, m?.After)) { SkipsCorrupt = f.Flag(3, m?.SkipsCorrupt) })
             ?? VariantField(ref f, 18, m as ListKeys, (ref f, m) =>
-                new(f.PackedIntegers(1, m?.Partitions), f.OptionalKey(2, m?.Prefix), f.OptionalKey(3, m?.After), f.Number(4, m?.Limit)))
+            {
+                var partitions = f.PackedIntegers(1, m?.Partitions);
+                var range = new ScanRange(f.OptionalKey(2, m?.Range.Prefix), f.OptionalKey(3, m?.Range.After));
+                var limit = f.Number(4, m?.Limit);
+                var (start, end) = (f.OptionalKey(5, m?.Range.Start), f.OptionalKey(6, m?.Range.End));
+                return new(partitions, range with { Start = start, End = end, IsReversed = f.Flag(7, m?.Range.IsReversed) }, limit);
+            })
             ?? VariantField(ref f, 19, m as FindCluster, (ref f, m) =>
                 new(UnjoinedNode.Field(ref f, 1, m?.Self), f.List(2, m?.Others, UnjoinedNode.Fields)))
             ?? VariantField(ref f, 20, m as PrepareRequest, (ref f, m) => new(f.Key(1, m?.Key), CoreTypeCodecs.Ballot(ref f, 2, m?.Ballot))

@@ -170,11 +170,10 @@ internal sealed record PullRecords(int Partition, Key? After) : PeerRequest(maxE
     public bool SkipsCorrupt { get; init; }
 }
 
-/// <summary>Lists the receiver's keys that have a value in some partitions, in the order of their bytes.</summary>
-/// <param name="Prefix">The keys' prefix; null for all keys.</param>
-/// <param name="After">Only keys after this one; null for the first.</param>
+/// <summary>Lists the receiver's keys that have a value in some partitions.</summary>
+/// <param name="Range">The keys and their order.</param>
 /// <param name="Limit">The maximum number of keys, from 1 to 500.</param>
-internal sealed record ListKeys(ImmutableArray<int> Partitions, Key? Prefix, Key? After, int Limit)
+internal sealed record ListKeys(ImmutableArray<int> Partitions, ScanRange Range, int Limit)
     : PeerRequest(maxEpochLag: 1, readsStoredData: true);
 
 /// <summary>Asks how many hints the receiver stores.</summary>

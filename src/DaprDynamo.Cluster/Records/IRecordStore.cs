@@ -164,7 +164,7 @@ public interface IRecordStore : IAsyncDisposable
     ValueTask<bool> ReplaceCorruptAsync(Key key, StoredRecord? record, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Returns the next keys that have a value, in the order of their bytes across partitions. Values are not read, so the cost does not
+    /// Returns the next keys that have a value, in the range's order across partitions. Values are not read, so the cost does not
     /// depend on their size. The sizes and counts in the result are informational.
     /// </summary>
     /// <param name="query">The key range and the limits.</param>

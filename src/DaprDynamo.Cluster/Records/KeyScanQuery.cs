@@ -5,10 +5,9 @@ namespace DaprDynamo.Cluster.Records;
 
 /// <summary>Selects the keys that <see cref="IRecordStore.ScanKeysAsync"/> returns.</summary>
 /// <param name="Partitions">The partitions whose keys to return, each 0 to Q - 1 and named once.</param>
-/// <param name="Prefix">The keys' prefix; null for all keys.</param>
-/// <param name="After">Only keys after this one; null to start at the beginning.</param>
+/// <param name="Range">The keys and their order.</param>
 /// <param name="Limit">The maximum number of keys to return, 1 or more.</param>
-public sealed record KeyScanQuery(ImmutableArray<int> Partitions, Key? Prefix, Key? After, int Limit)
+public sealed record KeyScanQuery(ImmutableArray<int> Partitions, ScanRange Range, int Limit)
 {
     /// <summary>
     /// The maximum number of keys to scan, 1 or more, which bounds the duration of the call. Skipped keys count too: those of other

@@ -258,6 +258,30 @@ public static class KeyApi
     /// </summary>
     public const string SizesParameter = "sizes";
 
+    /// <summary>
+    /// The query parameter with the lowest key to list or delete, which need not exist. Nodes before release 0.7.0 ignore it in a list, so
+    /// check <see cref="KeyPageResponse{TKey}.Range"/>.
+    /// </summary>
+    public const string StartParameter = "start";
+
+    /// <summary>
+    /// The query parameter with the lowest key above those to list or delete, which need not exist. Nodes before release 0.7.0 ignore it in
+    /// a list, so check <see cref="KeyPageResponse{TKey}.Range"/>.
+    /// </summary>
+    public const string EndParameter = "end";
+
+    /// <summary>
+    /// The query parameter that, if <c>true</c>, lists keys in descending order. Nodes before release 0.7.0 ignore it, so check
+    /// <see cref="KeyPageResponse{TKey}.Range"/>.
+    /// </summary>
+    public const string ReverseParameter = "reverse";
+
+    /// <summary>
+    /// The query parameter that, if <c>false</c>, omits <see cref="KeyPageResponse{TKey}.ChangesFrom"/>, which costs a request to every
+    /// member.
+    /// </summary>
+    public const string ChangesFromParameter = "changesFrom";
+
     /// <summary>The query parameter that, if <c>true</c>, makes a delete by prefix count the keys without deleting them.</summary>
     public const string DryRunParameter = "dryRun";
 

@@ -81,6 +81,22 @@ public record KeyPageResponse<TKey>
     /// For each key, the total size of its stored values in bytes. Present only if the node has honored <c>sizes=true</c>.
     /// </summary>
     public IReadOnlyList<long>? Sizes { get; init; }
+
+    /// <summary>Present only if the node has honored <c>start</c>, <c>end</c> or <c>reverse=true</c>.</summary>
+    public KeyRangeResponse? Range { get; init; }
+}
+
+/// <summary>The bounds and the direction that a node has applied to a list.</summary>
+public sealed record KeyRangeResponse
+{
+    /// <summary>The lowest key of the range. Absent if the list has no such bound.</summary>
+    public string? Start { get; init; }
+
+    /// <summary>The lowest key above the range. Absent if the list has no such bound.</summary>
+    public string? End { get; init; }
+
+    /// <summary>Whether the keys are in descending order.</summary>
+    public required bool Reverse { get; init; }
 }
 
 /// <summary>One page of keys, in the order of their UTF-8 bytes.</summary>

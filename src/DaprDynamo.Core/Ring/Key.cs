@@ -16,6 +16,9 @@ public sealed class Key : IEquatable<Key>, IComparable<Key>
 
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
+    // The greatest character of each size in UTF-8, from one to four bytes.
+    private static readonly Rune[] GreatestCharacters = [new(0x7F), new(0x7FF), new(0xFFFF), new(0x10FFFF)];
+
     private readonly byte[] _utf8;
 
     private Key(byte[] utf8)
@@ -77,6 +80,20 @@ public sealed class Key : IEquatable<Key>, IComparable<Key>
 
     /// <summary>Returns whether the key's bytes begin with a prefix. Every key begins with null.</summary>
     public bool StartsWith(Key? prefix) => prefix is null || _utf8.AsSpan().StartsWith(prefix._utf8);
+
+    /// <summary>Returns the greatest valid key that starts with this one and does not exceed a size.</summary>
+    internal Key GreatestExtension(int sizeBytes)
+    {
+        var utf8 = new byte[Math.Min(sizeBytes, MaxSizeBytes)];
+        _utf8.CopyTo(utf8, 0);
+        for (var filled = _utf8.Length; filled < utf8.Length;)
+        {
+            var character = GreatestCharacters[Math.Min(utf8.Length - filled, GreatestCharacters.Length) - 1];
+            filled += character.EncodeToUtf8(utf8.AsSpan(filled));
+        }
+
+        return new(utf8);
+    }
 
     /// <summary>
     /// Returns the ring position of the key's group, which is the text before its third <c>||</c>. Dapr names an actor's keys

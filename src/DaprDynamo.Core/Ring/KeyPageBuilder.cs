@@ -1,11 +1,9 @@
-using System.Text;
-
 namespace DaprDynamo.Core.Ring;
 
 /// <summary>
 /// Builds one page of a listing from ordered batches of keys. With a delimiter, it groups keys into folders as S3 does, and seeks past each
 /// folder that it has found, so that the cost follows the number of entries and not the number of keys in the folders. Replicas only ever
-/// see ordinary range scans, which every release serves. It does no I/O.
+/// see ordinary range scans, which every release serves. Folders need ascending batches. It does no I/O.
 /// </summary>
 /// <typeparam name="T">The type of a listed key.</typeparam>
 public sealed class KeyPageBuilder<T>
@@ -14,9 +12,6 @@ public sealed class KeyPageBuilder<T>
     private const int KeysReadPerEntry = 32;
 
     private const int MaxCharacterSizeBytes = 4;
-
-    // The greatest character of each size in UTF-8, from one to four bytes.
-    private static readonly Rune[] GreatestCharacters = [new(0x7F), new(0x7FF), new(0xFFFF), new(0x10FFFF)];
 
     private readonly List<T> _keys = [];
     private readonly List<Key> _folders = [];
@@ -130,8 +125,8 @@ public sealed class KeyPageBuilder<T>
         if (IsInLastFolder(position))
         {
             // Prefer a short position, because it may travel in a URL. It is passed only by keys that continue with U+10FFFF.
-            var nearEnd = LastKeyIn(_lastFolder!, _lastFolder!.Utf8.Length + MaxCharacterSizeBytes);
-            ScanAfter = position < nearEnd ? nearEnd : LastKeyIn(_lastFolder, Key.MaxSizeBytes);
+            var nearEnd = _lastFolder!.GreatestExtension(_lastFolder.Utf8.Length + MaxCharacterSizeBytes);
+            ScanAfter = position < nearEnd ? nearEnd : _lastFolder.GreatestExtension(Key.MaxSizeBytes);
             return;
         }
 
@@ -161,19 +156,5 @@ public sealed class KeyPageBuilder<T>
         }
 
         return shortest == int.MaxValue ? null : Key.FromUtf8(key.Utf8.Span[..shortest]);
-    }
-
-    /// <summary>Returns the greatest valid key that starts with a folder's name and does not exceed a size.</summary>
-    private static Key LastKeyIn(Key folder, int sizeBytes)
-    {
-        var utf8 = new byte[Math.Min(sizeBytes, Key.MaxSizeBytes)];
-        folder.Utf8.Span.CopyTo(utf8);
-        for (var filled = folder.Utf8.Length; filled < utf8.Length;)
-        {
-            var character = GreatestCharacters[Math.Min(utf8.Length - filled, MaxCharacterSizeBytes) - 1];
-            filled += character.EncodeToUtf8(utf8.AsSpan(filled));
-        }
-
-        return Key.FromUtf8(utf8);
     }
 }

@@ -37,6 +37,7 @@ internal static class KeyApiSchemas
         new(ApiSchemas.KeyPage, typeof(KeyPageResponse<RawJson>),
             """{"keys":["orders/4711","orders/4712"],"next":"orders/4712","changesFrom":"AQZub2RlLTE"}"""),
         new(ApiSchemas.KeyEntry, typeof(KeyEntryResponse), $$"""{"key":"orders/4711",{{ExampleKeyStateJson}}}""", "value", "clock", "etag"),
+        new("KeyRange", typeof(KeyRangeResponse), """{"start":"readings/2030-03","end":"readings/2030-04","reverse":false}"""),
         new("ReplicaCoverage", typeof(ReplicaCoverageResponse),
             """
             {"clusterId":"5f0c2a9e","unreadNodes":["node-3"],"outdatedNodes":[],"pendingHints":12,"lostRecords":0,

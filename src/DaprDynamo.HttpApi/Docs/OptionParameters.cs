@@ -25,8 +25,9 @@ internal static class OptionParameters
         else
         {
             // Keep the order in which these endpoints gained their options, because generated clients pass parameters by position.
+            var later = options.SkipWhile(static option => option.Name != KeyApi.DelimiterParameter).ToList();
             options = options
-                .OrderBy(static option => option.Name is KeyApi.DelimiterParameter or KeyApi.NotAfterHeader or KeyApi.SizesParameter)
+                .OrderBy(later.Contains)
                 .ThenBy(static option => (option.EndpointsAcceptingInQuery & KeyEndpoint.SingleKey) != 0);
         }
 
@@ -46,7 +47,7 @@ internal static class OptionParameters
 
     private static OpenApiSchema? SchemaOf(KeyApiOption option) => option.Name switch
     {
-        _ when option.IsFlag => ApiParameter.CreateFlagSchema(),
+        _ when option.IsFlag || option.Name == KeyApi.ChangesFromParameter => ApiParameter.CreateFlagSchema(),
         KeyApi.TimeToLiveParameter or PatchApi.InitialTimeToLiveParameter => SchemaGenerator.CreateStringOr(JsonSchemaType.Integer),
         KeyApi.QuorumParameter or KeyApi.WaitParameter or KeyApi.LimitParameter => new() { Type = JsonSchemaType.Integer },
 
@@ -113,7 +114,7 @@ internal static class OptionParameters
             + "gets 503 (`too-late`) instead of being started. Not valid on other writes. To learn the cluster time, send "
             + $"`{KeyApi.ClusterTimeHeader}: {KeyApi.ClusterTimeQuery}` with any request, and read that header of the response",
         KeyApi.PrefixParameter => "Only keys that start with this prefix (up to 1,024 bytes of UTF-8)",
-        KeyApi.AfterParameter => "Only keys after this one. Use 'next' from the previous response",
+        KeyApi.AfterParameter => "Only keys after this one, in the order of the list. Use 'next' from the previous response",
         KeyApi.LimitParameter => "Maximum number of keys and folders per page, from 1 to 1,000. The default is 100",
         KeyApi.ValuesParameter =>
             $"'true' to also return each key's values: each item of 'keys' is then a {ApiSchemas.KeyEntry}. A page holds up to 4 MiB. "
@@ -126,6 +127,11 @@ internal static class OptionParameters
             + "Not valid with 'allReplicas'",
         KeyApi.SizesParameter =>
             "Lists only: 'true' to return the size of each key's values in 'sizes', without reading them. Not valid with 'values'",
+        KeyApi.StartParameter => "Only keys from this one on, in byte order. It need not exist, but cannot be empty. Not valid on a watch",
+        KeyApi.EndParameter => "Only keys below this one, in byte order. It need not exist, but cannot be empty. Not valid on a watch",
+        KeyApi.ReverseParameter =>
+            "Lists only: 'true' for descending order. 'start' remains the lower bound. Not valid with 'delimiter' or 'allReplicas'",
+        KeyApi.ChangesFromParameter => "Lists only: 'false' to omit 'changesFrom' from the response, which saves a request to every node",
         KeyApi.FromParameter => "Watches only: the last event ID, or a list's 'changesFrom'. If omitted, the watch starts now",
         KeyApi.LastEventIdHeader => "Watches only: the last event ID, sent by a reconnecting browser. Overrides 'from'",
         KeyApi.DryRunParameter => "'true' to count the keys without deleting them",

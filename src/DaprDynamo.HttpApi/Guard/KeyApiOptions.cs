@@ -130,6 +130,10 @@ public static class KeyApiOptions
         PatchOption(PatchApi.CreateParameter) with { EndpointsAcceptingInQuery = Patch, IsFlag = true },
         PatchOption(CreateIfMissing) with { EndpointsAcceptingInJson = BatchPatch, IsFlag = true },
         PatchOption(PatchApi.InitialTimeToLiveParameter) with { EndpointsAcceptingInQuery = Patch, EndpointsAcceptingInJson = BatchPatch },
+        RangeBound(KeyApi.StartParameter),
+        RangeBound(KeyApi.EndParameter),
+        RangeOption(KeyApi.ReverseParameter) with { IsFlag = true },
+        RangeOption(KeyApi.ChangesFromParameter),
     ];
 
     // Declared after All, because static initializers run in the order of the source.
@@ -163,6 +167,14 @@ public static class KeyApiOptions
         EndpointsIgnoringInJson = SingleKey | List | Watch | DeletePrefix,
         SharesNameWithUnrelatedHeader = true,
     };
+
+    /// <summary>Declares an option of lists that is newer than patches, which have always rejected unknown names.</summary>
+    private static KeyApiOption RangeOption(string name) =>
+        LaterListOption(name) with { EndpointsIgnoringInQuery = Get | Create | Put | Delete | Batch };
+
+    /// <summary>Declares a bound. A delete rejects it in the body, because ignoring it would delete the whole prefix.</summary>
+    private static KeyApiOption RangeBound(string name) =>
+        RangeOption(name) with { EndpointsAcceptingInQuery = List | DeletePrefix, EndpointsIgnoringInJson = SingleKey | List | Watch };
 
     /// <summary>Declares an option of patches. Endpoints that ignored its name in earlier releases must still do so.</summary>
     private static KeyApiOption PatchOption(string name) => new(name)

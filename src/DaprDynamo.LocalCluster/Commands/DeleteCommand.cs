@@ -9,7 +9,7 @@ using DaprDynamo.LocalCluster.Output;
 
 namespace DaprDynamo.LocalCluster.Commands;
 
-/// <summary>The <c>delete</c> command: deletes one key, or all keys with a prefix.</summary>
+/// <summary>The <c>delete</c> command: deletes one key, or the keys with a prefix or in a range.</summary>
 internal static class DeleteCommand
 {
     private const string HelpFooter =
@@ -37,11 +37,17 @@ internal static class DeleteCommand
         {
             key, match, clock, quorum, prefix, dryRun, yes,
         };
+        var bounds = new RangeOptions();
+        bounds.AddTo(command);
         command.Validators.Add(result =>
         {
             if (result.WasSpecified(key) == result.WasSpecified(prefix))
             {
                 result.AddError("Specify either a key or --prefix.");
+            }
+            else if (result.WasSpecified(key) && Array.Find([bounds.Start, bounds.End], result.WasSpecified) is { } bound)
+            {
+                result.AddError($"{bound.Name} applies only to --prefix, not to a single key.");
             }
         });
         command.RejectTogether(match, clock, "Use either --if-match or --clock.");
@@ -55,9 +61,10 @@ internal static class DeleteCommand
         return set.ConfigureKeyApiCommand(command, isMutating: true, async run =>
         {
             using var cluster = await run.ConnectAsync();
-            if (run.ValueOf(prefix) is { } start)
+            if (run.ValueOf(prefix) is { } common)
             {
-                return await DeleteAllAsync(run, cluster, start, run.ValueOf(quorum), run.ValueOf(dryRun), run.ValueOf(yes));
+                var range = bounds.Read(run, common);
+                return await DeleteAllAsync(run, cluster, range, run.ValueOf(quorum), run.ValueOf(dryRun), run.ValueOf(yes));
             }
 
             return run.ValueOf(dryRun)
@@ -119,15 +126,15 @@ internal static class DeleteCommand
     }
 
     private static async Task<int> DeleteAllAsync(
-        Invocation run, ClusterClients cluster, string prefix, int? quorum, bool isDryRun, bool isConfirmed)
+        Invocation run, ClusterClients cluster, KeyRange range, int? quorum, bool isDryRun, bool isConfirmed)
     {
         if (isDryRun || !isConfirmed)
         {
-            var found = await new OperatorWrites(cluster.Keys).CountAllAsync(prefix, quorum, run.Stopping);
-            var matches = CountText.OfKeys(found) + KeyText.DescribePrefix(prefix);
+            var found = await new OperatorWrites(cluster.Keys).CountAllAsync(range, quorum, run.Stopping);
+            var matches = CountText.OfKeys(found) + RangeOptions.Describe(range);
             if (isDryRun || found == 0)
             {
-                await run.PrintAsync(new { prefix, count = found, deleted = false }, $"{matches}.");
+                await run.PrintAsync(new { range.Prefix, range.Start, range.End, count = found, deleted = false }, $"{matches}.");
                 return ExitCodes.Success;
             }
 
@@ -136,8 +143,8 @@ internal static class DeleteCommand
 
         var count = await run.Terminal.RunWritesAsync(
             cluster.Keys,
-            writes => run.Terminal.ShowProgressAsync("Deleting", _ => writes.DeleteAllAsync(prefix, quorum, null, run.Stopping)));
-        await run.PrintAsync(new { prefix, count, deleted = true }, $"{CountText.OfKeys(count)} deleted.");
+            writes => run.Terminal.ShowProgressAsync("Deleting", _ => writes.DeleteAllAsync(range, quorum, null, run.Stopping)));
+        await run.PrintAsync(new { range.Prefix, range.Start, range.End, count, deleted = true }, $"{CountText.OfKeys(count)} deleted.");
         return ExitCodes.Success;
     }
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using DaprDynamo.Client;
+using DaprDynamo.Client.Keys;
 using DaprDynamo.LocalCluster.Keys;
 using DaprDynamo.LocalCluster.Output;
 using Spectre.Console;
@@ -15,7 +16,7 @@ internal static class ListCommand
         var prefix = KeyArguments.CreatePrefixArgument();
         var after = new Option<string>("--after")
         {
-            Description = "Start after this key.",
+            Description = "Continue after this key, in the order of the list.",
             DefaultValueFactory = _ => "",
             HelpName = "key",
             CustomParser = KeyArguments.ParseKey,
@@ -28,26 +29,29 @@ internal static class ListCommand
             HelpName = "text",
             CustomParser = KeyArguments.ParseKey,
         };
-        var command = new Command("list", "Lists keys in sorted order.") { prefix, after, limit, values, delimiter };
+        var reverse = new Option<bool>("--reverse") { Description = "List in descending order. --start remains the lower bound." };
+        var bounds = new RangeOptions();
+        var command = new Command("list", "Lists keys in sorted order.") { prefix, after, limit, values, delimiter, reverse };
+        bounds.AddTo(command);
         command.RejectTogether(delimiter, values, "--delimiter cannot be combined with --values, because folders have no values.");
+        command.RejectTogether(delimiter, reverse, "--delimiter cannot be combined with --reverse.");
         return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
             using var cluster = await run.ConnectAsync();
-            var start = run.ValueOf(prefix);
-            var from = run.ValueOf(after)!;
-            var maxCount = run.ValueOf(limit) ?? int.MaxValue;
+            var range = bounds.Read(run, run.ValueOf(prefix));
+            var options = new ListOptions { After = run.ValueOf(after), Limit = run.ValueOf(limit), IsReversed = run.ValueOf(reverse) };
             if (run.ValueOf(delimiter) is { } separator)
             {
-                var entries = cluster.Keys.ListFolderAsync(start, separator, from, run.Stopping);
-                await PrintNamesAsync(run, entries.Take(maxCount), static entry => entry.Name);
+                var entries = new RangeReader(cluster.Keys.KeyConnection, range, options).ReadFolderAsync(separator, run.Stopping);
+                await PrintNamesAsync(run, entries, static entry => entry.Name);
             }
             else if (run.ValueOf(values))
             {
-                await PrintValuesAsync(run, cluster.Keys.ListAsync<JsonElement>(start, from, run.Stopping).Take(maxCount));
+                await PrintValuesAsync(run, cluster.Keys.ListRangeAsync<JsonElement>(range, options, run.Stopping));
             }
             else
             {
-                await PrintNamesAsync(run, cluster.Keys.ListAsync(start, from, run.Stopping).Take(maxCount), static key => key);
+                await PrintNamesAsync(run, cluster.Keys.ListRangeAsync(range, options, run.Stopping), static key => key);
             }
 
             return ExitCodes.Success;

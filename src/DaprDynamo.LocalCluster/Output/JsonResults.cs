@@ -23,7 +23,9 @@ internal static class JsonResults
             {"written","key","incremented":[...],"values":[...],"etag","expiresAt","reason","patchOperation"}
             'values' can be null after a retry. If nothing was written, 'reason' is below-min, test-failed, not-found or the like.
             """,
-        "delete" => """{"key","deleted"}, plus "wouldDelete" with --dry-run. With --prefix: {"prefix","count","deleted"}""",
+        "delete" => """
+            {"key","deleted"}, plus "wouldDelete" with --dry-run. With --prefix: {"prefix","start","end","count","deleted"}
+            """,
         "list" => $$"""
             ["key",...]
             With --values: [{{KeyOutput}},...]

@@ -25,7 +25,7 @@ internal sealed class AdminEndpoints(
         admin.MapGet("/replica", GetReplicaAsync).WithName("getReplica").Produces<ReplicaResponse>().Produces(400).WithSummary(
             "Get this node's local copy of a key");
         admin.MapGet("/keys", GetKeysAsync).WithName("getKeys").Produces<KeysResponse>().Produces(400).Produces(503).WithSummary(
-            "List the cluster's keys one page at a time, optionally filtered by prefix");
+            "List the cluster's keys one page at a time, optionally filtered by prefix, and in descending order with 'reverse=true'");
         admin.MapGet("/stats", stats.ReadAsync).WithName("getStats")
             .WithSummary("Get the problems that this node sees, and the statistics that it has collected since it started");
         admin.MapGet("/problems", problems.ReadAllAsync).WithName("getProblems")
@@ -51,7 +51,8 @@ internal sealed class AdminEndpoints(
         TryParse(key, out var parsed) ? Results.Ok(await replica.ReadAsync(parsed, cancellationToken)) : BadKeyResult;
 
     private async Task<IResult> GetKeysAsync(
-        CancellationToken cancellationToken, string? prefix = null, string? after = null, int limit = KeysReport.DefaultLimit)
+        CancellationToken cancellationToken, string? prefix = null, string? after = null, int limit = KeysReport.DefaultLimit,
+        bool reverse = false)
     {
         if (limit is < 1 or > Cluster.KeyService.MaxKeysPerPage)
         {
@@ -63,7 +64,7 @@ internal sealed class AdminEndpoints(
             return new ProblemResult(Problem.BadKey("'prefix' and 'after' must be at most 1,024 bytes of UTF-8."));
         }
 
-        return await keys.ReadAsync(prefixKey, afterKey, limit, cancellationToken);
+        return await keys.ReadAsync(new(prefixKey, afterKey) { IsReversed = reverse }, limit, cancellationToken);
     }
 
     private static bool TryParseOptionalKey(string? text, out Key? key)

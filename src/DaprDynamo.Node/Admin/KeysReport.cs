@@ -17,10 +17,15 @@ internal sealed class KeysReport(RunningNode running, NodeOptions options, TimeP
 
     /// <summary>Returns one page of the cluster's keys as an HTTP result, or an error response if they cannot be listed.</summary>
     /// <exception cref="OperationCanceledException">The caller has disconnected.</exception>
-    internal async Task<IResult> ReadAsync(Key? prefix, Key? after, int limit, CancellationToken cancellationToken)
+    internal async Task<IResult> ReadAsync(ScanRange range, int limit, CancellationToken cancellationToken)
     {
+        if (!running.Membership.Current.CanList(range))
+        {
+            return new ProblemResult(Problem.NotSupportedYet);
+        }
+
         var deadline = Deadline.After(TimeSpan.FromMilliseconds(options.RequestTimeoutMs), time);
-        var page = await running.Node.Keys.ListKeysAsync(prefix, after, limit, ScanEffort.Quick, deadline, cancellationToken);
+        var page = await running.Node.Keys.ListKeysAsync(range, limit, ScanEffort.Quick, deadline, cancellationToken);
         if (page.IsClusterTimeUnknown)
         {
             return new ProblemResult(Problem.ClusterTimeUnknown);
@@ -35,6 +40,7 @@ internal sealed class KeysReport(RunningNode running, NodeOptions options, TimeP
                 })],
             Next = page.ContinueAfter?.ToString(),
             MissingPartitions = page.MissingPartitions,
+            IsReversed = range.IsReversed,
         });
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Node.Telemetry;
 
@@ -9,9 +10,22 @@ internal sealed class AuditEvents(ILoggerFactory loggers)
 
     private static string? TraceId => Activity.Current?.TraceId.ToHexString();
 
-    internal void PrefixDeleted(string prefix, long count, string outcome, string caller) => _logger.LogInformation(
-        "{Action} '{Prefix}': {Outcome}, {Count} keys deleted (trace {TraceId}), requested by {Client}",
-        "deletePrefix", prefix, outcome, count, TraceId, caller);
+    /// <summary>A delete without bounds keeps its own template, on which users' queries depend.</summary>
+    internal void PrefixDeleted(ScanRange range, long count, string outcome, string caller)
+    {
+        var prefix = range.Prefix?.ToString() ?? "";
+        if (range.IsPlainPrefix)
+        {
+            _logger.LogInformation(
+                "{Action} '{Prefix}': {Outcome}, {Count} keys deleted (trace {TraceId}), requested by {Client}",
+                "deletePrefix", prefix, outcome, count, TraceId, caller);
+            return;
+        }
+
+        _logger.LogInformation(
+            "{Action} '{Prefix}' (start '{Start}', end '{End}'): {Outcome}, {Count} keys deleted (trace {TraceId}), requested by {Client}",
+            "deletePrefix", prefix, range.Start?.ToString() ?? "", range.End?.ToString() ?? "", outcome, count, TraceId, caller);
+    }
 
     internal void AdminAction(string action, string member, bool isForced, string? client, int status) => _logger.LogInformation(
         "{Action} of {Member} (force: {IsForced}) requested by {Client}: status {StatusCode} (trace {TraceId})",

@@ -171,7 +171,7 @@ internal sealed class AuditedKeyWriter(
         var count = 0L;
         return RunOperatorWritesAsync(
             $"delete keys with prefix {AuditLog.TruncateKey(prefix)}",
-            writes => writes.DeleteAllAsync(prefix, quorum: null, Report, cancellationToken),
+            writes => writes.DeleteAllAsync(new(prefix), quorum: null, Report, cancellationToken),
             onWarning,
             outcome => $"{outcome}: {(outcome == DoneOutcome ? "" : "at least ")}{CountText.OfKeys(count)}");
 

@@ -1,5 +1,4 @@
 using DaprDynamo.Client;
-using DaprDynamo.Client.Keys;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Live;
 
@@ -28,7 +27,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
 
     private readonly ChangeNotifier _subscribers = new();
     private readonly HashSet<string> _prefixMatches = new(StringComparer.Ordinal);
-    private HashSet<KeyRange> _stale = [];
+    private HashSet<ListingRange> _stale = [];
     private ListedKeys _current = new();
     private CancellationTokenSource? _loadCancellation;
     private int _pauseAtCount = KeysLoadedBeforeAutoPause;
@@ -46,6 +45,8 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
 
     /// <summary>Whether any loaded range waits for a reread, even if it is not visible.</summary>
     internal bool HasStaleRanges => FindStale([_current.LoadedRange]).Count > 0;
+
+    private ListingOrder Order => _current.Order;
 
     /// <inheritdoc/>
     public IDisposable Subscribe(Action onChanged) => _subscribers.Subscribe(onChanged);
@@ -67,7 +68,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
         _stale.Clear();
         _rereadUpTo = "";
         var remaining = _current.Keys.Where(listed => !listed.IsFolder() && query.Accepts(listed) && query.FolderOf(listed.Key) is null);
-        return ScanAsync(new() { Query = query, Keys = query.DivergentReplicasOnly ? [] : [.. remaining] });
+        return ScanAsync(new() { Query = query, Keys = query.DivergentReplicasOnly || query.Order != Order ? [] : [.. remaining] });
     }
 
     /// <summary>Reads the loaded keys again, because changes may have been missed. A paused listing pauses at the same key.</summary>
@@ -81,7 +82,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
     /// <summary>Resumes the listing after the last page that was read.</summary>
     internal Task ResumeAsync()
     {
-        _pauseAtCount = SortedKeys.CountUpTo(_current.Keys, _current.ScannedUpTo) + KeysLoadedBeforeAutoPause;
+        _pauseAtCount = Order.CountUpTo(_current.Keys, _current.ScannedUpTo) + KeysLoadedBeforeAutoPause;
         _pauseAtKey = null;
         return ScanAsync(_current with { State = ListingState.Reading, Error = null });
     }
@@ -101,7 +102,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
     internal void Invalidate(IReadOnlyDictionary<string, bool> changes)
     {
         var entries = changes.Select(change => _current.FindEntryAffectedBy(change.Key, change.Value)).OfType<string>();
-        _stale.UnionWith(entries.Select(entry => KeyRange.Around(entry, _current.Query.Prefix)));
+        _stale.UnionWith(entries.Select(entry => ListingRange.Around(entry, _current.Query)));
         if (_stale.Count > MaxStaleRanges)
         {
             _stale = [_stale.Aggregate(static (one, other) => one.Span(other))];
@@ -118,7 +119,8 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
         {
             for (var page = 0; page < MaxPagesPerReread && FindDue() is { Count: > 0 } due; page++)
             {
-                var ahead = due.Select(new KeyRange(_rereadUpTo, UpTo: null).Intersect).Where(range => !range.IsEmpty).ToList();
+                var rest = new ListingRange(Order, _rereadUpTo, UpTo: null);
+                var ahead = due.Select(rest.Intersect).Where(range => !range.IsEmpty).ToList();
                 _rereadUpTo = await RereadPageAsync(ahead.Count > 0 ? ahead : due, readsFullPage: page > 0, cancellationToken);
             }
 
@@ -134,16 +136,16 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
 
         return FindDue().Count == 0;
 
-        List<KeyRange> FindDue() => FindStale(_current.FindRangesAround(visible));
+        List<ListingRange> FindDue() => FindStale(_current.FindRangesAround(visible));
     }
 
-    private List<KeyRange> FindStale(IEnumerable<KeyRange> within) =>
+    private List<ListingRange> FindStale(IEnumerable<ListingRange> within) =>
         [.. within.SelectMany(range => _stale.Select(range.Intersect)).Where(static part => !part.IsEmpty)];
 
     /// <summary>Reads one page, from the start of the first of some ranges, and replaces the entries that the page covers.</summary>
     /// <param name="readsFullPage">False to request only as many entries as the ranges probably have. Each folder costs a seek.</param>
     /// <returns>The position at which to continue; empty to start again at the first range.</returns>
-    private async Task<string> RereadPageAsync(List<KeyRange> due, bool readsFullPage, CancellationToken cancellationToken)
+    private async Task<string> RereadPageAsync(List<ListingRange> due, bool readsFullPage, CancellationToken cancellationToken)
     {
         var span = due.Aggregate((one, other) => one.Span(other));
         var expectedCount = _current.Keys.Count(listed => span.Contains(listed.Key)) + due.Count;
@@ -156,7 +158,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
             return "";
         }
 
-        var read = new KeyRange(span.After, page.Next).Intersect(start.LoadedRange);
+        var read = new ListingRange(Order, span.After, page.Next).Intersect(start.LoadedRange);
         RemoveStaleRanges(read, page);
 
         // A page that starts within a folder can list that folder, which sorts before the page's start.
@@ -167,7 +169,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
         return span.Except(read).Any() ? read.UpTo ?? "" : "";
     }
 
-    private void RemoveStaleRanges(KeyRange read, KeysResponse page)
+    private void RemoveStaleRanges(ListingRange read, KeysResponse page)
     {
         if (page.MissingPartitions.Count > 0)
         {
@@ -179,7 +181,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
         // A page can end among the deleted keys of a folder, which then sorts within the page, but may still have later keys.
         if (page.Next is { } end && read.Contains(end) && _current.Query.FolderOf(end) is { } folder && folder != end)
         {
-            _stale.Add(new(end, end + '\0'));
+            _stale.Add(new(Order, end, end + '\0'));
         }
     }
 
@@ -241,7 +243,8 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
             return;
         }
 
-        var page = await pages.ReadAsync(query.Prefix + start, "", KeyPageReader.PageSize, cancellationToken);
+        var starting = new KeyQuery { Prefix = query.Prefix + start, IsReversed = query.IsReversed };
+        var page = await pages.ReadAsync(starting, "", KeyPageReader.PageSize, cancellationToken);
         var matches = await FilterAsync(query, page.Keys, cancellationToken);
         if (_prefersSeek && page.Keys.Count > 0)
         {
@@ -252,7 +255,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
 
         _prefixMatches.UnionWith(matches.Select(listed => listed.Key));
         var others = _current.Keys.Where(listed => !_prefixMatches.Contains(listed.Key));
-        Publish(_current with { Keys = [.. others.Concat(matches).OrderBy(listed => listed.Key, KeyOrder.Instance)] });
+        Publish(_current with { Keys = [.. others.Concat(matches).OrderBy(listed => listed.Key, Order)] });
     }
 
     private async Task<List<ListedKeyResponse>> FilterAsync(
@@ -272,9 +275,9 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
     private ListedKeys WithPage(ListedKeys listed, KeysResponse page, List<ListedKeyResponse> accepted)
     {
         // If the previous page ended within a folder, this page can start with that folder, which a change may have added since.
-        var scanned = SortedKeys.CountUpTo(listed.Keys, listed.ScannedUpTo);
-        var from = accepted is [var first, ..] ? Math.Min(scanned, SortedKeys.CountBefore(listed.Keys, first.Key)) : scanned;
-        var to = page.Next is null ? listed.Keys.Count : Math.Max(from, SortedKeys.CountUpTo(listed.Keys, page.Next));
+        var scanned = Order.CountUpTo(listed.Keys, listed.ScannedUpTo);
+        var from = accepted is [var first, ..] ? Math.Min(scanned, Order.CountBefore(listed.Keys, first.Key)) : scanned;
+        var to = page.Next is null ? listed.Keys.Count : Math.Max(from, Order.CountUpTo(listed.Keys, page.Next));
         var next = listed with
         {
             Keys = [.. listed.Keys.Take(from), .. accepted, .. listed.Keys.Skip(to)],
@@ -289,14 +292,14 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
         }
 
         var isAtPause = from + accepted.Count >= _pauseAtCount
-            || (_pauseAtKey is not null && KeyOrder.Instance.Compare(page.Next, _pauseAtKey) >= 0);
+            || (_pauseAtKey is not null && Order.Compare(page.Next, _pauseAtKey) >= 0);
         return isAtPause ? Paused(next) : next;
     }
 
     /// <summary>Pauses a scan, and drops the keys that remain from an earlier scan. They may have been deleted since.</summary>
     private ListedKeys Paused(ListedKeys listed)
     {
-        var scanned = SortedKeys.CountUpTo(listed.Keys, listed.ScannedUpTo);
+        var scanned = Order.CountUpTo(listed.Keys, listed.ScannedUpTo);
         return listed with
         {
             State = ListingState.Paused,

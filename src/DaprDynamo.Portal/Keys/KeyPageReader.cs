@@ -27,7 +27,7 @@ public sealed class KeyPageReader(DaprDynamoAdminClient nodes, LiveCluster clust
     {
         if (query.Delimiters is null)
         {
-            return await ReadAsync(query.Prefix, after, limit, cancellationToken);
+            return await ReadAsync(query.Prefix, after, limit, query.IsReversed, cancellationToken);
         }
 
         var page = new KeyPageBuilder<ListedKeyResponse>(
@@ -51,14 +51,19 @@ public sealed class KeyPageReader(DaprDynamoAdminClient nodes, LiveCluster clust
 
     /// <summary>Reads a page from the first node that responds. A node that is listed as reachable may just have failed.</summary>
     /// <exception cref="DaprDynamoException">No node responded.</exception>
-    internal async Task<KeysResponse> ReadAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
+    internal Task<KeysResponse> ReadAsync(string prefix, string after, int limit, CancellationToken cancellationToken) =>
+        ReadAsync(prefix, after, limit, isReversed: false, cancellationToken);
+
+    private async Task<KeysResponse> ReadAsync(string prefix, string after, int limit, bool isReversed, CancellationToken cancellationToken)
     {
         var error = new DaprDynamoException("No node is reachable.");
         foreach (var node in cluster.Current.ReachableNodes)
         {
             try
             {
-                var page = await nodes.ReadKeysAsync(node, prefix, after, limit, cancellationToken);
+                var page = isReversed
+                    ? await nodes.ReadKeysInReverseAsync(node, prefix, after, limit, cancellationToken)
+                    : await nodes.ReadKeysAsync(node, prefix, after, limit, cancellationToken);
                 // Discard a response that was in flight when the caller cancelled.
                 cancellationToken.ThrowIfCancellationRequested();
                 return page;

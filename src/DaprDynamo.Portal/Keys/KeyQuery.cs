@@ -25,6 +25,11 @@ public sealed partial record KeyQuery
     /// <summary>Whether to list only keys whose replicas differ.</summary>
     public bool DivergentReplicasOnly { get; init; }
 
+    /// <summary>Whether the keys are in descending order. That excludes folders.</summary>
+    public bool IsReversed { get; init; }
+
+    internal ListingOrder Order => ListingOrder.Of(IsReversed);
+
     /// <summary>The delimiters of folders; null to list every key. They exclude filters, because folders are not searched.</summary>
     internal FolderDelimiters? Delimiters { get; init; }
 

@@ -1,4 +1,3 @@
-using DaprDynamo.Client.Keys;
 using DaprDynamo.Contracts.Admin;
 
 namespace DaprDynamo.Portal.Keys;
@@ -25,7 +24,7 @@ public sealed record ListedKeys
     /// <summary>The filter.</summary>
     public KeyQuery Query { get; init; } = KeyQuery.All;
 
-    /// <summary>The keys and folders (see <see cref="ListedFolder"/>) found so far, in the order of their UTF-8 bytes.</summary>
+    /// <summary>The keys and folders (see <see cref="ListedFolder"/>) found so far, in the query's order.</summary>
     public IReadOnlyList<ListedKeyResponse> Keys { get; init; } = [];
 
     /// <summary>The listing's progress.</summary>
@@ -48,20 +47,22 @@ public sealed record ListedKeys
 
     /// <summary>Whether the list still shows keys from before a gap, which the reload has not reached yet.</summary>
     internal bool HasKeysFromBeforeGap =>
-        IsReload && State == ListingState.Reading && Keys is [.., var last] && KeyOrder.Instance.Compare(last.Key, ScannedUpTo) > 0;
+        IsReload && State == ListingState.Reading && Keys is [.., var last] && Order.Compare(last.Key, ScannedUpTo) > 0;
 
     /// <summary>Whether the listing has only the keys that start with the search text, which it finds without a full scan.</summary>
     internal bool IsSeek { get; init; }
+
+    internal ListingOrder Order => Query.Order;
 
     /// <summary>The filter that is in effect.</summary>
     internal KeyQuery Scope => IsSeek ? Query with { Prefix = Query.Prefix + Query.SearchParts[0] } : Query;
 
     /// <summary>The range that may be read again. It ends where a running scan continues, so that the two never overlap.</summary>
-    internal KeyRange LoadedRange => State switch
+    internal ListingRange LoadedRange => State switch
     {
-        ListingState.Complete => new("", UpTo: null),
-        ListingState.Reading => new("", ScannedUpTo),
-        _ => new KeyRange("", ScannedUpTo).Span(new("", Keys.Count > 0 ? Keys[^1].Key : "")),
+        ListingState.Complete => new(Order, "", UpTo: null),
+        ListingState.Reading => new(Order, "", ScannedUpTo),
+        _ => new ListingRange(Order, "", ScannedUpTo).Span(new(Order, "", Keys.Count > 0 ? Keys[^1].Key : "")),
     };
 
     /// <summary>Returns the key or folder that a change may have added, changed or removed; null if it cannot affect the list.</summary>
@@ -82,15 +83,16 @@ public sealed record ListedKeys
 
     /// <summary>Whether a key that is not listed must be added if it matches. Replicas are compared only during the scan.</summary>
     internal bool MayInsert(string key) =>
-        !Query.DivergentReplicasOnly && (State == ListingState.Complete || KeyOrder.Instance.Compare(key, ScannedUpTo) <= 0);
+        !Query.DivergentReplicasOnly && (State == ListingState.Complete || Order.Compare(key, ScannedUpTo) <= 0);
 
     /// <summary>Returns the ranges of the visible entries, extended to their neighbors, where new entries would appear.</summary>
-    internal List<KeyRange> FindRangesAround(IReadOnlySet<string> visible)
+    internal List<ListingRange> FindRangesAround(IReadOnlySet<string> visible)
     {
-        List<KeyRange> ranges = Keys.Count == 0 ? [new("", UpTo: null)] : [];
-        foreach (var index in visible.Select(entry => SortedKeys.IndexOf(Keys, entry)).Where(index => index >= 0).Order())
+        List<ListingRange> ranges = Keys.Count == 0 ? [new(Order, "", UpTo: null)] : [];
+        foreach (var index in visible.Select(entry => Order.IndexOf(Keys, entry)).Where(index => index >= 0).Order())
         {
-            var range = new KeyRange(index > 0 ? Keys[index - 1].Key : "", index + 1 < Keys.Count ? Keys[index + 1].Key : null);
+            var next = index + 1 < Keys.Count ? Keys[index + 1].Key : null;
+            var range = new ListingRange(Order, index > 0 ? Keys[index - 1].Key : "", next);
             if (ranges.Count > 0 && ranges[^1].Contains(Keys[index].Key))
             {
                 ranges[^1] = ranges[^1].Span(range);
@@ -105,14 +107,14 @@ public sealed record ListedKeys
     }
 
     /// <summary>Returns the range from the previous listed entry up to an entry, which need not be listed.</summary>
-    internal KeyRange RangeEndingAt(string entry) =>
-        new(SortedKeys.CountBefore(Keys, entry) is > 0 and var count ? Keys[count - 1].Key : "", entry);
+    internal ListingRange RangeEndingAt(string entry) =>
+        new(Order, Order.CountBefore(Keys, entry) is > 0 and var count ? Keys[count - 1].Key : "", entry);
 
     /// <summary>Replaces a range with the entries of a page that covers it. Returns the same instance if the list looks the same.</summary>
-    internal ListedKeys WithRange(KeyRange range, KeysResponse page)
+    internal ListedKeys WithRange(ListingRange range, KeysResponse page)
     {
-        var from = SortedKeys.CountUpTo(Keys, range.After);
-        var to = range.UpTo is null ? Keys.Count : SortedKeys.CountUpTo(Keys, range.UpTo);
+        var from = Order.CountUpTo(Keys, range.After);
+        var to = range.UpTo is null ? Keys.Count : Order.CountUpTo(Keys, range.UpTo);
         var before = Keys.Take(from..to).ToDictionary(entry => entry.Key, StringComparer.Ordinal);
         var scope = Scope;
         var found = page.Keys
@@ -122,12 +124,12 @@ public sealed record ListedKeys
         // If some partitions could not be read, a key's absence from the page does not show that it has no value.
         var after = page.MissingPartitions.Count == 0
             ? found.ToList()
-            : [.. found.UnionBy(before.Values, entry => entry.Key, StringComparer.Ordinal).OrderBy(entry => entry.Key, KeyOrder.Instance)];
+            : [.. found.UnionBy(before.Values, entry => entry.Key, StringComparer.Ordinal).OrderBy(entry => entry.Key, Order)];
         return after.SequenceEqual(Keys.Take(from..to)) ? this : this with { Keys = [.. Keys.Take(from), .. after, .. Keys.Skip(to)] };
     }
 
     // The time of a change differs between replicas. Keeping the old entry keeps its row, and so the focus.
     private static bool LookTheSame(ListedKeyResponse one, ListedKeyResponse other) => one with { ChangedAt = other.ChangedAt } == other;
 
-    private bool Has(string entry) => SortedKeys.IndexOf(Keys, entry) >= 0;
+    private bool Has(string entry) => Order.IndexOf(Keys, entry) >= 0;
 }

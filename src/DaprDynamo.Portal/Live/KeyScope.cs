@@ -62,11 +62,15 @@ internal sealed class KeyScope : IEquatable<KeyScope>
     /// <summary>Whether a key may be shown, which is the same as for every key that starts with it.</summary>
     internal bool Allows(string keyOrPrefix) => Array.Exists(_prefixes, prefix => keyOrPrefix.StartsWith(prefix, StringComparison.Ordinal));
 
-    /// <summary>Returns, in key order, the prefixes that cover exactly the allowed keys among those with a given prefix.</summary>
-    /// <param name="after">The position of a listing. Prefixes whose keys all precede it are omitted.</param>
-    internal IReadOnlyList<string> Within(string prefix, string after = "") =>
-    [
-        .. (Allows(prefix) ? [prefix] : _prefixes.Where(allowed => allowed.StartsWith(prefix, StringComparison.Ordinal)))
-            .Where(allowed => after.StartsWith(allowed, StringComparison.Ordinal) || KeyOrder.Instance.Compare(after, allowed) < 0),
-    ];
+    /// <summary>Returns, in a listing's order, the prefixes that cover exactly the allowed keys among those with a given prefix.</summary>
+    /// <param name="after">The position of the listing. Prefixes whose keys all precede it are omitted.</param>
+    internal IReadOnlyList<string> Within(string prefix, string after = "", bool isReversed = false)
+    {
+        var covering = Allows(prefix) ? [prefix] : _prefixes.Where(allowed => allowed.StartsWith(prefix, StringComparison.Ordinal));
+        return isReversed
+            ? [.. covering.Where(allowed => after.Length == 0 || IsAbove(after, allowed)).Reverse()]
+            : [.. covering.Where(allowed => after.StartsWith(allowed, StringComparison.Ordinal) || IsAbove(allowed, after))];
+
+        static bool IsAbove(string one, string other) => KeyOrder.Instance.Compare(one, other) > 0;
+    }
 }

@@ -12,6 +12,8 @@ namespace DaprDynamo.Portal.Proxy;
 /// </summary>
 internal sealed class ProxyAudit(AuditSummarizer writes, RenewalAudit renewals)
 {
+    private static readonly string[] PositionParameters = [KeyApi.AfterParameter, KeyApi.StartParameter, KeyApi.EndParameter];
+
     /// <summary>
     /// Audits a list with values, which can copy the whole store. As for an export, the entry is written before the first byte is sent, so
     /// that not even a crash of the portal hides it.
@@ -60,8 +62,9 @@ internal sealed class ProxyAudit(AuditSummarizer writes, RenewalAudit renewals)
                 ? $"keys matching {AuditLog.TruncateKey(Uri.UnescapeDataString(context.Request.QueryString.Value ?? ""))}"
                 : $"key {AuditLog.TruncateKey(KeyOf(request))}";
             var query = context.Request.Query;
+            var positions = PositionParameters.SelectMany(name => query[name]).OfType<string>().Where(key => key.Length > 0);
             List<string> named = request.IsCollection
-                ? [query[KeyApi.PrefixParameter].ToString(), .. query[KeyApi.AfterParameter].OfType<string>().Where(key => key.Length > 0)]
+                ? [query[KeyApi.PrefixParameter].ToString(), .. positions]
                 : [KeyOf(request)];
             await writes.WriteAsync(who, from, $"{verb} keys through the API", $"{verb} {keys}", OutcomeOf(context, "done"), named);
         }

@@ -48,7 +48,7 @@ internal sealed class KeyIndexWriter(SqliteConnection connection, RecordTable re
         try
         {
             var expected = CachedKeyState.Of(records.Find(key)).ToListedKey(key);
-            var next = _table.EnumerateFrom(key).FirstOrDefault();
+            var next = _table.Enumerate(new() { Start = key }).FirstOrDefault();
             var isRight = next.Key == key ? next == expected : expected.SiblingCount == 0;
             if (!isRight)
             {

@@ -20,25 +20,28 @@ internal sealed class LiveKeyTable(SqliteConnection connection) : IDisposable
 
     private const string SelectSql = $"SELECT seal, {ListedKeyRow.ColumnsSql} FROM {Name}";
 
-    private readonly SqliteStatement _selectFrom = new(connection, $"{SelectSql} WHERE key >= ?1 ORDER BY key");
-    private readonly SqliteStatement _selectPrevious = new(connection, $"{SelectSql} WHERE key < ?1 ORDER BY key DESC LIMIT 1");
+    private readonly SqliteStatement _selectUp = new(connection, $"{SelectSql} WHERE key >= ?1 ORDER BY key");
+    private readonly SqliteStatement _selectDown = new(connection, $"{SelectSql} WHERE key <= ?1 ORDER BY key DESC");
+    private readonly SqliteStatement _selectBelow = new(connection, $"{SelectSql} WHERE key < ?1 ORDER BY key DESC LIMIT 1");
+    private readonly SqliteStatement _selectAbove = new(connection, $"{SelectSql} WHERE key > ?1 ORDER BY key LIMIT 1");
 
-    /// <summary>Enumerates the index lazily, starting at <paramref name="first"/>, or at the lowest key if that is null.</summary>
+    /// <summary>Enumerates the index lazily, from <see cref="ScanRange.FindFirstKey"/> on. The caller stops at the range's end.</summary>
     /// <exception cref="InvalidDataException">A row is corrupt or out of order.</exception>
     /// <exception cref="SqliteException">A page is corrupt, or the disk failed.</exception>
-    public IEnumerable<ListedKey> EnumerateFrom(Key? first)
+    public IEnumerable<ListedKey> Enumerate(ScanRange range)
     {
+        var first = range.FindFirstKey();
         if (first is not null)
         {
-            VerifyRowBefore(first);
+            VerifyRowBefore(first, range.IsReversed);
         }
 
         Key? previous = null;
-        using var row = _selectFrom.Read(first?.Utf8 ?? default);
+        using var row = (range.IsReversed ? _selectDown : _selectUp).Read(RowKey.SeekTarget(first, range.IsReversed));
         while (row.Read())
         {
             var listed = Read(row);
-            if (listed.Key <= previous)
+            if (range.Compare(listed.Key, previous) <= 0)
             {
                 throw new InvalidDataException("Its rows are out of order.");
             }
@@ -50,8 +53,10 @@ internal sealed class LiveKeyTable(SqliteConnection connection) : IDisposable
 
     public void Dispose()
     {
-        _selectFrom.Dispose();
-        _selectPrevious.Dispose();
+        _selectUp.Dispose();
+        _selectDown.Dispose();
+        _selectBelow.Dispose();
+        _selectAbove.Dispose();
     }
 
     private static ListedKey Read(SqliteRows row)
@@ -65,11 +70,11 @@ internal sealed class LiveKeyTable(SqliteConnection connection) : IDisposable
         return row.Integer(0) == RowChecksum.OfListedKey(listed) ? listed : throw new InvalidDataException("A row has a wrong checksum.");
     }
 
-    // A key that corruption has made lower misleads SQLite's binary search. The search then skips intact rows, and ends just after the
-    // corrupt one, which the enumeration would never see.
-    private void VerifyRowBefore(Key first)
+    // A key that corruption has moved towards the start of the order misleads SQLite's binary search. The search then skips intact rows,
+    // and ends just after the corrupt one, which the enumeration would never see.
+    private void VerifyRowBefore(Key first, bool isReversed)
     {
-        using var row = _selectPrevious.Read(first.Utf8);
+        using var row = (isReversed ? _selectAbove : _selectBelow).Read(first.Utf8);
         if (row.Read())
         {
             Read(row);

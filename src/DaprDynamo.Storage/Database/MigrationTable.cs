@@ -96,7 +96,7 @@ internal sealed class MigrationTable(
     private MigrationPosition? IndexKeys(MigrationPosition current)
     {
         using var records = new RecordKeyMerger(connection, space);
-        var batch = new RecordKeyBatch(current.NextKey, space.Count, IndexedKeysPerStep);
+        var batch = new RecordKeyBatch(new() { Start = current.NextKey }, space.Count, IndexedKeysPerStep);
         for (var partition = 0; partition < space.Count; partition++)
         {
             records.AddPartitionTo(batch, partition);

@@ -4,19 +4,23 @@ using Microsoft.Data.Sqlite;
 namespace DaprDynamo.Storage.Database;
 
 /// <summary>
-/// Reads the keys of the records table in byte order, by merging its partitions. It builds and verifies the key index, and serves
+/// Reads the keys of the records table in order, by merging its partitions. It builds and verifies the key index, and serves
 /// listings while that index is incomplete or corrupt. Not thread-safe.
 /// </summary>
 internal sealed class RecordKeyMerger(SqliteConnection connection, PartitionSpace space) : IDisposable
 {
+    private const string SelectSql = $"SELECT partition, {ListedKeyRow.ColumnsSql} FROM records";
+    private const string KeysSql = "SELECT partition, key FROM records";
+    private const string Ascending = "ORDER BY partition, key";
+    private const string Descending = "ORDER BY partition DESC, key DESC";
+
     // The caller stops at the partition's end. The query omits "partition = ?1", because SQLite would test that condition by reading each
     // whole row, including a large value that an earlier release stored there.
-    private readonly SqliteStatement _selectFrom = new(
-        connection,
-        $"SELECT partition, {ListedKeyRow.ColumnsSql} FROM records WHERE (partition, key) >= (?1, ?2) ORDER BY partition, key");
+    private readonly SqliteStatement _selectUp = new(connection, $"{SelectSql} WHERE (partition, key) >= (?1, ?2) {Ascending}");
+    private readonly SqliteStatement _selectDown = new(connection, $"{SelectSql} WHERE (partition, key) <= (?1, ?2) {Descending}");
 
-    private readonly SqliteStatement _selectPrevious = new(
-        connection, "SELECT partition, key FROM records WHERE (partition, key) < (?1, ?2) ORDER BY partition DESC, key DESC LIMIT 1");
+    private readonly SqliteStatement _selectBelow = new(connection, $"{KeysSql} WHERE (partition, key) < (?1, ?2) {Descending} LIMIT 1");
+    private readonly SqliteStatement _selectAbove = new(connection, $"{KeysSql} WHERE (partition, key) > (?1, ?2) {Ascending} LIMIT 1");
 
     /// <summary>
     /// Adds the keys of several partitions to a batch. Each partition is a separate read, because a seek in an earlier release's layout
@@ -45,8 +49,9 @@ internal sealed class RecordKeyMerger(SqliteConnection connection, PartitionSpac
     public void AddPartitionTo(RecordKeyBatch batch, int partition)
     {
         var count = 0;
-        var start = batch.First is { } first && !IsSeekMisled(partition, first) ? first.Utf8 : default;
-        using var row = _selectFrom.Read(partition, start);
+        var isReversed = batch.Range.IsReversed;
+        var start = batch.First is { } first && !IsSeekMisled(partition, first, isReversed) ? first : null;
+        using var row = (isReversed ? _selectDown : _selectUp).Read(partition, RowKey.SeekTarget(start, isReversed));
         while (row.Read())
         {
             if (RowKey.Read(row, space) is not { } key)
@@ -54,13 +59,14 @@ internal sealed class RecordKeyMerger(SqliteConnection connection, PartitionSpac
                 continue;
             }
 
-            if (space.PartitionOf(key) > partition || batch.EndsBefore(key))
+            var partitionsAhead = isReversed ? partition - space.PartitionOf(key) : space.PartitionOf(key) - partition;
+            if (partitionsAhead > 0 || batch.EndsBefore(key))
             {
                 return;
             }
 
             // Skip a row that precedes the range. The scan starts that early only because of a corrupt key.
-            if (space.PartitionOf(key) < partition || key < batch.First)
+            if (partitionsAhead < 0 || batch.Range.Compare(key, batch.First) < 0)
             {
                 continue;
             }
@@ -77,14 +83,16 @@ internal sealed class RecordKeyMerger(SqliteConnection connection, PartitionSpac
 
     public void Dispose()
     {
-        _selectFrom.Dispose();
-        _selectPrevious.Dispose();
+        _selectUp.Dispose();
+        _selectDown.Dispose();
+        _selectBelow.Dispose();
+        _selectAbove.Dispose();
     }
 
-    // A key that corruption has made lower makes a seek skip intact rows. RowRepair would take their absence from the index for a delete.
-    private bool IsSeekMisled(int partition, Key first)
+    // A key that corruption has changed can make a seek skip intact rows. RowRepair would take their absence from the index for a delete.
+    private bool IsSeekMisled(int partition, Key first, bool isReversed)
     {
-        using var row = _selectPrevious.Read(partition, first.Utf8);
+        using var row = (isReversed ? _selectAbove : _selectBelow).Read(partition, first.Utf8);
         var hasRow = row.Read();
         return hasRow && RowKey.Read(row, space) is null;
     }

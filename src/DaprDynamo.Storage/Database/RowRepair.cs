@@ -125,7 +125,7 @@ internal sealed class RowRepair(
         try
         {
             using var table = new LiveKeyTable(connection);
-            return _isIndexUsable ? table.EnumerateFrom(key).FirstOrDefault().Key == key : null;
+            return _isIndexUsable ? table.Enumerate(new() { Start = key }).FirstOrDefault().Key == key : null;
         }
         catch (InvalidDataException)
         {

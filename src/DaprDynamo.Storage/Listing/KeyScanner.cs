@@ -21,11 +21,8 @@ internal static class KeyScanner
         }
     }
 
-    /// <summary>Returns the key at which the sequence for a query must start; null for the lowest key.</summary>
-    public static Key? FirstKeyOf(KeyScanQuery query) => query.After > query.Prefix ? query.After : query.Prefix;
-
     /// <summary>Reads as much of a sequence as the query needs.</summary>
-    /// <param name="candidates">The keys in byte order, from <see cref="FirstKeyOf"/> on. Keys without a value are skipped.</param>
+    /// <param name="candidates">The keys in order, from <see cref="ScanRange.FindFirstKey"/> on. Those without a value are skipped.</param>
     public static KeyScan Scan(KeyScanQuery query, PartitionSpace space, IEnumerable<ListedKey> candidates)
     {
         var isRequested = new bool[space.Count];
@@ -38,14 +35,14 @@ internal static class KeyScanner
         var skipped = 0;
         foreach (var listed in candidates)
         {
-            if (listed.Key <= query.After)
-            {
-                continue;
-            }
-
-            if (!listed.Key.StartsWith(query.Prefix))
+            if (query.Range.EndsBefore(listed.Key))
             {
                 break;
+            }
+
+            if (!query.Range.Contains(listed.Key))
+            {
+                continue;
             }
 
             var hasExpired = listed.ExpiresAtMs != 0 && listed.ExpiresAtMs <= query.ExpiredUpToMs;

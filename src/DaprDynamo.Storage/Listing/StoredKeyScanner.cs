@@ -53,11 +53,10 @@ internal sealed class StoredKeyScanner(
             return null;
         }
 
-        var first = KeyScanner.FirstKeyOf(query);
+        var stored = session.LiveKeys.Enumerate(query.Range);
         var deleted = new List<Key>();
         KeyScan? scan = null;
-        indexHealth.GuardRead(
-            () => scan = KeyScanner.Scan(query, space, OverlayAll(newestFirst, session.LiveKeys.EnumerateFrom(first), first, deleted)));
+        indexHealth.GuardRead(() => scan = KeyScanner.Scan(query, space, OverlayAll(newestFirst, stored, query.Range, deleted)));
         if (scan is not null && deleted.Count >= MinDeletedKeysPerRemoval)
         {
             _ = RemoveFromIndexAsync(deleted);
@@ -71,20 +70,20 @@ internal sealed class StoredKeyScanner(
     {
         // Get the memtables before the database is read, or a concurrent flush could hide a key.
         var newestFirst = log.MemTables;
-        var batch = new RecordKeyBatch(KeyScanner.FirstKeyOf(query), query.Partitions.Length, query.Limit);
+        var batch = new RecordKeyBatch(query.Range, query.Partitions.Length, query.Limit);
         await RecordKeyMerger.FillAsync(batch, query.Partitions, readers, cancellationToken).ConfigureAwait(false);
-        var candidates = OverlayAll(newestFirst, batch.ToSortedList(), batch.First, deleted: []);
+        var candidates = OverlayAll(newestFirst, batch.ToSortedList(), query.Range, deleted: []);
         var scan = KeyScanner.Scan(query, space, candidates.TakeWhile(listed => !batch.EndsBefore(listed.Key)));
-        var isRangeUnfinished = batch.Last is not null && batch.Last.StartsWith(query.Prefix);
+        var isRangeUnfinished = batch.Last is not null && !query.Range.EndsBefore(batch.Last);
         return isRangeUnfinished ? scan with { ScannedUpTo = scan.ScannedUpTo ?? batch.Last } : scan;
     }
 
     private static IEnumerable<ListedKey> OverlayAll(
-        MemTable[] newestFirst, IEnumerable<ListedKey> stored, Key? first, List<Key> deleted)
+        MemTable[] newestFirst, IEnumerable<ListedKey> stored, ScanRange range, List<Key> deleted)
     {
         for (var i = newestFirst.Length - 1; i >= 0; i--)
         {
-            stored = Overlay(newestFirst[i], stored, first, deleted);
+            stored = Overlay(newestFirst[i], stored, range, deleted);
         }
 
         return stored;
@@ -94,13 +93,13 @@ internal sealed class StoredKeyScanner(
     /// Merges a memtable's keys into an ordered sequence of older keys. An older key that the memtable has deleted is returned without
     /// siblings, so that it counts toward the scan's limit, and is added to <paramref name="deleted"/>.
     /// </summary>
-    private static IEnumerable<ListedKey> Overlay(MemTable table, IEnumerable<ListedKey> older, Key? first, List<Key> deleted)
+    private static IEnumerable<ListedKey> Overlay(MemTable table, IEnumerable<ListedKey> older, ScanRange range, List<Key> deleted)
     {
-        using var newer = table.EnumerateLiveKeysFrom(first).GetEnumerator();
+        using var newer = table.EnumerateLiveKeys(range).GetEnumerator();
         var hasNewer = newer.MoveNext();
         foreach (var listed in older)
         {
-            for (; hasNewer && newer.Current <= listed.Key; hasNewer = newer.MoveNext())
+            for (; hasNewer && range.Compare(newer.Current, listed.Key) <= 0; hasNewer = newer.MoveNext())
             {
                 if (newer.Current != listed.Key)
                 {

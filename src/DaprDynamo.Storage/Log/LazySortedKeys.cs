@@ -26,25 +26,28 @@ internal sealed class LazySortedKeys
     }
 
     /// <summary>
-    /// Enumerates the keys lazily in byte order, starting at <paramref name="first"/>, or at the lowest key if that is null. A key that is
-    /// added or removed during the enumeration may or may not be returned.
+    /// Enumerates the keys of a range lazily. A key that is added or removed during the enumeration may or may not be returned.
     /// </summary>
-    public IEnumerable<Key> EnumerateFrom(Key? first)
+    public IEnumerable<Key> Enumerate(ScanRange range)
     {
-        do
+        while (true)
         {
-            var batch = Read(first, KeysPerBatch + 1);
-            foreach (var key in batch.Take(KeysPerBatch))
+            var batch = ReadBatch(range);
+            foreach (var key in batch)
             {
                 yield return key;
             }
 
-            first = batch.ElementAtOrDefault(KeysPerBatch);
+            if (batch.Count < KeysPerBatch)
+            {
+                yield break;
+            }
+
+            range = range.ContinueAfter(batch[^1]);
         }
-        while (first is not null);
     }
 
-    private List<Key> Read(Key? first, int limit)
+    private List<Key> ReadBatch(ScanRange range)
     {
         lock (_sortedLock)
         {
@@ -53,7 +56,7 @@ internal sealed class LazySortedKeys
                 _sorted.Set(key, isMember);
             }
 
-            return [.. _sorted.EnumerateFrom(first).Take(limit)];
+            return [.. _sorted.Enumerate(range).Take(KeysPerBatch)];
         }
     }
 

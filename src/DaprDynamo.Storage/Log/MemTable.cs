@@ -53,8 +53,8 @@ internal sealed class MemTable(PartitionSpace space)
         }
     }
 
-    /// <summary>Enumerates the keys that have a value in this memtable; see <see cref="LazySortedKeys.EnumerateFrom"/>.</summary>
-    public IEnumerable<Key> EnumerateLiveKeysFrom(Key? first) => _liveKeys.EnumerateFrom(first);
+    /// <summary>Enumerates the keys that have a value in this memtable; see <see cref="LazySortedKeys.Enumerate"/>.</summary>
+    public IEnumerable<Key> EnumerateLiveKeys(ScanRange range) => _liveKeys.Enumerate(range);
 
     /// <summary>
     /// Copies this memtable's entries for a partition into <paramref name="keys"/>, where they override older entries. Copies only keys

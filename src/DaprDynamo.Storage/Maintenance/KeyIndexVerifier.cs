@@ -31,7 +31,7 @@ internal sealed class KeyIndexVerifier(
             return default;
         }
 
-        var batch = new RecordKeyBatch(first, space.Count, KeysPerBatch);
+        var batch = new RecordKeyBatch(new() { Start = first }, space.Count, KeysPerBatch);
         await RecordKeyMerger.FillAsync(batch, Enumerable.Range(0, space.Count), readers, cancellationToken).ConfigureAwait(false);
         var differing = await readers.ReadAsync(session => ReadIndex(session, batch), cancellationToken).ConfigureAwait(false);
         var keys = batch.ToSortedList();
@@ -50,7 +50,7 @@ internal sealed class KeyIndexVerifier(
     private HashSet<ListedKey> ReadIndex(ReadSession session, RecordKeyBatch batch)
     {
         HashSet<ListedKey> keys = [];
-        health.GuardRead(() => keys = [.. session.LiveKeys.EnumerateFrom(batch.First).TakeWhile(listed => !batch.EndsBefore(listed.Key))]);
+        health.GuardRead(() => keys = [.. session.LiveKeys.Enumerate(batch.Range).TakeWhile(listed => !batch.EndsBefore(listed.Key))]);
         return keys;
     }
 

@@ -2,7 +2,7 @@ using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Storage.Memory;
 
-/// <summary>A set of keys that can be enumerated in byte order from any key. Not thread-safe.</summary>
+/// <summary>A set of keys that can be enumerated from any key, in either direction. Not thread-safe.</summary>
 internal sealed class SortedKeys
 {
     private readonly SortedSet<Key> _keys = [];
@@ -12,14 +12,17 @@ internal sealed class SortedKeys
 
     public void Clear() => _keys.Clear();
 
-    /// <summary>Enumerates the keys lazily, starting at <paramref name="first"/>, or at the lowest key if that is null.</summary>
-    public IEnumerable<Key> EnumerateFrom(Key? first)
+    /// <summary>Enumerates the keys of a range lazily.</summary>
+    public IEnumerable<Key> Enumerate(ScanRange range)
     {
-        if (first is null)
+        var first = range.FindFirstKey();
+        var (lowest, highest) = range.IsReversed ? (_keys.Min, first ?? _keys.Max) : (first ?? _keys.Min, _keys.Max);
+        if (_keys.Count == 0 || lowest > highest)
         {
-            return _keys;
+            return [];
         }
 
-        return _keys.Max is { } last && first <= last ? _keys.GetViewBetween(first, last) : [];
+        var view = _keys.GetViewBetween(lowest, highest);
+        return (range.IsReversed ? view.Reverse() : view).TakeWhile(key => !range.EndsBefore(key)).Where(range.Contains);
     }
 }

@@ -54,6 +54,27 @@ public sealed class ExampleTests(RunningStore store) : IClassFixture<RunningStor
     }
 
     [Fact]
+    public async Task Range_examples_print_the_newest_order_first_and_delete_the_old_reading()
+    {
+        var client = store.Client();
+        await client.CreateAsync("orders/ann/1", new Order(5));
+        await client.CreateAsync("orders/ann/2", new Order(7));
+        await client.CreateAsync("readings/2029", 1);
+        await client.CreateAsync("readings/2030", 1);
+
+        var newest = new ListOptions { IsReversed = true, Limit = 20 };
+        await foreach (var (key, order) in client.ListRangeAsync<Order>(new KeyRange("orders/ann/"), newest))
+        {
+            Console.WriteLine($"{key}: {order.Value.Total}");
+        }
+
+        await client.DeleteRangeAsync(new KeyRange("readings/") { End = "readings/2030" });
+
+        Assert.Equal(["orders/ann/2: 7", "orders/ann/1: 5"], Console.Lines);
+        Assert.Equal(["readings/2030"], await client.ListAsync("readings/").ToListAsync());
+    }
+
+    [Fact]
     public async Task Folder_example_prints_keys_and_subfolders()
     {
         var client = store.Client();
@@ -146,6 +167,8 @@ public sealed class ExampleTests(RunningStore store) : IClassFixture<RunningStor
     private static string WithoutSpace(string text) => string.Concat(text.Where(letter => !char.IsWhiteSpace(letter)));
 
     private sealed record Cart(int Items);
+
+    private sealed record Order(int Total);
 
     private sealed class RecordingConsole
     {

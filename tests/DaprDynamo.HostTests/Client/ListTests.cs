@@ -56,7 +56,7 @@ public sealed class ListTests(RunningStore store) : IClassFixture<RunningStore>
     [Fact]
     public async Task ListFolder_throws_if_the_node_ignores_the_delimiter()
     {
-        var client = store.Client(new DelimiterDroppingHandler());
+        var client = store.Client(new ParameterHidingHandler("delimiter"));
 
         var failure = await Assert.ThrowsAsync<DaprDynamoException>(async () => await client.ListFolderAsync("old/", "/").ToListAsync());
 
@@ -67,12 +67,84 @@ public sealed class ListTests(RunningStore store) : IClassFixture<RunningStore>
     public async Task DeleteAll_with_an_empty_prefix_throws_an_argument_exception() =>
         await Assert.ThrowsAsync<ArgumentException>(() => store.Client().DeleteAllAsync(""));
 
-    /// <summary>Makes the node respond like one of a release before 0.4.0, to which the parameter is unknown.</summary>
-    private sealed class DelimiterDroppingHandler() : DelegatingHandler(new HttpClientHandler())
+    [Theory]
+    [InlineData(ReadConsistency.Eventual)]
+    [InlineData(ReadConsistency.Strong)]
+    public async Task Range_is_streamed_up_to_its_limit_with_ETags_and_expiries(ReadConsistency consistency)
+    {
+        var client = store.Client();
+        var range = new KeyRange($"{consistency}/") { End = $"{consistency}/4" };
+        var written = await Task.WhenAll(
+            Enumerable.Range(0, 6).Select(number => client.OverwriteAsync(range.Prefix + number, number, ttl: TimeSpan.FromHours(1))));
+        var options = new ListOptions { IsReversed = true, Limit = 3, Consistency = consistency };
+
+        var entries = await client.ListRangeAsync<int>(range, options).ToListAsync();
+
+        Assert.Equal(
+            written[1..4].Reverse().Select(each => (each.Value, each.ETag, each.ExpiresAt)),
+            entries.Select(entry => (entry.Value.Value, entry.Value.ETag, entry.Value.ExpiresAt)));
+        Assert.Equal(entries.Select(entry => entry.Key), await client.ListRangeAsync(range, options).ToListAsync());
+    }
+
+    [Fact]
+    public async Task Pages_are_full_although_the_nodes_pages_are_short_and_the_last_has_no_next()
+    {
+        var client = store.Client();
+        var value = new string('v', 900_000);
+        foreach (var number in Enumerable.Range(10, 12))
+        {
+            await client.CreateAsync($"paged/{number}", value);
+        }
+
+        var options = new ListOptions { IsReversed = true, Limit = 6 };
+        var first = await client.ListRangePageAsync<string>(new("paged/"), options);
+        var last = await client.ListRangePageAsync(new("paged/"), options with { After = first.Next });
+
+        Assert.Equal(Enumerable.Range(16, 6).Reverse().Select(number => $"paged/{number}"), first.Items.Select(item => item.Key));
+        Assert.Equal(Enumerable.Range(10, 6).Reverse().Select(number => $"paged/{number}"), last.Items);
+        Assert.Null(last.Next);
+    }
+
+    [Fact]
+    public async Task Value_of_another_type_fails_only_its_own_page()
+    {
+        var client = store.Client();
+        await client.CreateAsync("typed/1", 1);
+        await client.CreateAsync("typed/2", "text");
+
+        Assert.Equal("typed/1", (await client.ListRangePageAsync<int>(new("typed/"), new() { Limit = 1 })).Next);
+    }
+
+    [Theory]
+    [InlineData("kept/", "", null)]
+    [InlineData("kept/", "kept/a", "")]
+    [InlineData("kept/", "kept/z", "kept/a")]
+    [InlineData("kept/", null, null)]
+    [InlineData("", "a", "z")]
+    public async Task DeleteRange_rejects_a_missing_empty_or_inverted_bound(string prefix, string? start, string? end) =>
+        await Assert.ThrowsAsync<ArgumentException>(() => store.Client().DeleteRangeAsync(new(prefix) { Start = start, End = end }));
+
+    [Theory]
+    [InlineData("start")]
+    [InlineData("end")]
+    [InlineData("reverse")]
+    public async Task Range_throws_if_the_node_ignores_its_parameter(string name)
+    {
+        var client = store.Client(new ParameterHidingHandler(name));
+        var range = new KeyRange("old/") { Start = name == "start" ? "old/1" : null, End = name == "end" ? "old/2" : null };
+
+        var failure = await Assert.ThrowsAsync<DaprDynamoException>(
+            () => client.ListRangePageAsync(range, new() { IsReversed = name == "reverse" }));
+
+        Assert.Equal(ProblemTypes.NotSupportedYet, failure.ProblemType);
+    }
+
+    /// <summary>Makes the node respond like one of a release to which a parameter is unknown.</summary>
+    private sealed class ParameterHidingHandler(string name) : DelegatingHandler(new HttpClientHandler())
     {
         protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
-            request.RequestUri = new(request.RequestUri!.AbsoluteUri.Replace("delimiter=", "unknown=", StringComparison.Ordinal));
+            request.RequestUri = new(request.RequestUri!.AbsoluteUri.Replace($"{name}=", "unknown=", StringComparison.Ordinal));
             return base.SendAsync(request, cancellationToken);
         }
     }

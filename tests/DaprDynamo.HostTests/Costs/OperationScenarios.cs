@@ -84,6 +84,8 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
 
         var listedKeys = CreateKeys("listed/", ListedKeyCount);
         yield return Row("List of 100 keys", () => Task.FromResult(() => ListAsync("listed/", listedKeys)), BulkSampleCount);
+        yield return Row("List of 100 values", () => PrepareListOfValuesAsync(ReadConsistency.Eventual), BulkSampleCount);
+        yield return Row("List of 100 values, strong", () => PrepareListOfValuesAsync(ReadConsistency.Strong), BulkSampleCount);
         yield return Row("Delete of a prefix with 10 keys", PreparePrefixDeleteAsync, BulkSampleCount);
         var batchKeys = CreateKeys("batch/", BatchSize);
         yield return Row("Batch of 100 gets", () => Task.FromResult<Func<Task>>(() => GetAllAsync(_client, batchKeys)), BulkSampleCount);
@@ -351,6 +353,12 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
 
     private async Task ListAsync(string prefix, List<string> expectedKeys) =>
         Assert.Equal(expectedKeys.Count, await _client.ListAsync(prefix).CountAsync());
+
+    private Task<Func<Task>> PrepareListOfValuesAsync(ReadConsistency consistency) => Task.FromResult<Func<Task>>(async () =>
+    {
+        var options = new ListOptions { IsReversed = true, Limit = ListedKeyCount, Consistency = consistency };
+        Assert.Equal(ListedKeyCount, await _client.ListRangeAsync<string>(new("listed/"), options).CountAsync());
+    });
 
     private Task<Func<Task>> PreparePrefixDeleteAsync()
     {

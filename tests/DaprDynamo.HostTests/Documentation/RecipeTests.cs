@@ -33,7 +33,7 @@ public sealed partial class RecipeTests : IAsyncLifetime
     private static readonly string[] ShopPrefixes =
     [
         "carts/", "visits", "stock/", "shop/", "cache/", "data-protection-keys", "orders/", "accounts/", "users/", "emails/", "locks/",
-        "reports/", "limits/",
+        "reports/", "limits/", "inbox/", "readings/",
     ];
 
     private DaprDynamoTestCluster _cluster = null!;
@@ -107,6 +107,29 @@ public sealed partial class RecipeTests : IAsyncLifetime
         await new CSharpExample(Recipe("Shopping cart")[0]).RunAsync(Shop);
 
         Assert.Equal(["eggs", "milk", "tea"], (await Shop.GetAsync<string[]>("carts/ann")).Value.Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task Inbox_recipe_pages_from_the_newest_message_to_the_oldest()
+    {
+        await Task.WhenAll(Enumerable.Range(10, 25).Select(day => Shop.CreateAsync($"inbox/ann/2020-01-{day}", $"{day}")));
+
+        var code = Recipe("Inbox")[0] + "\ntestResult = page.Items.Concat(older.Items).Select(item => item.Value.Value).ToList();";
+        var shown = (List<string>)(await new CSharpExample(code).RunAsync(Shop))!;
+
+        Assert.Equal(["Welcome!", .. Enumerable.Range(10, 25).Reverse().Select(day => $"{day}")], shown);
+    }
+
+    [Fact]
+    public async Task Time_series_recipe_deletes_only_the_old_readings()
+    {
+        string[] kept = [$"readings/oven/{DateTime.UtcNow.AddDays(-29):O}", "readings/other/2020-01-01"];
+        await Task.WhenAll(kept.Append($"readings/oven/{DateTime.UtcNow.AddDays(-31):O}").Select(key => Shop.CreateAsync(key, 1.5)));
+
+        await new CSharpExample(Recipe("Time series")[0]).RunAsync(Shop);
+
+        var remaining = await Shop.ListAsync("readings/").ToListAsync();
+        Assert.Equal((3, 2), (remaining.Count, remaining.Intersect(kept).Count()));
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using System.Text;
 using System.Text.Json;
+using DaprDynamo.Contracts.PublicApi;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -38,6 +39,81 @@ public abstract class ListingContract(IApiUnderTest target, ITestOutputHelper ou
         var last = await GetAsync(("prefix", prefix), ("after", $"{prefix}-3"), ("limit", "1000"));
         Assert.Equal([$"{prefix}-4", $"{prefix}-5"], KeysOf(last));
         Assert.Equal(JsonValueKind.Null, last.Json.GetProperty("next").ValueKind);
+    }
+
+    [Theory]
+    [InlineData("+", "\uFFFD", false)]
+    [InlineData("+", "\uFFFD", true)]
+    [InlineData("b", null, true)]
+    [InlineData(null, "z", true)]
+    [InlineData(null, null, true)]
+    [InlineData("z", "z", false)]
+    public async Task Range_is_listed_from_start_to_below_end_in_either_direction(string? start, string? end, bool isReversed)
+    {
+        var prefix = NewKey("range") + "/";
+        await Task.WhenAll(UnusualNames.Select(name => CreateEncodedAsync(prefix + name)));
+        List<(string, string)> range = [("reverse", isReversed ? "true" : "false")];
+        range.AddRange(start is null ? [] : [("start", prefix + start)]);
+        range.AddRange(end is null ? [] : [("end", prefix + end)]);
+
+        var expected = UnusualNames.Order(Utf8Order).SkipWhile(name => Utf8Order.Compare(name, start ?? "") < 0)
+            .TakeWhile(name => end is null || Utf8Order.Compare(name, end) < 0).Select(name => prefix + name);
+        Assert.Equal(isReversed ? expected.Reverse() : expected, await ListAllAsync(prefix, limit: 3, [.. range]));
+        var page = await GetAsync([("prefix", prefix), .. range]);
+        var applied = page.Json.GetProperty("range").Deserialize(ApiJson.Context.KeyRangeResponse);
+        Assert.Equal(new() { Start = KeyOf(start), End = KeyOf(end), Reverse = isReversed }, applied);
+
+        string? KeyOf(string? name) => name is null ? null : prefix + name;
+    }
+
+    [Fact]
+    public async Task Bounds_only_narrow_the_prefix_of_lists_folders_and_deletes()
+    {
+        var root = NewKey("narrow");
+        await Task.WhenAll("a/1 b/1 b/2/x b/3/x b/4 c/1".Split(' ').Select(name => CreateEncodedAsync(root + name)));
+
+        Assert.Equal(4, (await ListAllAsync(root + "b/", 100, ("start", root), ("end", root + "z"), ("reverse", "true"))).Count);
+        Assert.Empty(await ListAllAsync(root + "b/", 100, ("start", root + "c/")));
+        var folders = await GetAsync(("prefix", root + "b/"), ("delimiter", "/"), ("start", root + "b/2/y"));
+        Assert.Equal([root + "b/4"], KeysOf(folders));
+        Assert.Equal(root + "b/3/", Assert.Single(folders.Json.GetProperty("prefixes").EnumerateArray()).GetString());
+        Assert.Equal(2, await DeleteAllAsync(root + "b/", $"&start={root}a&end={root}b/3/x"));
+        Assert.Equal(["a/1", "b/3/x", "b/4", "c/1"], (await ListAllAsync(root, 100)).Select(key => key[root.Length..]));
+    }
+
+    [Fact]
+    public async Task Plain_list_has_a_watch_position_unless_it_is_declined_and_no_range()
+    {
+        var plain = (await GetAsync(("prefix", NewKey("none")))).Json;
+        var declined = (await GetAsync(("prefix", NewKey("none")), ("changesFrom", "false"))).Json;
+
+        Assert.Equal(["keys", "next", "changesFrom"], plain.EnumerateObject().Select(property => property.Name));
+        Assert.Equal(["keys", "next"], declined.EnumerateObject().Select(property => property.Name));
+    }
+
+    [Theory]
+    [InlineData("GET", "start=", "start")]
+    [InlineData("GET", "start=b&end=a&reverse=true", "start")]
+    [InlineData("GET", "end=%FF", "end")]
+    [InlineData("GET", "reverse=1", "reverse")]
+    [InlineData("GET", "reverse=true&delimiter=/", "reverse")]
+    [InlineData("GET", "reverse=true&values=true&allReplicas=true", "reverse")]
+    [InlineData("GET", "changesFrom=no", "changesFrom")]
+    [InlineData("DELETE", "start=", "start")]
+    [InlineData("DELETE", "end=", "end")]
+    [InlineData("DELETE", "end", "end")]
+    [InlineData("DELETE", "start=z&end=a", "start")]
+    [InlineData("DELETE", "end=y&end=z", "end")]
+    [InlineData("DELETE", "reverse=true", "reverse")]
+    public async Task Bad_range_gets_400_with_the_name_of_the_parameter_and_deletes_nothing(string method, string query, string name)
+    {
+        var key = NewKey("kept");
+        await CreateKeyAsync(key, "1");
+
+        var problem = (await Api.SendAsync(new HttpMethod(method), $"/v1?prefix={key}&{query}")).ShouldBeProblem(400);
+
+        Assert.Contains($"'{name}'", problem.Json.GetProperty("detail").GetString(), StringComparison.Ordinal);
+        (await Api.GetAsync(key)).ShouldHaveValues("1");
     }
 
     [Fact]
@@ -167,7 +243,7 @@ public abstract class ListingContract(IApiUnderTest target, ITestOutputHelper ou
     [InlineData("?prefix=kept&dryRun=1", "'dryRun' must be 'true' or 'false'.")]
     [InlineData("?prefix=kept&dry_run=true",
         "Unknown parameter 'dry_run'. Nothing was deleted. "
-        + "The valid parameters are 'prefix', 'after', 'dryRun', 'quorum' and 'consistency'.")]
+        + "The valid parameters are 'prefix', 'start', 'end', 'after', 'dryRun', 'quorum' and 'consistency'.")]
     [InlineData("?prefix=kept&prefix=kept", "'prefix' must not be specified more than once.")]
     public async Task Prefix_delete_with_bad_input_returns_400_and_deletes_nothing(string query, string detail)
     {
@@ -214,12 +290,12 @@ public abstract class ListingContract(IApiUnderTest target, ITestOutputHelper ou
         (await Api.SendAsync(HttpMethod.Post, path, """{"value":1}""")).ShouldBeJson(201);
     }
 
-    private async Task<List<string>> ListAllAsync(string prefix, int limit)
+    private async Task<List<string>> ListAllAsync(string prefix, int limit, params (string, string)[] range)
     {
         var keys = new List<string>();
         for (var next = ""; next is not null;)
         {
-            var page = await GetAsync(("prefix", prefix), ("limit", $"{limit}"), ("after", next));
+            var page = await GetAsync([("prefix", prefix), ("limit", $"{limit}"), ("after", next), .. range]);
             Assert.InRange(page.Json.GetProperty("keys").GetArrayLength(), 0, limit);
             keys.AddRange(KeysOf(page));
             next = page.Json.GetProperty("next").GetString();

@@ -32,20 +32,24 @@ internal sealed class FakeKeySet(params string[] names)
         });
     }
 
-    /// <summary>Returns the page of keys that the request's <c>prefix</c>, <c>after</c> and <c>limit</c> parameters select.</summary>
+    /// <summary>Returns the page that the request's <c>prefix</c>, <c>after</c>, <c>limit</c> and <c>reverse</c> select.</summary>
     private KeysResponse ReadPage(HttpRequestMessage request)
     {
         var query = HttpUtility.ParseQueryString(request.RequestUri!.Query);
         var (prefix, after) = (query["prefix"] ?? "", query["after"] ?? "");
         var limit = Math.Min(int.Parse(query["limit"]!, CultureInfo.InvariantCulture), MaxScannedKeys);
-        var remaining = All.ToArray().OfType<ListedKeyResponse>()
-            .Where(key => key.Key.StartsWith(prefix, StringComparison.Ordinal) && KeyOrder.Instance.Compare(key.Key, after) > 0)
-            .OrderBy(key => key.Key, KeyOrder.Instance).ToList();
+        var isReversed = query["reverse"] == "true";
+        var sorted = All.ToArray().OfType<ListedKeyResponse>()
+            .Where(key => key.Key.StartsWith(prefix, StringComparison.Ordinal)).OrderBy(key => key.Key, KeyOrder.Instance);
+        var remaining = isReversed
+            ? sorted.Reverse().Where(key => after.Length == 0 || KeyOrder.Instance.Compare(key.Key, after) < 0).ToList()
+            : [.. sorted.Where(key => KeyOrder.Instance.Compare(key.Key, after) > 0)];
         return new()
         {
             Keys = [.. remaining.Take(limit).Where(key => key.Siblings > 0)],
             Next = remaining.Count > limit ? remaining[limit - 1].Key : null,
             MissingPartitions = [],
+            IsReversed = isReversed,
         };
     }
 }

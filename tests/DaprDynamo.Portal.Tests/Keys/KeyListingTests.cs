@@ -41,6 +41,29 @@ public sealed class KeyListingTests : IDisposable
         Assert.Equal(3, _handler.Requests.Count);
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("sku")]
+    public async Task Reversing_a_listing_shows_the_same_keys_in_descending_order(string search)
+    {
+        await _listing.StartAsync(new KeyQuery { Search = search });
+        var ascending = Names.ToList();
+
+        await _listing.StartAsync(new KeyQuery { Search = search, IsReversed = true });
+
+        Assert.Equal(ascending.AsEnumerable().Reverse(), Names);
+    }
+
+    [Fact]
+    public async Task Reversed_listing_fails_if_the_nodes_ignore_the_direction()
+    {
+        _handler.Respond = _ => Task.FromResult(_keys.Respond(new(HttpMethod.Get, "http://node-1/admin/keys?limit=500")));
+
+        await _listing.StartAsync(new KeyQuery { IsReversed = true });
+
+        Assert.Equal((ListingState.Failed, 0), (_listing.Current.State, Names.Count()));
+    }
+
     [Fact]
     public async Task Search_finds_prefix_matches_first()
     {

@@ -42,9 +42,11 @@ public sealed class KeyRereadTests : IDisposable
     [InlineData("a", false, true)]
     [InlineData("", true, false)]
     [InlineData("a/", true, false)]
-    public async Task Rereads_end_with_the_entries_of_a_new_listing(string prefix, bool isTree, bool isFiltered)
+    [InlineData("", false, false, true)]
+    [InlineData("a", false, true, true)]
+    public async Task Rereads_end_with_the_entries_of_a_new_listing(string prefix, bool isTree, bool isFiltered, bool isReversed = false)
     {
-        var query = (isTree ? Tree : KeyQuery.All) with { Prefix = prefix, ConflictsOnly = isFiltered };
+        var query = (isTree ? Tree : KeyQuery.All) with { Prefix = prefix, ConflictsOnly = isFiltered, IsReversed = isReversed };
         for (var seed = 0; seed < 25; seed++)
         {
             var random = new Random(seed);

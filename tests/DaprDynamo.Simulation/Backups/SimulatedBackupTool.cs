@@ -112,7 +112,7 @@ internal sealed class SimulatedBackupTool(Simulator simulator, RemoteClient clie
     /// <returns>Null unless every replica was read.</returns>
     private async Task<EntryPage?> ReadPageAsync(StorageNode node, Key? after, Deadline deadline)
     {
-        var page = await node.Keys.ListKeysAsync(_prefix, after, options.PageLimit, ScanEffort.AllReplicas, deadline, default);
+        var page = await node.Keys.ListKeysAsync(new(_prefix, after), options.PageLimit, ScanEffort.AllReplicas, deadline, default);
         if (!page.UnreadReplicaIds.IsEmpty)
         {
             return null;

@@ -5,9 +5,9 @@ using DaprDynamo.Simulation.Clients;
 namespace DaprDynamo.Simulation.Checkers;
 
 /// <summary>
-/// Checks that a listing is sorted, has no duplicates, and includes every key that had a value throughout: a write was acknowledged before
-/// the listing began, and no delete or write with a TTL began before it ended. Only writes that a read must see count; see
-/// <see cref="ReadsSeeAcknowledgedWrites"/>.
+/// Checks that a listing is sorted in its direction, has no duplicates, and stays within its range. It must include every key of the range
+/// that had a value throughout: a write was acknowledged before the listing began, and no delete or write with a TTL began before it ended.
+/// Only writes that a read must see count; see <see cref="ReadsSeeAcknowledgedWrites"/>.
 /// </summary>
 internal sealed class ListingsAreComplete : IChecker
 {
@@ -23,9 +23,14 @@ internal sealed class ListingsAreComplete : IChecker
     {
         foreach (var list in run.Listings)
         {
+            foreach (var key in list.Keys.Where(key => !IsRequested(list, key)))
+            {
+                yield return $"{Describe(list)} returns '{key}', which is outside its range.";
+            }
+
             for (var i = 1; i < list.Keys.Count; i++)
             {
-                if (list.Keys[i] <= list.Keys[i - 1])
+                if (list.Range.IsReversed ? list.Keys[i] >= list.Keys[i - 1] : list.Keys[i] <= list.Keys[i - 1])
                 {
                     yield return $"{Describe(list)} returns '{list.Keys[i]}' after '{list.Keys[i - 1]}'.";
                 }
@@ -66,15 +71,21 @@ internal sealed class ListingsAreComplete : IChecker
 
             var firstEnd =
                 ofKey.Where(entry => entry.MayRemoveRecord).Select(entry => entry.InvokedAt).DefaultIfEmpty(TimeSpan.MaxValue).Min();
-            foreach (var list in run.Listings.Where(list => firstWrite.CompletedAt < list.BeganAt && list.EndedAt < firstEnd))
+            var duringValue = run.Listings.Where(list => firstWrite.CompletedAt < list.BeganAt && list.EndedAt < firstEnd);
+            foreach (var list in duringValue.Where(list => IsRequested(list, ofKey.Key)))
             {
                 yield return (list, ofKey.Key, firstWrite);
             }
         }
     }
 
+    /// <summary>Does not use <see cref="ScanRange.Contains"/>, which is under test.</summary>
+    private static bool IsRequested(ReceivedListing list, Key key) =>
+        key.StartsWith(list.Range.Prefix) && key >= list.Range.Start && (list.Range.End is null || key < list.Range.End);
+
     private static string Describe(ReceivedListing list) =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"the listing from {list.BeganAt.TotalSeconds:F3} s to {list.EndedAt.TotalSeconds:F3} s ({string.Join(", ", list.Pages)})");
+            $"the listing of {list.Range} from {list.BeganAt.TotalSeconds:F3} s to {list.EndedAt.TotalSeconds:F3} s "
+            + $"({string.Join(", ", list.Pages)})");
 }

@@ -2,9 +2,10 @@ using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Simulation.Clients;
 
-/// <summary>A listing of all keys, as its client received it page by page.</summary>
+/// <summary>A listing, as its client received it page by page.</summary>
 /// <param name="BeganAt">The time at which the first page was requested.</param>
-internal sealed record ReceivedListing(TimeSpan BeganAt)
+/// <param name="Range">The requested keys and order.</param>
+internal sealed record ReceivedListing(TimeSpan BeganAt, ScanRange Range = default)
 {
     /// <summary>The time at which the last page arrived.</summary>
     internal TimeSpan EndedAt { get; set; }

@@ -7,7 +7,7 @@ using DaprDynamo.Simulation.Time;
 
 namespace DaprDynamo.Simulation.Clients;
 
-/// <summary>A client that repeatedly lists all keys, and requests each page from a random node.</summary>
+/// <summary>A client that repeatedly lists all keys or a random range, and requests each page from a random node.</summary>
 internal sealed class SimulatedLister(Simulator simulator, SimulatedCluster cluster, ListOptions? options, Random random)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
@@ -30,7 +30,19 @@ internal sealed class SimulatedLister(Simulator simulator, SimulatedCluster clus
 
     private void BeginNextListing() =>
         simulator.Schedule(
-            random.Exponential(options!.IntervalMean), null, () => ReadPage(new ReceivedListing(simulator.Now), after: null));
+            random.Exponential(options!.IntervalMean), null, () => ReadPage(new ReceivedListing(simulator.Now, NextRange()), after: null));
+
+    /// <summary>Most ranges are wide, because a listing shows only the faults of its own keys.</summary>
+    private ScanRange NextRange()
+    {
+        Key?[] bounds = [NextBound(), NextBound()];
+        var (start, end) = bounds[0] > bounds[1] && bounds[1] is not null ? (bounds[1], bounds[0]) : (bounds[0], bounds[1]);
+        var prefix = random.Chance(0.1) ? Key.FromText("key-1") : null;
+        var range = new ScanRange(prefix) { Start = start, End = end, IsReversed = random.Chance(0.5) };
+        return cluster.View.CanList(range) ? range : default;
+    }
+
+    private Key? NextBound() => random.Chance(0.2) ? Key.FromText($"key-{random.Next(1, 20)}") : null;
 
     private void ReadPage(ReceivedListing list, Key? after)
     {
@@ -40,6 +52,7 @@ internal sealed class SimulatedLister(Simulator simulator, SimulatedCluster clus
         }
 
         var node = random.Pick(cluster.Nodes);
+        var rest = list.Range.ContinueAfter(after);
         var isAnswered = false;
 
         // End the wait for this page after a timeout, because the node may crash before it responds.
@@ -49,7 +62,7 @@ internal sealed class SimulatedLister(Simulator simulator, SimulatedCluster clus
             simulator.Schedule(
                 random.BetweenMs(0.05, 0.5),
                 process,
-                () => _ = ServeAsync(node, after, page => simulator.Schedule(random.BetweenMs(0.05, 0.5), null, () => Take(page))));
+                () => _ = ServeAsync(node, rest, page => simulator.Schedule(random.BetweenMs(0.05, 0.5), null, () => Take(page))));
         }
 
         void Take(KeyPage? page)
@@ -81,9 +94,9 @@ internal sealed class SimulatedLister(Simulator simulator, SimulatedCluster clus
         }
     }
 
-    private async Task ServeAsync(SimulatedNode node, Key? after, Action<KeyPage> answer)
+    private async Task ServeAsync(SimulatedNode node, ScanRange range, Action<KeyPage> answer)
     {
-        if (node.Engine is not { } engine)
+        if (node.Engine is not { } engine || !engine.Membership.Current.CanList(range))
         {
             return;
         }
@@ -92,7 +105,7 @@ internal sealed class SimulatedLister(Simulator simulator, SimulatedCluster clus
         {
             answer(
                 await engine.Keys.ListKeysAsync(
-                    null, after, options!.PageLimit, ScanEffort.Thorough, Deadline.After(Timeout, node.Clock!), CancellationToken.None));
+                    range, options!.PageLimit, ScanEffort.Thorough, Deadline.After(Timeout, node.Clock!), CancellationToken.None));
         }
         catch (Exception failure)
         {

@@ -48,15 +48,16 @@ internal sealed class MirrorConnection(Simulator simulator, SimulatedNode node, 
         do
         {
             var deadline = Deadline.After(RequestTimeout, _clock);
-            var page = await _engine.Keys.ListKeysAsync(prefix, after, PageLimit, ScanEffort.Candidates, deadline, closed);
-            var reads = await Task.WhenAll(page.Keys.Select(key => _engine.Keys.ReadListedAsync(key.Key, default, deadline, closed)));
+            var page = await _engine.Keys.ListKeysAsync(new(prefix, after), PageLimit, ScanEffort.Candidates, deadline, closed);
+            var reads = await _engine.Keys.ReadListedAsync([.. page.Keys.Select(key => key.Key)], default, long.MaxValue, deadline, closed);
 
             // Some seeds leave memory for only one read at a time. The HTTP API would return a short page, from which its client
             // continues. Retrying the rejected reads sequentially stands in for that.
             foreach (var index in Enumerable.Range(0, reads.Length).Where(index => reads[index].Status == OperationStatus.Overloaded))
             {
                 var retryDeadline = Deadline.After(RequestTimeout, _clock);
-                reads[index] = await _engine.Keys.ReadListedAsync(page.Keys[index].Key, default, retryDeadline, closed);
+                var retried = await _engine.Keys.ReadListedAsync([page.Keys[index].Key], default, long.MaxValue, retryDeadline, closed);
+                reads[index] = retried[0];
             }
 
             var areAllRead = reads.All(static read => read.Status is OperationStatus.Found or OperationStatus.NotFound);

@@ -130,7 +130,7 @@ internal sealed record Probe(ProbeKind Kind, Key Key, ulong RequestId)
         async Task<string?> ListAsync()
         {
             var page = await node.Keys.ListKeysAsync(
-                Key, after: null, limit: 10, ScanEffort.Thorough, new ListConsistency(quorum, false), deadline, CancellationToken.None);
+                new(Key), limit: 10, ScanEffort.Thorough, new ListConsistency(quorum, false), deadline, CancellationToken.None);
             return page.PartitionsBelowReadQuorum.IsEmpty ? null : "partitions without a quorum";
         }
 

@@ -112,7 +112,7 @@ internal sealed class ScaleRun(int nodeCount, int partitionCount) : IDisposable
         CreateKeys("listed/");
         using var traffic = new TrafficMeter(Cluster.Network);
         var page = _scenario.Invoke(FirstNode, node => node.Engine!.Keys.ListKeysAsync(
-            prefix: null, after: null, KeyCount, ScanEffort.Thorough, Deadline.After(RequestTimeout, node.Clock!), CancellationToken.None));
+            range: default, KeyCount, ScanEffort.Thorough, Deadline.After(RequestTimeout, node.Clock!), CancellationToken.None));
         Require(page.Keys.Length == KeyCount, $"The list has {page.Keys.Length} of {KeyCount} keys.");
         return
         [

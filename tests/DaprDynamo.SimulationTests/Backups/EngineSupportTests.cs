@@ -33,7 +33,7 @@ public sealed class EngineSupportTests
         await cluster.Stores[cluster.Walk[replica]].ChangeAsync(LinkedCluster.SomeKey, StoreSamples.Write("v"), CancellationToken.None);
         var keys = cluster[cluster.Walk[^1]].Keys;
 
-        var page = await keys.ListKeysAsync(null, null, 10, ScanEffort.AllReplicas, Soon, CancellationToken.None);
+        var page = await keys.ListKeysAsync(default, 10, ScanEffort.AllReplicas, Soon, CancellationToken.None);
         var (read, unread) = await keys.ReadFromAllReplicasAsync(LinkedCluster.SomeKey, NoNodes, Soon, CancellationToken.None);
 
         Assert.Equal(LinkedCluster.SomeKey, Assert.Single(page.Keys).Key);
@@ -53,7 +53,7 @@ public sealed class EngineSupportTests
         var keys = cluster[cluster.Walk[0]].Keys;
 
         var hints = await keys.CountHintsAsync(Soon, CancellationToken.None);
-        var page = await keys.ListKeysAsync(null, null, 10, ScanEffort.AllReplicas, Soon, CancellationToken.None);
+        var page = await keys.ListKeysAsync(default, 10, ScanEffort.AllReplicas, Soon, CancellationToken.None);
         var (read, unread) = await keys.ReadFromAllReplicasAsync(LinkedCluster.SomeKey, NoNodes, Soon, CancellationToken.None);
 
         Assert.All([hints.UnresponsiveNodeIds, page.UnreadReplicaIds, unread], nodeIds => Assert.Equal(down, nodeIds.Order()));

@@ -24,7 +24,7 @@ public class ClusterScanTests
         scenario.Cluster.Network.Conditions.AddLatency(walk[2].NodeId, TimeSpan.FromMilliseconds(100));
 
         var read = scenario.Invoke(walk[0], node => node.Engine!.Keys.ReadListedAsync(
-            SomeKey, new(Quorum: 3, IsStrong: false), Deadline.After(TimeSpan.FromSeconds(5), node.Clock!), default));
+            [SomeKey], new(Quorum: 3, IsStrong: false), long.MaxValue, Deadline.After(TimeSpan.FromSeconds(5), node.Clock!), default))[0];
 
         Assert.Equal(OperationStatus.Found, read.Status);
         Assert.Equal(walk.Take(3).Select(node => node.NodeId).Order(), read.Responders.Order());
@@ -45,9 +45,6 @@ public class ClusterScanTests
     {
         var (scan, _) = await CreateScanAsync(keyExists: false);
 
-        Assert.Equal(
-            OperationStatus.QuorumNotReached,
-            (await scan.ReadListedKeyAsync(SomeKey, default, LongDeadline, CancellationToken.None)).Status);
         Assert.Equal(
             OperationStatus.QuorumNotReached,
             (await scan.DeleteListedKeyAsync(SomeKey, default, LongDeadline, CancellationToken.None)).Status);

@@ -15,7 +15,7 @@ public class KeyCoverageTests
     [InlineData(500, 1, 23)]
     [InlineData(10, 1, 10)]
     public void Member_is_asked_for_its_share_of_the_page_plus_a_margin(int limit, int partitions, int expected) => Assert.Equal(
-        expected, KeyCoverage.RequestFor(new([], null, null, limit), [.. Enumerable.Range(0, partitions)], new PartitionSpace(256)).Limit);
+        expected, KeyCoverage.RequestFor(new([], default, limit), [.. Enumerable.Range(0, partitions)], new PartitionSpace(256)).Limit);
 
     [Fact]
     public async Task Listing_skips_no_key_when_peers_return_truncated_pages()
@@ -47,8 +47,7 @@ public class KeyCoverageTests
         do
         {
             var page = await cluster["node-1"].Keys.ListKeysAsync(
-                Key("key/"),
-                after,
+                new(Key("key/"), after),
                 40,
                 ScanEffort.Thorough,
                 Deadline.After(TimeSpan.FromSeconds(30), TimeProvider.System),
@@ -87,8 +86,7 @@ public class KeyCoverageTests
 
         var pages = await Task.WhenAll(Enumerable.Range(1, 5).Select(number =>
             cluster[$"node-{number}"].Keys.ListKeysAsync(
-                null,
-                null,
+                default,
                 400,
                 ScanEffort.Thorough,
                 Deadline.After(TimeSpan.FromSeconds(60), TimeProvider.System),

@@ -20,7 +20,7 @@ public sealed class ListConsistencyTests
         await cluster.Stores[cluster.Walk[replica]].ChangeAsync(LinkedCluster.SomeKey, StoreSamples.Write("v"), CancellationToken.None);
 
         var page = await cluster[cluster.Walk[0]].Keys.ListKeysAsync(
-            null, null, 10, ScanEffort.Thorough, new(Quorum: 3, IsStrong: false), LongDeadline, CancellationToken.None);
+            default, 10, ScanEffort.Thorough, new(Quorum: 3, IsStrong: false), LongDeadline, CancellationToken.None);
 
         Assert.Equal(LinkedCluster.SomeKey, Assert.Single(page.Keys).Key);
     }
@@ -34,9 +34,9 @@ public sealed class ListConsistencyTests
         await cluster.CreateAsync(cluster.Walk[0], "v", quorum: 3);
         cluster.Down.UnionWith(cluster.Walk.Skip(1));
 
-        var read = await cluster[cluster.Walk[0]].Keys.ReadListedAsync(
-            LinkedCluster.SomeKey, new(Quorum: 1, isStrong), LongDeadline, CancellationToken.None);
+        var reads = await cluster[cluster.Walk[0]].Keys.ReadListedAsync(
+            [LinkedCluster.SomeKey], new(Quorum: 1, isStrong), long.MaxValue, LongDeadline, CancellationToken.None);
 
-        Assert.Equal(!isStrong, read.Status == OperationStatus.Found);
+        Assert.Equal(!isStrong, Assert.Single(reads).Status == OperationStatus.Found);
     }
 }

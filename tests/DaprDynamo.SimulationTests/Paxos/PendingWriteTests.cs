@@ -4,6 +4,7 @@ using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Quorum;
+using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Nodes;
@@ -22,6 +23,7 @@ public sealed class PendingWriteTests
     [Theory]
     [InlineData("get")]
     [InlineData("list")]
+    [InlineData("reverse list")]
     [InlineData("read of all replicas")]
     [InlineData("create")]
     [InlineData("delete")]
@@ -37,6 +39,7 @@ public sealed class PendingWriteTests
         {
             "get" => Scenario.ValuesOf(scenario.Get(at).Versions) is ["pending"],
             "list" => ListKeys(scenario, at).Keys is [{ SizeBytes: 7 }],
+            "reverse list" => ListKeys(scenario, at, new(After: Key.FromText("z")) { IsReversed = true }).Keys is [{ SizeBytes: 7 }],
             "read of all replicas" => scenario.Get(at, quorum: 3) is { Status: OperationStatus.Found, Responders.Length: 3 },
             "create" => scenario.Execute(at, WriteKey.Create(Scenario.SomeKey, null, "2"u8.ToArray())).Status
                 == OperationStatus.AlreadyExists,
@@ -288,8 +291,8 @@ public sealed class PendingWriteTests
         scenario.RunUntil(() => nodes.All(static node => node.Engine is { NotServingReason: null }), "the nodes serve");
     }
 
-    private static KeyPage ListKeys(Scenario scenario, SimulatedNode at) => scenario.Invoke(at, static node =>
+    private static KeyPage ListKeys(Scenario scenario, SimulatedNode at, ScanRange range = default) => scenario.Invoke(at, node =>
         node.Engine!.Keys.ListKeysAsync(
-            prefix: null, after: null, limit: 10, ScanEffort.Thorough, Deadline.After(TimeSpan.FromSeconds(5), node.Clock!),
+            range, limit: 10, ScanEffort.Thorough, Deadline.After(TimeSpan.FromSeconds(5), node.Clock!),
             CancellationToken.None));
 }

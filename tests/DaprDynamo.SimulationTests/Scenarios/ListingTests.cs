@@ -65,6 +65,41 @@ public class ListingTests
         Assert.Equal(InOrder(Keys.Except(deleted)), ListAll(scenario, scenario.PreferenceList[1], limit: 10));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Range_is_listed_in_order_although_the_replicas_pages_end_at_different_keys(bool isReversed)
+    {
+        using var scenario = Scenario.Start(Engine);
+        var away = scenario.PreferenceList[0];
+        away.Crash();
+        WriteAll(scenario, away);
+        away.Start();
+        scenario.RunUntil(() => away.Engine is { NotServingReason: null }, "it serves again");
+        var sorted = InOrder(Keys).ToList();
+        var range = new ScanRange { Start = sorted[5], End = sorted[50], IsReversed = isReversed };
+
+        var expected = isReversed ? sorted[5..50].AsEnumerable().Reverse() : sorted[5..50];
+        Assert.All(scenario.Cluster.Nodes, node => Assert.Equal(expected, ListAll(scenario, node, limit: 4, range)));
+    }
+
+    [Fact]
+    public void Frozen_member_that_is_not_yet_suspect_delays_a_page_by_one_hedge_at_most()
+    {
+        var engine = Engine with { HeartbeatIntervalMs = 1_000, HeartbeatTimeoutMs = 2_000, MaxHedgeDelayMs = 200 };
+        for (var frozen = 1; frozen < 5; frozen++)
+        {
+            using var scenario = Scenario.Start(engine);
+            ManyKeys.WriteAll(scenario, Keys);
+            scenario.Cluster.Nodes[frozen].Process!.Pause();
+            var start = scenario.Now;
+
+            Assert.Equal(InOrder(Keys), ListAll(scenario, scenario.Cluster.Nodes[0], limit: 100));
+
+            Assert.InRange((scenario.Now - start).TotalMilliseconds, 0, 300);
+        }
+    }
+
     [Fact]
     public void Listing_reports_partitions_without_a_read_quorum_as_uncertain()
     {
@@ -74,13 +109,13 @@ public class ListingTests
         scenario.PreferenceList[1].Crash();
         var partition = scenario.Cluster.Settings.Space.PartitionOf(Scenario.SomeKey);
 
-        var page = List(scenario, scenario.PreferenceList[2], null, 60, ScanEffort.Thorough);
+        var page = List(scenario, scenario.PreferenceList[2], default, 60, ScanEffort.Thorough);
         Assert.Contains(partition, page.PartitionsBelowReadQuorum);
         Assert.DoesNotContain(partition, page.MissingPartitions);
 
         // A listing with the lowest effort (quick), which is meant for browsing, must also return all keys.
         Assert.Equal(
-            InOrder(Keys), List(scenario, scenario.PreferenceList[2], null, 60, ScanEffort.Quick).Keys.Select(listed => listed.Key));
+            InOrder(Keys), List(scenario, scenario.PreferenceList[2], default, 60, ScanEffort.Quick).Keys.Select(listed => listed.Key));
     }
 
     [Fact]
@@ -121,13 +156,13 @@ public class ListingTests
 
     private static IEnumerable<Key> InOrder(IEnumerable<Key> keys) => keys.Order();
 
-    private static List<Key> ListAll(Scenario scenario, SimulatedNode at, int limit)
+    private static List<Key> ListAll(Scenario scenario, SimulatedNode at, int limit, ScanRange range = default)
     {
         var all = new List<Key>();
         Key? after = null;
         do
         {
-            var page = List(scenario, at, after, limit, ScanEffort.Thorough);
+            var page = List(scenario, at, range.ContinueAfter(after), limit, ScanEffort.Thorough);
             Assert.Empty(page.PartitionsBelowReadQuorum);
             Assert.InRange(page.Keys.Length, 0, limit);
             all.AddRange(page.Keys.Select(listed => listed.Key));
@@ -137,11 +172,11 @@ public class ListingTests
         return all;
     }
 
-    private static KeyPage List(Scenario scenario, SimulatedNode at, Key? after, int limit, ScanEffort effort) => scenario.Invoke(
+    private static KeyPage List(Scenario scenario, SimulatedNode at, ScanRange range, int limit, ScanEffort effort) => scenario.Invoke(
         at,
         node =>
             node.Engine!.Keys.ListKeysAsync(
-                null, after, limit, effort, Deadline.After(TimeSpan.FromSeconds(5), node.Clock!), CancellationToken.None));
+                range, limit, effort, Deadline.After(TimeSpan.FromSeconds(5), node.Clock!), CancellationToken.None));
 
     private static void WriteAll(Scenario scenario, SimulatedNode without)
     {

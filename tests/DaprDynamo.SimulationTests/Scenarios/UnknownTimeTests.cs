@@ -207,5 +207,5 @@ public class UnknownTimeTests
     }
 
     private static KeyPage List(Scenario scenario, SimulatedNode at) => scenario.Invoke(at, static node => node.Engine!.Keys.ListKeysAsync(
-        prefix: null, after: null, 10, ScanEffort.Thorough, Deadline.After(TimeSpan.FromSeconds(5), node.Clock!), CancellationToken.None));
+        range: default, 10, ScanEffort.Thorough, Deadline.After(TimeSpan.FromSeconds(5), node.Clock!), CancellationToken.None));
 }

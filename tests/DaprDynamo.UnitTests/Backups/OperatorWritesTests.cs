@@ -176,7 +176,7 @@ public sealed class OperatorWritesTests : IDisposable
 
     private Task<bool> DeleteAsync() => _writes.DeleteAsync("a", clock: null, quorum: null, CancellationToken.None);
 
-    private Task<long> DeleteAllAsync(int? quorum) => _writes.DeleteAllAsync("a/", quorum, onProgress: null, CancellationToken.None);
+    private Task<long> DeleteAllAsync(int? quorum) => _writes.DeleteAllAsync(new("a/"), quorum, onProgress: null, CancellationToken.None);
 
     private HttpResponseMessage Respond(HttpRequestMessage request)
     {

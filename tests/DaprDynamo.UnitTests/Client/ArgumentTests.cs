@@ -16,6 +16,7 @@ public sealed class ArgumentTests
         ["name"] = "a",
         ["prefix"] = "a",
         ["delimiter"] = "/",
+        ["range"] = new KeyRange("a") { End = "b" },
         ["clock"] = "c",
         ["etag"] = "*",
         ["value"] = 1,
@@ -81,11 +82,24 @@ public sealed class ArgumentTests
     public Task Initial_TTL_of_a_patch_that_cannot_create_its_key_is_rejected() =>
         AssertRejectedAsync("options", new PatchOptions { InitialTtl = TimeSpan.FromHours(1), CreateIfMissing = false }, "CreateIfMissing");
 
+    [Fact]
+    public async Task Malformed_range_or_list_option_is_rejected_with_its_cause()
+    {
+        await AssertRejectedAsync("range", new KeyRange("a") { Start = "" }, "Start must not be empty");
+        await AssertRejectedAsync("range", new KeyRange("a") { End = "" }, "End must not be empty");
+        await AssertRejectedAsync("range", new KeyRange("a") { Start = "\U00010000", End = "\uFFFF" }, "above its End");
+        await AssertRejectedAsync("range", new KeyRange("a") { End = "a\uD800" }, "unpaired surrogate");
+        await AssertRejectedAsync("options", new ListOptions { Limit = 0 }, "Limit");
+        await AssertRejectedAsync("options", new ListOptions { Consistency = (ReadConsistency)2 }, "Eventual or Strong");
+        await AssertRejectedAsync("options", new ListOptions { After = "a\uD800" }, "unpaired surrogate");
+    }
+
     private async Task AssertRejectedAsync(string parameterName, object? argument, string cause)
     {
         var methods = typeof(IDaprDynamoClient).GetMethods().Concat(typeof(KeyBatch).GetMethods())
-            .Where(method => method.GetParameters().Any(parameter => parameter.Name == parameterName))
             .Select(method => method.IsGenericMethod ? method.MakeGenericMethod(typeof(int)) : method)
+            .Where(method => method.GetParameters().Any(parameter =>
+                parameter.Name == parameterName && (argument is null || parameter.ParameterType.IsInstanceOfType(argument))))
             .ToList();
         Assert.NotEmpty(methods);
         await Assert.AllAsync(methods, async method =>

@@ -51,12 +51,12 @@ public sealed class KeyListerTests : IAsyncDisposable
         await _store.ChangeAllAsync(otherKeys, Write("v"));
         await _store.ChangeAsync(Key("last"), Write("v"), CancellationToken.None);
         var lister = await CreateListerAsync(maxDeleted: 1000);
-        var request = new ListKeys([Space.PartitionOf(Key("last"))], null, null, 10);
+        var request = new ListKeys([Space.PartitionOf(Key("last"))], default, 10);
         var deadline = Deadline.After(TimeSpan.FromSeconds(1), _time);
 
         var first = Assert.IsType<KeysListed>(await lister.ListAsync(request, deadline, CancellationToken.None));
         var second = Assert.IsType<KeysListed>(
-            await lister.ListAsync(request with { After = first.ScannedUpTo }, deadline, CancellationToken.None));
+            await lister.ListAsync(request with { Range = new(After: first.ScannedUpTo) }, deadline, CancellationToken.None));
 
         Assert.Empty(first.Keys);
         Assert.NotNull(first.ScannedUpTo);
@@ -72,7 +72,7 @@ public sealed class KeyListerTests : IAsyncDisposable
 
         // A lister that may skip no key stops after its first scan.
         var page = Assert.IsType<KeysListed>(await lister.ListAsync(
-            new ListKeys([0, 1, 2, 3], null, null, 500), Deadline.After(TimeSpan.FromSeconds(1), _time), CancellationToken.None));
+            new ListKeys([0, 1, 2, 3], default, 500), Deadline.After(TimeSpan.FromSeconds(1), _time), CancellationToken.None));
 
         Assert.Equal(StoreKeys.Numbered("b", 500), page.Keys.Select(listed => listed.Key));
     }
@@ -82,7 +82,7 @@ public sealed class KeyListerTests : IAsyncDisposable
     {
         await _store.ChangeAsync(Key("a"), Write("v"), CancellationToken.None);
         var response = await (await CreateListerAsync(10_000)).ListAsync(
-            new ListKeys([0, 1, 2, 3], null, null, 10), Deadline.After(TimeSpan.Zero, _time), CancellationToken.None);
+            new ListKeys([0, 1, 2, 3], default, 10), Deadline.After(TimeSpan.Zero, _time), CancellationToken.None);
 
         Assert.Equal(PeerFailureKind.Overloaded, Assert.IsType<PeerFailure>(response).Kind);
     }
@@ -97,7 +97,7 @@ public sealed class KeyListerTests : IAsyncDisposable
         Key? after = null;
         do
         {
-            var request = new ListKeys([0, 1, 2, 3], prefix is null ? null : Key(prefix), after, limit);
+            var request = new ListKeys([0, 1, 2, 3], new(prefix is null ? null : Key(prefix), after), limit);
             var page = Assert.IsType<KeysListed>(
                 await lister.ListAsync(request, Deadline.After(TimeSpan.FromSeconds(1), _time), CancellationToken.None));
             Assert.InRange(page.Keys.Length, 0, limit);

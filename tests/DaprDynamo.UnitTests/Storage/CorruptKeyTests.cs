@@ -213,7 +213,7 @@ public sealed class CorruptKeyTests : IDisposable
                 new() { Folder = _folder.FullPath }, Space, new FakeTimeProvider(), NullLogger.Instance,
                 readVolumeSpace: _ => (LayoutMigration.MinFreeSizeBytes - 1, 1L << 30));
 
-            var listed = await store.ScanKeysAsync(Query(Space, 100) with { After = Keys[corrupt - 2] }, None);
+            var listed = await store.ScanKeysAsync(Query(Space, 100) with { Range = new(After: Keys[corrupt - 2]) }, None);
 
             Assert.Equal(Keys[corrupt - 1], listed.Keys[0].Key);
         }

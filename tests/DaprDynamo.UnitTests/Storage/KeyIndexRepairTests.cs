@@ -3,6 +3,7 @@ using DaprDynamo.Core.Ring;
 using DaprDynamo.Storage;
 using DaprDynamo.Storage.Configuration;
 using DaprDynamo.Storage.Maintenance;
+using DaprDynamo.TestKit;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
@@ -54,19 +55,59 @@ public sealed class KeyIndexRepairTests : IDisposable
         Assert.ThrowsAny<SqliteException>(() => _folder.Execute("SELECT * FROM abandoned_keys_0"));
     }
 
-    [Fact]
-    public async Task Corrupt_key_that_misleads_a_seek_hides_no_key()
+    [Theory]
+    [InlineData('a', false)]
+    [InlineData('z', true)]
+    public async Task Corrupt_key_that_misleads_a_seek_hides_no_key(char corruption, bool isReversed)
     {
-        // The index has one page, so a binary search starts at the middle key. Once that is lower, the search skips the keys before it.
+        // The index has one page, so a binary search starts at the middle key. Once that is out of order, it skips half of the keys.
         await FillAsync(count: 21);
         var bytes = await File.ReadAllBytesAsync(_folder.DatabasePath);
         var page = bytes.Chunk(4096).Index().First(page => IsIndexPage(page.Item, "k/00010"u8));
-        bytes[(page.Index * 4096) + page.Item.AsSpan().IndexOf("k/00010"u8)] = (byte)'a';
+        bytes[(page.Index * 4096) + page.Item.AsSpan().IndexOf("k/00010"u8)] = (byte)corruption;
         await File.WriteAllBytesAsync(_folder.DatabasePath, bytes);
         await using var store = Open(_folder);
 
-        Assert.Equal(Numbered("k/", 21), (await store.ScanAllAsync(Query(Space, 100, "k/"))).Select(listed => listed.Key));
+        var listed = await store.ScanAllAsync(Query(Space, 100) with { Range = new(Key("k/")) { IsReversed = isReversed } });
+
+        Assert.Equal(isReversed ? Numbered("k/", 21).Reverse() : Numbered("k/", 21), listed.Select(each => each.Key));
         Assert.NotNull(store.MigrationStatus);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Ranges_of_flushed_and_newer_keys_agree_with_a_sorted_set(bool hasIndex)
+    {
+        var model = new RangeModel(Space, new Random(TestSeed.Value));
+        await using (var filling = Open(_folder))
+        {
+            await model.ChangeAsync(filling, 1500);
+        }
+
+        // The clock stands still, so a rebuild does not finish.
+        _folder.Execute($"UPDATE live_keys SET siblings = 2 WHERE NOT {hasIndex}");
+        await using var store = Open(_folder);
+        await model.AssertScansAgreeAsync(store, 50);
+        await model.ChangeAsync(store, 300);
+        await model.AssertScansAgreeAsync(store, 100);
+
+        Assert.Equal(hasIndex, store.MigrationStatus is null);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    [Trait("Tier", "Second")]
+    public async Task Reverse_scan_passes_30000_deleted_keys_at_the_end_of_its_range(bool hasIndex)
+    {
+        await FillAsync(count: 30_010);
+        _folder.Execute($"UPDATE live_keys SET siblings = 2 WHERE NOT {hasIndex}");
+        await using var store = Open(_folder);
+        await store.ChangeAllAsync(Numbered("k/", 30_010).Skip(10), _ => Tombstone());
+        var query = Query(Space, 500) with { Range = new(Key("k/")) { IsReversed = true }, MaxScannedKeys = 4096 };
+
+        Assert.Equal(Numbered("k/", 10).Reverse(), (await store.ScanAllAsync(query)).Select(listed => listed.Key));
     }
 
     [Theory]

@@ -80,7 +80,7 @@ public sealed class MigrationFaultTests : IDisposable
         Task[] blockingReads = [BlockReaderUntilAsync(beforeFirstScan), Task.CompletedTask];
         try
         {
-            var listing = lister.ListAsync(new ListKeys([0], null, null, 100), Deadline.After(ListingTimeout, time), None);
+            var listing = lister.ListAsync(new ListKeys([0], default, 100), Deadline.After(ListingTimeout, time), None);
             blockingReads[1] = BlockReaderUntilAsync(afterFirstScan);
             if (completedScanCount == 1)
             {

@@ -127,7 +127,7 @@ public sealed class ReadCostTests : IDisposable
     }
 
     private static KeyScan List(ReadSession session, string prefix) =>
-        KeyScanner.Scan(Query(Space, 10, prefix), Space, session.LiveKeys.EnumerateFrom(Key(prefix)));
+        KeyScanner.Scan(Query(Space, 10, prefix), Space, session.LiveKeys.Enumerate(new(Key(prefix))));
 
     private static long ReadThreadInputBytes() =>
         long.Parse(File.ReadLines("/proc/thread-self/io").First().Split(' ')[1], CultureInfo.InvariantCulture);

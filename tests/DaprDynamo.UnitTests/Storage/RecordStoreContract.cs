@@ -2,6 +2,7 @@ using System.Text;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.TestKit;
 using Xunit;
 using static DaprDynamo.UnitTests.Storage.StoreKeys;
 using static DaprDynamo.TestKit.Storage.StoreSamples;
@@ -243,7 +244,7 @@ public abstract class RecordStoreContract : IAsyncLifetime
             [(Key("b"), 1, 4L, 77L), (Key("d"), 2, 5L, 78L)],
             scan.Keys.Select(key => (key.Key, key.SiblingCount, key.SizeBytes, key.ChangedAtMs)));
         Assert.Equal((0, null), (scan.SkippedCount, scan.ScannedUpTo));
-        Assert.Empty((await store.ScanKeysAsync(Query(OnePartition, 10) with { After = Key("d") }, None)).Keys);
+        Assert.Empty((await store.ScanKeysAsync(Query(OnePartition, 10) with { Range = new(After: Key("d")) }, None)).Keys);
 
         await store.ChangeAsync(Key("b"), _ => Record("1", changedAtMs: 79), None);
         await store.ChangeAsync(Key("d"), _ => Tombstone(), None);
@@ -273,7 +274,7 @@ public abstract class RecordStoreContract : IAsyncLifetime
 
         var first = await store.ScanKeysAsync(query, None);
         Assert.Equal((0, 3, Key("c")), (first.Keys.Count, first.SkippedCount, first.ScannedUpTo));
-        var second = await store.ScanKeysAsync(query with { After = first.ScannedUpTo }, None);
+        var second = await store.ScanKeysAsync(query with { Range = query.Range.ContinueAfter(first.ScannedUpTo) }, None);
         Assert.Equal(Key("e"), Assert.Single(second.Keys).Key);
         Assert.Equal((1, null), (second.SkippedCount, second.ScannedUpTo));
     }
@@ -290,7 +291,7 @@ public abstract class RecordStoreContract : IAsyncLifetime
             await Task.WhenAll(Enumerable.Range(0, 30).Select(_ =>
                 store.ChangeAsync(Key($"{random.Next(200)}"), changes[random.Next(changes.Length)], None).AsTask()));
             var prefix = round % 2 == 0 ? null : "1";
-            var query = new KeyScanQuery([0, 2, 3], prefix is null ? null : Key(prefix), After: null, Limit: random.Next(1, 100))
+            var query = new KeyScanQuery([0, 2, 3], new(prefix is null ? null : Key(prefix)), Limit: random.Next(1, 100))
             {
                 MaxScannedKeys = random.Next(1, 100),
             };
@@ -300,6 +301,34 @@ public abstract class RecordStoreContract : IAsyncLifetime
                     space.PartitionOf(listed.Key) != 1 && listed.Key.ToString().StartsWith(prefix ?? "", StringComparison.Ordinal)),
                 await store.ScanAllAsync(query));
         }
+    }
+
+    [Fact]
+    public async Task Ranges_agree_with_a_sorted_set_in_both_directions()
+    {
+        var space = new PartitionSpace(4);
+        await using var store = await OpenAsync(space);
+        var model = new RangeModel(space, new Random(TestSeed.Value));
+        for (var round = 0; round < 6; round++)
+        {
+            await model.ChangeAsync(store, 150);
+            await model.AssertScansAgreeAsync(store, 40);
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Scan_of_a_range_skips_no_key_outside_of_it(bool isReversed)
+    {
+        await using var store = await OpenAsync(OnePartition);
+        await store.ChangeAllAsync(Numbered("k/", 300), _ => RecordWithExpiries(5_000));
+        await store.ChangeAllAsync(Numbered("k/", 160).Skip(150), Write("v"));
+        var range = new ScanRange(Key("k/")) { Start = Key("k/00150"), End = Key("k/00160"), IsReversed = isReversed };
+
+        var scan = await store.ScanKeysAsync(new([0], range, Limit: 100) { ExpiredUpToMs = 5_000 }, None);
+
+        Assert.Equal((10, 0, null), (scan.Keys.Count, scan.SkippedCount, scan.ScannedUpTo));
     }
 
     [Fact]
@@ -353,8 +382,8 @@ public abstract class RecordStoreContract : IAsyncLifetime
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Store.ReadPageAsync(8, null, 1, None).AsTask());
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Store.ReadPageAsync(-1, null, 1, None).AsTask());
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Store.ReadPageAsync(0, null, 0, None).AsTask());
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Store.ScanKeysAsync(new([8], null, null, 1), None).AsTask());
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Store.ScanKeysAsync(new([0], null, null, 0), None).AsTask());
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Store.ScanKeysAsync(new([8], default, 1), None).AsTask());
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Store.ScanKeysAsync(new([0], default, 0), None).AsTask());
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Store.ReadHintsAsync("n", 0, 0, None).AsTask());
     }
 

@@ -9,7 +9,7 @@ internal static class StoreKeys
 {
     /// <summary>Creates a query for the first keys of all partitions.</summary>
     public static KeyScanQuery Query(PartitionSpace space, int limit, string? prefix = null) =>
-        new([.. Enumerable.Range(0, space.Count)], prefix is null ? null : Key.FromText(prefix), After: null, limit);
+        new([.. Enumerable.Range(0, space.Count)], new(prefix is null ? null : Key.FromText(prefix)), limit);
 
     /// <summary>Returns the keys PREFIX00000, PREFIX00001 and so on.</summary>
     public static IEnumerable<Key> Numbered(string prefix, int count) =>
@@ -32,9 +32,9 @@ internal static class StoreKeys
         {
             var scan = await store.ScanKeysAsync(query, CancellationToken.None);
             keys.AddRange(scan.Keys);
-            query = query with { After = scan.ScannedUpTo };
+            query = query with { Range = query.Range.ContinueAfter(scan.ScannedUpTo) };
         }
-        while (query.After is not null);
+        while (query.Range.After is not null);
         return keys;
     }
 

@@ -46,7 +46,7 @@ internal sealed class MessageGenerator(ulong seed)
             new WithdrawChange(),
             new BeginRebalance(),
             new PullRecords(Small(), Maybe(Key())) { SkipsCorrupt = Flag() },
-            new ListKeys(ListOf(Small), Maybe(Key()), Maybe(Key()), Small()),
+            new ListKeys(ListOf(Small), new(Maybe(Key()), Maybe(Key())), Small()),
             new FindCluster(NextUnjoinedNode(), ListOf(NextUnjoinedNode)),
         ];
         return
@@ -212,6 +212,7 @@ internal sealed class MessageGenerator(ulong seed)
         new ClaimChecked(Maybe(Process())),
         new PeerFailure(PeerFailureKind.StaleView, Word()) { NeedsClaim = Flag(), IsFromDuplicate = Flag() },
         new Pong(Echo(), new MemberStatus(0, 0, 0, 0, TransferProgress.None)) { StartOrderTimeMs = Small() },
+        new ListKeys(ListOf(Small), new() { Start = Maybe(Key()), End = Maybe(Key()), IsReversed = Flag() }, Small()),
     ];
 
     /// <summary>Generates a page of transferred records that is large enough to be compressed.</summary>

@@ -65,7 +65,7 @@ public class PeerMessageTests
     public static TheoryData<string> Requests =>
     [
         "read", "merge", "hint", "get", "create", "put", "delete", "delete-with-clock", "ping", "roots", "keys", "all keys", "confirm",
-        "reap", "sync", "look for a cluster", "prepare", "withdraw", "rebalance", "pull", "pull on", "list", "list all",
+        "reap", "sync", "look for a cluster", "prepare", "withdraw", "rebalance", "pull", "pull on", "list", "list range", "list all",
     ];
 
     [Theory]
@@ -90,8 +90,9 @@ public class PeerMessageTests
             "rebalance" => BeginRebalance.Instance,
             "pull" => new PullRecords(7, null),
             "pull on" => new PullRecords(7, SomeKey),
-            "list" => new ListKeys([1, 255], Key.FromText("ca"), SomeKey, 50),
-            "list all" => new ListKeys([], null, null, 1),
+            "list" => new ListKeys([1, 255], new(Key.FromText("ca"), SomeKey), 50),
+            "list range" => new ListKeys([1], new() { Start = Key.FromText("ca"), End = SomeKey, IsReversed = true }, 50),
+            "list all" => new ListKeys([], default, 1),
             "get" => Forwarded(new ReadKey(SomeKey, null)),
             "create" => Forwarded(WriteKey.Create(SomeKey, 1, "1.0"u8.ToArray())),
             "put" => Forwarded(WriteKey.Put(SomeKey, int.MaxValue, "2"u8.ToArray(), Record.Context)),
@@ -193,7 +194,7 @@ public class PeerMessageTests
         ReapTombstones reap => $"reap {string.Join(' ', reap.Tombstones)}",
         SyncMembers sync => $"sync {sync.ClusterId} {string.Join(' ', sync.Versions)} {Comparable(sync.Records)}",
         FindCluster find => $"find {find.Self} {string.Join(' ', find.Others)}",
-        ListKeys list => $"list {string.Join(' ', list.Partitions)} {list.Prefix} {list.After} {list.Limit}",
+        ListKeys list => $"list {string.Join(' ', list.Partitions)} {list.Range} {list.Limit}",
         PrepareChange prepare => $"prepare {Comparable([prepare.Proposed])} {prepare.PredictedDigest} {prepare.IsForced}",
         _ => request.ToString(),
     } + $" of {request.SenderId} at {request.RingEpoch}";

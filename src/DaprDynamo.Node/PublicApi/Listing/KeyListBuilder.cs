@@ -18,13 +18,11 @@ namespace DaprDynamo.Node.PublicApi.Listing;
 /// <summary>Builds the response to a list request: one page of keys, optionally with their values or sizes.</summary>
 internal sealed class KeyListBuilder(ListPageReader pages, RunningNode running, KeyStateWriter states, AdmissionControl admission)
 {
-    private const int MaxConcurrentReads = 32;
-
-    // A listing of all replicas reads in batches. Each waits for the slowest node, so larger ones spend less time waiting.
+    // Each batch waits for the slowest node, so larger ones spend less time waiting.
     private const int MaxReadsPerBatch = 128;
 
     /// <summary>
-    /// The bytes that a list response reserves for everything except its entries. Most of them are for the <c>next</c> property, which
+    /// The bytes that a list response reserves beside its entries and bounds. Most of them are for the <c>next</c> property, which
     /// holds a key, because JSON escaping can make a key six times as long.
     /// </summary>
     private const int EnvelopeSizeBytes = 8 * 1024;
@@ -48,7 +46,8 @@ internal sealed class KeyListBuilder(ListPageReader pages, RunningNode running, 
         // For the first page of a listing, get the current position in the stream of key changes before reading any keys. A watch that
         // starts from this position reports every write that the listing may miss. A position taken for a later page would skip writes to
         // keys that were already listed.
-        var changesFrom = request.After is null ? await running.Node.Watches.ReadChangePositionAsync(cancellationToken) : null;
+        var needsPosition = request is { IncludesChangesFrom: true, Range.After: null };
+        var changesFrom = needsPosition ? await running.Node.Watches.ReadChangePositionAsync(cancellationToken) : null;
 
         // Keys whose values are read need no other check. A folder is never read, so the scan must verify that it has a key with a value.
         var effort = request is { IncludesValues: true, Delimiter: null } ? ScanEffort.Candidates : ScanEffort.Thorough;
@@ -109,6 +108,13 @@ internal sealed class KeyListBuilder(ListPageReader pages, RunningNode running, 
             writer.WriteString("changesFrom", changesFrom);
         }
 
+        if (request.Range is { IsPlainPrefix: false } range)
+        {
+            writer.WritePropertyName("range");
+            var applied = new KeyRangeResponse { Start = range.Start?.ToString(), End = range.End?.ToString(), Reverse = range.IsReversed };
+            JsonSerializer.Serialize(writer, applied, ApiJson.Context.KeyRangeResponse);
+        }
+
         if (page.Coverage is { } coverage)
         {
             // Reading the page may itself have revealed a loss, and no later page may follow to report it.
@@ -124,7 +130,7 @@ internal sealed class KeyListBuilder(ListPageReader pages, RunningNode running, 
     }
 
     /// <summary>
-    /// Reads the values in concurrent groups, and writes an entry for each key that still has a value, until the page is full or time runs
+    /// Reads the values in batches, and writes an entry for each key that still has a value, until the page is full or time runs
     /// short.
     /// </summary>
     /// <returns>The key after which the next page starts (null after the last page), or the problem.</returns>
@@ -135,13 +141,14 @@ internal sealed class KeyListBuilder(ListPageReader pages, RunningNode running, 
         var entry = new ArrayBufferWriter<byte>(1024);
         using var entryWriter = new Utf8JsonWriter(entry, WriterOptions);
         var written = 0;
-        var last = request.After;
-        var maxReads = page.Coverage is null ? MaxConcurrentReads : MaxReadsPerBatch;
-        var maxSizeBytes = KeyApi.MaxPageSizeBytes - EnvelopeSizeBytes - page.Folders.Sum(MaxJsonSizeOf);
+        var last = request.Range.After;
+        Key?[] names = [request.Range.Start, request.Range.End, .. page.Folders];
+        var maxSizeBytes = KeyApi.MaxPageSizeBytes - EnvelopeSizeBytes - names.OfType<Key>().Sum(MaxJsonSizeOf);
         for (var i = 0; i < keys.Count;)
         {
-            var fitting = CountKeysThatFit(keys, i, maxReads, maxSizeBytes - SizeOf(writer));
-            foreach (var result in await ReadAsync(page, keys.Skip(i).Take(fitting), request.Consistency, cancellationToken))
+            var fitting = CountKeysThatFit(keys, i, maxSizeBytes - SizeOf(writer));
+            List<Key> batch = [.. keys.Skip(i).Take(fitting).Select(static listed => listed.Key)];
+            foreach (var result in await ReadAsync(page, batch, request.Consistency, cancellationToken))
             {
                 var key = keys[i++].Key;
                 if (result.Status == OperationStatus.Found)
@@ -202,20 +209,18 @@ internal sealed class KeyListBuilder(ListPageReader pages, RunningNode running, 
         return (key, null);
     }
 
-    /// <summary>Reads keys concurrently. A listing of all replicas records those that did not contribute to a successful read.</summary>
+    /// <summary>Reads a batch of keys. A listing of all replicas records those that did not contribute to a successful read.</summary>
     private async Task<IEnumerable<OperationResult>> ReadAsync(
-        ScannedPage page, IEnumerable<ListedKey> keys, ListConsistency consistency, CancellationToken cancellationToken)
+        ScannedPage page, List<Key> keys, ListConsistency consistency, CancellationToken cancellationToken)
     {
         var service = running.Node.Keys;
         if (page.Coverage is not { } coverage)
         {
-            return await Task.WhenAll(
-                keys.Select(listed => service.ReadListedAsync(listed.Key, consistency, page.Deadline, cancellationToken)));
+            return await service.ReadListedAsync(keys, consistency, KeyApi.MaxPageSizeBytes, page.Deadline, cancellationToken);
         }
 
         var reads = await service.ReadManyFromAllReplicasAsync(
-            [.. keys.Select(static listed => listed.Key)], coverage.UnreadNodeIds, KeyApi.MaxPageSizeBytes, page.Deadline,
-            cancellationToken);
+            keys, coverage.UnreadNodeIds, KeyApi.MaxPageSizeBytes, page.Deadline, cancellationToken);
         coverage.AddUnreadNodes(reads
             .Where(static read => read.Result.Status is OperationStatus.Found or OperationStatus.NotFound)
             .SelectMany(static read => read.UnreadReplicaIds));
@@ -277,15 +282,15 @@ internal sealed class KeyListBuilder(ListPageReader pages, RunningNode running, 
     };
 
     // Escaping can make a name six times as long. Quotation marks and a comma enclose it.
-    private static int MaxJsonSizeOf(Key folder) => (6 * folder.Utf8.Length) + 3;
+    private static int MaxJsonSizeOf(Key name) => (6 * name.Utf8.Length) + 3;
 
     private static long SizeOf(Utf8JsonWriter writer) => writer.BytesCommitted + writer.BytesPending;
 
     /// <summary>Returns how many of the next keys to read concurrently: as many as are estimated to fit, and at least one.</summary>
-    private static int CountKeysThatFit(IReadOnlyList<ListedKey> keys, int from, int maxCount, long sizeBytes)
+    private static int CountKeysThatFit(IReadOnlyList<ListedKey> keys, int from, long sizeBytes)
     {
         var count = 0;
-        for (; count < maxCount && from + count < keys.Count && sizeBytes > 0; count++)
+        for (; count < MaxReadsPerBatch && from + count < keys.Count && sizeBytes > 0; count++)
         {
             sizeBytes -= keys[from + count].SizeBytes + EntryOverheadSizeBytes;
         }

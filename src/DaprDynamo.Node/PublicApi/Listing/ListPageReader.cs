@@ -31,26 +31,27 @@ internal sealed class ListPageReader(NodeOptions options, RunningNode running, T
     /// <summary>
     /// Reads the next page. It can be short or empty even if more keys follow, because scanning past many tombstones takes time.
     /// </summary>
-    /// <param name="range">The range of keys.</param>
+    /// <param name="request">The range of keys.</param>
     /// <param name="limit">The maximum number of keys and folders.</param>
     /// <param name="effort">Whether the page may include keys that have been deleted.</param>
     /// <param name="cancellationToken">Cancelled when the client disconnects.</param>
     /// <returns>Either the page or the problem.</returns>
     internal async Task<(ScannedPage? Page, Problem? Problem)> ReadAsync(
-        ListRequest range, int limit, ScanEffort effort, Deadline deadline, CancellationToken cancellationToken)
+        ListRequest request, int limit, ScanEffort effort, Deadline deadline, CancellationToken cancellationToken)
     {
-        if (running.Node.NotServingReason is { } reason)
+        if (FindObstacle(request.Range) is { } obstacle)
         {
-            return (null, Problem.NotServing(reason));
+            return (null, obstacle);
         }
 
-        Key[] delimiters = range.Delimiter is null ? [] : [range.Delimiter];
+        Key[] delimiters = request.Delimiter is null ? [] : [request.Delimiter];
+        var range = request.Range;
         var page = new KeyPageBuilder<ListedKey>(range.Prefix, delimiters, range.After, limit, static listed => listed.Key);
         do
         {
             var batchSize = Math.Min(page.BatchSize, KeyService.MaxKeysPerPage);
             var batch = await running.Node.Keys.ListKeysAsync(
-                range.Prefix, page.ScanAfter, batchSize, effort, range.Consistency, deadline, cancellationToken);
+                range.ContinueAfter(page.ScanAfter), batchSize, effort, request.Consistency, deadline, cancellationToken);
             if (batch.PartitionsBelowReadQuorum.IsEmpty)
             {
                 page.Add(batch.Keys, batch.ContinueAfter);
@@ -75,22 +76,22 @@ internal sealed class ListPageReader(NodeOptions options, RunningNode running, T
     /// </summary>
     /// <returns>Either the page or the problem.</returns>
     internal async Task<(ScannedPage? Page, Problem? Problem)> ReadFromAllReplicasAsync(
-        ListRequest range, Deadline deadline, CancellationToken cancellationToken)
+        ListRequest request, Deadline deadline, CancellationToken cancellationToken)
     {
-        if (running.Node.NotServingReason is { } reason)
+        if (FindObstacle(request.Range) is { } obstacle)
         {
-            return (null, Problem.NotServing(reason));
+            return (null, obstacle);
         }
 
         var hints = await CountHintsAsync(deadline, cancellationToken);
         var coverage = new ReplicaCoverage(running.Node.ClusterId!, hints);
         var keys = new List<ListedKey>();
-        var next = range.After;
+        var next = request.Range.After;
         do
         {
-            var limit = Math.Min(range.Limit - keys.Count, KeyService.MaxKeysPerPage);
+            var limit = Math.Min(request.Limit - keys.Count, KeyService.MaxKeysPerPage);
             var page = await running.Node.Keys.ListKeysAsync(
-                range.Prefix, next, limit, ScanEffort.AllReplicas, deadline, cancellationToken);
+                request.Range.ContinueAfter(next), limit, ScanEffort.AllReplicas, deadline, cancellationToken);
 
             // A scan to which no member responded has no position to continue from, and would look like the end of the listing.
             if (page.MissingPartitions.Length == running.Membership.Current.Settings.Space.Count)
@@ -102,8 +103,18 @@ internal sealed class ListPageReader(NodeOptions options, RunningNode running, T
             keys.AddRange(page.Keys);
             next = page.ContinueAfter;
         }
-        while (next is not null && keys.Count < range.Limit && !IsHalfOfTimeoutUsed(deadline));
+        while (next is not null && keys.Count < request.Limit && !IsHalfOfTimeoutUsed(deadline));
         return (new ScannedPage(keys, next, ChangesFrom: null, deadline) { Coverage = coverage }, null);
+    }
+
+    private Problem? FindObstacle(ScanRange range)
+    {
+        if (running.Node.NotServingReason is { } reason)
+        {
+            return Problem.NotServing(reason);
+        }
+
+        return running.Membership.Current.CanList(range) ? null : Problem.NotSupportedYet;
     }
 
     private Problem IncompletePageProblem(KeyPage page)

@@ -18,7 +18,7 @@ namespace DaprDynamo.Node.PublicApi.Listing;
 internal readonly record struct PrefixDeleteResult(long Count, Key? Next, Problem? Problem);
 
 /// <summary>
-/// Deletes or counts the keys with a prefix, page by page, until half of the request timeout has passed. The client repeats the request to
+/// Deletes or counts the keys of a range, page by page, until half of the request timeout has passed. The client repeats the request to
 /// continue. A repeated delete is safe, because deleted keys are no longer listed.
 /// </summary>
 internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, AuditEvents audit)
@@ -55,7 +55,7 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
         {
             if (!request.IsDryRun)
             {
-                audit.PrefixDeleted(request.Prefix?.ToString() ?? "", deleted, outcome, caller);
+                audit.PrefixDeleted(request.Range, deleted, outcome, caller);
             }
         }
     }
@@ -65,7 +65,7 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
     {
         var effort = request.IsDryRun ? ScanEffort.Thorough : ScanEffort.Candidates;
         var count = 0L;
-        var next = request.After;
+        var next = request.Range.After;
         do
         {
             // Acquire a permit per page rather than per request, so that other bulk work gets its turn between pages.
@@ -76,7 +76,8 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
             }
 
             var deadline = scope.Deadline;
-            var (page, problem) = await pages.ReadAsync(request with { After = next }, PageSize, effort, deadline, cancellationToken);
+            var rest = request with { Range = request.Range.ContinueAfter(next) };
+            var (page, problem) = await pages.ReadAsync(rest, PageSize, effort, deadline, cancellationToken);
             if (page is null)
             {
                 // The page's keys are untouched, so a client may safely delete them in another way.

@@ -10,13 +10,13 @@ using DaprDynamo.Node.PublicApi.Problems;
 namespace DaprDynamo.Node.PublicApi.Requests;
 
 /// <summary>A parsed request for a range of keys: a list, a watch or a delete by prefix.</summary>
-/// <param name="Prefix">The prefix of the keys; null for all keys.</param>
-/// <param name="After">The key after which the range starts; null to start with the first key.</param>
-internal sealed record ListRequest(Key? Prefix, Key? After)
+internal sealed record ListRequest(ScanRange Range)
 {
     private static readonly Problem BadLimit = Problem.BadRequest("'limit' must be a whole number from 1 to 1,000.");
     private static readonly Problem MissingPrefix = Problem.BadRequest(
         "Missing parameter 'prefix'. Specify the prefix of the keys to delete.");
+    private static readonly Problem InvertedBounds = Problem.BadRequest(
+        "'start' must not be above 'end', even in a reversed list. Keys sort by their UTF-8 bytes.");
     private static readonly Problem UnknownWatchParameter = Problem.BadRequest(
         "A watch accepts only the parameters 'prefix' and 'from'. To list keys, omit 'Accept: text/event-stream'.");
 
@@ -31,6 +31,9 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
 
     /// <summary>Whether the list includes the size of each key's values.</summary>
     internal bool IncludesSizes { get; private init; }
+
+    /// <summary>Whether the first page includes the position from which a watch can follow the list.</summary>
+    internal bool IncludesChangesFrom { get; private init; }
 
     /// <summary>Whether the list reads every replica instead of a quorum, and reports what it could not read.</summary>
     internal bool ReadsAllReplicas { get; private init; }
@@ -73,20 +76,16 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
         }
 
         var right = endpoint == KeyEndpoint.DeletePrefix && !parsed.IsDryRun ? KeyRight.Write : KeyRight.Read;
-        return request.HttpContext.GetRights().CheckPrefix(right, parsed.Prefix) is { } denial ? (null, denial) : (parsed, null);
+        return request.HttpContext.GetRights().CheckPrefix(right, parsed.Range.Prefix) is { } denial ? (null, denial) : (parsed, null);
     }
 
     private static (ListRequest? Request, Problem? Problem) Parse(
         Dictionary<string, string> parameters, KeyEndpoint endpoint, ListConsistency consistency)
     {
-        if (!TryReadKey(parameters, KeyApi.PrefixParameter, out var prefix))
+        var (range, problem) = ParseRange(parameters);
+        if (problem is not null)
         {
-            return (null, BadKey(KeyApi.PrefixParameter));
-        }
-
-        if (!TryReadKey(parameters, KeyApi.AfterParameter, out var after))
-        {
-            return (null, BadKey(KeyApi.AfterParameter));
+            return (null, problem);
         }
 
         if (!TryReadKey(parameters, KeyApi.DelimiterParameter, out var delimiter))
@@ -94,7 +93,7 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
             return (null, BadKey(KeyApi.DelimiterParameter));
         }
 
-        if (endpoint == KeyEndpoint.DeletePrefix && prefix is null)
+        if (endpoint == KeyEndpoint.DeletePrefix && range.Prefix is null)
         {
             return (null, MissingPrefix);
         }
@@ -139,10 +138,61 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
             return (null, Problem.BadRequest("'allReplicas' is not valid with 'delimiter'."));
         }
 
-        var range = new ListRequest(prefix, after) { Delimiter = delimiter, Limit = limit, Consistency = consistency };
+        if (range.IsReversed && (readsAll || delimiter is not null))
+        {
+            return (null, Problem.BadRequest("'reverse' is not valid with 'delimiter' or 'allReplicas'."));
+        }
+
+        if (!TryReadFlag(parameters, KeyApi.ChangesFromParameter, out var hasChangesFrom, byDefault: true))
+        {
+            return (null, BadFlag(KeyApi.ChangesFromParameter));
+        }
+
+        var list = new ListRequest(range)
+        {
+            Delimiter = delimiter,
+            Limit = limit,
+            Consistency = consistency,
+            IncludesValues = hasValues,
+            IncludesSizes = hasSizes,
+            IncludesChangesFrom = hasChangesFrom,
+            ReadsAllReplicas = readsAll,
+        };
         return TryReadFlag(parameters, KeyApi.DryRunParameter, out var isDryRun)
-            ? (range with { IncludesValues = hasValues, IncludesSizes = hasSizes, ReadsAllReplicas = readsAll, IsDryRun = isDryRun }, null)
+            ? (list with { IsDryRun = isDryRun }, null)
             : (null, BadFlag(KeyApi.DryRunParameter));
+    }
+
+    private static (ScanRange Range, Problem? Problem) ParseRange(Dictionary<string, string> parameters)
+    {
+        if (!TryReadKey(parameters, KeyApi.PrefixParameter, out var prefix))
+        {
+            return (default, BadKey(KeyApi.PrefixParameter));
+        }
+
+        if (!TryReadKey(parameters, KeyApi.AfterParameter, out var after))
+        {
+            return (default, BadKey(KeyApi.AfterParameter));
+        }
+
+        if (!TryReadBound(parameters, KeyApi.StartParameter, out var start))
+        {
+            return (default, BadBound(KeyApi.StartParameter));
+        }
+
+        if (!TryReadBound(parameters, KeyApi.EndParameter, out var end))
+        {
+            return (default, BadBound(KeyApi.EndParameter));
+        }
+
+        if (end is not null && start > end)
+        {
+            return (default, InvertedBounds);
+        }
+
+        return TryReadFlag(parameters, KeyApi.ReverseParameter, out var isReversed)
+            ? (new(prefix, after) { Start = start, End = end, IsReversed = isReversed }, null)
+            : (default, BadFlag(KeyApi.ReverseParameter));
     }
 
     /// <summary>
@@ -163,7 +213,7 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
             _ when endpoint == KeyEndpoint.Watch => UnknownWatchParameter,
             var name => Problem.BadRequest(
                 $"Unknown parameter {OptionProblems.Quote(name)}. Nothing was deleted. "
-                + "The valid parameters are 'prefix', 'after', 'dryRun', 'quorum' and 'consistency'."),
+                + "The valid parameters are 'prefix', 'start', 'end', 'after', 'dryRun', 'quorum' and 'consistency'."),
         };
     }
 
@@ -198,6 +248,10 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
         return text.Length == 0 || (KeyPath.TryDecodeParameter(text, out var utf8) && Key.TryFromUtf8(utf8, out key));
     }
 
+    /// <summary>An empty bound is invalid, or else a script's unset variable would extend a delete to the whole prefix.</summary>
+    private static bool TryReadBound(Dictionary<string, string> parameters, string name, out Key? key) =>
+        TryReadKey(parameters, name, out key) && (key is not null || !parameters.ContainsKey(name));
+
     private static bool TryReadLimit(Dictionary<string, string> parameters, out int limit)
     {
         limit = KeyApi.PageLimitDefault;
@@ -205,14 +259,17 @@ internal sealed record ListRequest(Key? Prefix, Key? After)
             || (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out limit) && limit is >= 1 and <= KeyApi.MaxPageLimit);
     }
 
-    internal static bool TryReadFlag(Dictionary<string, string> parameters, string name, out bool isSet)
+    internal static bool TryReadFlag(Dictionary<string, string> parameters, string name, out bool isSet, bool byDefault = false)
     {
         var text = parameters.GetValueOrDefault(name);
-        isSet = text == "true";
+        isSet = text is null ? byDefault : text == "true";
         return text is null or "true" or "false";
     }
 
     internal static Problem BadKey(string name) => Problem.BadKey($"'{name}' must be at most 1,024 bytes of UTF-8, percent-encoded.");
 
     internal static Problem BadFlag(string name) => Problem.BadRequest($"'{name}' must be 'true' or 'false'.");
+
+    private static Problem BadBound(string name) =>
+        Problem.BadKey($"'{name}' must be 1 to 1,024 bytes of UTF-8, percent-encoded. For no bound, omit the parameter.");
 }

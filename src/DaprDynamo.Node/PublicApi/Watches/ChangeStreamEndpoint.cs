@@ -69,7 +69,7 @@ internal sealed class ChangeStreamEndpoint(NodeOptions options, RunningNode runn
         context.Response.Headers[KeyApi.CoordinatorHeader] = options.NodeId;
         try
         {
-            var batches = running.Node.Watches.ReadChangesAsync(request!.Prefix, from, permit.Ended);
+            var batches = running.Node.Watches.ReadChangesAsync(request!.Range.Prefix, from, permit.Ended);
             var endedWithGap = await WriteBatchesAsync(context, batches, from, permit.Ended);
             if (endedWithGap)
             {

@@ -91,8 +91,10 @@ internal sealed class ScopedAdminHandler(HttpMessageHandler inner, LiveCluster c
         var address = request.RequestUri!;
         var after = ParameterOf(address, "after");
         var limit = int.Parse(ParameterOf(address, "limit"), CultureInfo.InvariantCulture);
-        var page = new KeysResponse { Keys = [], MissingPartitions = [] };
-        foreach (var prefix in Scope.Within(ParameterOf(address, "prefix"), after))
+        var isReversed = ParameterOf(address, "reverse") == "true";
+        var direction = isReversed ? "&reverse=true" : "";
+        var page = new KeysResponse { Keys = [], MissingPartitions = [], IsReversed = isReversed };
+        foreach (var prefix in Scope.Within(ParameterOf(address, "prefix"), after, isReversed))
         {
             if (page.Next is not null || page.Keys.Count == limit)
             {
@@ -102,7 +104,7 @@ internal sealed class ScopedAdminHandler(HttpMessageHandler inner, LiveCluster c
 
             var isStarted = after.StartsWith(prefix, StringComparison.Ordinal);
             var range = $"prefix={Uri.EscapeDataString(prefix)}&after={Uri.EscapeDataString(isStarted ? after : "")}";
-            var query = string.Create(CultureInfo.InvariantCulture, $"?{range}&limit={limit - page.Keys.Count}");
+            var query = string.Create(CultureInfo.InvariantCulture, $"?{range}&limit={limit - page.Keys.Count}{direction}");
             using var partRequest = new HttpRequestMessage(HttpMethod.Get, new Uri(address, query));
             CopyClusterId(request.Headers, partRequest.Headers);
             partRequest.AddClientHeaders(bearerToken: null);

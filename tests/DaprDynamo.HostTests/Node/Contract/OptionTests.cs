@@ -11,6 +11,8 @@ public sealed class OptionTests(ContractNodes nodes)
 {
     private const string ListOptions = ".prefix .after .limit .values .from .allReplicas ?delimiter .delimiter";
     private const string SizesAnywhere = " ?sizes .sizes";
+    private const string RangeAnywhere = " ?start .start ?end .end ?reverse .reverse ?changesFrom .changesFrom";
+    private const string RangeProperties = " .start .end .reverse .changesFrom";
     private const string ExpiryProperties = " .expiresAt .expiresIn";
     private const string ExpiryHeadersAndProperties = "expiresAt .expiresAt expiresIn .expiresIn";
     private const string ExpiryAnywhere = "?expiresAt expiresAt .expiresAt ?expiresIn expiresIn .expiresIn";
@@ -30,36 +32,38 @@ public sealed class OptionTests(ContractNodes nodes)
     [InlineData(
         KeyEndpoint.Get,
         "?quorum ?encoding ?consistency ?ttl ?wait If-Match If-None-Match",
-        "?clock Idempotency-Key ?limit ?values ?delimiter .delimiter " + ExpiryAnywhere + SizesAnywhere + PatchOptionsAnywhere)]
+        "?clock Idempotency-Key ?limit ?values ?delimiter .delimiter " + ExpiryAnywhere + SizesAnywhere + PatchOptionsAnywhere
+        + RangeAnywhere)]
     [InlineData(
         KeyEndpoint.Create,
         ".value ?quorum ?encoding ?ttl If-None-Match Idempotency-Key X-Dynamo-Not-After",
-        "?clock .clock " + ListOptions + ExpiryProperties + SizesAnywhere + PatchOptionsAnywhere)]
+        "?clock .clock " + ListOptions + ExpiryProperties + SizesAnywhere + PatchOptionsAnywhere + RangeAnywhere)]
     [InlineData(
         KeyEndpoint.Put,
         ".value ?quorum ?encoding ?overwrite ?ttl .clock If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After",
-        ListOptions + ExpiryProperties + SizesAnywhere + PatchOptionsAnywhere)]
+        ListOptions + ExpiryProperties + SizesAnywhere + PatchOptionsAnywhere + RangeAnywhere)]
     [InlineData(
         KeyEndpoint.Delete,
         "?quorum ?encoding ?clock If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After",
-        "?delimiter .delimiter " + ExpiryAnywhere + SizesAnywhere + PatchOptionsAnywhere)]
+        "?delimiter .delimiter " + ExpiryAnywhere + SizesAnywhere + PatchOptionsAnywhere + RangeAnywhere)]
     [InlineData(
         KeyEndpoint.List,
-        "?quorum ?consistency ?prefix ?after ?limit ?values ?allReplicas ?delimiter ?sizes",
-        "?encoding If-None-Match Idempotency-Key .delimiter " + ExpiryAnywhere + " .sizes" + PatchOptionsAnywhere)]
+        "?quorum ?consistency ?prefix ?after ?limit ?values ?allReplicas ?delimiter ?sizes ?start ?end ?reverse ?changesFrom",
+        "?encoding If-None-Match Idempotency-Key .delimiter " + ExpiryAnywhere + " .sizes" + PatchOptionsAnywhere + RangeProperties)]
     [InlineData(
         KeyEndpoint.Watch,
         "?prefix ?from Last-Event-ID",
-        "If-None-Match Idempotency-Key .delimiter " + ExpiryHeadersAndProperties + " .sizes" + PatchHeadersAndProperties)]
+        "If-None-Match Idempotency-Key .delimiter " + ExpiryHeadersAndProperties + " .sizes" + PatchHeadersAndProperties
+        + RangeProperties)]
     [InlineData(
         KeyEndpoint.DeletePrefix,
-        "?quorum ?consistency ?prefix ?after ?dryRun",
-        "Idempotency-Key .delimiter " + ExpiryHeadersAndProperties + " .sizes" + PatchHeadersAndProperties)]
+        "?quorum ?consistency ?prefix ?after ?dryRun ?start ?end",
+        "Idempotency-Key .delimiter " + ExpiryHeadersAndProperties + " .sizes" + PatchHeadersAndProperties + " .reverse .changesFrom")]
     [InlineData(
         KeyEndpoint.Batch,
         "?quorum ?consistency ?overwrite ?ttl Idempotency-Key .atomic X-Dynamo-Not-After",
         "?encoding ?delimiter ?sizes ?jsonPatch jsonPatch ?mergePatch mergePatch ?create create ?createIfMissing createIfMissing"
-        + " ?initialTtl initialTtl")]
+        + " ?initialTtl initialTtl ?start ?end ?reverse ?changesFrom")]
     [InlineData(
         KeyEndpoint.Patch,
         "?quorum ?encoding ?ttl If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After ?create ?initialTtl",

@@ -159,6 +159,14 @@ public sealed class ActivityLogTests
     }
 
     [Fact]
+    public async Task Range_delete_is_logged_with_its_bounds()
+    {
+        var seq = await RunAsync(node => SendAsync(node, "POST /v1/t/1", "POST /v1/t/2", "DELETE /v1?prefix=t/&start=t/0&end=t/2"));
+
+        Assert.Equal("t/ t/0 t/2 1", TextOf(Assert.Single(seq.EventsOf("DaprDynamo.Audit")), "Prefix", "Start", "End", "Count"));
+    }
+
+    [Fact]
     public async Task Admin_actions_are_logged_with_their_trace_ID_and_status()
     {
         var seq = await RunAsync(node => SendAsync(

@@ -142,10 +142,12 @@ internal static partial class CommandSpecs
             ["--clock"] = new(ClockOf, t => t.SentQuery($"clock={t.Before.Clock}")),
             ["--quorum"] = Quorum,
             ["--prefix"] = new(t => t.Prefix, t => t.SentQuery($"prefix={t.Prefix}")),
+            ["--start"] = new(t => t.Key, t => t.SentQuery($"start={t.Key}")),
+            ["--end"] = new(t => $"{t.Prefix}d", t => t.SentQuery($"end={t.Prefix}d")),
             ["--dry-run"] = Flag(t => t.Keys.Count == 3 && t.After.ETag == t.Before.ETag && t.Prints(t.Prefix)),
             ["--yes"] = Yes,
         }),
-        new CommandForm(t => [t.Key], t => t.Keys.Count == (t.Has("--dry-run") ? 3 : 2)) { Rejects = ["--prefix"] },
+        new CommandForm(t => [t.Key], t => t.Keys.Count == (t.Has("--dry-run") ? 3 : 2)) { Rejects = ["--prefix", "--start", "--end"] },
         new CommandForm(_ => [], t => t.Keys.Count == (t.Has("--dry-run") ? 3 : 0))
         {
             Always = ["--prefix", "--yes"],
@@ -158,14 +160,17 @@ internal static partial class CommandSpecs
     private static CommandSpec List() => new(
         ForKeys(new()
         {
-            ["--after"] = new(t => t.Key, t => !t.Prints(t.Key)),
+            ["--after"] = new(t => $"{t.Prefix}b", t => !t.Prints($"{t.Prefix}b")),
+            ["--start"] = new(t => $"{t.Prefix}c", t => !t.Prints(t.Key)),
+            ["--end"] = new(t => $"{t.Prefix}d", t => t.SentQuery($"end={t.Prefix}d")),
+            ["--reverse"] = Flag(t => t.SentQuery("reverse=true")),
             ["--limit"] = new(_ => "1", t => t.Result.Output.Split(t.Prefix).Length == 2),
             ["--values"] = Flag(t => t.Prints(Trial.OldValue)),
             ["--delimiter"] = new(_ => "b", t => t.SentQuery("delimiter=b")),
         }),
         new CommandForm(t => [t.Prefix], t => t.Prints(t.Prefix)))
     {
-        Exclusive = [["--delimiter", "--values"]],
+        Exclusive = [["--delimiter", "--values"], ["--delimiter", "--reverse"]],
     };
 
     // The keys are those of one workflow. By default, the only reported folder is its application.

@@ -109,7 +109,7 @@ public sealed class EveryOptionTests(RecordingNode node) : IClassFixture<Recordi
             // Check that the tool rejects a value with a line break and a quote. Skip the options that take part of a key, a folder, a
             // zone or a workflow's name, because those may contain such characters.
             if (name is not ("--after" or "--prefix" or "--exclude" or "--delimiter" or "--data" or "--zone"
-                or "--app" or "--namespace" or "--id" or "--name"))
+                or "--app" or "--namespace" or "--id" or "--name" or "--start" or "--end"))
             {
                 await ShouldRejectAsync(trial, [.. valid, name, "é\n\""], name.TrimStart('-'));
             }

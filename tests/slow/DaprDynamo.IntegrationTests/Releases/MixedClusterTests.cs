@@ -1,3 +1,5 @@
+using DaprDynamo.Client;
+using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.TestKit.Releases;
 using Xunit;
@@ -22,11 +24,25 @@ public sealed class MixedClusterTests
         await RunThroughEveryNodeAsync(cluster);
         foreach (var node in cluster.Nodes)
         {
+            await AssertRangesAreRejectedAsync(cluster);
             await node.StopAsync();
             node.Program = NodeClusterOptions.CurrentNodeProgram;
             await node.RestartAsync();
             await cluster.WaitForStableRingAsync();
             await RunThroughEveryNodeAsync(cluster);
+        }
+    }
+
+    /// <summary>An old node ignores a list's bounds and rejects those of a delete, and a new node waits for the old ones.</summary>
+    private static async Task AssertRangesAreRejectedAsync(NodeCluster cluster)
+    {
+        var range = new KeyRange("readings/") { End = "readings/2030" };
+        foreach (var node in cluster.Nodes)
+        {
+            var client = new DaprDynamoClient(cluster.Http, LongTimeouts.Client with { BaseAddress = node.Address });
+            var list = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => client.ListRangePageAsync(range));
+            var delete = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => client.DeleteRangeAsync(range));
+            Assert.All([list, delete], failure => Assert.Equal(ProblemTypes.NotSupportedYet, failure.ProblemType));
         }
     }
 

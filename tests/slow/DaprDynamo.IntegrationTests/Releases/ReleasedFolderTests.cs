@@ -71,7 +71,7 @@ public sealed class ReleasedFolderTests
                         .Select(pair => Copy(pair.Key, pair.Value.Versions)));
             }
 
-            var listed = (await store.ScanKeysAsync(new([.. Enumerable.Range(0, 16)], null, null, 500), CancellationToken.None)).Keys;
+            var listed = (await store.ScanKeysAsync(new([.. Enumerable.Range(0, 16)], default, 500), CancellationToken.None)).Keys;
             Assert.Equal(
                 copies.Skip(earlierCopyCount).Where(copy => copy.Values != "").Select(copy => copy.Key).Order(StringComparer.Ordinal),
                 listed.Select(key => key.Key.ToString()));

@@ -75,7 +75,7 @@ internal sealed class AcknowledgedWrites
             Assert.Equal(tree.Snapshot.Root, store.Index.SummaryOf(partition)?.Tree.Root);
         }
 
-        var listed = await store.ScanKeysAsync(new([.. Enumerable.Range(0, CrashRecords.Space.Count)], null, null, int.MaxValue), none);
+        var listed = await store.ScanKeysAsync(new([.. Enumerable.Range(0, CrashRecords.Space.Count)], default, int.MaxValue), none);
         Assert.Equal(records.OrderBy(record => record.Key), listed.Keys);
 
         var hints = await store.ReadHintsAsync(CrashRecords.HintOwner, 0, int.MaxValue, none);

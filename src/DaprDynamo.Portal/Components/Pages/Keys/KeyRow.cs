@@ -1,5 +1,4 @@
 using DaprDynamo.Backup.Usage;
-using DaprDynamo.Client.Keys;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Keys;
 
@@ -19,19 +18,22 @@ public sealed record KeyRow(string Path, string Name, int Depth, ListedKeyRespon
     public bool HasUnlistedKeys { get; init; }
 
     /// <summary>Creates the rows of a flat list.</summary>
-    /// <param name="keys">The keys, in UTF-8 byte order.</param>
+    /// <param name="keys">The keys, in order.</param>
     /// <param name="previousRows">The previous rows. Rows of unchanged keys are reused.</param>
-    public static IReadOnlyList<KeyRow> BuildFlatRows(IReadOnlyList<ListedKeyResponse> keys, IReadOnlyList<KeyRow> previousRows)
+    /// <param name="isReversed">Whether the order is descending.</param>
+    public static IReadOnlyList<KeyRow> BuildFlatRows(
+        IReadOnlyList<ListedKeyResponse> keys, IReadOnlyList<KeyRow> previousRows, bool isReversed = false)
     {
         ArgumentNullException.ThrowIfNull(keys);
         ArgumentNullException.ThrowIfNull(previousRows);
+        var order = ListingOrder.Of(isReversed);
         var rows = new KeyRow[keys.Count];
         var previousIndex = 0;
         for (var position = 0; position < rows.Length; position++)
         {
             var key = keys[position];
             while (previousIndex < previousRows.Count && !ReferenceEquals(previousRows[previousIndex].Key, key)
-                && KeyOrder.Instance.Compare(previousRows[previousIndex].Path, key.Key) < 0)
+                && order.Compare(previousRows[previousIndex].Path, key.Key) < 0)
             {
                 previousIndex++;
             }

@@ -39,6 +39,18 @@ public sealed class KeyListTests : PortalTestContext
         list.WaitForAssertion(() => Assert.Equal(["cart/1", "cart/2", "user/1"], Names(list)));
     }
 
+    [Fact]
+    public async Task Descending_list_is_flat_by_default_and_shows_a_new_key_at_the_top()
+    {
+        var list = RenderList(new KeyQuery { IsReversed = true }, tree: null);
+        list.WaitForElement(".live-state [data-tone=Good]");
+        _keys.All.Add(FakeKeySet.Of("user/2"));
+
+        await _watches.SendAsync(WatchEventNames.Created, "user/2");
+
+        list.WaitForAssertion(() => Assert.Equal(["user/2", "user/1", "cart/2", "cart/1"], Names(list)));
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData("art")]

@@ -1,0 +1,140 @@
+using System.Globalization;
+using System.Net;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using DaprDynamo.Client.Http;
+using DaprDynamo.Contracts.PublicApi;
+
+namespace DaprDynamo.Client.Keys;
+
+/// <summary>Lists a range, requesting one page after another.</summary>
+internal sealed class RangeReader
+{
+    // A listing with values has smaller pages, because the caller gets the first entry only after the node has read the whole page.
+    private const int ValuesPerPage = 100;
+
+    private readonly KeyConnection _store;
+    private readonly KeyRange _range;
+    private readonly ListOptions _options;
+
+    /// <exception cref="ArgumentException">The range or an option is invalid.</exception>
+    internal RangeReader(KeyConnection store, KeyRange range, ListOptions? options)
+    {
+        KeyRange.Validate(range);
+        (_store, _range, _options) = (store, range, options ?? ListOptions.Default);
+        ListOptions.Validate(_options);
+    }
+
+    private int PageLimit => _options.Limit ?? KeyApi.PageLimitDefault;
+
+    internal IAsyncEnumerable<string> ReadKeysAsync(CancellationToken cancellationToken) =>
+        ReadAsync(NamesOf, _options.Limit, static (_, page) => page.Keys, delimiter: "", cancellationToken);
+
+    internal IAsyncEnumerable<KeyValuePair<string, Versioned<T>>> ReadValuesAsync<T>(
+        JsonSerializerOptions json, CancellationToken cancellationToken) => ReadAsync(
+        EntriesOf, _options.Limit, (response, page) => page.Keys.Select(entry => ToPair<T>(response, entry, json)), delimiter: "",
+        cancellationToken);
+
+    internal IAsyncEnumerable<FolderEntry> ReadFolderAsync(string delimiter, CancellationToken cancellationToken) =>
+        ReadAsync(NamesOf, _options.Limit, static (_, page) => FolderEntriesOf(page), delimiter, cancellationToken);
+
+    internal Task<RangePage<string>> ReadKeyPageAsync(CancellationToken cancellationToken) =>
+        FillPageAsync(NamesOf, static (_, key) => key, static key => key, cancellationToken);
+
+    internal Task<RangePage<KeyValuePair<string, Versioned<T>>>> ReadValuePageAsync<T>(
+        JsonSerializerOptions json, CancellationToken cancellationToken) =>
+        FillPageAsync(EntriesOf, (response, entry) => ToPair<T>(response, entry, json), static pair => pair.Key, cancellationToken);
+
+    private static KeyPageResponse<string> NamesOf(KeyResponse response) => response.ReadBody(ApiJson.Context.KeyNamePageResponse);
+
+    private static KeyPageResponse<KeyEntryResponse> EntriesOf(KeyResponse response) =>
+        response.ReadBody(ApiJson.Context.KeyEntryPageResponse);
+
+    private static KeyValuePair<string, Versioned<T>> ToPair<T>(KeyResponse response, KeyEntryResponse entry, JsonSerializerOptions json) =>
+        KeyValuePair.Create(entry.Key, response.ReadEntry<T>(entry, json));
+
+    private static IEnumerable<FolderEntry> FolderEntriesOf(KeyPageResponse<string> page)
+    {
+        var folders = page.Prefixes ?? throw ExceptionFactory.NotSupportedYet("Listing folders needs nodes of release 0.4.0 or later.");
+        return page.Keys.Select(static key => new FolderEntry(key, IsFolder: false))
+            .Concat(folders.Select(static folder => new FolderEntry(folder, IsFolder: true)))
+            .OrderBy(static entry => entry.Name, KeyOrder.Instance);
+    }
+
+    /// <summary>
+    /// Reads one key more than the page has, so that a next page is offered only if it has a key. That key's value is not deserialized,
+    /// because a failure would belong to the next page.
+    /// </summary>
+    private async Task<RangePage<TItem>> FillPageAsync<TKey, TItem>(
+        Func<KeyResponse, KeyPageResponse<TKey>> parse, Func<KeyResponse, TKey, TItem> toItem, Func<TItem, string> keyOf,
+        CancellationToken cancellationToken)
+    {
+        var items = new List<TItem>();
+        var keys = ReadAsync(
+            parse, PageLimit + 1L, static (response, page) => page.Keys.Select(key => (response, key)), delimiter: "", cancellationToken);
+        await foreach (var (response, key) in keys.ConfigureAwait(false))
+        {
+            if (items.Count == PageLimit)
+            {
+                return new(items, keyOf(items[^1]));
+            }
+
+            items.Add(toItem(response, key));
+        }
+
+        return new(items, Next: null);
+    }
+
+    /// <summary>Enumerates the items of all pages, up to the limit if there is one. An empty delimiter lists every key.</summary>
+    private async IAsyncEnumerable<TItem> ReadAsync<TKey, TItem>(
+        Func<KeyResponse, KeyPageResponse<TKey>> parse, long? limit, Func<KeyResponse, KeyPageResponse<TKey>, IEnumerable<TItem>> itemsOf,
+        string delimiter, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        var withValues = typeof(TKey) == typeof(KeyEntryResponse);
+        var pageSize = withValues && limit is null ? ValuesPerPage : KeyApi.MaxPageLimit;
+        var remaining = limit ?? long.MaxValue;
+        for (var next = _options.After ?? ""; next is not null && remaining > 0;)
+        {
+            var request = CreateRequest(next, Math.Min(remaining, pageSize), withValues, delimiter);
+            using var response = await SendAsync(request, cancellationToken).ConfigureAwait(false);
+            var page = parse(response);
+            if (page.Range is null && (_range.HasBounds || _options.IsReversed))
+            {
+                throw ExceptionFactory.NotSupportedYet(ExceptionFactory.NoRangesDetail);
+            }
+
+            foreach (var item in itemsOf(response, page))
+            {
+                remaining--;
+                yield return item;
+            }
+
+            next = page.Next;
+        }
+    }
+
+    private KeyRequest CreateRequest(string after, long limit, bool withValues, string delimiter) => PrefixOperations.CreateListRequest(
+        _range,
+        after,
+        (KeyApi.LimitParameter, limit.ToString(CultureInfo.InvariantCulture)),
+        (KeyApi.ValuesParameter, withValues ? "true" : ""),
+        (KeyApi.DelimiterParameter, delimiter),
+        (KeyApi.ReverseParameter, _options.IsReversed ? "true" : ""),
+        (KeyApi.ConsistencyParameter, _options.Consistency == ReadConsistency.Strong ? KeyApi.StrongConsistency : ""));
+
+    /// <summary>Reads one page as a call of its own, because a span of the whole enumeration would include the caller's work.</summary>
+    private Task<KeyResponse> SendAsync(KeyRequest request, CancellationToken cancellationToken) =>
+        _store.Telemetry.ObserveAsync("List", _range.Prefix, async () =>
+        {
+            var response = await _store.SendIdempotentAsync(request, cancellationToken).ConfigureAwait(false);
+            if (response.Status == HttpStatusCode.OK)
+            {
+                return response;
+            }
+
+            using (response)
+            {
+                throw response.ToException();
+            }
+        });
+}
