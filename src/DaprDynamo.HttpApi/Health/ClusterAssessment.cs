@@ -58,7 +58,7 @@ public sealed record ClusterAssessment(IReadOnlyList<ClusterProblem> Reports)
         IReadOnlyList<HealthReport> reports, MembersResponse? members, RingResponse? ring, string? error = null)
     {
         var all = members?.Members ?? [];
-        var isAllDown = reports.Count > 0 && reports.All(report => report.IsDown) && reports.Count >= all.Count(IsPresent);
+        var isAllDown = reports.Count > 0 && reports.All(report => report.IsDown) && reports.Count >= all.Count(MemberConditions.IsPresent);
         var isUnreachable = error is not null || isAllDown;
         var usable = isUnreachable ? [.. reports.Where(report => report.IsDown)] : ProblemMerger.AddMissingLists(reports, members, ring);
         var credible = ProblemMerger.SelectCredible(usable).ToList();
@@ -93,8 +93,6 @@ public sealed record ClusterAssessment(IReadOnlyList<ClusterProblem> Reports)
     public ClusterAssessment With(IEnumerable<ClusterProblem> observed) => Level == HealthLevel.Unreachable
         ? this
         : new([.. Reports, .. observed]) { Conditions = Conditions, Stops = Stops, Availability = Availability, HasQuorums = HasQuorums };
-
-    private static bool IsPresent(MemberResponse member) => MemberConditions.StageOf(member) < MemberCondition.BeingRemoved;
 
     /// <summary>The worst claim counts. A member is ready only if it has recently reported, and there is no claim at all.</summary>
     private static MemberCondition ConditionOf(MemberResponse member, IEnumerable<ClusterProblem> claims, bool hasFreshReport)

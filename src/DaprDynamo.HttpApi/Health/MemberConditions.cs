@@ -32,6 +32,9 @@ public static class MemberConditions
         _ => Unknown,
     };
 
+    /// <summary>Whether a member has neither left nor been removed. Joining and leaving members are present.</summary>
+    public static bool IsPresent(this MemberResponse member) => member is { IsRemoved: false, State: not MemberState.Left };
+
     /// <summary>Whether a member is not ready although it is not changing the ring. A worse condition can hide this.</summary>
     internal static bool IsCatchingUp(MemberResponse member) => member.IsReady == false && StageOf(member) == Ready;
 

@@ -1,5 +1,6 @@
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.HttpApi.Health;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Live.Rights;
 using DaprDynamo.Portal.Nodes;

@@ -4,6 +4,7 @@ using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.DaprState.Keys;
 using DaprDynamo.DaprState.Reading;
 using DaprDynamo.Portal.Components.Pages.Workflows;
+using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Tests.Keys;
 using DaprDynamo.Portal.Workflows;
 using DaprDynamo.TestKit;
@@ -69,8 +70,12 @@ public sealed class WorkflowsPageTests : PortalTestContext
     }
 
     [Fact]
-    public void Scan_shows_progress_and_can_be_stopped_and_continued()
+    public async Task Scan_shows_progress_and_can_be_stopped_and_continued()
     {
+        // A watch that opens with the page can report its gap just after the scan has begun, which would repeat the counted reads.
+        var opened = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var watch = Services.GetRequiredService<KeyWatchHub>().Attach(new(new("", _ => false), () => opened.TrySetResult()));
+        await opened.Task.WithTimeoutAsync();
         Enumerable.Range(100, 200).ToList()
             .ForEach(number => State.Apply(new TestWorkflow($"{number}", events: End(number == 299)).Save()));
         var gate = new TaskCompletionSource();
