@@ -38,14 +38,17 @@ internal sealed class FailureDetector(string selfId, TimeProvider time, TimeSpan
     internal TimeSpan? GetSuspicionDuration(string nodeId) =>
         StateOf(nodeId) is { SuspectSince: { } since } ? time.GetElapsedTime(since) : null;
 
-    /// <summary>Records the result of a request. A request that never left this node is ignored.</summary>
+    /// <summary>Records the result of a request, unless the peer had no chance to respond.</summary>
     /// <param name="nodeId">The peer.</param>
     /// <param name="response">The response or failure.</param>
     /// <param name="startedAt">The timestamp at which the request was sent.</param>
     /// <param name="isPaxosRead">Whether the request read an acceptor's state without a ballot, and so did not wait for a write.</param>
-    internal void Observe(string nodeId, PeerResponse response, long startedAt, bool isPaxosRead = false)
+    /// <param name="timeout">How long the request could wait; null if it had a heartbeat's time.</param>
+    internal void Observe(string nodeId, PeerResponse response, long startedAt, bool isPaxosRead = false, TimeSpan? timeout = null)
     {
-        if (response is PeerFailure { WasNeverSent: true })
+        // Requests that start just before their operation's deadline time out at every peer, and would make all of them suspect.
+        var hadTooLittleTime = response is PeerFailure { Kind: PeerFailureKind.NoAnswer } && timeout < HedgeDelay(nodeId);
+        if (hadTooLittleTime || response is PeerFailure { WasNeverSent: true })
         {
             return;
         }

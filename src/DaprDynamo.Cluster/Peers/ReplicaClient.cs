@@ -258,10 +258,12 @@ internal sealed class ReplicaClient(
         }
         else
         {
+            var timeout = deadline.Remaining(node.Time);
             response = await transport.SendAsync(target, sent, deadline, cancellationToken);
             BackgroundLoop.ReportProgress();
             response = response is Pong heartbeat ? CheckRelease(target, isCompatible, heartbeat) : response;
-            detector.Observe(nodeId, response, started, isPaxosRead: request is PrepareRequest prepare && prepare.Ballot == Ballot.None);
+            var isPaxosRead = request is PrepareRequest prepare && prepare.Ballot == Ballot.None;
+            detector.Observe(nodeId, response, started, isPaxosRead, timeout);
             largeMessages.Observe(nodeId, sent, response);
         }
 

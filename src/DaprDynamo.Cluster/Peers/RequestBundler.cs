@@ -225,6 +225,7 @@ internal sealed class RequestBundler(
     private async Task<PeerResponse> SendToPeerAsync(MemberRecord target, PeerRequest request, Deadline deadline)
     {
         var started = node.Time.GetTimestamp();
+        var timeout = deadline.Remaining(node.Time);
         PeerResponse result;
         try
         {
@@ -237,7 +238,7 @@ internal sealed class RequestBundler(
             return new PeerFailure(PeerFailureKind.NoAnswer, failure.Message);
         }
 
-        detector.Observe(target.NodeId, result, started);
+        detector.Observe(target.NodeId, result, started, timeout: timeout);
         largeMessages.Observe(target.NodeId, request, result);
         return result;
     }

@@ -101,6 +101,23 @@ public class ListingTests
     }
 
     [Fact]
+    public void Reads_that_a_listing_starts_at_its_deadline_make_no_healthy_member_suspect()
+    {
+        using var scenario = Scenario.Start(Engine);
+        ManyKeys.WriteAll(scenario, Keys);
+        var at = scenario.Cluster.Nodes[0];
+
+        var suspectIds = scenario.Invoke(at, static async node =>
+        {
+            var deadline = Deadline.After(TimeSpan.FromMicroseconds(1), node.Clock!);
+            await Task.WhenAll(Keys.Select(key => node.Engine!.Keys.ReadListedAsync([key], default, long.MaxValue, deadline, default)));
+            return node.Engine!.Membership.Current.MemberIds.Where(node.Engine.Admin.IsSuspect).ToList();
+        });
+
+        Assert.Empty(suspectIds);
+    }
+
+    [Fact]
     public void Listing_reports_partitions_without_a_read_quorum_as_uncertain()
     {
         using var scenario = Scenario.Start(Engine);
