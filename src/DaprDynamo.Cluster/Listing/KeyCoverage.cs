@@ -146,10 +146,23 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
     }
 
     /// <summary>Waits until a round's members have responded or are late. If none could be asked, it waits for a late one.</summary>
-    private Task WaitForRoundAsync(List<ListCall> round, List<ListCall> unfinished) => round.Count == 0
-        ? Task.WhenAny(unfinished.Select(static call => call.Response))
-        : ResponseSignal.WaitForAsync(
-            Task.WhenAll(round.Select(static call => call.Response)), Deadline.After(detector.MaxHedgeDelay, node.Time), node.TimeoutTimer);
+    private async Task WaitForRoundAsync(List<ListCall> round, List<ListCall> unfinished)
+    {
+        if (round.Count == 0)
+        {
+            await Task.WhenAny(unfinished.Select(static call => call.Response));
+            return;
+        }
+
+        var all = Task.WhenAll(round.Select(static call => call.Response));
+        await ResponseSignal.WaitForAsync(all, Deadline.After(detector.MaxHedgeDelay, node.Time), node.TimeoutTimer);
+
+        // Otherwise the reads of the listed values, and the next pages, would each wait for the same member again.
+        foreach (var late in round.Where(call => !call.Response.IsCompleted && call.NodeId != node.SelfId))
+        {
+            detector.ObserveLateRead(late.NodeId);
+        }
+    }
 
     private ListCall Ask(ClusterView view, string nodeId, ListKeys request, Deadline deadline, CancellationToken cancellationToken)
     {

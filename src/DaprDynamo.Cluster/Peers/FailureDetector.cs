@@ -63,6 +63,13 @@ internal sealed class FailureDetector(string selfId, TimeProvider time, TimeSpan
             observation);
     }
 
+    /// <summary>Records that a read has outlasted the longest hedge delay, so that the next reads prefer other replicas.</summary>
+    internal void ObserveLateRead(string nodeId) => _peers.AddOrUpdate(
+        nodeId,
+        static (_, late) => PeerState.Unknown with { MeanMs = late.Ms, ReadAt = late.At },
+        static (_, state, late) => state with { MeanMs = Math.Max(state.MeanMs, late.Ms), ReadAt = late.At },
+        (Ms: maxHedgeDelay.TotalMilliseconds, At: time.GetTimestamp()));
+
     /// <summary>
     /// How long to wait for a read before also sending it to another replica: the peer's mean latency plus four times the deviation, like
     /// TCP's retransmission timeout (RFC 6298), clamped to the configured range.

@@ -84,18 +84,21 @@ public class ListingTests
     }
 
     [Fact]
-    public void Frozen_member_that_is_not_yet_suspect_delays_a_page_by_one_hedge_at_most()
+    public void Member_that_has_just_frozen_delays_a_page_and_its_values_by_one_hedge()
     {
-        var engine = Engine with { HeartbeatIntervalMs = 1_000, HeartbeatTimeoutMs = 2_000, MaxHedgeDelayMs = 200 };
+        var engine = Engine with { HeartbeatIntervalMs = 1_000, HeartbeatTimeoutMs = 2_000, MinHedgeDelayMs = 200, MaxHedgeDelayMs = 200 };
         for (var frozen = 1; frozen < 5; frozen++)
         {
             using var scenario = Scenario.Start(engine);
             ManyKeys.WriteAll(scenario, Keys);
             scenario.Cluster.Nodes[frozen].Process!.Pause();
-            var start = scenario.Now;
+            var (at, start) = (scenario.Cluster.Nodes[0], scenario.Now);
 
-            Assert.Equal(InOrder(Keys), ListAll(scenario, scenario.Cluster.Nodes[0], limit: 100));
+            var keys = ListAll(scenario, at, limit: 100);
+            var reads = scenario.Invoke(at, node => node.Engine!.Keys.ReadListedAsync(
+                keys, default, long.MaxValue, Deadline.After(TimeSpan.FromSeconds(5), node.Clock!), CancellationToken.None));
 
+            Assert.Equal(Keys.Count, reads.Count(read => read.Status == OperationStatus.Found));
             Assert.InRange((scenario.Now - start).TotalMilliseconds, 0, 300);
         }
     }
