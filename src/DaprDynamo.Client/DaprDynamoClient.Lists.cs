@@ -215,6 +215,7 @@ public sealed partial class DaprDynamoClient
     /// <param name="cancellationToken">Cancels the operation. Keys that were already deleted are not restored.</param>
     /// <returns>The number of keys that were deleted or, in a dry run, counted.</returns>
     /// <exception cref="ArgumentException">The range has no prefix or no bound, or its bounds are empty or inverted.</exception>
+    /// <exception cref="DaprDynamoRequestException">A bound does not begin with the prefix.</exception>
     /// <exception cref="DaprDynamoException">
     /// A request failed. The problem type is <see cref="ProblemTypes.NotSupportedYet"/> until the upgrade to release 0.7.0 is final.
     /// </exception>

@@ -102,7 +102,8 @@ public static class KeyApiDescription
             Description = """
                 Each request runs for a few seconds. If `next` in the response is not null, repeat the request with that value as `after`.
                 If a request fails, send it again to delete the remaining keys. Keys that are written concurrently may remain. A request
-                is rejected if it has an unknown parameter or a conditional header such as `If-Match`.
+                is rejected if it has an unknown parameter or a conditional header such as `If-Match`, or if `start` or `end` does not
+                begin with the prefix.
                 """,
             Parameters = [.. OptionParameters.Of(KeyEndpoint.DeletePrefix)],
             Responses = [new(200, "The number of keys deleted or counted", ApiSchemas.KeyCount), DiskFull, .. KeyRangeErrorResponses],

@@ -77,7 +77,7 @@ public abstract class ListingContract(IApiUnderTest target, ITestOutputHelper ou
         var folders = await GetAsync(("prefix", root + "b/"), ("delimiter", "/"), ("start", root + "b/2/y"));
         Assert.Equal([root + "b/4"], KeysOf(folders));
         Assert.Equal(root + "b/3/", Assert.Single(folders.Json.GetProperty("prefixes").EnumerateArray()).GetString());
-        Assert.Equal(2, await DeleteAllAsync(root + "b/", $"&start={root}a&end={root}b/3/x"));
+        Assert.Equal(2, await DeleteAllAsync(root + "b/", $"&start={root}b/&end={root}b/3/x"));
         Assert.Equal(["a/1", "b/3/x", "b/4", "c/1"], (await ListAllAsync(root, 100)).Select(key => key[root.Length..]));
     }
 
@@ -103,6 +103,8 @@ public abstract class ListingContract(IApiUnderTest target, ITestOutputHelper ou
     [InlineData("DELETE", "end=", "end")]
     [InlineData("DELETE", "end", "end")]
     [InlineData("DELETE", "start=z&end=a", "start")]
+    [InlineData("DELETE", "start=090", "start")]
+    [InlineData("DELETE", "end=z", "end")]
     [InlineData("DELETE", "end=y&end=z", "end")]
     [InlineData("DELETE", "reverse=true", "reverse")]
     public async Task Bad_range_gets_400_with_the_name_of_the_parameter_and_deletes_nothing(string method, string query, string name)

@@ -93,9 +93,9 @@ internal sealed record ListRequest(ScanRange Range)
             return (null, BadKey(KeyApi.DelimiterParameter));
         }
 
-        if (endpoint == KeyEndpoint.DeletePrefix && range.Prefix is null)
+        if (endpoint == KeyEndpoint.DeletePrefix && CheckDeletedRange(range) is { } tooWide)
         {
-            return (null, MissingPrefix);
+            return (null, tooWide);
         }
 
         if (!TryReadLimit(parameters, out var limit))
@@ -195,6 +195,15 @@ internal sealed record ListRequest(ScanRange Range)
             : (default, BadFlag(KeyApi.ReverseParameter));
     }
 
+    /// <summary>A bound that lacks the prefix sorts below or above all of its keys, and would let a delete remove every one.</summary>
+    private static Problem? CheckDeletedRange(ScanRange range) => range switch
+    {
+        { Prefix: null } => MissingPrefix,
+        { Start: { } start } when !start.StartsWith(range.Prefix) => BoundWithoutPrefix(KeyApi.StartParameter),
+        { End: { } end } when !end.StartsWith(range.Prefix) => BoundWithoutPrefix(KeyApi.EndParameter),
+        _ => null,
+    };
+
     /// <summary>
     /// Returns an error if a watch or a delete by prefix has an unknown query parameter; otherwise null. A list request ignores unknown
     /// parameters. A delete must not, because the parameter could be a filter that was meant to protect some keys.
@@ -269,6 +278,9 @@ internal sealed record ListRequest(ScanRange Range)
     internal static Problem BadKey(string name) => Problem.BadKey($"'{name}' must be at most 1,024 bytes of UTF-8, percent-encoded.");
 
     internal static Problem BadFlag(string name) => Problem.BadRequest($"'{name}' must be 'true' or 'false'.");
+
+    private static Problem BoundWithoutPrefix(string name) =>
+        Problem.BadRequest($"'{name}' must be a whole key that begins with the prefix. Nothing was deleted.");
 
     private static Problem BadBound(string name) =>
         Problem.BadKey($"'{name}' must be 1 to 1,024 bytes of UTF-8, percent-encoded. For no bound, omit the parameter.");
