@@ -363,7 +363,10 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
     private Task<Func<Task>> PreparePrefixDeleteAsync()
     {
         var prefix = $"{NewKey()}/";
-        CreateKeys(prefix, PrefixDeleteKeyCount);
+        var keys = CreateKeys(prefix, PrefixDeleteKeyCount);
+
+        // Load the registers, or the threads that read the database would decide which deletes share a message.
+        meter.Complete(Task.WhenAll(keys.Select(key => _client.GetAsync<string>(key, ReadConsistency.Strong, quorum: 3))));
         return Task.FromResult<Func<Task>>(async () => Assert.Equal(PrefixDeleteKeyCount, await _client.DeleteAllAsync(prefix)));
     }
 
