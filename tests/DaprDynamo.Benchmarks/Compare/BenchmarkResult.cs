@@ -50,10 +50,13 @@ internal sealed record BenchmarkResult(
     double MemoryMiB,
     IReadOnlyList<RoundResult> Rounds)
 {
+    /// <summary>The difference between the rates of the fastest and the slowest round, as a fraction of the median.</summary>
+    public double Spread => (Rounds.Max(static round => round.PerSecond) - Rounds.Min(static round => round.PerSecond)) / PerSecond;
+
     /// <summary>Formats the column headers for the rows that <see cref="ToLine"/> returns.</summary>
     public static string HeaderOf(Workload requests, int connections) =>
-        $"\n{$"{requests}, {connections} connections",-32}{"a second",9}{"p50 ms",8}{"p99 ms",8}{"p99.9",8}{"µs CPU",8}{"x bare",8}"
-        + $"{"bytes",8}{"slowest",8}{"MiB",6}";
+        $"\n{$"{requests}, {connections} connections",-32}{"a second",9}{"spread",8}{"p50 ms",8}{"p99 ms",8}{"p99.9",8}{"µs CPU",8}"
+        + $"{"x bare",8}{"bytes",8}{"slowest",8}{"MiB",6}";
 
     /// <summary>Formats this row of the result table.</summary>
     /// <param name="bare">
@@ -61,12 +64,13 @@ internal sealed record BenchmarkResult(
     /// </param>
     public string ToLine(BenchmarkResult? bare) => string.Create(
         CultureInfo.InvariantCulture,
-        $"{System,-32}{PerSecond,9:N0}{P50Ms,8:0.00}{P99Ms,8:0.00}{P999Ms,8:0.00}{ProcessorUs,8:N0}{ProcessorUs / bare?.ProcessorUs,8:0.0}"
-        + $"{AllocatedSizeBytes,8:#,#}{SlowestShare,8:0.00}{MemoryMiB,6:N0}{(Failures == 0 ? "" : $"  {Failures} failed")}");
+        $"{System,-32}{PerSecond,9:N0}{Spread,8:0%}{P50Ms,8:0.00}{P99Ms,8:0.00}{P999Ms,8:0.00}{ProcessorUs,8:N0}"
+        + $"{ProcessorUs / bare?.ProcessorUs,8:0.0}{AllocatedSizeBytes,8:#,#}{SlowestShare,8:0.00}{MemoryMiB,6:N0}"
+        + $"{(Failures == 0 ? "" : $"  {Failures} failed")}");
 
     /// <summary>Formats the ratios of this system's figures to those of another system in the same rounds.</summary>
     public string ToRatioLine(BenchmarkResult other) =>
-        $"  relative to {other.System}: rate {DescribeRatios(other, static round => round.PerSecond)}, "
+        $"  {System} relative to {other.System}: rate {DescribeRatios(other, static round => round.PerSecond)}, "
         + $"CPU {DescribeRatios(other, static round => round.ProcessorUs)}";
 
     private string DescribeRatios(BenchmarkResult other, Func<RoundResult, double> metric)

@@ -1,6 +1,8 @@
+using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using DaprDynamo.Benchmarks.Load;
+using DaprDynamo.Client;
 
 namespace DaprDynamo.Benchmarks.Compare;
 
@@ -39,6 +41,12 @@ internal sealed class CompareRun(CompareOptions options)
     /// <summary>Runs the benchmark. Returns exit code 0 if every request succeeded.</summary>
     public async Task<int> RunAsync()
     {
+        if (typeof(DaprDynamoClient).Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()?.Configuration != "Release")
+        {
+            await Console.Error.WriteLineAsync("The clients share the cores with the servers, so 'compare' needs '-c Release'.");
+            return 2;
+        }
+
         if (!options.PrintsJson)
         {
             Console.WriteLine(
@@ -120,7 +128,7 @@ internal sealed class CompareRun(CompareOptions options)
     {
         var before = await Task.WhenAll(systems.Select(static system => system.ReadUsageAsync()));
         var tallies = await InterleavedLoad.MeasureAsync(
-            systems.ConvertAll<Func<TimeSpan, Task<RequestStatistics>>>(system => duration => system.SendAsync(requests, duration)),
+            systems.ConvertAll<Func<TimeSpan, Task<RequestStatistics>>>(system => time => system.TakeTurnAsync(requests, time)),
             TimeSpan.FromSeconds(options.Seconds),
             takesOneTurn: requests == Workload.Increments);
         var after = await Task.WhenAll(systems.Select(static system => system.ReadUsageAsync()));
@@ -145,9 +153,10 @@ internal sealed class CompareRun(CompareOptions options)
                 Console.WriteLine(line.ToLine(bare));
             }
 
-            foreach (var other in requests.Skip(1))
+            var ownCount = requests.First().System == SystemLauncher.CombinedName ? 2 : 1;
+            foreach (var (index, own) in requests.Take(ownCount).Index())
             {
-                Console.WriteLine(requests.First().ToRatioLine(other));
+                requests.Skip(index + 1).Select(own.ToRatioLine).ToList().ForEach(Console.WriteLine);
             }
         }
     }

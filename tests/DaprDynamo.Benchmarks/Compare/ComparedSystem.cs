@@ -11,6 +11,13 @@ namespace DaprDynamo.Benchmarks.Compare;
 internal sealed class ComparedSystem(string name, StoreLoad load, Func<ResourceUsage> readUsage, IReadOnlyList<IAsyncDisposable> processes)
     : IAsyncDisposable
 {
+    private const int MaxIdleChecks = 40;
+
+    private static readonly TimeSpan IdleCheckInterval = TimeSpan.FromMilliseconds(50);
+
+    // A process's CPU time advances in ticks of 10 ms.
+    private static readonly TimeSpan MaxIdleProcessorTime = TimeSpan.FromMilliseconds(15);
+
     private readonly Dictionary<Workload, WorkloadRounds> _rounds = Enum.GetValues<Workload>()
         .ToDictionary(requests => requests, _ => new WorkloadRounds());
 
@@ -27,7 +34,7 @@ internal sealed class ComparedSystem(string name, StoreLoad load, Func<ResourceU
     public async Task PrepareAsync(IReadOnlyList<Workload> workloads)
     {
         var supported = workloads.Where(Supports).ToList();
-        if (SupportsWrites && supported.Exists(static workload => workload != Workload.Creates && !UsesSessionKeys(workload)))
+        if (SupportsWrites && supported.Exists(static workload => !UsesSessionKeys(workload) && !CreatesKeys(workload)))
         {
             await load.CreateKeysAsync();
         }
@@ -78,8 +85,31 @@ internal sealed class ComparedSystem(string name, StoreLoad load, Func<ResourceU
         Workload.Transactions => SupportsWrites && load.SupportsTransactions,
         Workload.Renewals or Workload.HotRenewals => SupportsWrites && load.SupportsRenewals,
         Workload.Increments => load.SupportsIncrements,
+        Workload.Counters or Workload.BesideLockedKey => load.UsesTypedClient,
         _ => SupportsWrites && load.SupportsSessions,
     };
+
+    /// <summary>
+    /// Sends the requests of a workload, and waits up to two seconds for the work that the system has deferred, which would otherwise slow
+    /// the next system down. That work counts as the time that it would take on all cores.
+    /// </summary>
+    public async Task<RequestStatistics> TakeTurnAsync(Workload requests, TimeSpan duration)
+    {
+        var tally = await SendAsync(requests, duration);
+        var usedAtEnd = ProcessorTime;
+        var used = usedAtEnd;
+        var isBusy = true;
+        for (var checks = 0; isBusy && checks < MaxIdleChecks; checks++)
+        {
+            await Task.Delay(IdleCheckInterval);
+            var usedBefore = used;
+            used = ProcessorTime;
+            isBusy = used - usedBefore > MaxIdleProcessorTime;
+        }
+
+        tally.Extend((used - usedAtEnd) / Environment.ProcessorCount);
+        return tally;
+    }
 
     /// <summary>Sends the requests of a workload for the given time.</summary>
     public Task<RequestStatistics> SendAsync(Workload requests, TimeSpan duration) => requests switch
@@ -102,12 +132,16 @@ internal sealed class ComparedSystem(string name, StoreLoad load, Func<ResourceU
         Workload.HotStrongGets => load.MeasureSessionsAsync(duration, static client => client.GetStrongAsync(usesSharedKey: true)),
         Workload.HotRenewals => load.MeasureSessionsAsync(duration, static client => client.RenewAsync(usesSharedKey: true)),
         Workload.Increments => load.MeasureIncrementsAsync(duration),
+        Workload.Counters => load.MeasureSessionsAsync(duration, static client => ((TypedKeyClient)client).IncrementOwnKeyAsync()),
+        Workload.BesideLockedKey => load.MeasureBesideLockedKeyAsync(duration),
         _ => throw new ArgumentOutOfRangeException(nameof(requests)),
     };
 
     private static bool UsesSessionKeys(Workload requests) => requests is Workload.Overwrites or Workload.StrongGets or Workload.Renewals
         or Workload.HotOverwrites or Workload.HotStrongGets or Workload.HotRenewals or Workload.NewKeyOverwrites
-        or Workload.BatchOverwrites;
+        or Workload.BatchOverwrites or Workload.BesideLockedKey;
+
+    private static bool CreatesKeys(Workload requests) => requests is Workload.Creates or Workload.Counters;
 
     private static bool IsBatch(Workload requests) => requests is Workload.BatchPuts or Workload.BatchGets or Workload.BatchOverwrites;
 

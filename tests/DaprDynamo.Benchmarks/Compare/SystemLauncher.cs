@@ -10,6 +10,9 @@ internal enum OptionalSystem
     /// <summary>DaprDynamo with links through Dapr sidecars.</summary>
     Dapr,
 
+    /// <summary>DaprDynamo with a typed client that combines requests.</summary>
+    Combined,
+
     /// <summary>The HTTP endpoint without storage.</summary>
     Bare,
 
@@ -28,12 +31,20 @@ internal sealed class SystemLauncher(CompareOptions options, int connections)
     /// <summary>The name, in the result table, of the baseline: an HTTP endpoint without storage.</summary>
     public const string BareEndpointName = "bare endpoint";
 
+    /// <summary>The name, in the result table, of the system whose client combines requests.</summary>
+    public const string CombinedName = "DaprDynamo, combined";
+
     // Node arguments that make heartbeats infrequent, so that an idle cluster takes no CPU time from the one that is being measured.
     private static readonly string[] InfrequentHeartbeats = [NodeClusterOptions.LongHeartbeatTimeout, "--Dynamo:HeartbeatIntervalMs=5000"];
 
     /// <summary>Starts the systems sequentially. The caller must dispose each one.</summary>
     public async IAsyncEnumerable<ComparedSystem> StartAsync()
     {
+        if (options.UsesTypedClient && Includes(OptionalSystem.Combined))
+        {
+            yield return await StartDynamoAsync(CombinedName, "DaprDynamo.Node.dll", combinesRequests: true);
+        }
+
         yield return await StartDynamoAsync("DaprDynamo", "DaprDynamo.Node.dll");
         foreach (var (index, folder) in options.Baselines.Index())
         {
@@ -75,7 +86,7 @@ internal sealed class SystemLauncher(CompareOptions options, int connections)
 
     private bool Includes(OptionalSystem system) => !options.ExcludedSystems.Contains(system);
 
-    private async Task<ComparedSystem> StartDynamoAsync(string name, string program, bool throughDapr = false)
+    private async Task<ComparedSystem> StartDynamoAsync(string name, string program, bool throughDapr = false, bool combinesRequests = false)
     {
         var cluster = await NodeCluster.StartAsync(
             new NodeClusterOptions
@@ -86,7 +97,7 @@ internal sealed class SystemLauncher(CompareOptions options, int connections)
                 ThroughDapr = throughDapr,
             });
         List<Uri> addresses = [.. cluster.Nodes.Select(node => node.Address)];
-        var load = options.UsesTypedClient ? TypedLoadOf(cluster.Http, addresses) : KeyLoadOf(addresses);
+        var load = options.UsesTypedClient ? TypedLoadOf(cluster.Http, addresses, combinesRequests) : KeyLoadOf(addresses);
         return new(name, load, () => ReadUsage(cluster), [cluster])
         {
             ReadAllocatedSizeBytesAsync = () => NodeMetrics.ReadAllocatedSizeBytesAsync(cluster),
@@ -101,10 +112,10 @@ internal sealed class SystemLauncher(CompareOptions options, int connections)
     private StoreLoad KeyLoadOf(IReadOnlyList<Uri> addresses) =>
         StoreLoad.OfKeyApi(addresses, connections, options.Keys, options.ValueSizeBytes);
 
-    private StoreLoad TypedLoadOf(HttpClient http, IReadOnlyList<Uri> addresses)
+    private StoreLoad TypedLoadOf(HttpClient http, IReadOnlyList<Uri> addresses, bool combinesRequests)
     {
         // The quotes of the JSON string count towards the size of the value.
-        var client = TypedKeyClient.Connect(http, addresses);
+        var client = TypedKeyClient.Connect(http, addresses, combinesRequests);
         var clients = Enumerable.Range(0, connections).Select(number =>
             new TypedKeyClient(client, number, KeysPerClient, Value[2..]) { OwnClient = TypedKeyClient.Connect(http, addresses) });
         return new([.. clients]);

@@ -56,4 +56,10 @@ internal enum Workload
 
     /// <summary>Increments of one key, with <c>--typed</c>. For etcd and releases before 0.6.0, they are compare-and-swap loops.</summary>
     Increments,
+
+    /// <summary>Increments of different keys, with <c>--typed</c>.</summary>
+    Counters,
+
+    /// <summary><see cref="Overwrites"/> with <c>--typed</c>, while unmeasured callers overwrite a key that transactions lock.</summary>
+    BesideLockedKey,
 }

@@ -2,7 +2,8 @@ namespace DaprDynamo.Benchmarks.Load;
 
 /// <summary>
 /// Runs several loads in turns that are much shorter than a second. A virtual machine's speed can halve and recover within a second, when
-/// another tenant uses the same core. Longer turns would attribute that to one of the systems.
+/// another tenant uses the same core. Longer turns would attribute that to one of the systems. Their order rotates, so that none always
+/// runs first.
 /// </summary>
 internal static class InterleavedLoad
 {
@@ -20,9 +21,10 @@ internal static class InterleavedLoad
         var turns = loads.Select(static _ => new List<RequestStatistics>()).ToList();
         for (var elapsed = TimeSpan.Zero; elapsed < duration; elapsed += turnDuration)
         {
-            foreach (var (index, sendAsync) in loads.Index())
+            var first = turns[0].Count;
+            foreach (var index in Enumerable.Range(first, loads.Count).Select(number => number % loads.Count))
             {
-                turns[index].Add(await sendAsync(turnDuration));
+                turns[index].Add(await loads[index](turnDuration));
             }
         }
 

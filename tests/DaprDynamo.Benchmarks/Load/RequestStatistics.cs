@@ -51,6 +51,9 @@ internal sealed class RequestStatistics
     /// <summary>Ends the measurement, which fixes its duration.</summary>
     public void Stop() => _duration ??= Stopwatch.GetElapsedTime(_started);
 
+    /// <summary>Adds time to a stopped measurement.</summary>
+    public void Extend(TimeSpan time) => _duration += time;
+
     /// <summary>The number of measured requests.</summary>
     public int Requests => _ticks.Sum(ticks => ticks.Count);
 

@@ -12,6 +12,7 @@ internal sealed class StoreLoad(IReadOnlyList<IStoreClient> clients) : IDisposab
     public const int MaxBatchClients = 4;
 
     private const int RequestsPerWrite = 5;
+    private const int LockedKeyClients = 4;
 
     /// <summary>Whether the clients support conditional writes.</summary>
     public bool SupportsConditionalWrites { get; } = clients.All(static client => client is IConditionalClient);
@@ -27,6 +28,9 @@ internal sealed class StoreLoad(IReadOnlyList<IStoreClient> clients) : IDisposab
 
     /// <summary>Whether the clients support increments.</summary>
     public bool SupportsIncrements { get; } = clients.All(static client => client is ICounterClient);
+
+    /// <summary>Whether the clients share one typed client.</summary>
+    public bool UsesTypedClient { get; } = clients[0] is TypedKeyClient;
 
     /// <summary>The number of keys in each batch, or null if the clients do not support batches.</summary>
     public int? BatchSize { get; } = (clients[0] as IBatchClient)?.BatchSize;
@@ -106,6 +110,17 @@ internal sealed class StoreLoad(IReadOnlyList<IStoreClient> clients) : IDisposab
     public Task<RequestStatistics> MeasureSessionsAsync(TimeSpan duration, Func<ISessionClient, Task<int>> sendAsync) =>
         MeasureAsync(duration, rate: null, (client, _) => sendAsync((ISessionClient)client));
 
+    /// <summary>Measures overwrites, while further callers of the same typed client overwrite a key that transactions lock.</summary>
+    public async Task<RequestStatistics> MeasureBesideLockedKeyAsync(TimeSpan duration)
+    {
+        var typed = (TypedKeyClient)clients[0];
+        var rivals = SteadyLoad.SendAsync(
+            LockedKeyClients, rate: null, duration, number => number == 0 ? typed.LockSharedKeyAsync() : typed.OverwriteAsync(true));
+        var tally = await MeasureSessionsAsync(duration, static client => client.OverwriteAsync(usesSharedKey: false));
+        await rivals;
+        return tally;
+    }
+
     /// <summary>Measures batches of overwrites, from up to <see cref="MaxBatchClients"/> clients.</summary>
     public Task<RequestStatistics> MeasureBatchOverwritesAsync(TimeSpan duration) =>
         MeasureAsync(duration, rate: null, static (client, _) => ((ISessionClient)client).OverwriteBatchAsync(), MaxBatchClients);
@@ -124,7 +139,7 @@ internal sealed class StoreLoad(IReadOnlyList<IStoreClient> clients) : IDisposab
 
     private Task ForEachClientAsync(Func<IStoreClient, Task> sendAsync) => Parallel.ForEachAsync(
         clients,
-        new ParallelOptions { MaxDegreeOfParallelism = clients[0] is TypedKeyClient ? MaxBatchClients : clients.Count },
+        new ParallelOptions { MaxDegreeOfParallelism = UsesTypedClient ? MaxBatchClients : clients.Count },
         async (client, _) => await sendAsync(client));
 
     private async Task<RequestStatistics> MeasureAsync(

@@ -27,8 +27,13 @@ internal sealed class TypedKeyClient(DaprDynamoClient client, int number, int ke
     public bool SupportsRenewals => false;
 
     /// <summary>Creates a typed client that discovers the other nodes.</summary>
-    public static DaprDynamoClient Connect(HttpClient http, IEnumerable<Uri> nodes) =>
-        new(http, new DaprDynamoClientOptions { Nodes = [.. nodes.Select(static node => node.GetLeftPart(UriPartial.Authority))] });
+    public static DaprDynamoClient Connect(HttpClient http, IEnumerable<Uri> nodes, bool combinesRequests = false) => new(
+        http,
+        new DaprDynamoClientOptions
+        {
+            Nodes = [.. nodes.Select(static node => node.GetLeftPart(UriPartial.Authority))],
+            CombineRequests = combinesRequests,
+        });
 
     public async Task CreateKeysAsync()
     {
@@ -95,6 +100,22 @@ internal sealed class TypedKeyClient(DaprDynamoClient client, int number, int ke
             _hasPatches = false;
             return await IncrementAsync();
         }
+    });
+
+    public Task<int> IncrementOwnKeyAsync() =>
+        TryAsync(async () => (await client.IncrementAsync($"counter/{number}/{NextKey()}")).Applied ? 200 : 409);
+
+    /// <summary>Overwrites the shared key in a transaction with so many other keys that it stays locked for a while.</summary>
+    public Task<int> LockSharedKeyAsync() => TryAsync(async () =>
+    {
+        var transaction = new KeyTransaction();
+        foreach (var key in Enumerable.Range(0, ISessionClient.OverwritesPerBatch).Select(static index => $"locked/{index}"))
+        {
+            transaction.Overwrite(key, value);
+        }
+
+        transaction.Overwrite(SharedSessionKey, value);
+        return (await client.TransactAsync(transaction)).Committed ? 200 : 412;
     });
 
     public Task<int> TransactOnOwnKeysAsync() => TryAsync(async () =>
