@@ -95,7 +95,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var orderedRouter = new OrderedWriteRouter(node, selector, probe, local.Records, proposerRouter, writeRouter, coordinators);
         var router = new OperationRouter(
             node, ringEpochs, _gossip, transport, selector, localCoordinator, writeRouter, proposerRouter, orderedRouter, ports.Observer);
-        var batches = new BatchExecutor(node, router, replicas, ringEpochs, new(node, acceptors, peers.Detector, ports.Observer));
+        var batches = new BatchExecutor(node, router, replicas, ringEpochs, new(node, replicas, acceptors, peers.Detector, ports.Observer));
         var steps = new StepClient(node, router, batches);
         var resolver = new BlockerResolver(node, _proposer, steps, _background);
         var transactions = new TransactionCoordinator(node, router, steps, peers.Detector, _background, forProposals, ports.Observer);

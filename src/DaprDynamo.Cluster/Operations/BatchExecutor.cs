@@ -9,7 +9,7 @@ namespace DaprDynamo.Cluster.Operations;
 /// <summary>
 /// Executes the operations of a batch concurrently, in groups. Each goes through <see cref="OperationRouter"/> like a single operation, and
 /// fails independently. A <see cref="RequestBundler"/> combines the peer requests that a group sends to the same node into one message.
-/// Many strong reads first get the chance of a <see cref="BulkStrongRead"/>.
+/// Reads first get the chance of a <see cref="BulkRead"/>.
 /// </summary>
 internal sealed class BatchExecutor(
     NodeContext node, OperationRouter router, ReplicaClient replicas, RingEpochTracker epochs, BulkReadServices bulkReads)
@@ -20,7 +20,8 @@ internal sealed class BatchExecutor(
     {
         var groupSize = node.Options.Capacity.ConcurrentBatchOperations;
         var results = new BatchResults(operations, maxSizeBytes, response, deadline) { OnEnded = onEnded };
-        await ReadInBulkAsync(results, deadline);
+        await ReadInBulkAsync(results, deadline, isStrong: false);
+        await ReadInBulkAsync(results, deadline, isStrong: true);
         var running = new List<Task>(Math.Min(operations.Count, groupSize));
         for (var first = 0; first < operations.Count; first += groupSize)
         {
@@ -43,17 +44,18 @@ internal sealed class BatchExecutor(
         return await results.CompleteAsync();
     }
 
-    private async ValueTask ReadInBulkAsync(BatchResults results, Deadline deadline)
+    private async ValueTask ReadInBulkAsync(BatchResults results, Deadline deadline, bool isStrong)
     {
         var capacity = node.Options.Capacity;
-        if (results.Operations.Count(BulkStrongRead.CanServe) < capacity.MinBulkStrongReads)
+        List<int> indexes =
+            [.. Enumerable.Range(0, results.Operations.Count).Where(index => BulkRead.CanServe(results.Operations[index], isStrong))];
+        if (indexes.Count < capacity.MinBulkReads)
         {
             return;
         }
 
-        // A message has as many requests as one of a proposer.
-        var indexes = Enumerable.Range(0, results.Operations.Count).Where(index => BulkStrongRead.CanServe(results.Operations[index]));
-        foreach (var chunk in indexes.Chunk(2 * capacity.ConcurrentBatchOperations))
+        // A message has as many requests as one of a proposer, or of a group.
+        foreach (var chunk in indexes.Chunk((isStrong ? 2 : 1) * capacity.ConcurrentBatchOperations))
         {
             using var lease = epochs.AcquireViewLease();
             if (!router.MayServe(lease.View) || lease.View.Ring.IsChanging)
@@ -61,7 +63,7 @@ internal sealed class BatchExecutor(
                 return;
             }
 
-            var isInTime = await new BulkStrongRead(bulkReads, lease.View, results, deadline).RunAsync(chunk);
+            var isInTime = await new BulkRead(bulkReads, lease.View, results, deadline, isStrong).RunAsync(chunk);
             if (!isInTime)
             {
                 return;

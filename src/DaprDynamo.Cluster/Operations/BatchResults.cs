@@ -18,6 +18,7 @@ internal sealed class BatchResults(IReadOnlyList<KeyOperation> operations, long 
     private readonly Lock _lock = new();
     private readonly OperationResult[] _results = new OperationResult[operations.Count];
     private long _sizeBytes;
+    private long _writtenSizeBytes;
     private long[]? _expectedSizesBytes;
     private Task<bool>? _reservation;
 
@@ -65,13 +66,15 @@ internal sealed class BatchResults(IReadOnlyList<KeyOperation> operations, long 
 
     internal void Set(int index, OperationResult result)
     {
-        // To save memory, drop the values from the result of a successful put or create if they exceed this operation's share of the
-        // batch's size limit. Nothing is lost, because the response to such a write does not include its values.
-        var isOversizedWrite = IsSuccessfulPutOrCreate(result) && result.Versions.ValuesSizeBytes > maxSizeBytes / _results.Length;
         TaskCompletionSource? awaited;
         lock (_lock)
         {
             (awaited, _nextResult) = (_nextResult, null);
+
+            // The response to a successful write needs no values, so they are kept only while all of them together fit the size limit.
+            var writtenSizeBytes = _writtenSizeBytes + (IsSuccessfulPutOrCreate(result) ? result.Versions.ValuesSizeBytes : 0);
+            var isOversizedWrite = writtenSizeBytes > maxSizeBytes;
+            _writtenSizeBytes = isOversizedWrite ? _writtenSizeBytes : writtenSizeBytes;
             _results[index] = isOversizedWrite ? result with { Versions = result.Versions.WithoutValues() } : result;
             _sizeBytes += ResponseValuesSizeBytes(result);
             if (_sizeBytes > maxSizeBytes)

@@ -4,9 +4,10 @@ namespace DaprDynamo.Cluster.Paxos;
 
 /// <summary>
 /// The <see cref="KeyProposer"/> of each of a driver's keys. Idle ones are kept, so that the next operation on the key can reuse the
-/// prepared ballot. At the capacity, each new one evicts an old one (second-chance eviction).
+/// prepared ballot. At the capacity, each new one evicts an old one (second-chance eviction), whose ballot then goes to
+/// <see cref="IdleBallots"/>.
 /// </summary>
-internal sealed class KeyProposerTable(IProposerHost host, int capacity)
+internal sealed class KeyProposerTable(IProposerHost host, int capacity, IdleBallots idleBallots)
 {
     // How many old entries a new one checks. Only the first checks spare a recently reused entry, so that the limit holds even if all
     // entries are being reused.
@@ -36,6 +37,11 @@ internal sealed class KeyProposerTable(IProposerHost host, int capacity)
         }
 
         var created = new KeyProposer(key, host);
+        if (idleBallots.Take(key) is { } leadership)
+        {
+            created.State.OnPrepared(leadership);
+        }
+
         _entries.Add(key, (created, WasReused: false));
         _evictionOrder.Enqueue(key);
         return created;
@@ -56,6 +62,11 @@ internal sealed class KeyProposerTable(IProposerHost host, int capacity)
         if (oldest.State.MayHaveProposalInProgress)
         {
             host.Ids.RetireAll();
+        }
+
+        if (oldest.State is { HasSupersededEarlierProposals: true, Attempts: null, Leadership: { } leadership })
+        {
+            idleBallots.Add(key, leadership);
         }
 
         _entries.Remove(key);

@@ -52,7 +52,9 @@ internal sealed class ProposerDriver : IProposerHost
     {
         _services = services;
         Random = random;
-        _proposers = new(this, Node.Options.Paxos.MaxIdleQueues / Node.Options.ProposerDriverCount);
+        var driverCount = Node.Options.ProposerDriverCount;
+        var idleBallots = new IdleBallots(Node.Options.Capacity.IdleBallotsSizeBytes / driverCount);
+        _proposers = new(this, Node.Options.Paxos.MaxIdleQueues / driverCount, idleBallots);
         _timer = Node.Time.CreateTimer(
             static self => ((ProposerDriver)self!).Post(TimerFired.Instance), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _ = RunAsync(Node.Loops.Add($"proposer-{number}"));

@@ -45,6 +45,7 @@ internal sealed class MemoryPlan(long heapSizeBytes)
         MemoryUse.ChangeLog => (8, 64),
         MemoryUse.WatchStreams => (2, 19),
         MemoryUse.Reaping => (2, 128),
+        MemoryUse.IdleBallots => (1, 64),
         MemoryUse.LogQueues => (8, 64),
         MemoryUse.RecordCache => (8, 64),
         MemoryUse.MemTables => (16, 16),
@@ -70,6 +71,7 @@ internal sealed class MemoryPlan(long heapSizeBytes)
             PeerRequestMemorySizeBytes = this[MemoryUse.PeerRequests],
             MaxForwardedResultsSizeBytes = this[MemoryUse.ForwardedResults],
             MaxTrackedUnusedRegisters = (int)(this[MemoryUse.Reaping] / ReapedKeySizeBytes),
+            IdleBallotsSizeBytes = this[MemoryUse.IdleBallots],
             MaxBundleResponseSizeBytes = bundleSizeBytes,
             MaxRequestBundleSizeBytes = bundleSizeBytes / 4,
         };
@@ -125,6 +127,9 @@ internal enum MemoryUse
 
     /// <summary>The unused registers that are about to be reaped, and the keys that have just changed.</summary>
     Reaping,
+
+    /// <summary>The prepared ballots of idle keys, each of which saves its key's next linearizable write a round trip.</summary>
+    IdleBallots,
 
     /// <summary>The queues for the console and Seq. <c>LogBudget</c> applies this share itself, in every kind of host.</summary>
     LogQueues,

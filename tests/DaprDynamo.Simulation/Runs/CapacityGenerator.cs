@@ -48,7 +48,7 @@ internal static class CapacityGenerator
             MaxDeduplicationValuesSizeBytes = Pick(limits.MaxDeduplicationValuesSizeBytes, 0, 4),
             MaxKeysPerListScan = Pick(limits.MaxKeysPerListScan, 1, 3),
             MaxTombstonesSkippedPerPage = Pick(limits.MaxTombstonesSkippedPerPage, 1, 3),
-            MinBulkStrongReads = Pick(limits.MinBulkStrongReads, 1, 2),
+            MinBulkReads = Pick(limits.MinBulkReads, 1, 2),
             ConcurrentListReads = Pick(limits.ConcurrentListReads, 1, 2),
             // A node reserves actor epochs (the numbers that make its writer IDs unique) in blocks. Make a block only slightly larger than
             // the minimum reserve, so that the node must reserve the next block after its first few writes.
@@ -76,6 +76,7 @@ internal static class CapacityGenerator
             OperationMemorySizeBytes = PickLong(limits.OperationMemorySizeBytes, 1, 200),
             PeerRequestMemorySizeBytes = PickLong(limits.PeerRequestMemorySizeBytes, 1, 100),
             MaxSmallRecordSizeBytes = Pick(limits.MaxSmallRecordSizeBytes, 1, 4),
+            IdleBallotsSizeBytes = new SeedStreams(run.Seed).Open("ballots").Pick([0, 1_000, 1_000_000]),
         };
         return run with { Engine = run.Engine with { Capacity = picked, Watches = watches } };
 

@@ -16,7 +16,7 @@ public sealed class KeyProposerTableTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _host = await ScriptedProposer.CreateAsync();
-        _table = new(_host, Limit);
+        _table = new(_host, Limit, new(maxSizeBytes: 0));
     }
 
     public Task DisposeAsync() => Task.CompletedTask;

@@ -29,6 +29,23 @@ public sealed class WriteCostTests : IDisposable
         Assert.Equal(6 * Keys.Count, CountRegisterWrites(() => OverwriteAll(Keys)));
     }
 
+    [Theory]
+    [InlineData(1_000_000, false)]
+    [InlineData(1_000, true)]
+    public void Evicted_key_needs_no_phase_1_while_its_ballot_fits(long idleBallotsSizeBytes, bool preparesAgain)
+    {
+        var engine = new StorageNodeOptions { Paxos = new() { MaxIdleQueues = 0 } };
+        using var scenario = Scenario.Start(engine with { Capacity = new() { IdleBallotsSizeBytes = idleBallotsSizeBytes } }, nodes: 3);
+        var hasPrepared = false;
+        OverwriteAll(scenario, Keys);
+        scenario.Run(TimeSpan.FromSeconds(1));
+        scenario.Cluster.Network.OnRequestSending += (_, _, request) => hasPrepared |= request.Unbundle().OfType<PrepareRequest>().Any();
+
+        OverwriteAll(scenario, Keys);
+
+        Assert.Equal(preparesAgain, hasPrepared);
+    }
+
     [Fact]
     public void Strong_reads_of_absent_keys_write_nothing_while_a_replica_is_down()
     {
@@ -60,8 +77,10 @@ public sealed class WriteCostTests : IDisposable
 
     public void Dispose() => _scenario.Dispose();
 
-    private void OverwriteAll(IReadOnlyList<Key> keys) => Assert.All(keys, key =>
-        Assert.Equal(OperationStatus.Written, WriteLinearizable(_scenario, _scenario.Cluster.Nodes[0], key, "1", Condition.None).Status));
+    private static void OverwriteAll(Scenario scenario, IReadOnlyList<Key> keys) => Assert.All(keys, key =>
+        Assert.Equal(OperationStatus.Written, WriteLinearizable(scenario, scenario.Cluster.Nodes[0], key, "1", Condition.None).Status));
+
+    private void OverwriteAll(IReadOnlyList<Key> keys) => OverwriteAll(_scenario, keys);
 
     private int CountRegisterWrites(Action operations)
     {

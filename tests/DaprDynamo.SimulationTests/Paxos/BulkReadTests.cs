@@ -13,7 +13,7 @@ using static DaprDynamo.SimulationTests.Transactions.TransactionScenario;
 
 namespace DaprDynamo.SimulationTests.Paxos;
 
-public class BulkStrongReadTests
+public class BulkReadTests
 {
     private static readonly StorageNodeOptions Engine = new() { ExchangeIntervalMs = 3_600_000, SloppyQuorum = false };
     private static readonly IReadOnlyList<Key> Keys = ManyKeys.Of(155);
@@ -51,7 +51,21 @@ public class BulkStrongReadTests
     }
 
     [Fact]
-    public void Replica_that_has_missed_a_write_does_not_return_its_own_value()
+    public void Quorum_reads_ask_one_peer_once()
+    {
+        using var scenario = StartWithValues(nodes: 3);
+        var readCount = 0;
+        scenario.Cluster.Network.OnRequestSending = (_, _, request) =>
+            readCount += request is RequestBundle bundle ? bundle.Requests.OfType<ReadReplica>().Count() : 0;
+
+        Assert.Equal(["1"], ReadValues(scenario, scenario.AnyNode(), isStrong: false).Distinct());
+        Assert.Equal(Keys.Count, readCount);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Replica_that_has_missed_a_write_does_not_return_its_own_value(bool isStrong)
     {
         using var scenario = StartWithValues(nodes: 3);
         var stale = scenario.ReplicasOf(Keys[0])[2];
@@ -62,28 +76,32 @@ public class BulkStrongReadTests
         scenario.Run(TimeSpan.FromSeconds(2));
         Assert.Equal(["1"], Scenario.ValuesOf(StoredPages.RecordOf(stale.Disk.DurableStore, Keys[0])!.Versions));
 
-        Assert.Equal(["2", "1"], ReadValues(scenario, stale).Take(2));
+        Assert.Equal(["2", "1"], ReadValues(scenario, stale, isStrong).Take(2));
     }
 
-    [Fact]
-    public void Expired_value_is_not_returned()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Expired_value_is_not_returned(bool isStrong)
     {
         using var scenario = StartWithValues(nodes: 3);
         var expiresAtMs = scenario.AnyNode().Engine!.ClusterTimeMs!.Value + 1000;
         scenario.Transact(Put(Keys[0], "2") with { ExpiresAtMs = expiresAtMs });
         scenario.Run(TimeSpan.FromSeconds(5));
 
-        Assert.Equal(["", "1"], ReadValues(scenario, scenario.AnyNode()).Take(2));
+        Assert.Equal(["", "1"], ReadValues(scenario, scenario.AnyNode(), isStrong).Take(2));
     }
 
-    [Fact]
-    public void Frozen_replica_does_not_fail_the_reads()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Frozen_replica_does_not_fail_the_reads(bool isStrong)
     {
         using var scenario = StartWithValues(nodes: 3);
 
-        scenario.Cluster.Nodes[2].Process!.Pause();
+        scenario.Cluster.Nodes[isStrong ? 2 : 1].Process!.Pause();
 
-        Assert.Equal(["1"], ReadValues(scenario, scenario.Cluster.Nodes[0]).Distinct());
+        Assert.Equal(["1"], ReadValues(scenario, scenario.Cluster.Nodes[0], isStrong).Distinct());
     }
 
     private static Scenario StartWithValues(int nodes)
@@ -95,9 +113,9 @@ public class BulkStrongReadTests
     }
 
     /// <returns>Each key's value, or "" if it has none.</returns>
-    private static List<string> ReadValues(Scenario scenario, SimulatedNode at)
+    private static List<string> ReadValues(Scenario scenario, SimulatedNode at, bool isStrong = true)
     {
-        KeyOperation[] reads = [.. Keys.Select(key => new ReadKey(key, Quorum: null) { IsLinearizable = true })];
+        KeyOperation[] reads = [.. Keys.Select(key => new ReadKey(key, Quorum: null) { IsLinearizable = isStrong })];
         var results = scenario.Invoke(
             at, node => node.Engine!.Keys.ExecuteAllAsync(reads, long.MaxValue, Deadline.After(ClientTimeout, node.Clock!), default));
         Assert.All(results, result => Assert.True(result.IsFinal, $"{result.Status}"));
