@@ -37,12 +37,6 @@ public sealed partial class DaprDynamoClient
     internal Task SendIndividuallyAsync(KeyBatch batch, CancellationToken cancellationToken) =>
         CreateSender(batch).SendIndividuallyAsync(batch.Operations, cancellationToken);
 
-    /// <summary>
-    /// Makes this client combine concurrent reads and linearizable writes into batches. Call it before the first request. It is for hosts
-    /// whose callers cannot form batches themselves, such as the Dapr state store.
-    /// </summary>
-    internal void EnableCoalescing() => _keyConnection.EnableCoalescing();
-
     /// <summary>Lets this client write every value that a key can hold. It is for callers that store or copy Dapr's state.</summary>
     /// <returns>This client.</returns>
     internal DaprDynamoClient ExtendLimits()

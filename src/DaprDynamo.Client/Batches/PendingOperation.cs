@@ -18,7 +18,7 @@ internal sealed class PendingOperation
         Body = (isSentAlone ? request with { IdempotencyKey = null } : request).ToBatchOperation();
 
         // Serialize the operation without its value and add the value's length afterwards, so that measuring does not copy the value.
-        var envelope = Body with { Value = default, JsonPatch = default, MergePatch = default };
+        var envelope = request.Value.Utf8.IsEmpty ? Body : Body with { Value = default, JsonPatch = default, MergePatch = default };
         var withoutValue = JsonSerializer.SerializeToUtf8Bytes(envelope, ApiJson.Context.BatchOperationRequest);
         MaxSizeBytes = withoutValue.Length + request.Value.Utf8.Length + JsonOverheadSizeBytes;
     }

@@ -8,7 +8,8 @@ namespace DaprDynamo.Client.Configuration;
 /// </summary>
 /// <param name="Endpoints">One or more nodes, in the format of <see cref="DaprDynamoClientOptions.Nodes"/>.</param>
 /// <param name="Token">The bearer token; null if there is none.</param>
-internal sealed record ConnectionString(IReadOnlyList<string> Endpoints, string? Token)
+/// <param name="CombineRequests">See <see cref="DaprDynamoClientOptions.CombineRequests"/>; null if it is not set.</param>
+internal sealed record ConnectionString(IReadOnlyList<string> Endpoints, string? Token, bool? CombineRequests)
 {
     private const string ExpectedFormatMessage = "It must be of the form 'Endpoints=http://host:port,http://host:port;Token=secret'.";
 
@@ -30,7 +31,15 @@ internal sealed record ConnectionString(IReadOnlyList<string> Endpoints, string?
             parts, nameof(Endpoints))?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
             ?? [];
         var token = GetAndRemoveValue(parts, nameof(Token));
-        return endpoints.Length > 0 && parts.Count == 0 ? new(endpoints, token) : throw new FormatException(ExpectedFormatMessage);
+        bool? combinesRequests = GetAndRemoveValue(parts, nameof(CombineRequests)) switch
+        {
+            null => null,
+            var flag when bool.TryParse(flag, out var isSet) => isSet,
+            _ => throw new FormatException($"{nameof(CombineRequests)} must be true or false."),
+        };
+        return endpoints.Length > 0 && parts.Count == 0
+            ? new(endpoints, token, combinesRequests)
+            : throw new FormatException(ExpectedFormatMessage);
     }
 
     private static string? GetAndRemoveValue(DbConnectionStringBuilder parts, string name)

@@ -68,6 +68,16 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
     public bool RecordKeys { get; set; }
 
     /// <summary>
+    /// Whether concurrent calls on single keys share HTTP requests, which raises their throughput. A call that has no other beside it is
+    /// sent at once and alone. The default is false.
+    /// </summary>
+    /// <remarks>
+    /// The application's HTTP handlers, and proxies and access policies, then also see <c>POST /v1</c> in place of
+    /// <c>/v1/{key}</c>. Such a request runs outside its callers' execution contexts, so a handler cannot add one caller's headers to it.
+    /// </remarks>
+    public bool CombineRequests { get; set; }
+
+    /// <summary>
     /// Selects whether <c>UpdateAsync</c> uses compare-and-swap or merges siblings. The default is
     /// <see cref="UpdateMode.PreferAtomic"/>.
     /// </summary>

@@ -50,6 +50,16 @@ internal sealed class ClientTelemetry(bool recordsKeys)
         span.SetTag(RequestsTag, (span.GetTagItem(RequestsTag) as int? ?? 0) + 1);
     }
 
+    /// <summary>Starts the span of a request that several calls share. It begins a trace of its own, with links to theirs.</summary>
+    internal static Activity? StartSharedRequest(IEnumerable<ActivityContext> calls) => Source.HasListeners()
+        ? Source.StartActivity(
+            "CombinedRequest",
+            ActivityKind.Client,
+            parentContext: default,
+            [new("db.system.name", SystemName)],
+            [.. calls.Where(static call => call != default).Select(static call => new ActivityLink(call))])
+        : null;
+
     /// <summary>Runs one call of the application, with all its requests.</summary>
     /// <param name="operation">The method's name, without "Async".</param>
     /// <param name="key">The key or prefix; null if the call has none, or several.</param>

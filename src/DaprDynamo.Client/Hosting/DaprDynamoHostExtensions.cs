@@ -32,9 +32,10 @@ public static class DaprDynamoHostExtensions
     /// <remarks>
     /// <para>
     /// The settings <c>TimeoutMs</c>, <c>UpdateMode</c>, <c>BearerToken</c>, <c>ConfiguredNodesOnly</c>, <c>RecordKeys</c>,
-    /// <c>DisableHealthChecks</c>, <c>DisableTracing</c> and <c>DisableMetrics</c> are read from the configuration section
-    /// <c>Aspire:DaprDynamo:Client:{connectionName}</c>. A setting that is missing there is read from <c>Aspire:DaprDynamo:Client</c>.
-    /// Traces and metrics cover all of the application's clients, unless they are disabled for each.
+    /// <c>CombineRequests</c>, <c>DisableHealthChecks</c>, <c>DisableTracing</c> and <c>DisableMetrics</c> are read from the
+    /// configuration section <c>Aspire:DaprDynamo:Client:{connectionName}</c>. A setting that is missing there is read from
+    /// <c>Aspire:DaprDynamo:Client</c>. Traces and metrics cover all of the application's clients, unless they are
+    /// disabled for each.
     /// </para>
     /// <para>
     /// A second call reconfigures the client, which then uses the address and the token from the second call's connection string.
@@ -106,6 +107,7 @@ public static class DaprDynamoHostExtensions
 
             options.ConfiguredNodesOnly = Flag(nameof(options.ConfiguredNodesOnly)) ?? options.ConfiguredNodesOnly;
             options.RecordKeys = Flag(nameof(options.RecordKeys)) ?? options.RecordKeys;
+            options.CombineRequests = Flag(nameof(options.CombineRequests)) ?? options.CombineRequests;
             ApplyConnectionString(options, connectionName, configuration.GetConnectionString(connectionName));
             configure?.Invoke(options);
         }
@@ -175,6 +177,7 @@ public static class DaprDynamoHostExtensions
             var connection = ConnectionString.Parse(text);
             options.Nodes = [.. connection.Endpoints];
             options.BearerToken = connection.Token ?? options.BearerToken;
+            options.CombineRequests = connection.CombineRequests ?? options.CombineRequests;
         }
         catch (FormatException problem)
         {

@@ -22,6 +22,9 @@ internal sealed class BlockingCall
 
     internal bool IsRunning => _completion is not { IsCompleted: true };
 
+    /// <summary>Whether the current code runs for a blocking call.</summary>
+    internal static bool IsCurrent => Current.Value is not null;
+
     /// <summary>Starts a call, and blocks until it completes.</summary>
     internal static void Run(Func<Task> start)
     {

@@ -21,7 +21,9 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
 
     private readonly ClusterGuard.Sender _sendBuffered = http.SendAsync;
 
-    private RequestCoalescer? _coalescer;
+    private readonly RequestCoalescer? _coalescer = options.CombineRequests ? RequestCoalescer.Of(cluster, time) : null;
+
+    private CoalescedBatchSender? _batchSender;
     private LimitedWriteSender? _limitedWrites;
 
     internal ClientLog Log => cluster.Log;
@@ -40,6 +42,9 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
     /// <summary>Whether a request that may exceed the default limits is sent with <see cref="KeyApi.LimitsHeader"/>.</summary>
     internal bool ExtendsLimits { get; set; }
 
+    private CoalescedBatchSender BatchSender => _batchSender ??= new(
+        SendToNodeAsync, (node, lost) => CreateUnavailableException([node], lost, isReadOnly: false), cluster, time);
+
     /// <summary>Has all nodes probed in the background, if the client uses discovery.</summary>
     internal void SuspectAllNodes()
     {
@@ -48,9 +53,6 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
             cluster.OnSlow(node);
         }
     }
-
-    /// <summary>Starts to combine concurrent requests into batches. See <see cref="RequestCoalescer"/>.</summary>
-    internal void EnableCoalescing() => _coalescer = new(cluster, new(SendToNodeAsync, time), time);
 
     /// <summary>Starts to learn the cluster time, without which <see cref="KeyRequest.Limit"/> cannot be sent.</summary>
     internal void EnableWriteLimits() =>
@@ -154,11 +156,16 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
         using var link = cancellationToken.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), deadline);
         var startedAt = time.GetTimestamp();
         request = request.Limit is null ? request : request with { StartedAt = startedAt };
-        using var member = _coalescer?.TryJoin(request, cancellationToken);
-        var (result, unknown) = member is null ? default : await member.WaitAsync().ConfigureAwait(false);
+        using var member = _coalescer?.TryJoin(request, safety, BatchSender, deadline.Token);
+        var (result, unknown) = member is null ? default : await member.WaitAsync(cancellationToken).ConfigureAwait(false);
         if (result is not null)
         {
             return result;
+        }
+
+        if (unknown is not null && (safety == RetrySafety.NotIdempotent || deadline.IsCancellationRequested))
+        {
+            throw unknown;
         }
 
         var mayHaveArrived = unknown is not null;

@@ -70,6 +70,9 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
     /// <summary>The value of <see cref="KeyApi.ClientHeader"/>; null if it is absent.</summary>
     internal string? ClientName => response.Headers.TryGetValues(KeyApi.ClientHeader, out var values) ? values.FirstOrDefault() : null;
 
+    /// <summary>Whether the store has ignored the <c>ttl</c> of a read, because the client has only read permission.</summary>
+    internal bool IsRenewalSkipped => response.Headers.Contains(KeyApi.RenewalSkippedHeader);
+
     internal bool IsBadRequest => IsProblem(HttpStatusCode.BadRequest, ProblemTypes.BadRequest);
 
     /// <summary>

@@ -34,7 +34,10 @@ public sealed record PatchResult
     /// </summary>
     public IReadOnlyList<string> Incremented { get; init; } = [];
 
-    /// <summary>The whole value after the patch. Null after a rejection, in a batch or transaction, and sometimes after a retry.</summary>
+    /// <summary>
+    /// The whole value after the patch. Null after a rejection, in a batch or transaction, sometimes after a retry, and if the values of
+    /// <see cref="DaprDynamoClientOptions.CombineRequests">combined calls</see> exceed 4 MiB together.
+    /// </summary>
     public JsonElement? Value { get; init; }
 
     /// <summary>The key's ETag after the patch; null after a rejection, or if the same transaction wrote the key again.</summary>

@@ -51,6 +51,9 @@ internal sealed class ClusterRouter : INodeObserver
     /// <summary>Is called in the background after discovery has replaced <see cref="Map"/>. It must not throw.</summary>
     internal Action? OnMapChanged { get; init; }
 
+    /// <summary>The timeout of an ordinary request, for all its attempts together.</summary>
+    internal TimeSpan Timeout => TimeSpan.FromMilliseconds(_options.TimeoutMs);
+
     internal ClientLog Log { get; }
 
     internal ClientTelemetry Telemetry { get; }

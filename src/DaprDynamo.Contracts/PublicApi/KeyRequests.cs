@@ -145,4 +145,16 @@ public sealed record BatchOperationRequest
     [JsonConverter(typeof(NumberOrStringConverter))]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? InitialTimeToLive { get; init; }
+
+    /// <summary>
+    /// The W3C trace ID under which the portal shows the operation: 32 lowercase hexadecimal digits. A transaction rejects it.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? TraceId { get; init; }
+
+    /// <summary>
+    /// True to make a patch return the new value, unless the response's 4 MiB of values are used up. A transaction rejects it.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? ReturnValue { get; init; }
 }

@@ -32,7 +32,7 @@ public sealed record BatchEffects(RequestEffect Effect, IReadOnlyList<BatchChang
     [
         GetVerbName, KeyApiOptions.Value, KeyApi.ClockParameter, KeyApiOptions.IfMatch, KeyApiOptions.IfNoneMatch,
         KeyApi.OverwriteParameter,
-        KeyApi.ConsistencyParameter, KeyApi.QuorumParameter, KeyApi.IdempotencyKeyProperty,
+        KeyApi.ConsistencyParameter, KeyApi.QuorumParameter, KeyApi.IdempotencyKeyProperty, KeyApiOptions.TraceId,
     ];
 
     /// <summary>The number of operations if the batch is a transaction; otherwise 0.</summary>

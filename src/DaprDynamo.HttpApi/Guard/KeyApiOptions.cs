@@ -33,6 +33,12 @@ public static class KeyApiOptions
     /// <summary>The name of the parameter <c>create</c> in a batch operation, where <c>create</c> is a verb.</summary>
     public const string CreateIfMissing = "createIfMissing";
 
+    /// <summary>The name of the JSON property that puts a batch operation into a trace of its own.</summary>
+    public const string TraceId = "traceId";
+
+    /// <summary>The name of the JSON property that makes a patch in a batch return the new value, as a single patch does.</summary>
+    public const string ReturnValue = "returnValue";
+
     /// <summary>All options. Generated clients take their arguments in this order, so add new options at the end.</summary>
     public static IReadOnlyList<KeyApiOption> All { get; } =
     [
@@ -134,6 +140,8 @@ public static class KeyApiOptions
         RangeBound(KeyApi.EndParameter),
         RangeOption(KeyApi.ReverseParameter) with { IsFlag = true },
         RangeOption(KeyApi.ChangesFromParameter),
+        PatchOption(TraceId) with { EndpointsAcceptingInJson = BatchOperation, SharesNameWithUnrelatedHeader = true },
+        PatchOption(ReturnValue) with { EndpointsAcceptingInJson = BatchPatch, SharesNameWithUnrelatedHeader = true, IsFlag = true },
     ];
 
     // Declared after All, because static initializers run in the order of the source.
@@ -176,7 +184,7 @@ public static class KeyApiOptions
     private static KeyApiOption RangeBound(string name) =>
         RangeOption(name) with { EndpointsAcceptingInQuery = List | DeletePrefix, EndpointsIgnoringInJson = SingleKey | List | Watch };
 
-    /// <summary>Declares an option of patches. Endpoints that ignored its name in earlier releases must still do so.</summary>
+    /// <summary>Declares an option of patches, or a later one. Endpoints that ignored its name in earlier releases must still do so.</summary>
     private static KeyApiOption PatchOption(string name) => new(name)
     {
         EndpointsIgnoringInQuery = Get | Create | Put | Delete | List | Batch,

@@ -65,10 +65,15 @@ internal sealed class BatchEndpoint(
             return;
         }
 
+        foreach (var each in parsed)
+        {
+            RequestOperations.AssignTrace(each.Operation, each.TraceId, context);
+        }
+
         var results = await ExecuteAsync(operations, scope, context.RequestAborted);
-        results = await ExtendExpiriesAsync(parsed, results, scope, context.RequestAborted);
+        results = await ExtendExpiriesAsync(context, parsed, results, scope);
         scope.ReleasePermit();
-        scope.Response.Resize(BatchResponseWriter.ValuesSizeBytesOf(results));
+        scope.Response.Resize(BatchResponseWriter.ValuesSizeBytesOf(parsed, results));
 
         // Yield to the thread pool before writing the response. This code may be running on the loop that receives messages from another
         // node, which must not be blocked.
@@ -86,8 +91,13 @@ internal sealed class BatchEndpoint(
     /// the number of seconds from that location in the value that was read, and applies it with a second batch of reads.
     /// </summary>
     private async Task<IReadOnlyList<OperationResult>> ExtendExpiriesAsync(
-        List<ParsedOperation> parsed, IReadOnlyList<OperationResult> results, AdmissionScope scope, CancellationToken cancellationToken)
+        HttpContext context, List<ParsedOperation> parsed, IReadOnlyList<OperationResult> results, AdmissionScope scope)
     {
+        if (parsed.TrueForAll(static each => each.TtlJsonPointer is null))
+        {
+            return results;
+        }
+
         var plans = parsed.Select((each, i) => timeToLive.PlanRenewal(each, results[i])).ToList();
         OperationResult[] all = [.. plans.Select(static plan => plan.Result)];
         var pending = plans.Select(static (plan, i) => (Index: i, Read: plan.Renewal)).Where(static each => each.Read is not null).ToList();
@@ -97,7 +107,8 @@ internal sealed class BatchEndpoint(
         }
 
         List<KeyOperation> renewals = [.. pending.Select(static each => each.Read!)];
-        var renewed = await ExecuteAsync(renewals, scope, cancellationToken);
+        pending.ForEach(each => RequestOperations.AssignTrace(each.Read!, parsed[each.Index].TraceId, context));
+        var renewed = await ExecuteAsync(renewals, scope, context.RequestAborted);
         for (var i = 0; i < pending.Count; i++)
         {
             all[pending[i].Index] = TimeToLive.SelectResultAfterRenewal(all[pending[i].Index], pending[i].Read!, renewed[i]);

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.HttpApi.Requests;
 
@@ -20,6 +21,9 @@ internal sealed class RequestOperations(bool isSampled)
     private readonly Lock _lock = new();
     private readonly List<RecordedOperation> _recorded = [];
     private int _executedCount;
+
+    // Changes only while no operation of the request runs.
+    private Dictionary<KeyOperation, OwnTrace>? _ownTraces;
 
     /// <summary>The collection of the current request; null if it has none.</summary>
     internal static RequestOperations? Current => Activity.Current?.GetCustomProperty(nameof(RequestOperations)) as RequestOperations;
@@ -60,6 +64,21 @@ internal sealed class RequestOperations(bool isSampled)
         return operations;
     }
 
+    /// <summary>Makes an operation of the current batch a request of its own in the portal. Call it before the operations start.</summary>
+    /// <param name="traceId">Null to leave the operation in the batch's trace.</param>
+    internal static void AssignTrace(KeyOperation operation, ActivityTraceId? traceId, HttpContext context)
+    {
+        if (traceId is { } id && Current is { } request)
+        {
+            request._ownTraces ??= new(ReferenceEqualityComparer.Instance);
+            request._ownTraces[operation] = new(id, PublicRequest.Of(context).CallerLabel);
+        }
+    }
+
+    /// <returns>Null if the operation belongs to the request's trace.</returns>
+    internal OwnTrace? FindOwnTrace(KeyOperation operation) =>
+        _ownTraces is not null && _ownTraces.TryGetValue(operation, out var own) ? own : null;
+
     /// <summary>Counts an operation that is not recorded.</summary>
     internal void CountOmitted() => Interlocked.Increment(ref _executedCount);
 
@@ -94,3 +113,6 @@ internal sealed class RequestOperations(bool isSampled)
         }
     }
 }
+
+/// <summary>The trace of a call that a client has combined with others into a batch.</summary>
+internal readonly record struct OwnTrace(ActivityTraceId Id, string Caller);

@@ -60,7 +60,8 @@ internal sealed class RequestRecorder(
 
     public void OnCompleted(OperationTrace trace)
     {
-        var traceId = CurrentTraceId;
+        var own = trace.IsForwarded ? null : RequestOperations.Current?.FindOwnTrace(trace.Operation);
+        var traceId = own?.Id ?? CurrentTraceId;
         var isNotable = trace.Duration >= SlowThreshold || RequestOutcome.Of(trace).IsFailure;
         if (isNotable)
         {
@@ -72,6 +73,14 @@ internal sealed class RequestRecorder(
         if (!isPublished)
         {
             CountUnrecordedOperation();
+            AddUnsampledToRequest(trace);
+            return;
+        }
+
+        if (own is { } call)
+        {
+            var described = RequestEventFactory.Of(trace, options.NodeId, call.Id.ToHexString()) with { Caller = call.Caller };
+            Enqueue(new RecordedOperation(described, trace.Calls), _addToBothViews);
             AddUnsampledToRequest(trace);
             return;
         }

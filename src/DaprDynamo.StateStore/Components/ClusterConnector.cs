@@ -67,7 +67,7 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
     /// <param name="onMembersChanged">Is called in the background when the client's members may have changed.</param>
     internal ClusterClient CreateClient(ClusterSettings settings, ClusterMembers? members, Action onMembersChanged)
     {
-        var options = OptionsFor(settings) with { TimeoutMs = RequestTimeoutMs };
+        var options = OptionsFor(settings) with { TimeoutMs = RequestTimeoutMs, CombineRequests = true };
         var router = new ClusterRouter(() => _http, options, TimeProvider.System, logger) { OnMapChanged = onMembersChanged };
         if (members is not null)
         {
@@ -75,7 +75,6 @@ internal sealed class ClusterConnector(HttpMessageHandler handler, ILogger<DaprD
         }
 
         var client = new DaprDynamoClient(_http, options, router, TimeProvider.System).ExtendLimits();
-        client.EnableCoalescing();
         client.KeyConnection.EnableWriteLimits();
         client.KeyConnection.AddHeaders = CallerName.AddTo;
         return new(client, router, members);

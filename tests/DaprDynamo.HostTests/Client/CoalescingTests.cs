@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using DaprDynamo.Client;
 using DaprDynamo.Client.Keys;
+using DaprDynamo.Client.Routing;
 using DaprDynamo.Contracts.PublicApi;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
@@ -17,12 +18,14 @@ namespace DaprDynamo.HostTests.Client;
 public sealed class CoalescingTests : IClassFixture<RunningStore>, IDisposable
 {
     private const string BlockerKey = "blocker";
+    private const string LockedKey = "locked";
 
     private readonly FakeTimeProvider _time = new();
     private TaskCompletionSource _unblocked = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentQueue<int> _batchSizes = new();
     private readonly string _key = Guid.NewGuid().ToString("N");
     private readonly HttpClient _http;
+    private readonly DaprDynamoClientOptions _options;
     private readonly DaprDynamoClient _client;
     private readonly DaprDynamoClient _other;
 
@@ -33,8 +36,8 @@ public sealed class CoalescingTests : IClassFixture<RunningStore>, IDisposable
     public CoalescingTests(RunningStore store)
     {
         _http = new(new Interceptor(this)) { Timeout = Timeout.InfiniteTimeSpan };
-        _client = new(_http, new() { BaseAddress = store.Address, TimeoutMs = (int)TestTimeout.Max.TotalMilliseconds }, _time);
-        _client.EnableCoalescing();
+        _options = new() { BaseAddress = store.Address, TimeoutMs = (int)TestTimeout.Max.TotalMilliseconds, CombineRequests = true };
+        _client = new(_http, _options, _time);
         _other = store.Client();
     }
 
@@ -158,7 +161,7 @@ public sealed class CoalescingTests : IClassFixture<RunningStore>, IDisposable
         await executed.Task;
         await _other.OverwriteAsync(_key, "later");
 
-        _time.Advance(CoalescedBatchSender.Timeout);
+        _time.Advance(HedgeDelay.MinWriteDelay);
 
         await overwrite;
         Assert.True((await create).Created);
@@ -199,7 +202,7 @@ public sealed class CoalescingTests : IClassFixture<RunningStore>, IDisposable
     }
 
     [Fact]
-    public async Task Failed_batch_pauses_the_coalescing()
+    public async Task Refused_batch_pauses_the_coalescing()
     {
         _alterResponse = (_, _) => Task.FromResult(new HttpResponseMessage(HttpStatusCode.BadRequest));
         var blocker = BlockWritesAsync();
@@ -207,12 +210,100 @@ public sealed class CoalescingTests : IClassFixture<RunningStore>, IDisposable
         await UnblockAsync(blocker);
         await writes;
 
-        await ReadConcurrentlyAsync();
+        await ReadConcurrentlyAsync(_key, _key, _key);
         Assert.Equal([2], _batchSizes);
 
-        _time.Advance(RequestCoalescer.PauseAfterFailure);
-        await ReadConcurrentlyAsync();
+        _time.Advance(RequestCoalescer.PauseAfterRefusal);
+        await ReadConcurrentlyAsync(_key, _key, _key);
         Assert.Equal([2, 3], _batchSizes);
+    }
+
+    [Fact]
+    public async Task Slow_key_is_sent_alone_for_a_while_and_the_keys_of_its_batch_are_not()
+    {
+        _alterResponse = (response, _) =>
+        {
+            _time.Advance(RequestCoalescer.MinSlowTime);
+            return Task.FromResult(response);
+        };
+        await _client.GetAsync<int>(_key);
+        await ReadConcurrentlyAsync(_key, LockedKey);
+        _alterResponse = (response, _) => Task.FromResult(response);
+
+        // Each key of the slow batch shows alone whether it was the cause.
+        await _client.GetAsync<int>(_key);
+        await _client.GetAsync<int>(LockedKey);
+        await ReadConcurrentlyAsync(_key, _key, LockedKey);
+        Assert.Equal([2, 2], _batchSizes);
+
+        _time.Advance(SlowKeys.Retention);
+        await ReadConcurrentlyAsync(_key, _key, LockedKey);
+        Assert.Equal([2, 2, 3], _batchSizes);
+    }
+
+    [Fact]
+    public async Task Delete_whose_response_is_lost_is_not_sent_again()
+    {
+        await _other.OverwriteAsync(_key, "first");
+        _alterResponse = async (_, cancellationToken) =>
+        {
+            await _other.OverwriteAsync(_key, "later", cancellationToken: cancellationToken);
+            throw new HttpRequestException(HttpRequestError.ResponseEnded);
+        };
+        var blocker = _client.DeleteAsync(BlockerKey);
+        var deletes = Task.WhenAll(_client.DeleteAsync(_key), _client.DeleteAsync(_key + "-absent"));
+
+        await UnblockAsync(blocker);
+
+        Assert.Equal(OperationOutcome.Unknown, (await Assert.ThrowsAsync<DaprDynamoUnavailableException>(() => deletes)).Outcome);
+        Assert.Equal("later", (await _other.GetAsync<string>(_key, ReadConsistency.Strong)).Value);
+    }
+
+    [Fact]
+    public async Task Caller_stops_waiting_both_in_the_queue_and_for_a_batch_in_flight()
+    {
+        var (sent, released) = (new TaskCompletionSource(), new TaskCompletionSource());
+        _alterResponse = async (response, _) =>
+        {
+            sent.SetResult();
+            await released.Task;
+            return response;
+        };
+        var router = new ClusterRouter(() => _http, _options, _time, logger: null);
+        var patient = new DaprDynamoClient(_http, _options, router, _time);
+        var hasty = new DaprDynamoClient(_http, _options with { TimeoutMs = 1 }, router, _time);
+        var blocker = patient.OverwriteAsync(BlockerKey, 0);
+
+        var queued = await Assert.ThrowsAsync<DaprDynamoUnavailableException>(() => hasty.OverwriteAsync(_key + "-queued", 1));
+        using var cancellation = new CancellationTokenSource();
+        var cancelled = patient.OverwriteAsync(_key, 1, cancellationToken: cancellation.Token);
+        var other = patient.OverwriteAsync(_key + "-other", 1);
+        await UnblockAsync(blocker);
+        await sent.Task;
+        await cancellation.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
+        released.SetResult();
+        await other;
+        Assert.Equal(OperationOutcome.NotApplied, queued.Outcome);
+        Assert.False((await _other.GetAsync<int>(_key + "-queued", ReadConsistency.Strong)).Exists);
+        Assert.Equal([2], _batchSizes);
+    }
+
+    [Fact]
+    public async Task Handler_sees_no_callers_context_and_its_exception_reaches_all_callers()
+    {
+        var user = new AsyncLocal<string> { Value = "first caller" };
+        _alterResponse = (_, _) => throw new InvalidOperationException(user.Value ?? "nobody");
+        var blocker = _client.GetAsync<int>(BlockerKey);
+        Task[] reads = [_client.GetAsync<int>(_key), _client.GetAsync<int>(_key)];
+
+        await UnblockAsync(blocker);
+
+        foreach (var read in reads)
+        {
+            Assert.Equal("nobody", (await Assert.ThrowsAsync<InvalidOperationException>(() => read)).Message);
+        }
     }
 
     public void Dispose() => _http.Dispose();
@@ -226,10 +317,10 @@ public sealed class CoalescingTests : IClassFixture<RunningStore>, IDisposable
         return blocker;
     }
 
-    private async Task ReadConcurrentlyAsync()
+    private async Task ReadConcurrentlyAsync(params string[] keys)
     {
         var blocker = _client.GetAsync<int>(BlockerKey);
-        var reads = Task.WhenAll(Enumerable.Range(0, 3).Select(_ => _client.GetAsync<int>(_key)));
+        var reads = Task.WhenAll(keys.Select(key => _client.GetAsync<int>(key)));
         await UnblockAsync(blocker);
         await reads;
     }
@@ -259,6 +350,10 @@ public sealed class CoalescingTests : IClassFixture<RunningStore>, IDisposable
             if (path == KeyApi.PathPrefix + BlockerKey)
             {
                 await test._unblocked.Task;
+            }
+            else if (path == KeyApi.PathPrefix + LockedKey && test._batchSizes.Count == 1)
+            {
+                test._time.Advance(HedgeDelay.MinReadDelay);
             }
             else if (test._rejectsSingleRequests)
             {

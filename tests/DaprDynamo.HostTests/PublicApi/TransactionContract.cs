@@ -71,6 +71,8 @@ public abstract class TransactionContract(IApiUnderTest target, ITestOutputHelpe
     [InlineData("""{"put":"KEY","value":1,"quorum":3}""", 400)]
     [InlineData("""{"put":"KEY","value":1,"idempotencyKey":"k"}""", 400)]
     [InlineData("""{"put":"KEY","value":1,"ttl":-1}""", 400)]
+    [InlineData("""{"put":"KEY","value":1,"traceId":"0af7651916cd43dd8448eb211c80319c"}""", 400)]
+    [InlineData("""{"patch":"KEY","mergePatch":{},"createIfMissing":true,"returnValue":true}""", 400)]
     [InlineData("""{"delete":"KEY","clock":"AAAA"}""", 400)]
     [InlineData("""{"put":"KEY","value":1,"ttl":"keep"}""", 412)]
     [InlineData("5", 400)]

@@ -21,7 +21,7 @@ public sealed class ClientTests
                 builder.AddDaprDynamoClient("store");
                 builder.AddKeyedDaprDynamoClient("orders", static options => options.BearerToken += "!");
             },
-            ("ConnectionStrings:store", "Endpoints=http://one:1,http://two:2;Token=\"a;b\""),
+            ("ConnectionStrings:store", "Endpoints=http://one:1,http://two:2;Token=\"a;b\";CombineRequests=true"),
             ("ConnectionStrings:orders", "http://three:3"),
             ("Aspire:DaprDynamo:Client:TimeoutMs", "700"),
             ("Aspire:DaprDynamo:Client:BearerToken", "for all"),
@@ -31,6 +31,7 @@ public sealed class ClientTests
 
         Assert.Equal("http://one:1 http://two:2 a;b 700", Text(options.CurrentValue));
         Assert.Equal("http://three:3 for all! 900", Text(options.Get("orders")));
+        Assert.Equal((true, false), (options.CurrentValue.CombineRequests, options.Get("orders").CombineRequests));
         Assert.NotNull(host.Services.GetRequiredKeyedService<DaprDynamoClient>("orders"));
         static string Text(DaprDynamoClientOptions options) =>
             $"{string.Join(' ', options.Nodes)} {options.BearerToken} {options.TimeoutMs}";
@@ -41,6 +42,7 @@ public sealed class ClientTests
     [InlineData("Endpoints=;Token=secret")]
     [InlineData("Endpoints=http://one:1;Tokn=secret")]
     [InlineData("Endpoints=http://one:1;secret")]
+    [InlineData("Endpoints=http://one:1;CombineRequests=yes")]
     public async Task Application_does_not_start_without_a_valid_connection_string(string? text)
     {
         using var host = HostWith(static builder => builder.AddDaprDynamoClient("store"), ("ConnectionStrings:store", text));

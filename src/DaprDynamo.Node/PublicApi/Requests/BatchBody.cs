@@ -76,6 +76,7 @@ internal static class BatchBody
         }
 
         var items = new List<BatchItem>();
+        var parser = new BatchItemParser();
         while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
         {
             if (items.Count > KeyApi.MaxTransactionOperations)
@@ -85,7 +86,7 @@ internal static class BatchBody
                 continue;
             }
 
-            items.Add(BatchItemParser.Parse(ref reader));
+            items.Add(parser.Parse(ref reader));
         }
 
         return items;

@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using DaprDynamo.Contracts.PublicApi;
@@ -18,12 +20,22 @@ internal sealed record BatchItem(string Method, Key? Key, OperationOptions Optio
     /// <summary>Whether the operation is only a condition. Its method is GET.</summary>
     internal bool IsCheck { get; init; }
 
+    /// <inheritdoc cref="BatchOperationRequest.TraceId"/>
+    internal ActivityTraceId? TraceId { get; init; }
+
+    /// <inheritdoc cref="BatchOperationRequest.ReturnValue"/>
+    internal bool ReturnsValue { get; init; }
+
     internal bool IsGet => HttpMethods.IsGet(Method) && !IsCheck;
 }
 
-/// <summary>Parses one operation of a batch (<see cref="BatchOperationRequest"/>).</summary>
+/// <summary>Parses the operations of one batch (<see cref="BatchOperationRequest"/>), one at a time.</summary>
 internal sealed class BatchItemParser
 {
+    private const int TraceIdLength = 32;
+
+    private static readonly SearchValues<char> TraceIdDigits = SearchValues.Create("0123456789abcdef");
+
     private static readonly Dictionary<string, BatchVerb> Verbs = new(StringComparer.Ordinal)
     {
         ["get"] = new(HttpMethods.Get, KeyEndpoint.BatchGet),
@@ -39,20 +51,13 @@ internal sealed class BatchItemParser
     private readonly List<string> _seenPropertyNames = new(capacity: 4);
     private readonly List<KeyApiOption> _specifiedOptions = [];
 
-    private BatchVerb? _verb;
-    private Key? _key;
-    private ReadOnlyMemory<byte>? _value;
-    private PatchFormat? _patchFormat;
-    private string? _causalContextToken;
-    private StringValues _ifMatch;
-    private StringValues _ifNoneMatch;
-    private OperationOptions _options;
+    private Fields _read;
 
     /// <summary>
     /// Parses the batch operation at the reader's position. Leaves the reader on the operation's last token, even if the operation is
     /// invalid.
     /// </summary>
-    internal static BatchItem Parse(ref Utf8JsonReader reader)
+    internal BatchItem Parse(ref Utf8JsonReader reader)
     {
         if (reader.TokenType != JsonTokenType.StartObject)
         {
@@ -60,18 +65,20 @@ internal sealed class BatchItemParser
             return Invalid(Problem.BadRequest("An operation must be a JSON object."));
         }
 
-        var parser = new BatchItemParser();
+        _read = default;
+        _seenPropertyNames.Clear();
+        _specifiedOptions.Clear();
         Problem? problem = null;
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
-            problem ??= parser.ReadProperty(ref reader);
+            problem ??= ReadProperty(ref reader);
 
             // Skip whatever is left of this property's value. That is the whole value if the operation is already invalid, or the contents
             // of an array or object that appeared where a simple value was expected.
             reader.Skip();
         }
 
-        return problem is null ? parser.BuildItem() : Invalid(problem);
+        return problem is null ? BuildItem() : Invalid(problem);
     }
 
     private static BatchItem Invalid(Problem problem) => new("", Key: null, default, new(Value: null, CausalContextToken: null), problem);
@@ -83,13 +90,16 @@ internal sealed class BatchItemParser
     private static string ErrorHintForJsonNull(JsonTokenType token) =>
         token == JsonTokenType.Null ? " Omit the properties that the operation does not use, instead of sending null." : "";
 
+    private static bool IsValidTraceId(ReadOnlySpan<char> text) =>
+        text.Length == TraceIdLength && !text.ContainsAnyExcept(TraceIdDigits) && text.ContainsAnyExcept('0');
+
     /// <summary>
     /// Builds the operation, and checks that its verb accepts the options that were set. This must wait until all properties are read,
     /// because the verb can come last.
     /// </summary>
     private BatchItem BuildItem()
     {
-        if (_verb is not { } verb)
+        if (_read.Verb is not { } verb)
         {
             return Invalid(Problem.BadRequest(
                 "Each operation must have a 'get', 'put', 'create', 'patch', 'delete' or 'check' property that holds the key."));
@@ -103,11 +113,13 @@ internal sealed class BatchItemParser
             }
         }
 
-        var body = new WriteBody(_value, _causalContextToken) { PatchFormat = _patchFormat };
-        return Preconditions.TryRead(_ifMatch, _ifNoneMatch, out var conditions)
-            ? new(verb.Method, _key, _options with { Conditions = conditions }, body, Problem: null)
+        var body = new WriteBody(_read.Value, _read.CausalContextToken) { PatchFormat = _read.PatchFormat };
+        return Preconditions.TryRead(_read.IfMatch, _read.IfNoneMatch, out var conditions)
+            ? new(verb.Method, _read.Key, _read.Options with { Conditions = conditions }, body, Problem: null)
             {
                 IsCheck = verb.Endpoint == KeyEndpoint.BatchCheck,
+                TraceId = _read.TraceId,
+                ReturnsValue = _read.ReturnsValue,
             }
             : Invalid(Problem.BadCondition);
     }
@@ -150,15 +162,15 @@ internal sealed class BatchItemParser
     {
         if (name == KeyApiOptions.Value)
         {
-            _value = BodyReader.CopyValue(ref reader);
+            _read.Value = BodyReader.CopyValue(ref reader);
             return null;
         }
 
         if (name is KeyApiOptions.JsonPatch or KeyApiOptions.MergePatch)
         {
-            var isSecond = _patchFormat is not null;
-            _patchFormat = name == KeyApiOptions.JsonPatch ? PatchFormat.JsonPatch : PatchFormat.MergePatch;
-            _value = BodyReader.CopyValue(ref reader);
+            var isSecond = _read.PatchFormat is not null;
+            _read.PatchFormat = name == KeyApiOptions.JsonPatch ? PatchFormat.JsonPatch : PatchFormat.MergePatch;
+            _read.Value = BodyReader.CopyValue(ref reader);
             return isSecond ? PatchProblems.NotOneDocument : null;
         }
 
@@ -169,39 +181,48 @@ internal sealed class BatchItemParser
             case KeyApi.ClockParameter or KeyApiOptions.IfMatch or KeyApiOptions.IfNoneMatch when text is null:
                 return Problem.BadRequest($"'{name}' must be a string.{ErrorHintForJsonNull(reader.TokenType)}");
             case KeyApi.ClockParameter:
-                _causalContextToken = text;
+                _read.CausalContextToken = text;
                 return null;
             case KeyApiOptions.IfMatch:
-                _ifMatch = text;
+                _read.IfMatch = text;
                 return null;
             case KeyApiOptions.IfNoneMatch:
-                _ifNoneMatch = text;
+                _read.IfNoneMatch = text;
                 return null;
             case KeyApi.IdempotencyKeyProperty:
-                _options = _options with { IdempotencyKey = text };
+                _read.Options = _read.Options with { IdempotencyKey = text };
                 return text is not null && IdempotencyKey.IsValid(text)
                     ? null
                     : Problem.BadRequest($"'{name}' must be a string of 1 to 255 visible ASCII characters, without spaces.");
             case KeyApi.OverwriteParameter:
-                _options = _options with { OverwritesAllSiblings = reader.TokenType == JsonTokenType.True };
+                _read.Options = _read.Options with { OverwritesAllSiblings = reader.TokenType == JsonTokenType.True };
                 return reader.TokenType is JsonTokenType.True or JsonTokenType.False ? null : Problem.BadOverwrite;
             case KeyApi.ConsistencyParameter:
-                _options = _options with { IsStrong = text == KeyApi.StrongConsistency };
-                return _options.IsStrong ? null : Problem.BadConsistency;
+                _read.Options = _read.Options with { IsStrong = text == KeyApi.StrongConsistency };
+                return _read.Options.IsStrong ? null : Problem.BadConsistency;
             case KeyApi.TimeToLiveParameter:
-                _options = _options with { TimeToLive = number ?? WholeNumber.Normalize(text ?? "") };
+                _read.Options = _read.Options with { TimeToLive = number ?? WholeNumber.Normalize(text ?? "") };
                 return null;
             case PatchApi.InitialTimeToLiveParameter:
-                _options = _options with { InitialTimeToLive = number ?? WholeNumber.Normalize(text ?? "") };
+                _read.Options = _read.Options with { InitialTimeToLive = number ?? WholeNumber.Normalize(text ?? "") };
                 return null;
-            case KeyApiOptions.CreateIfMissing when reader.TokenType is not (JsonTokenType.True or JsonTokenType.False):
+            case KeyApiOptions.TraceId when !IsValidTraceId(text):
+                return Problem.BadRequest($"'{name}' must be a string of 32 lowercase hexadecimal digits, which are not all 0.");
+            case KeyApiOptions.TraceId:
+                _read.TraceId = ActivityTraceId.CreateFromString(text);
+                return null;
+            case KeyApiOptions.CreateIfMissing or KeyApiOptions.ReturnValue
+                when reader.TokenType is not (JsonTokenType.True or JsonTokenType.False):
                 return Problem.BadRequest($"'{name}' must be true or false.");
             case KeyApiOptions.CreateIfMissing:
-                _options = _options with { MayCreate = reader.TokenType == JsonTokenType.True };
+                _read.Options = _read.Options with { MayCreate = reader.TokenType == JsonTokenType.True };
+                return null;
+            case KeyApiOptions.ReturnValue:
+                _read.ReturnsValue = reader.TokenType == JsonTokenType.True;
                 return null;
             case KeyApi.QuorumParameter:
-                _options = _options with { Quorum = WholeNumber.ParsePositive(number) };
-                return _options.Quorum is null ? Problem.BadQuorum : null;
+                _read.Options = _read.Options with { Quorum = WholeNumber.ParsePositive(number) };
+                return _read.Options.Quorum is null ? Problem.BadQuorum : null;
             default:
                 // Report no problem yet, although no batch operation accepts this option. It is rejected after the whole operation has been
                 // read, with a message that says where the option belongs.
@@ -221,15 +242,30 @@ internal sealed class BatchItemParser
             return Problem.BadKey($"A key must be a string.{hint}");
         }
 
-        if (_verb is not null)
+        if (_read.Verb is not null)
         {
             return Problem.BadRequest("An operation must have only one of 'get', 'put', 'create', 'patch', 'delete' and 'check'.");
         }
 
-        _verb = verb;
+        _read.Verb = verb;
         var utf8 = Encoding.UTF8.GetBytes(BodyReader.GetString(ref reader));
-        return Key.TryFromUtf8(utf8, out _key) ? null : Problem.BadKey(KeyPath.SizeDetail(utf8.Length));
+        return Key.TryFromUtf8(utf8, out _read.Key) ? null : Problem.BadKey(KeyPath.SizeDetail(utf8.Length));
     }
 
     private sealed record BatchVerb(string Method, KeyEndpoint Endpoint);
+
+    /// <summary>What has been read of the current operation.</summary>
+    private struct Fields
+    {
+        internal BatchVerb? Verb;
+        internal Key? Key;
+        internal ReadOnlyMemory<byte>? Value;
+        internal PatchFormat? PatchFormat;
+        internal string? CausalContextToken;
+        internal StringValues IfMatch;
+        internal StringValues IfNoneMatch;
+        internal OperationOptions Options;
+        internal ActivityTraceId? TraceId;
+        internal bool ReturnsValue;
+    }
 }

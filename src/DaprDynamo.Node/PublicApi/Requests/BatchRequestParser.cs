@@ -151,6 +151,11 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
         var (parsed, rejection) = operation is WriteKey write
             ? rules.ApplyBodyAndOptionsToWrite(item.Method, write, options, item.Body)
             : rules.ApplyTimeToLive(operation, options);
+        if (parsed is not null && item is { TraceId: not null } or { ReturnsValue: true })
+        {
+            parsed = parsed with { TraceId = item.TraceId, ReturnsValue = item.ReturnsValue };
+        }
+
         return parsed?.Authorize(request.Rights) is { } denial ? new(null, denial) : new(parsed, rejection);
     }
 }

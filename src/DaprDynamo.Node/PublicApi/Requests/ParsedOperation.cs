@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Patching;
 using DaprDynamo.Node.Access;
@@ -19,6 +20,12 @@ internal sealed record ParsedOperation(KeyOperation Operation, Preconditions Con
     /// a JSON Pointer.
     /// </summary>
     internal JsonPointer? TtlJsonPointer { get; init; }
+
+    /// <summary>The trace of an operation in a batch; null if it belongs to that of its request.</summary>
+    internal ActivityTraceId? TraceId { get; init; }
+
+    /// <summary>Whether a patch in a batch returns the new value.</summary>
+    internal bool ReturnsValue { get; init; }
 
     /// <summary>Authorizes the operation. A read that may renew an expiry needs the same right as a write.</summary>
     /// <returns>The denial; null if the caller has the right.</returns>

@@ -16,13 +16,17 @@ internal sealed class BatchResponseWriter(NodeOptions options, KeyOutcomeMapper 
 {
     private static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    internal static long ValuesSizeBytesOf(IReadOnlyList<OperationResult> results) => results.Sum(ReturnedValuesSizeBytes);
+    internal static long ValuesSizeBytesOf(IEnumerable<ParsedOperation> parsed, IReadOnlyList<OperationResult> results) =>
+        parsed.Zip(results, ReturnedValuesSizeBytes).Sum();
 
     /// <summary>Writes the response to a batch, with one result for each operation.</summary>
     /// <param name="parts">All operations, including the invalid ones.</param>
     /// <param name="results">The results of the valid operations, in the same order.</param>
     internal Task WriteAsync(HttpContext context, IReadOnlyList<BatchPart> parts, IReadOnlyList<OperationResult> results) =>
-        WriteAsync(context, EntriesOf(parts, results), ValuesSizeBytesOf(results));
+        WriteAsync(
+            context,
+            EntriesOf(parts, results),
+            ValuesSizeBytesOf(parts.Select(static part => part.Parsed).OfType<ParsedOperation>(), results));
 
     /// <summary>Writes the response to a transaction that has succeeded. The caller has checked that the values fit.</summary>
     internal Task WriteAsync(HttpContext context, IEnumerable<KeyOutcome> results, long valuesSizeBytes) =>
@@ -49,8 +53,8 @@ internal sealed class BatchResponseWriter(NodeOptions options, KeyOutcomeMapper 
         });
     }
 
-    private static long ReturnedValuesSizeBytes(OperationResult result) =>
-        result.Status is OperationStatus.Created or OperationStatus.Written ? 0 : result.Versions.ValuesSizeBytes;
+    private static long ReturnedValuesSizeBytes(ParsedOperation parsed, OperationResult result) =>
+        result.Status is OperationStatus.Created or OperationStatus.Written && !parsed.ReturnsValue ? 0 : result.Versions.ValuesSizeBytes;
 
     private async Task StreamAsync(HttpContext context, IEnumerable<(KeyOutcome Outcome, bool WithValues)> entries)
     {
@@ -98,7 +102,8 @@ internal sealed class BatchResponseWriter(NodeOptions options, KeyOutcomeMapper 
             }
 
             var result = results[next++];
-            var outcome = outcomes.Of(parsed, result);
+            var hasSpace = sizeBytes + result.Versions.ValuesSizeBytes <= KeyApi.MaxBatchSizeBytes;
+            var outcome = outcomes.Of(parsed, result, showsPatchedValue: parsed.ReturnsValue && hasSpace);
 
             // Always include the first result that has values, however large, so that a client that resends the remaining reads makes
             // progress.

@@ -31,7 +31,7 @@ internal sealed class KeyOutcomeMapper(KeyStateWriter states, RunningNode runnin
         }
     }
 
-    /// <param name="showsPatchedValue">False in a batch, whose writes return no values, so that any number of them fit.</param>
+    /// <param name="showsPatchedValue">False in a batch, unless the patch asks for its value, so that any number of writes fit.</param>
     internal KeyOutcome Of(ParsedOperation parsed, OperationResult result, bool showsPatchedValue = false)
     {
         var key = parsed.Operation.Key;

@@ -61,7 +61,7 @@ internal sealed class TransactionHandler(
         scope.Complete(ExecutedOperation.Of(operations, results));
 
         // The engine counts a key once, however many gets return it.
-        var sizeBytes = BatchResponseWriter.ValuesSizeBytesOf(results);
+        var sizeBytes = BatchResponseWriter.ValuesSizeBytesOf(parsed.Operations, results);
         if (sizeBytes > KeyApi.MaxBatchSizeBytes)
         {
             await TransactionProblems.ResponseTooLarge.WriteAsync(context);

@@ -82,6 +82,8 @@ internal sealed class TransactionParser(OperationRules rules)
         { Quorum: not null } => Problem.BadRequest("A transaction has one quorum. Send it as the query parameter 'quorum'."),
         { IdempotencyKey.Count: > 0 } =>
             Problem.BadRequest("A transaction has one idempotency key. Send it as the header 'Idempotency-Key'."),
+        _ when item.TraceId is not null => Problem.BadRequest("A transaction has one trace. Send it as the header 'traceparent'."),
+        _ when item.ReturnsValue => Problem.BadRequest("A patch in a transaction cannot return its value."),
         { TimeToLive: not null } when item.IsGet => Problem.BadRequest("A 'get' in a transaction cannot extend an expiry."),
         { Conditions.HasAnyCondition: false } when item.IsCheck => Problem.BadRequest("A 'check' needs 'ifMatch' or 'ifNoneMatch'."),
         { Conditions.HasAnyCondition: false, OverwritesAllSiblings: not true } when AsksToKeepSiblings(item, withDefaults) =>
