@@ -184,7 +184,7 @@ public static class KeyApiOptions
     private static KeyApiOption RangeBound(string name) =>
         RangeOption(name) with { EndpointsAcceptingInQuery = List | DeletePrefix, EndpointsIgnoringInJson = SingleKey | List | Watch };
 
-    /// <summary>Declares an option of patches, or a later one. Endpoints that ignored its name in earlier releases must still do so.</summary>
+    /// <summary>Declares an option as new as patches, or newer. Endpoints that ignored its name before must still do so.</summary>
     private static KeyApiOption PatchOption(string name) => new(name)
     {
         EndpointsIgnoringInQuery = Get | Create | Put | Delete | List | Batch,

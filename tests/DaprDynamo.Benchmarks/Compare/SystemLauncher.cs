@@ -86,7 +86,8 @@ internal sealed class SystemLauncher(CompareOptions options, int connections)
 
     private bool Includes(OptionalSystem system) => !options.ExcludedSystems.Contains(system);
 
-    private async Task<ComparedSystem> StartDynamoAsync(string name, string program, bool throughDapr = false, bool combinesRequests = false)
+    private async Task<ComparedSystem> StartDynamoAsync(
+        string name, string program, bool throughDapr = false, bool combinesRequests = false)
     {
         var cluster = await NodeCluster.StartAsync(
             new NodeClusterOptions
