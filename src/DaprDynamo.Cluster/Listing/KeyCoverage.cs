@@ -127,7 +127,6 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
         // Each pass assigns one more replica to every partition that still needs one.
         for (var pass = 1; uncovered.Count > 0; pass++)
         {
-            var assigned = chosen.ToDictionary(part => part.Key, part => part.Value.ToHashSet(), StringComparer.Ordinal);
             var added = PartitionCover.AssignPartitionsToMembers(uncovered.Select(part => part.Partition), UnusedReplicasOf, members);
             foreach (var (nodeId, partitions) in added)
             {
@@ -135,14 +134,21 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
             }
 
             uncovered.RemoveAll(part => part.Missing <= pass);
-
-            IEnumerable<string> UnusedReplicasOf(int partition) => view.ReadPlacement.PreferenceListOf(partition).ReplicaIds
-                .Where(nodeId => !pages.GetMembersThatListed(partition).Contains(nodeId) && !IsAssigned(nodeId, partition));
-
-            bool IsAssigned(string nodeId, int partition) => assigned.TryGetValue(nodeId, out var own) && own.Contains(partition);
         }
 
         return chosen;
+
+        IEnumerable<string> UnusedReplicasOf(int partition)
+        {
+            foreach (var nodeId in view.ReadPlacement.PreferenceListOf(partition).ReplicaIds)
+            {
+                var isAssigned = chosen.TryGetValue(nodeId, out var own) && own.AsSpan().BinarySearch(partition) >= 0;
+                if (!isAssigned && !pages.GetMembersThatListed(partition).Contains(nodeId))
+                {
+                    yield return nodeId;
+                }
+            }
+        }
     }
 
     /// <summary>Waits until a round's members have responded or are late. If none could be asked, it waits for a late one.</summary>

@@ -11,18 +11,20 @@ public static class PartitionCover
     /// Assigns each partition to one member by greedy set cover: it repeatedly picks the member that stores the most unassigned partitions.
     /// The result is close to the minimum, which would be expensive to find.
     /// </summary>
-    /// <param name="partitions">The partitions to cover.</param>
+    /// <param name="partitions">The distinct partitions to cover.</param>
     /// <param name="replicasOf">Returns the replicas of a partition.</param>
     /// <param name="candidates">The members that may be chosen. Ties go to the earlier one.</param>
-    /// <returns>The partitions to query on each chosen member. Partitions that no candidate stores are omitted.</returns>
+    /// <returns>The partitions to query on each chosen member, in order. Those that no candidate stores are omitted.</returns>
     public static ImmutableDictionary<string, ImmutableArray<int>> AssignPartitionsToMembers(
         IEnumerable<int> partitions, Func<int, IEnumerable<string>> replicasOf, IReadOnlyList<string> candidates)
     {
         ArgumentNullException.ThrowIfNull(partitions);
         ArgumentNullException.ThrowIfNull(replicasOf);
         ArgumentNullException.ThrowIfNull(candidates);
-        var uncoveredByMember = candidates.ToDictionary(nodeId => nodeId, _ => new SortedSet<int>(), StringComparer.Ordinal);
-        foreach (var partition in partitions)
+        var uncoveredByMember = candidates.ToDictionary(nodeId => nodeId, _ => new List<int>(), StringComparer.Ordinal);
+        List<int> sorted = [.. partitions];
+        sorted.Sort();
+        foreach (var partition in sorted)
         {
             foreach (var nodeId in replicasOf(partition))
             {
@@ -30,14 +32,16 @@ public static class PartitionCover
             }
         }
 
+        // Every page of a list runs this, and sorted sets would cost it more than its scan.
+        var isAssigned = new bool[sorted.LastOrDefault() + 1];
         var chosen = ImmutableDictionary.CreateBuilder<string, ImmutableArray<int>>(StringComparer.Ordinal);
         while (candidates.MaxBy(nodeId => uncoveredByMember[nodeId].Count) is { } best && uncoveredByMember[best].Count > 0)
         {
-            var assigned = uncoveredByMember[best].ToImmutableArray();
-            chosen[best] = assigned;
+            chosen[best] = [.. uncoveredByMember[best]];
+            uncoveredByMember[best].ForEach(partition => isAssigned[partition] = true);
             foreach (var uncovered in uncoveredByMember.Values)
             {
-                uncovered.ExceptWith(assigned);
+                uncovered.RemoveAll(partition => isAssigned[partition]);
             }
         }
 
