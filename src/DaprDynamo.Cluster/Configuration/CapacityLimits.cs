@@ -133,9 +133,10 @@ public sealed record CapacityLimits
     public int MaxTombstonesSkippedPerPage { get; init; } = 20_000;
 
     /// <summary>
-    /// How many reads of one consistency a batch needs for a bulk read. Fewer would not make up for the wait for the slowest replica.
+    /// How many strong reads a batch needs to ask all replicas instead of the proposers. Fewer would not make up for the wait for the
+    /// slowest replica.
     /// </summary>
-    public int MinBulkReads { get; init; } = 4;
+    public int MinBulkStrongReads { get; init; } = 16;
 
     /// <summary>The memory for the ballots of keys beyond <see cref="PaxosLimits.MaxIdleQueues"/>; 0 to keep none.</summary>
     public long IdleBallotsSizeBytes { get; init; }

@@ -49,7 +49,7 @@ internal sealed class BatchExecutor(
         var capacity = node.Options.Capacity;
         List<int> indexes =
             [.. Enumerable.Range(0, results.Operations.Count).Where(index => BulkRead.CanServe(results.Operations[index], isStrong))];
-        if (indexes.Count < capacity.MinBulkReads)
+        if (indexes.Count < (isStrong ? capacity.MinBulkStrongReads : 2))
         {
             return;
         }

@@ -48,7 +48,7 @@ internal static class CapacityGenerator
             MaxDeduplicationValuesSizeBytes = Pick(limits.MaxDeduplicationValuesSizeBytes, 0, 4),
             MaxKeysPerListScan = Pick(limits.MaxKeysPerListScan, 1, 3),
             MaxTombstonesSkippedPerPage = Pick(limits.MaxTombstonesSkippedPerPage, 1, 3),
-            MinBulkReads = Pick(limits.MinBulkReads, 1, 2),
+            MinBulkStrongReads = Pick(limits.MinBulkStrongReads, 1, 2),
             ConcurrentListReads = Pick(limits.ConcurrentListReads, 1, 2),
             // A node reserves actor epochs (the numbers that make its writer IDs unique) in blocks. Make a block only slightly larger than
             // the minimum reserve, so that the node must reserve the next block after its first few writes.
