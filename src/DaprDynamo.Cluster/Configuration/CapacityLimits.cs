@@ -139,7 +139,7 @@ public sealed record CapacityLimits
     public int MinBulkStrongReads { get; init; } = 16;
 
     /// <summary>The memory for the ballots of keys beyond <see cref="PaxosLimits.MaxIdleQueues"/>; 0 to keep none.</summary>
-    public long IdleBallotsSizeBytes { get; init; }
+    public long IdleBallotsSizeBytes { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>How many keys a listing reads concurrently when replicas disagree about them. The others wait.</summary>
     public int ConcurrentListReads { get; init; } = 32;

@@ -180,7 +180,7 @@ internal static class WorkloadBuilder
 
     /// <summary>Makes Paxos proposers evict a key's in-memory state as soon as no operation is queued for it.</summary>
     internal static RunOptions WithImmediateProposerEviction(this RunOptions run) =>
-        run with { Engine = run.Engine with { Paxos = new PaxosLimits { MaxIdleQueues = 0 } } };
+        run with { Engine = (run.Engine with { Paxos = new PaxosLimits() }).RememberingIdleKeys(0) };
 
     /// <summary>
     /// Adds many unconditional deletes and delays some messages, so that deletes reach the Paxos proposer late. No message is lost, so the

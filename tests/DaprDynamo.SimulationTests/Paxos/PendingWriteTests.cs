@@ -8,6 +8,7 @@ using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Runs;
 using DaprDynamo.Simulation.Scenarios;
 using DaprDynamo.SimulationTests.Scenarios;
 using Xunit;
@@ -212,7 +213,7 @@ public sealed class PendingWriteTests
     [Fact]
     public void Ballot_is_not_reused_after_a_proposal_in_flight_was_evicted()
     {
-        using var scenario = Scenario.Start(Engine with { Paxos = new() { MaxIdleQueues = 2 } }, nodes: 3);
+        using var scenario = Scenario.Start(Engine.RememberingIdleKeys(2), nodes: 3);
         var proposer = scenario.PreferenceList[0];
         Overwrite(scenario);
         scenario.Run(TimeSpan.FromSeconds(1));

@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Runs;
 using DaprDynamo.Simulation.Scenarios;
 using Xunit;
 using static DaprDynamo.SimulationTests.Paxos.StoredRegisters;
@@ -99,7 +100,7 @@ public sealed class ProposalRecoveryTests : IDisposable
     [Fact]
     public void Recovery_without_a_majority_promises_nothing_even_if_its_state_is_evicted()
     {
-        using var scenario = Scenario.Start(new StorageNodeOptions { Paxos = new() { MaxIdleQueues = 0 } }, nodes: 3);
+        using var scenario = Scenario.Start(new StorageNodeOptions().RememberingIdleKeys(0), nodes: 3);
         var ballot = new Ballot(1, 1);
         var survivor = scenario.PreferenceList[0];
         Put(survivor, Scenario.SomeKey, new Register { Accepted = ProposalOf(ballot, "value") });

@@ -7,6 +7,7 @@ using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Runs;
 using DaprDynamo.Simulation.Scenarios;
 using Xunit;
 using static DaprDynamo.SimulationTests.Paxos.StoredRegisters;
@@ -51,7 +52,7 @@ public class ProposerFaultTests
     [Fact]
     public void Proposer_does_not_reuse_the_dot_of_an_abandoned_proposal_after_cache_eviction()
     {
-        using var scenario = Scenario.Start(Engine with { Paxos = new() { MaxIdleQueues = 4 } }, nodes: 3);
+        using var scenario = Scenario.Start(Engine.RememberingIdleKeys(4), nodes: 3);
         var a = scenario.PreferenceList[0];
         var b = scenario.PreferenceList[1];
         var c = scenario.PreferenceList[2];

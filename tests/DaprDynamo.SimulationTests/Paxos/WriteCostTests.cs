@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Network;
+using DaprDynamo.Simulation.Runs;
 using DaprDynamo.Simulation.Scenarios;
 using DaprDynamo.SimulationTests.Scenarios;
 using Xunit;
@@ -15,7 +16,7 @@ public sealed class WriteCostTests : IDisposable
 {
     private static readonly IReadOnlyList<Key> Keys = ManyKeys.Of(100);
 
-    private readonly Scenario _scenario = Scenario.Start(new StorageNodeOptions { Paxos = new() { MaxIdleQueues = 0 } }, nodes: 3);
+    private readonly Scenario _scenario = Scenario.Start(new StorageNodeOptions().RememberingIdleKeys(0), nodes: 3);
 
     private int _registerWrites;
 

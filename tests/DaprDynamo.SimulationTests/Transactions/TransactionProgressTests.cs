@@ -6,6 +6,7 @@ using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Runs;
 using DaprDynamo.Simulation.Scenarios;
 using DaprDynamo.Simulation.Time;
 using DaprDynamo.SimulationTests.Scenarios;
@@ -94,7 +95,7 @@ public sealed class TransactionProgressTests
     [Fact]
     public void Intents_that_wait_for_a_lost_majority_leave_the_disks_idle_despite_evictions()
     {
-        using var scenario = Scenario.Start(Engine with { Paxos = Engine.Paxos with { MaxIdleQueues = 1 } }, nodes: 5);
+        using var scenario = Scenario.Start(Engine.RememberingIdleKeys(1), nodes: 5);
         var victims = scenario.ReplicasOf(Scenario.SomeKey)[..2];
         var hasMajority = KeysOf(100).ToLookup(key => !victims.All(scenario.ReplicasOf(key).Contains));
         var pairs = hasMajority[true].Zip(hasMajority[false]).Take(12);

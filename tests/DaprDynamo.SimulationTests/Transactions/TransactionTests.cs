@@ -8,6 +8,7 @@ using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Disks;
 using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Nodes;
+using DaprDynamo.Simulation.Runs;
 using DaprDynamo.Simulation.Scenarios;
 using DaprDynamo.Simulation.Time;
 using DaprDynamo.SimulationTests.Scenarios;
@@ -21,7 +22,7 @@ public sealed class TransactionTests : IDisposable
 {
     private static readonly RequestIdentity Identity = new(Id: 7, Fingerprint: 1);
 
-    private readonly Scenario _scenario = Scenario.Start(new StorageNodeOptions { Paxos = new() { MaxIdleQueues = 50 } });
+    private readonly Scenario _scenario = Scenario.Start(new StorageNodeOptions().RememberingIdleKeys(50));
     private readonly Key[] _keys;
 
     public TransactionTests() => _keys = _scenario.SpreadKeys(3);
