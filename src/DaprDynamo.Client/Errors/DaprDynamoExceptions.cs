@@ -10,6 +10,7 @@ public class DaprDynamoException : Exception
 {
     private OperationOutcome? _outcome;
     private string? _message;
+    private string? _traceId;
 
     /// <summary>Creates an exception with a message, and optionally an HTTP status and an inner exception.</summary>
     public DaprDynamoException(string message, HttpStatusCode? status = null, Exception? cause = null)
@@ -24,7 +25,11 @@ public class DaprDynamoException : Exception
     public string? ProblemType { get; init; }
 
     /// <summary>The trace ID, which you can search for in the nodes' logs; null if the response had no trace ID.</summary>
-    public string? TraceId { get; init; }
+    public string? TraceId
+    {
+        get => _traceId;
+        init => _traceId = value;
+    }
 
     /// <summary>
     /// Whether the failed call changed data in any of its attempts. For a read, this is <see cref="OperationOutcome.NotApplied"/> unless
@@ -67,6 +72,9 @@ public class DaprDynamoException : Exception
     /// Replaces the message in place. Wrapping the exception instead would change its type, on which callers' catch blocks rely.
     /// </summary>
     internal void SetMessage(string message) => _message = message;
+
+    /// <summary>Sets the trace ID of an operation of a batch, whose result has none.</summary>
+    internal void SetTraceId(string? traceId) => _traceId = traceId;
 }
 
 /// <summary>

@@ -13,7 +13,10 @@ namespace DaprDynamo.Client.Keys;
 internal readonly record struct CoalescedOutcome(KeyResponse? Result, DaprDynamoException? FailureWithUnknownOutcome);
 
 /// <summary>A request in a coalesced batch, with the span of its call. That is the default if the call has none.</summary>
-internal readonly record struct CoalescedRequest(KeyRequest Request, ActivityContext Span);
+internal readonly record struct CoalescedRequest(KeyRequest Request, ActivityContext Span)
+{
+    internal string? TraceId => Span == default ? null : Span.TraceId.ToHexString();
+}
 
 /// <summary>The outcomes of a coalesced batch.</summary>
 /// <param name="All">One for each request, in the same order.</param>
@@ -38,10 +41,8 @@ internal sealed class CoalescedBatchSender(
 
     /// <param name="node">The node that gets the batch.</param>
     /// <param name="calls">Requests that are either all read-only, or all writes that are equally safe to retry.</param>
-    /// <param name="mayRetry">Whether the requests may be sent again after an unknown outcome.</param>
     /// <param name="timeout">Cancels the batch.</param>
-    internal async Task<CoalescedOutcomes> SendAsync(
-        NodeAddress node, List<CoalescedRequest> calls, bool mayRetry, CancellationToken timeout)
+    internal async Task<CoalescedOutcomes> SendAsync(NodeAddress node, List<CoalescedRequest> calls, CancellationToken timeout)
     {
         var requests = calls.ConvertAll(static call => call.Request);
         var batch = new KeyRequest(HttpMethod.Post, Key: "", Quorum: null)
@@ -58,7 +59,7 @@ internal sealed class CoalescedBatchSender(
         {
             ReportLoss(node, timeout.IsCancellationRequested);
             var isUnknown = !batch.IsReadOnly && sent.Verdict.Outcome == OperationOutcome.Unknown;
-            return FailAll(requests, () => isUnknown ? DescribeLoss(node, sent, mayRetry) : null, isRefused: false);
+            return FailAll(requests, () => isUnknown ? describeLoss(node, sent) : null, isRefused: false);
         }
 
         using var response = await KeyResponse
@@ -74,7 +75,7 @@ internal sealed class CoalescedBatchSender(
         {
             var results = response.ReadBatchResults(requests);
             observer.OnResponse(node, retryAfter: TimeSpan.Zero);
-            return new([.. requests.Zip(results, OutcomeOf)], IsRefused: results.All(static result => result.IsBadRequest));
+            return new([.. calls.Zip(results, OutcomeOf)], IsRefused: results.All(static result => result.IsBadRequest));
         }
         catch (DaprDynamoException failure)
         {
@@ -85,7 +86,7 @@ internal sealed class CoalescedBatchSender(
 
     private static BatchOperationRequest ToOperation(CoalescedRequest call) => call.Request.ToBatchOperation() with
     {
-        TraceId = call.Span == default ? null : call.Span.TraceId.ToHexString(),
+        TraceId = call.TraceId,
         ReturnValue = call.Request.IsPatch ? true : null,
     };
 
@@ -93,14 +94,19 @@ internal sealed class CoalescedBatchSender(
     private static CoalescedOutcomes FailAll(List<KeyRequest> requests, Func<DaprDynamoException?> createFailure, bool isRefused) =>
         new(requests.ConvertAll(_ => new CoalescedOutcome(Result: null, createFailure())), isRefused);
 
-    private static CoalescedOutcome OutcomeOf(KeyRequest request, KeyResponse response)
+    private static CoalescedOutcome OutcomeOf(CoalescedRequest call, KeyResponse response)
     {
         // A rejected put or create reports the key's current values, unless they did not fit into the batch's response.
         var lacksValues = response is { Status: HttpStatusCode.Conflict or HttpStatusCode.PreconditionFailed, State.Value: null }
-            && request.Method != HttpMethod.Delete && !request.IsPatch;
-        return response.Verdict.Kind == VerdictKind.Result && !lacksValues
-            ? new(response, FailureWithUnknownOutcome: null)
-            : new(Result: null, response.IsOutcomeUnknown ? response.ToException() : null);
+            && call.Request.Method != HttpMethod.Delete && !call.Request.IsPatch;
+        if (response.Verdict.Kind == VerdictKind.Result && !lacksValues)
+        {
+            return new(response, FailureWithUnknownOutcome: null);
+        }
+
+        var failure = response.IsOutcomeUnknown ? response.ToException() : null;
+        failure?.SetTraceId(call.TraceId);
+        return new(Result: null, failure);
     }
 
     private void ReportLoss(NodeAddress node, bool hasTimedOut)
@@ -114,12 +120,4 @@ internal sealed class CoalescedBatchSender(
             observer.OnFailure(node);
         }
     }
-
-    private DaprDynamoException DescribeLoss(NodeAddress node, SendResult sent, bool mayRetry) => mayRetry
-        ? new DaprDynamoUnavailableException(
-            $"{node.Name} did not respond to the first attempt, and no retry succeeded.", status: null, sent.Failure)
-        {
-            Outcome = OperationOutcome.Unknown,
-        }
-        : describeLoss(node, sent);
 }

@@ -157,18 +157,20 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
         var startedAt = time.GetTimestamp();
         request = request.Limit is null ? request : request with { StartedAt = startedAt };
         using var member = _coalescer?.TryJoin(request, safety, BatchSender, deadline.Token);
-        var (result, unknown) = member is null ? default : await member.WaitAsync(cancellationToken).ConfigureAwait(false);
+        var (result, unknownInBatch) = member is null ? default : await member.WaitAsync(cancellationToken).ConfigureAwait(false);
         if (result is not null)
         {
             return result;
         }
 
-        if (unknown is not null && (safety == RetrySafety.NotIdempotent || deadline.IsCancellationRequested))
+        if (unknownInBatch is not null && (safety == RetrySafety.NotIdempotent || deadline.IsCancellationRequested))
         {
-            throw unknown;
+            throw unknownInBatch;
         }
 
-        var mayHaveArrived = unknown is not null;
+        // Another key may have made the batch fail, so the request's own failures say more. They also report the unknown outcome.
+        DaprDynamoException? unknown = null;
+        var mayHaveArrived = unknownInBatch is not null;
         var pacing = request is { Batch.Atomic: true, IsReadOnly: false }
             ? new TransactionPacing(timeout, cluster.Failover.NodeTimeout + request.ExtraTimeout, time)
             : null;
@@ -184,7 +186,7 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
             {
                 throw unknown ?? new DaprDynamoUnavailableException("The write did not succeed before the caller's deadline.")
                 {
-                    Outcome = OperationOutcome.NotApplied,
+                    Outcome = unknownInBatch is null ? OperationOutcome.NotApplied : OperationOutcome.Unknown,
                 };
             }
 
@@ -198,7 +200,7 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
                 await cluster.FallBackAsync().WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
-            if (ShouldStopRetrying(round, request, safety, rounds, isAfterUnknown: unknown is not null))
+            if (ShouldStopRetrying(round, request, safety, rounds, isAfterUnknown: (unknown ?? unknownInBatch) is not null))
             {
                 return round.Response ?? throw round.Failure!;
             }
@@ -212,7 +214,9 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
                 unknown ??= round.Verdict.Outcome == OperationOutcome.Unknown ? failure : null;
                 var delay = round.Response?.RetryAfter ?? Backoff.DelayAfterAttempts(rounds);
                 var risksUnknownOutcome = unknown is null && pacing?.IsTooLateAfter(delay) == true;
-                if (rounds == MaxFailoverRounds || risksUnknownOutcome || time.GetElapsedTime(startedAt) + delay >= timeout)
+                var isInvalid = unknownInBatch is not null
+                    && round.Response is { ProblemType: not null, Status: HttpStatusCode.BadRequest or HttpStatusCode.Forbidden };
+                if (rounds == MaxFailoverRounds || risksUnknownOutcome || isInvalid || time.GetElapsedTime(startedAt) + delay >= timeout)
                 {
                     throw unknown ?? failure;
                 }

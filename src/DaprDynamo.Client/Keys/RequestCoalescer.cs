@@ -159,7 +159,7 @@ internal sealed class RequestCoalescer
         var mayRetry = group.Lane.WriteSafety != RetrySafety.NotIdempotent;
         using var timeout = new CancellationTokenSource(mayRetry ? HedgeDelayOf(group.Lane) : _cluster.Timeout, _time);
         var calls = members.ConvertAll(static member => member.Call);
-        var outcomes = await group.Sender.SendAsync(group.Lane.Node, calls, mayRetry, timeout.Token).ConfigureAwait(false);
+        var outcomes = await group.Sender.SendAsync(group.Lane.Node, calls, timeout.Token).ConfigureAwait(false);
         var isSlow = RecordLatency(group);
         lock (_lock)
         {

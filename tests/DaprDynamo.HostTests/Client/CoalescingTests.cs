@@ -202,6 +202,21 @@ public sealed class CoalescingTests : IClassFixture<RunningStore>, IDisposable
     }
 
     [Fact]
+    public async Task Invalid_write_of_a_lost_batch_fails_at_once_with_its_own_error()
+    {
+        _alterResponse = (_, _) => throw new HttpRequestException(HttpRequestError.ResponseEnded);
+        var blocker = BlockWritesAsync();
+        var invalid = _client.OverwriteAsync(_key, 1, quorum: 0);
+        var other = _client.OverwriteAsync(_key + "-other", 1);
+
+        await UnblockAsync(blocker);
+
+        var failure = await Assert.ThrowsAsync<DaprDynamoRequestException>(() => invalid);
+        Assert.Equal((ProblemTypes.BadQuorum, OperationOutcome.Unknown), (failure.ProblemType, failure.Outcome));
+        await other;
+    }
+
+    [Fact]
     public async Task Refused_batch_pauses_the_coalescing()
     {
         _alterResponse = (_, _) => Task.FromResult(new HttpResponseMessage(HttpStatusCode.BadRequest));

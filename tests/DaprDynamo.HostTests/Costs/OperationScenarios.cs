@@ -86,7 +86,7 @@ internal sealed class OperationScenarios(MeteredCluster cluster, CostMeter meter
         yield return Row("List of 100 keys", () => Task.FromResult(() => ListAsync("listed/", listedKeys)), BulkSampleCount);
         yield return Row("List of 100 values", () => PrepareListOfValuesAsync(ReadConsistency.Eventual), BulkSampleCount);
         yield return Row("List of 100 values, strong", () => PrepareListOfValuesAsync(ReadConsistency.Strong), BulkSampleCount);
-        yield return Row("Delete of a prefix with 10 keys", PreparePrefixDeleteAsync, BulkSampleCount);
+        yield return Row("Delete of a prefix with 10 cached keys", PreparePrefixDeleteAsync, BulkSampleCount);
         var batchKeys = CreateKeys("batch/", BatchSize);
         yield return Row("Batch of 100 gets", () => Task.FromResult<Func<Task>>(() => GetAllAsync(_client, batchKeys)), BulkSampleCount);
         yield return Row("Batch of 100 puts", () => PrepareBatchOfPutsAsync(batchKeys), BulkSampleCount);
