@@ -22,7 +22,7 @@ public sealed class WritePairTests(WritePairTests.ThreeNodes cluster) : IClassFi
     private static readonly string[] OtherMethods =
     [
         "GetAsync", "ListAsync", "ListFolderAsync", "ListPageAsync", "WatchAsync", "GetWatchPositionAsync", "WaitForChangeAsync",
-        "AcquireLockAsync", "TryAcquireLockAsync",
+        "ListRangeAsync", "ListRangePageAsync", "AcquireLockAsync", "TryAcquireLockAsync",
     ];
 
     /// <summary>Each write returns what its caller learns about its effect.</summary>
@@ -36,6 +36,7 @@ public sealed class WritePairTests(WritePairTests.ThreeNodes cluster) : IClassFi
         // Like other unconditional writes, two deletes of the same values may both report success.
         ["DeleteAsync, with a clock"] = static c => Done(c.Client.DeleteAsync(c.Key, c.Clock)),
         ["DeleteAllAsync"] = static async c => await c.Client.DeleteAllAsync(c.Key),
+        ["DeleteRangeAsync"] = static async c => await c.Client.DeleteRangeAsync(new(c.Key) { Start = c.Key }),
         ["RenewAsync"] = static async c => (await c.Client.RenewAsync<Document>(c.Key, LongerTtl)).Exists,
         ["TryCreateAsync"] = static async c => (await c.Client.TryCreateAsync(c.Key, c.Value)).Created,
         ["TryReplaceAsync"] = static async c => (await c.Client.TryReplaceAsync(c.Key, c.Value, c.ETag, ValueExpiry.Keep)).Replaced,

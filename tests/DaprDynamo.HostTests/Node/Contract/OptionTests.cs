@@ -12,6 +12,8 @@ public sealed class OptionTests(ContractNodes nodes)
     private const string ListOptions = ".prefix .after .limit .values .from .allReplicas ?delimiter .delimiter";
     private const string SizesAnywhere = " ?sizes .sizes";
     private const string RangeAnywhere = " ?start .start ?end .end ?reverse .reverse ?changesFrom .changesFrom";
+    private const string CallAnywhere = " ?traceId .traceId ?returnValue .returnValue";
+    private const string CallProperties = " .traceId .returnValue";
     private const string RangeProperties = " .start .end .reverse .changesFrom";
     private const string ExpiryProperties = " .expiresAt .expiresIn";
     private const string ExpiryHeadersAndProperties = "expiresAt .expiresAt expiresIn .expiresIn";
@@ -26,56 +28,59 @@ public sealed class OptionTests(ContractNodes nodes)
 
     /// <summary>
     /// Each test case lists the options that an endpoint obeys, and then those that it ignores. In these lists, <c>?a</c> is a query
-    /// parameter, <c>.a</c> is a JSON property, and any other name is a header.
+    /// parameter, <c>.a</c> is a JSON property, and any other name is a header. An operation's <c>traceId</c> changes only the telemetry,
+    /// which <c>CombinedCallTests</c> checks.
     /// </summary>
     [Theory]
     [InlineData(
         KeyEndpoint.Get,
         "?quorum ?encoding ?consistency ?ttl ?wait If-Match If-None-Match",
         "?clock Idempotency-Key ?limit ?values ?delimiter .delimiter " + ExpiryAnywhere + SizesAnywhere + PatchOptionsAnywhere
-        + RangeAnywhere)]
+        + RangeAnywhere + CallAnywhere)]
     [InlineData(
         KeyEndpoint.Create,
         ".value ?quorum ?encoding ?ttl If-None-Match Idempotency-Key X-Dynamo-Not-After",
-        "?clock .clock " + ListOptions + ExpiryProperties + SizesAnywhere + PatchOptionsAnywhere + RangeAnywhere)]
+        "?clock .clock " + ListOptions + ExpiryProperties + SizesAnywhere + PatchOptionsAnywhere + RangeAnywhere + CallAnywhere)]
     [InlineData(
         KeyEndpoint.Put,
         ".value ?quorum ?encoding ?overwrite ?ttl .clock If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After",
-        ListOptions + ExpiryProperties + SizesAnywhere + PatchOptionsAnywhere + RangeAnywhere)]
+        ListOptions + ExpiryProperties + SizesAnywhere + PatchOptionsAnywhere + RangeAnywhere + CallAnywhere)]
     [InlineData(
         KeyEndpoint.Delete,
         "?quorum ?encoding ?clock If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After",
-        "?delimiter .delimiter " + ExpiryAnywhere + SizesAnywhere + PatchOptionsAnywhere + RangeAnywhere)]
+        "?delimiter .delimiter " + ExpiryAnywhere + SizesAnywhere + PatchOptionsAnywhere + RangeAnywhere + CallAnywhere)]
     [InlineData(
         KeyEndpoint.List,
         "?quorum ?consistency ?prefix ?after ?limit ?values ?allReplicas ?delimiter ?sizes ?start ?end ?reverse ?changesFrom",
-        "?encoding If-None-Match Idempotency-Key .delimiter " + ExpiryAnywhere + " .sizes" + PatchOptionsAnywhere + RangeProperties)]
+        "?encoding If-None-Match Idempotency-Key .delimiter " + ExpiryAnywhere + " .sizes" + PatchOptionsAnywhere + RangeProperties
+        + CallAnywhere)]
     [InlineData(
         KeyEndpoint.Watch,
         "?prefix ?from Last-Event-ID",
         "If-None-Match Idempotency-Key .delimiter " + ExpiryHeadersAndProperties + " .sizes" + PatchHeadersAndProperties
-        + RangeProperties)]
+        + RangeProperties + CallProperties)]
     [InlineData(
         KeyEndpoint.DeletePrefix,
         "?quorum ?consistency ?prefix ?after ?dryRun ?start ?end",
-        "Idempotency-Key .delimiter " + ExpiryHeadersAndProperties + " .sizes" + PatchHeadersAndProperties + " .reverse .changesFrom")]
+        "Idempotency-Key .delimiter " + ExpiryHeadersAndProperties + " .sizes" + PatchHeadersAndProperties + " .reverse .changesFrom"
+        + CallProperties)]
     [InlineData(
         KeyEndpoint.Batch,
         "?quorum ?consistency ?overwrite ?ttl Idempotency-Key .atomic X-Dynamo-Not-After",
         "?encoding ?delimiter ?sizes ?jsonPatch jsonPatch ?mergePatch mergePatch ?create create ?createIfMissing createIfMissing"
-        + " ?initialTtl initialTtl ?start ?end ?reverse ?changesFrom")]
+        + " ?initialTtl initialTtl ?start ?end ?reverse ?changesFrom ?traceId ?returnValue")]
     [InlineData(
         KeyEndpoint.Patch,
         "?quorum ?encoding ?ttl If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After ?create ?initialTtl",
         "?delimiter ?sizes")]
     [InlineData(
         KeyEndpoint.BatchPatch,
-        ".quorum .ttl .ifMatch .ifNoneMatch .idempotencyKey .jsonPatch .mergePatch .createIfMissing .initialTtl",
-        "")]
-    [InlineData(KeyEndpoint.BatchGet, ".quorum .consistency .ttl .ifMatch .ifNoneMatch", ".clock")]
-    [InlineData(KeyEndpoint.BatchCreate, ".value .quorum .ttl .ifNoneMatch .idempotencyKey", ".clock")]
-    [InlineData(KeyEndpoint.BatchPut, ".value .quorum .overwrite .ttl .clock .ifMatch .ifNoneMatch .idempotencyKey", "")]
-    [InlineData(KeyEndpoint.BatchDelete, ".quorum .clock .ifMatch .ifNoneMatch .idempotencyKey", "")]
+        ".quorum .ttl .ifMatch .ifNoneMatch .idempotencyKey .jsonPatch .mergePatch .createIfMissing .initialTtl .returnValue",
+        ".traceId")]
+    [InlineData(KeyEndpoint.BatchGet, ".quorum .consistency .ttl .ifMatch .ifNoneMatch", ".clock .traceId")]
+    [InlineData(KeyEndpoint.BatchCreate, ".value .quorum .ttl .ifNoneMatch .idempotencyKey", ".clock .traceId")]
+    [InlineData(KeyEndpoint.BatchPut, ".value .quorum .overwrite .ttl .clock .ifMatch .ifNoneMatch .idempotencyKey", ".traceId")]
+    [InlineData(KeyEndpoint.BatchDelete, ".quorum .clock .ifMatch .ifNoneMatch .idempotencyKey", ".traceId")]
     [Trait("Tier", "Second")]
     public async Task Every_option_takes_effect_or_is_rejected_without_changing_data(KeyEndpoint endpoint, string obeyed, string harmless)
     {

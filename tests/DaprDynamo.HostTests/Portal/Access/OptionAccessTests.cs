@@ -36,20 +36,20 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
             deleteKey: key, quorum, encoding, clock, If-Match, If-None-Match, Idempotency-Key, X-Dynamo-Not-After
             patchKey: key, quorum, encoding, ttl, If-Match, If-None-Match, Idempotency-Key, X-Dynamo-Not-After
             patchKey: create, initialTtl
-            deleteKeys: prefix, after, quorum, consistency
+            deleteKeys: prefix, after, quorum, consistency, start, end
             sendBatch: X-Dynamo-Not-After, create, put, patch, delete
         reads: everyone
             getKey: key, quorum, encoding, consistency, wait, If-None-Match, If-Match
             listKeys: prefix, after, limit, values, allReplicas, quorum, consistency, delimiter
-            listKeys: sizes
+            listKeys: sizes, start, end, reverse, changesFrom
             deleteKeys: dryRun
         reads: program at node, allowed origin, operator, own page, sidecar
         rejected: viewer, read-only portal, page at node, page at portal, page with cookie, page at sidecar
-            sendBatch: get.jsonPatch, get.mergePatch, get.createIfMissing, get.initialTtl
+            sendBatch: get.jsonPatch, get.mergePatch, get.createIfMissing, get.initialTtl, get.returnValue
         reads: program at node, allowed origin, operator, own page, sidecar, viewer, read-only portal
         rejected: page at node, page at portal, page with cookie, page at sidecar
             sendBatch: Idempotency-Key, quorum, consistency, overwrite, ttl, get, check, get.quorum
-            sendBatch: get.consistency, get.ifMatch, get.ifNoneMatch, get.value, get.idempotencyKey, get.overwrite, get.clock
+            sendBatch: get.consistency, get.ifMatch, get.ifNoneMatch, get.traceId, get.value, get.idempotencyKey, get.overwrite, get.clock
         """;
 
     private const string BatchGetPrefix = "get.";
@@ -109,7 +109,11 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
     /// <summary>Returns a valid value that makes the option take effect.</summary>
     private static object SampleOf(string option, string key, KeyState state) => option switch
     {
-        "key" or "prefix" => key,
+        "key" or "prefix" or "start" => key,
+        "end" => $"{key}z",
+        "reverse" or "returnValue" => true,
+        "changesFrom" => false,
+        "traceId" => "0af7651916cd43dd8448eb211c80319c",
         "after" => key[..^1],
         "quorum" or "wait" or "limit" or "value" => 1,
         "ttl" or "initialTtl" => 90_000,
