@@ -40,7 +40,7 @@ internal sealed record Failure(string? Message, int ExitCode)
         DaprDynamoException other => new(other.Message, ExitCodes.Failed),
         // Report these exceptions as usage errors: the client validates these arguments, which come from the command line, before it sends
         // a request.
-        ArgumentException { ParamName: "key" or "prefix" or "after" or "from" or "etag" or "ttl" } invalid =>
+        ArgumentException { ParamName: "key" or "prefix" or "after" or "range" or "options" or "from" or "etag" or "ttl" } invalid =>
             new(invalid.Message, ExitCodes.BadArguments),
         // The reader has all that it wants, as in 'watch | head -1'.
         IOException error when StandardOutput.IsClosedPipe(error) => new(null, ExitCodes.Success),
