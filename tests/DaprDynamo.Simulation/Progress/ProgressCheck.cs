@@ -265,7 +265,11 @@ internal sealed class ProgressCheck(Simulator simulator, SimulatedCluster cluste
     {
         var kind = random.Pick([ProbeKind.Overwrite, ProbeKind.TransactionOnAnchor, ProbeKind.TransactionOnOtherKey]);
         var rival = CreateProbe(kind, probe.Key) with { RequestId = 0 };
-        return probe.OtherKeys.IsEmpty ? rival : rival with { OtherKeys = probe.OtherKeys };
+
+        // If every lock must be prepared twice, three transactions on the same keys can take longer than a request's timeout.
+        return probe.OtherKeys.IsEmpty || !ProgressOptions.MessagesOutliveAnAttempt(options)
+            ? rival
+            : rival with { OtherKeys = probe.OtherKeys };
     }
 
     private IEnumerable<Probe> Prepare(Key key, KeyKind kind)

@@ -30,14 +30,17 @@ internal sealed record ProgressOptions(bool AfterFaults, bool AfterReaping)
     }
 
     /// <summary>
-    /// A node that handles only a few keys at a time rejects hundreds of them, or exceeds the timeout. So does one whose message lifetime
-    /// is shorter than an attempt, because it must prepare every locked key again. The product's lifetime is two minutes.
+    /// With a shorter message lifetime, the replicas reject a transaction's commits as too old, and every locked key must be prepared
+    /// again. The product's lifetime is two minutes.
     /// </summary>
-    private static bool AllowsLargeTransactions(RunOptions run) => run is
+    internal static bool MessagesOutliveAnAttempt(RunOptions run) => run.Engine.MessageLifetimeMs >= 2_000;
+
+    /// <summary>A node that handles only a few keys at a time rejects hundreds of them, or exceeds the timeout.</summary>
+    private static bool AllowsLargeTransactions(RunOptions run) => MessagesOutliveAnAttempt(run) && run is
     {
         Engine.Capacity: { ConcurrentBatchOperations: >= 100, MaxSmallRecordSizeBytes: >= 100, MaxBundleResponseSizeBytes: >= 100 },
         Engine.Capacity.MaxForwardedResultsSizeBytes: >= 100_000,
-        Engine: { MaxBackgroundTasks: >= 1_000, MessageLifetimeMs: >= 2_000 },
+        Engine.MaxBackgroundTasks: >= 1_000,
         Disks.MaxChanges: >= 100,
     };
 }
