@@ -69,7 +69,7 @@ internal sealed class BlockingCall
 
     /// <summary>Returns the clock for the current call's timers. A test's clock is never replaced.</summary>
     internal static TimeProvider TimersOf(TimeProvider time) =>
-        Current.Value is not null && time == TimeProvider.System ? OwnThreadTimeProvider.Instance : time;
+        IsCurrent && time == TimeProvider.System ? OwnThreadTimeProvider.Instance : time;
 
     /// <returns>Null if no caller blocks on the message.</returns>
     internal static BlockingCall? Of(HttpRequestMessage message) => message.Options.TryGetValue(OptionKey, out var call) ? call : null;

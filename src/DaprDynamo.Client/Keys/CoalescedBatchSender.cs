@@ -84,11 +84,8 @@ internal sealed class CoalescedBatchSender(
         }
     }
 
-    private static BatchOperationRequest ToOperation(CoalescedRequest call) => call.Request.ToBatchOperation() with
-    {
-        TraceId = call.TraceId,
-        ReturnValue = call.Request.IsPatch ? true : null,
-    };
+    private static BatchOperationRequest ToOperation(CoalescedRequest call) =>
+        call.Request.ToBatchOperation(call.TraceId, returnsValue: call.Request.IsPatch);
 
     /// <summary>Each caller gets an exception of its own, because throwing one changes it.</summary>
     private static CoalescedOutcomes FailAll(List<KeyRequest> requests, Func<DaprDynamoException?> createFailure, bool isRefused) =>

@@ -212,8 +212,10 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
         WaitSeconds == 0 ? this : this with { WaitSeconds = LongPoll.RemainingSeconds(WaitSeconds, elapsed) };
 
     /// <summary>Converts the request into an operation of a batch.</summary>
-    internal BatchOperationRequest ToBatchOperation() => new()
+    internal BatchOperationRequest ToBatchOperation(string? traceId = null, bool returnsValue = false) => new()
     {
+        TraceId = traceId,
+        ReturnValue = returnsValue ? true : null,
         Get = Method == HttpMethod.Get && !IsCheck ? Key : null,
         Check = IsCheck ? Key : null,
         Create = Method == HttpMethod.Post ? Key : null,

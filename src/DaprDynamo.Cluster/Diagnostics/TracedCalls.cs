@@ -12,29 +12,34 @@ public sealed class TracedCalls
     /// <summary>Limits the trace of a large or often repeated transaction.</summary>
     private const int MaxSteps = 60;
 
-    private readonly Lock _lock = new();
     private readonly TimeProvider _time;
     private readonly long _startedAt;
-    private readonly List<TracedCall> _calls;
+
+    // Also the lock. It is null while nothing is recorded, as for most operations of a batch.
+    private readonly List<TracedCall>? _calls;
     private int _inFlightCallCount;
 
     internal TracedCalls(TimeProvider time, long startedAt, bool isRecording)
     {
         _time = time;
         _startedAt = startedAt;
-        _calls = isRecording ? new(capacity: 4) : [];
-        IsRecording = isRecording;
+        _calls = isRecording ? new(capacity: 4) : null;
     }
 
     /// <summary>Whether calls are recorded for this operation; see <see cref="IOperationObserver.ShouldRecordCalls"/>.</summary>
-    public bool IsRecording { get; }
+    public bool IsRecording => _calls is not null;
 
     /// <summary>The calls so far, in the order in which they were made.</summary>
     public IReadOnlyList<TracedCall> Current
     {
         get
         {
-            lock (_lock)
+            if (_calls is null)
+            {
+                return [];
+            }
+
+            lock (_calls)
             {
                 return [.. _calls];
             }
@@ -42,16 +47,7 @@ public sealed class TracedCalls
     }
 
     /// <summary>Whether any call is still waiting for its response.</summary>
-    public bool HasCallsInFlight
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _inFlightCallCount > 0;
-            }
-        }
-    }
+    public bool HasCallsInFlight => Volatile.Read(ref _inFlightCallCount) > 0;
 
     /// <summary>How long a linearizable operation waited behind earlier operations on its key; null if it did not wait.</summary>
     public TimeSpan? QueuedFor { get; private set; }
@@ -70,12 +66,12 @@ public sealed class TracedCalls
 
     internal OperationTrace.InFlightCall? Begin(string nodeId, CallKind kind, string? fallbackForId, bool isHedge, PaxosPhase? phase = null)
     {
-        if (!IsRecording)
+        if (_calls is null)
         {
             return null;
         }
 
-        lock (_lock)
+        lock (_calls)
         {
             _calls.Add(new TracedCall(nodeId, kind, fallbackForId, isHedge, _time.GetElapsedTime(_startedAt)) { Phase = phase });
             _inFlightCallCount++;
@@ -84,6 +80,7 @@ public sealed class TracedCalls
     }
 
     /// <summary>Records a step of a transaction after it has ended, because only its result names the proposer.</summary>
+    /// <remarks>Requires <see cref="IsRecording"/>.</remarks>
     internal void AddStep(string nodeId, TransactionPhase phase, long startedAt, long endedAt, PeerFailureKind? failure)
     {
         var call = new TracedCall(nodeId, CallKind.Write, FallbackForId: null, IsHedge: false, _time.GetElapsedTime(_startedAt, startedAt))
@@ -93,7 +90,7 @@ public sealed class TracedCalls
             HasResponse = true,
             Failure = failure,
         };
-        lock (_lock)
+        lock (_calls!)
         {
             // The last steps show how the transaction has ended.
             if (_calls.Count == MaxSteps)
@@ -107,7 +104,7 @@ public sealed class TracedCalls
 
     internal void End(int index, PeerResponse? response)
     {
-        lock (_lock)
+        lock (_calls!)
         {
             var begun = _calls[index];
             var read = (response as ReplicaRead)?.Versions;

@@ -20,8 +20,12 @@ internal sealed class BatchExecutor(
     {
         var groupSize = node.Options.Capacity.ConcurrentBatchOperations;
         var results = new BatchResults(operations, maxSizeBytes, response, deadline) { OnEnded = onEnded };
-        await ReadInBulkAsync(results, deadline, isStrong: false);
-        await ReadInBulkAsync(results, deadline, isStrong: true);
+        if (operations.Any(static operation => operation is ReadKey))
+        {
+            await ReadInBulkAsync(results, deadline, isStrong: false);
+            await ReadInBulkAsync(results, deadline, isStrong: true);
+        }
+
         var running = new List<Task>(Math.Min(operations.Count, groupSize));
         for (var first = 0; first < operations.Count; first += groupSize)
         {

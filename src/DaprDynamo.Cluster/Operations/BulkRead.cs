@@ -32,6 +32,7 @@ internal sealed record BulkReadServices(
 internal sealed class BulkRead(BulkReadServices services, ClusterView view, BatchResults results, Deadline deadline, bool isStrong)
 {
     private readonly List<Read> _reads = [];
+    private readonly Func<string, bool> _isSuspect = services.Detector.IsSuspect;
     private OperationTrace? _traceOfCalls;
 
     private NodeContext Node => services.Node;
@@ -62,7 +63,8 @@ internal sealed class BulkRead(BulkReadServices services, ClusterView view, Batc
             }
         }
 
-        _reads.ForEach(CompleteIfAgreed);
+        var now = Node.ClusterTime.Read();
+        _reads.ForEach(read => CompleteIfAgreed(read, now));
         return true;
     }
 
@@ -73,7 +75,7 @@ internal sealed class BulkRead(BulkReadServices services, ClusterView view, Batc
         var quorum = view.Settings.Quorum;
         var required = Math.Min(quorum.EffectiveQuorum(operation.Quorum, quorum.ReadQuorum), replicaIds.Length);
         var askedIds = isStrong ? replicaIds : [.. CollectionsMarshal.AsSpan(services.Replicas.OrderForRead(replicaIds))[..required]];
-        if (results.IsLeftOut(index) || askedIds.Any(services.Detector.IsSuspect))
+        if (results.IsLeftOut(index) || askedIds.Any(_isSuspect))
         {
             return;
         }
@@ -103,7 +105,8 @@ internal sealed class BulkRead(BulkReadServices services, ClusterView view, Batc
         if (!all.IsCompleted)
         {
             // Otherwise the single reads that follow would wait for the same replica again.
-            foreach (var late in calls.Where(call => !call.Responses.IsCompleted && !deadline.HasPassed(Node.Time)))
+            var hadTime = !deadline.HasPassed(Node.Time);
+            foreach (var late in calls.Where(call => hadTime && !call.Responses.IsCompleted && call.NodeId != Node.SelfId))
             {
                 services.Detector.ObserveLateRead(late.NodeId);
             }
@@ -171,9 +174,8 @@ internal sealed class BulkRead(BulkReadServices services, ClusterView view, Batc
         _ => null,
     };
 
-    private void CompleteIfAgreed(Read read)
+    private void CompleteIfAgreed(Read read, TimeReading now)
     {
-        var now = Node.ClusterTime.Read();
         if (read is not { IsAgreed: true, Record: { } record } || !now.CanDetermineExpiry(record))
         {
             return;

@@ -37,6 +37,7 @@ internal sealed class ReplicaClient(
 
     private readonly AsyncPulse _staleViewDetected = new(node.Time);
     private readonly ReadPreference _readPreference = new(node.SelfId);
+    private Predicate<string>? _isHealthyAndFast;
     private long _lastOperationNumber;
 
     /// <summary>Waits until a peer rejects a request because this node has missed a ring change, or until the timeout elapses.</summary>
@@ -315,7 +316,7 @@ internal sealed class ReplicaClient(
     internal List<string> OrderForRead(ImmutableArray<string> replicas)
     {
         var preferred = _readPreference.Order(replicas, node.Members.Current.MemberIds.Length);
-        if (preferred.TrueForAll(IsHealthyAndFast))
+        if (preferred.TrueForAll(_isHealthyAndFast ??= IsHealthyAndFast))
         {
             return preferred;
         }

@@ -59,11 +59,20 @@ public readonly record struct RecordTag(ulong High, ulong Low)
     }
 
     /// <summary>The tag in 22 characters of URL-safe base64, without quotes.</summary>
-    public override string ToString()
+    public override string ToString() => string.Create(Base64Length, this, static (text, tag) => tag.WriteTo(text));
+
+    /// <summary>The text of <see cref="ToString"/> in quotation marks, as the <c>ETag</c> header requires.</summary>
+    public string ToQuotedString() => string.Create(Base64Length + 2, this, static (text, tag) =>
+    {
+        text.Fill('"');
+        tag.WriteTo(text[1..^1]);
+    });
+
+    private void WriteTo(Span<char> text)
     {
         Span<byte> bytes = stackalloc byte[SizeBytes];
         BinaryPrimitives.WriteUInt64BigEndian(bytes, High);
         BinaryPrimitives.WriteUInt64BigEndian(bytes[sizeof(ulong)..], Low);
-        return Base64Url.EncodeToString(bytes);
+        Base64Url.EncodeToChars(bytes, text);
     }
 }

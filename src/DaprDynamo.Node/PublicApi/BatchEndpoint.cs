@@ -71,15 +71,20 @@ internal sealed class BatchEndpoint(
         }
 
         var results = await ExecuteAsync(operations, scope, context.RequestAborted);
-        results = await ExtendExpiriesAsync(context, parsed, results, scope);
+        if (parsed.Exists(static each => each.TtlJsonPointer is not null))
+        {
+            results = await ExtendExpiriesAsync(context, parsed, results, scope);
+        }
+
         scope.ReleasePermit();
-        scope.Response.Resize(BatchResponseWriter.ValuesSizeBytesOf(parsed, results));
+        var valuesSizeBytes = BatchResponseWriter.ValuesSizeBytesOf(parsed, results);
+        scope.Response.Resize(valuesSizeBytes);
 
         // Yield to the thread pool before writing the response. This code may be running on the loop that receives messages from another
         // node, which must not be blocked.
         await Task.Yield();
         scope.Complete(ExecutedOperation.Of(operations, results));
-        await writer.WriteAsync(context, parts, results);
+        await writer.WriteAsync(context, parts, results, valuesSizeBytes);
     }
 
     private Task<IReadOnlyList<OperationResult>> ExecuteAsync(
@@ -93,11 +98,6 @@ internal sealed class BatchEndpoint(
     private async Task<IReadOnlyList<OperationResult>> ExtendExpiriesAsync(
         HttpContext context, List<ParsedOperation> parsed, IReadOnlyList<OperationResult> results, AdmissionScope scope)
     {
-        if (parsed.TrueForAll(static each => each.TtlJsonPointer is null))
-        {
-            return results;
-        }
-
         var plans = parsed.Select((each, i) => timeToLive.PlanRenewal(each, results[i])).ToList();
         OperationResult[] all = [.. plans.Select(static plan => plan.Result)];
         var pending = plans.Select(static (plan, i) => (Index: i, Read: plan.Renewal)).Where(static each => each.Read is not null).ToList();

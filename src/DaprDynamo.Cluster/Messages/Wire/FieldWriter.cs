@@ -23,8 +23,10 @@ internal enum WireType
 /// <see cref="EncodedMessage"/>.</param>
 internal struct FieldWriter(byte[] buffer, bool copiesLargeValues)
 {
-    internal const int ScratchSizeBytes = 1024;
+    /// <summary>Holds the message of a usual batch, which would otherwise allocate every buffer on the way to its size.</summary>
+    internal const int ScratchSizeBytes = 64 * 1024;
 
+    private const int SpareSizeBytes = 1024;
     private const int MaxVarintSizeBytes = 10;
 
     private byte[] _bytes = buffer;
@@ -113,7 +115,7 @@ internal struct FieldWriter(byte[] buffer, bool copiesLargeValues)
         if (_bytes.Length - Length < sizeBytes)
         {
             // Leave space for the fields that follow a large value, or they would double its buffer.
-            Array.Resize(ref _bytes, Math.Max(_bytes.Length * 2, Length + sizeBytes + ScratchSizeBytes));
+            Array.Resize(ref _bytes, Math.Max(_bytes.Length * 2, Length + sizeBytes + SpareSizeBytes));
         }
     }
 }

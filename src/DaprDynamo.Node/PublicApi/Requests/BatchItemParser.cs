@@ -248,7 +248,7 @@ internal sealed class BatchItemParser
         }
 
         _read.Verb = verb;
-        var utf8 = Encoding.UTF8.GetBytes(BodyReader.GetString(ref reader));
+        ReadOnlySpan<byte> utf8 = reader.ValueIsEscaped ? Encoding.UTF8.GetBytes(BodyReader.GetString(ref reader)) : reader.ValueSpan;
         return Key.TryFromUtf8(utf8, out _read.Key) ? null : Problem.BadKey(KeyPath.SizeDetail(utf8.Length));
     }
 

@@ -22,11 +22,10 @@ internal sealed class BatchResponseWriter(NodeOptions options, KeyOutcomeMapper 
     /// <summary>Writes the response to a batch, with one result for each operation.</summary>
     /// <param name="parts">All operations, including the invalid ones.</param>
     /// <param name="results">The results of the valid operations, in the same order.</param>
-    internal Task WriteAsync(HttpContext context, IReadOnlyList<BatchPart> parts, IReadOnlyList<OperationResult> results) =>
-        WriteAsync(
-            context,
-            EntriesOf(parts, results),
-            ValuesSizeBytesOf(parts.Select(static part => part.Parsed).OfType<ParsedOperation>(), results));
+    /// <param name="valuesSizeBytes">See <see cref="ValuesSizeBytesOf"/>.</param>
+    internal Task WriteAsync(
+        HttpContext context, IReadOnlyList<BatchPart> parts, IReadOnlyList<OperationResult> results, long valuesSizeBytes) =>
+        WriteAsync(context, EntriesOf(parts, results), valuesSizeBytes);
 
     /// <summary>Writes the response to a transaction that has succeeded. The caller has checked that the values fit.</summary>
     internal Task WriteAsync(HttpContext context, IEnumerable<KeyOutcome> results, long valuesSizeBytes) =>

@@ -24,6 +24,5 @@ internal readonly record struct KeyOutcome(int Status)
     /// <summary>The approximate size of the values in the response, in bytes.</summary>
     internal long ValuesSizeBytes { get; init; }
 
-    /// <summary><see cref="Tag"/> in quotation marks, as the <c>ETag</c> header requires.</summary>
-    internal string? ETag => Tag is { } tag ? $"\"{tag}\"" : null;
+    internal string? ETag => Tag?.ToQuotedString();
 }

@@ -41,7 +41,8 @@ public class BatchResponseWriterTests
                     Versions = small,
                     CausalContext = small.Context,
                 },
-            ]);
+            ],
+            large.ValuesSizeBytes);
 
         using var document = JsonDocument.Parse(body.ToArray());
         var results = document.RootElement.GetProperty("results");
