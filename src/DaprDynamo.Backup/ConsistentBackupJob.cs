@@ -1,10 +1,8 @@
-using System.Net;
 using DaprDynamo.Backup.Consistency;
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Backup.Formats;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Client;
-using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Backup;
 
@@ -22,6 +20,12 @@ public sealed class ConsistentBackupJob(DaprDynamoClient client, SourceOptions o
     /// <summary>Called with the number of keys that have been scanned so far.</summary>
     public Action<long>? OnProgress { get; init; }
 
+    /// <summary>The cluster whose chain the backup starts, so that it records its log position; null if no increments follow.</summary>
+    public string? FollowedClusterId { get; init; }
+
+    /// <summary>Whether to throw a <see cref="DegradedClusterException"/> instead of writing a plain backup.</summary>
+    public bool RequiresConsistency { get; init; }
+
     private string TemporaryFolder => OutputFolder ?? Path.GetTempPath();
 
     /// <summary>Writes the backup.</summary>
@@ -36,22 +40,16 @@ public sealed class ConsistentBackupJob(DaprDynamoClient client, SourceOptions o
         ArgumentOutOfRangeException.ThrowIfEqual(options.Scope, ReadScope.Quorum);
 
         // Read one key first, to wait for a node that is down, or to fail, exactly as a plain backup does.
-        var probe = new EntrySource(client, options with { MaxKeysPerSecond = 1 });
+        var probe = new EntrySource(client, options with { MaxKeysPerSecond = 1 }) { ClusterId = FollowedClusterId };
         var firstPage = await probe.ReadPagesAsync(cancellationToken).FirstAsync(cancellationToken);
         var (backup, reason) = firstPage.IsDegraded
             ? (null, ChangeFollower.DegradedReason)
             : await TryWithSpoolAsync(CreateSource(), openOutput, cancellationToken);
+        ThrowIfNotConsistent(reason);
         return backup ?? await BackupJob.RunPlainAsync(CreateSource(), openOutput, options, reason, OnProgress, cancellationToken);
 
         EntrySource CreateSource() => new(client, options) { ClusterId = probe.ClusterId, HasReachedCluster = true };
     }
-
-    private static string DescribePermanent(DaprDynamoException failure) => failure.Status switch
-    {
-        HttpStatusCode.Forbidden => "The caller may not pause writes. That needs the right to write all keys of the backup.",
-        HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed => "The nodes, and a portal before them, need release 0.5.0 or later.",
-        _ => failure.Message,
-    };
 
     /// <returns>The backup; or why a plain one must be made instead, if the output has not been opened.</returns>
     private async Task<(BackupInfo? Backup, string? Reason)> TryWithSpoolAsync(
@@ -62,7 +60,7 @@ public sealed class ConsistentBackupJob(DaprDynamoClient client, SourceOptions o
         try
         {
             using var spool = new EntrySpool(() => TemporaryFile.Create(TemporaryFolder));
-            var follower = new ChangeFollower(SendRoundAsync, spool, options);
+            var follower = new ChangeFollower(new BackupRounds(client, options.Prefix).SendAsync, spool, options);
             await follower.StartAsync(cancellationToken);
             if (follower.NotConsistentReason is { } reason)
             {
@@ -70,9 +68,14 @@ public sealed class ConsistentBackupJob(DaprDynamoClient client, SourceOptions o
             }
 
             await follower.RunAsync(ReportProgress(source.ReadPagesAsync(cancellationToken)), cancellationToken);
+            ThrowIfNotConsistent(follower.NotConsistentReason);
             ThrowUnlessOutputFits(spool);
             isOutputOpen = true;
-            var origin = new BackupOrigin(startedAt, options.Prefix, source.ClusterId) { ConsistentAt = follower.ConsistentAt };
+            var origin = new BackupOrigin(startedAt, options.Prefix, source.ClusterId)
+            {
+                ConsistentAt = follower.ConsistentAt,
+                Position = follower.ConsistentAt is null || FollowedClusterId is null ? null : follower.Position,
+            };
             return (await WriteAsync(await openOutput(origin), origin, follower, source.Warnings, cancellationToken), null);
         }
         catch (Exception failure) when (!isOutputOpen && EntrySpool.IsFileFailure(failure))
@@ -105,6 +108,14 @@ public sealed class ConsistentBackupJob(DaprDynamoClient client, SourceOptions o
         });
     }
 
+    private void ThrowIfNotConsistent(string? reason)
+    {
+        if (RequiresConsistency && reason is not null)
+        {
+            throw new DegradedClusterException(reason);
+        }
+    }
+
     /// <summary>The temporary files must not take the space that a plain backup would have had. Windows cannot measure a share.</summary>
     private void ThrowUnlessOutputFits(EntrySpool spool)
     {
@@ -113,20 +124,6 @@ public sealed class ConsistentBackupJob(DaprDynamoClient client, SourceOptions o
             && new DriveInfo(folder).AvailableFreeSpace < spool.SizeBytes)
         {
             throw new IOException("The disk has no room for both the temporary files and the backup");
-        }
-    }
-
-    private async Task<BackupChangesResponse> SendRoundAsync(string from, string upTo, bool mayPause, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await client.ReadBackupChangesAsync(options.Prefix, from, upTo, mayPause, cancellationToken);
-        }
-        catch (DaprDynamoException failure)
-        {
-            return RetryWindow.IsTransient(failure, hasReachedCluster: true)
-                ? new() { Keys = [], Obstacle = failure.Message }
-                : new() { Keys = [], Obstacle = DescribePermanent(failure), IsObstaclePermanent = true };
         }
     }
 }

@@ -42,7 +42,8 @@ public sealed class RestoreJob(IDaprDynamoClient client, WriteOptions options)
     public async Task<RestoreResult> RunAsync(Stream input, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(input);
-        var keys = new BackupSelection(input, new KeyFilter(Prefix) { ExcludedPrefixes = ExcludedPrefixes });
+        var filter = new KeyFilter(Prefix) { ExcludedPrefixes = ExcludedPrefixes };
+        var keys = new BackupSelection(input, filter) { IsIncrement = options.AppliesChanges };
         if (input.CanSeek)
         {
             // Ignore damage that is salvaged here. The second pass finds it again, and reports it.

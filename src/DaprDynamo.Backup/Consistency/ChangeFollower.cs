@@ -19,7 +19,8 @@ internal delegate Task<BackupChangesResponse> BackupRoundSender(
 /// <item>Between pages, it periodically catches up with the changes of the keys scanned so far, because the logs are bounded.</item>
 /// <item>After the scan, it reads changes until few are left, or their number no longer falls. Then it asks for a pause.</item>
 /// </list>
-/// If it has to give up, it still completes the scan, which is a plain backup.
+/// If it has to give up, it still completes the scan, which is a plain backup. An increment takes only the last two steps, from the
+/// position of an earlier moment.
 /// </summary>
 internal sealed class ChangeFollower(BackupRoundSender send, EntrySpool spool, TransferOptions options)
 {
@@ -37,7 +38,11 @@ internal sealed class ChangeFollower(BackupRoundSender send, EntrySpool spool, T
     /// <summary>Catching up is progress, so a shorter <see cref="TransferOptions.RetryTimeout"/> does not limit it.</summary>
     private static readonly TimeSpan MinCatchUpTimeout = TimeSpan.FromSeconds(TransferOptions.DefaultRetryTimeoutSeconds);
 
-    private string _position = "";
+    /// <summary>How far the logs have been read; empty before the first round.</summary>
+    internal string Position { get; set; } = "";
+
+    /// <summary>Whether no later round can continue from <see cref="Position"/>.</summary>
+    internal bool IsPositionLost { get; private set; }
 
     /// <summary>How long the scan runs between two catch-ups.</summary>
     internal TimeSpan CatchUpInterval { get; init; } = TimeSpan.FromSeconds(5);
@@ -55,7 +60,7 @@ internal sealed class ChangeFollower(BackupRoundSender send, EntrySpool spool, T
     internal async Task StartAsync(CancellationToken cancellationToken)
     {
         var retries = new RetryWindow(options);
-        while (_position.Length == 0 && NotConsistentReason is null)
+        while (Position.Length == 0 && NotConsistentReason is null)
         {
             var round = await RunRoundAsync(upTo: "", mayPause: false, cancellationToken);
             await WaitOrGiveUpAsync(round, retries, cancellationToken);
@@ -73,7 +78,7 @@ internal sealed class ChangeFollower(BackupRoundSender send, EntrySpool spool, T
             NotConsistentReason ??= page.IsDegraded ? DegradedReason : null;
             if (page.Next is { } upTo && options.Time.GetElapsedTime(caughtUpAt) >= CatchUpInterval)
             {
-                await CatchUpDuringScanAsync(upTo, cancellationToken);
+                await CatchUpAsync(upTo, cancellationToken);
                 caughtUpAt = options.Time.GetTimestamp();
             }
         }
@@ -85,11 +90,10 @@ internal sealed class ChangeFollower(BackupRoundSender send, EntrySpool spool, T
     /// <summary>Reads the entries of the backup, after <see cref="RunAsync"/>.</summary>
     internal IEnumerable<Entry> ReadEntries() => ConsistentAt is { } moment ? spool.ReadStateAt(moment) : spool.ReadScan();
 
-    private static Entry ToEntry(KeyEntryResponse change) => new(
-        change.Key, [.. (change.Value ?? []).Zip(PrefixOperations.ExpiriesOf(change), static (json, at) => new EntryValue(json, at))]);
-
-    /// <summary>It does not wait for an obstacle to pass, because the scan can continue meanwhile.</summary>
-    private async Task CatchUpDuringScanAsync(string upTo, CancellationToken cancellationToken)
+    /// <summary>Reads the changes so far. It does not wait for an obstacle to pass, because the caller has other work meanwhile.</summary>
+    /// <param name="upTo">The last key that the scan has covered; empty after the scan.</param>
+    /// <returns>The obstacle; null if all changes have been read.</returns>
+    internal async Task<string?> CatchUpAsync(string upTo, CancellationToken cancellationToken)
     {
         var startedAt = options.Time.GetTimestamp();
         while (NotConsistentReason is null)
@@ -97,14 +101,17 @@ internal sealed class ChangeFollower(BackupRoundSender send, EntrySpool spool, T
             var round = await RunRoundAsync(upTo, mayPause: false, cancellationToken);
             if (round.IsCaughtUp || round.Obstacle is not null)
             {
-                return;
+                return round.Obstacle;
             }
 
             GiveUpIfOverdue(startedAt, TooManyChangesReason);
         }
+
+        return NotConsistentReason;
     }
 
-    private async Task FinishAsync(CancellationToken cancellationToken)
+    /// <summary>Reads changes and asks for a pause, until it has set <see cref="ConsistentAt"/> or gives up.</summary>
+    internal async Task FinishAsync(CancellationToken cancellationToken)
     {
         var startedAt = options.Time.GetTimestamp();
         var retries = new RetryWindow(options);
@@ -129,16 +136,20 @@ internal sealed class ChangeFollower(BackupRoundSender send, EntrySpool spool, T
         }
     }
 
+    private static Entry ToEntry(KeyEntryResponse change) => new(
+        change.Key, [.. (change.Value ?? []).Zip(PrefixOperations.ExpiriesOf(change), static (json, at) => new EntryValue(json, at))]);
+
     private async Task<BackupChangesResponse> RunRoundAsync(string upTo, bool mayPause, CancellationToken cancellationToken)
     {
-        var round = await send(_position, upTo, mayPause, cancellationToken);
+        var round = await send(Position, upTo, mayPause, cancellationToken);
         foreach (var change in round.Keys)
         {
             spool.AddChange(ToEntry(change));
         }
 
-        _position = round.Position ?? _position;
+        Position = round.Position ?? Position;
         PauseMs += round.PauseMs;
+        IsPositionLost = round.IsObstaclePermanent;
         NotConsistentReason = round.IsObstaclePermanent ? round.Obstacle : null;
         return round;
     }

@@ -24,6 +24,8 @@ internal sealed class EntrySpool(Func<Stream> createFile, long maxBufferSizeByte
     /// <summary>The size of the files.</summary>
     internal long SizeBytes => _scan.SizeBytes + _changeRuns.Sum(static run => run.SizeBytes);
 
+    internal bool HasChanges => _buffer.Count > 0 || _changeRuns.Count > 0;
+
     /// <summary>Returns whether a file could not be written. .NET reports the Unix error EFBIG as an invalid argument.</summary>
     internal static bool IsFileFailure(Exception failure) => failure is IOException
         || (failure is ArgumentOutOfRangeException && failure.Message.Contains("too large for the file system", StringComparison.Ordinal));
@@ -46,6 +48,9 @@ internal sealed class EntrySpool(Func<Stream> createFile, long maxBufferSizeByte
 
     /// <summary>Reads the scan without any change.</summary>
     internal IEnumerable<Entry> ReadScan() => _scan.Read();
+
+    /// <summary>Reads the last change of each key.</summary>
+    internal IEnumerable<Entry> ReadChanges() => _changeRuns.Select(static run => run.Read()).Append(_buffer.Values).Aggregate(Overlay);
 
     /// <summary>Reads the scan with all changes, and without the values that have expired by a moment.</summary>
     internal IEnumerable<Entry> ReadStateAt(DateTimeOffset moment) =>
@@ -86,8 +91,6 @@ internal sealed class EntrySpool(Func<Stream> createFile, long maxBufferSizeByte
             yield return olderEntries.Current;
         }
     }
-
-    private IEnumerable<Entry> ReadChanges() => _changeRuns.Select(static run => run.Read()).Append(_buffer.Values).Aggregate(Overlay);
 
     private void WriteBuffer()
     {

@@ -3,7 +3,7 @@ using DaprDynamo.Contracts.PublicApi;
 namespace DaprDynamo.Backup.Entries;
 
 /// <summary>A key with its values: the unit that is exported, imported, backed up and restored.</summary>
-/// <param name="Values">The key's values. There is at least one, and there are several (siblings) after concurrent writes.</param>
+/// <param name="Values">The key's values: several (siblings) after concurrent writes, and none in a change that deletes the key.</param>
 public sealed record Entry(string Key, IReadOnlyList<EntryValue> Values)
 {
     /// <summary>The line of the input file on which the entry starts, counting from 1, for error messages; null if there is none.</summary>

@@ -27,6 +27,8 @@ public static class EntryJson
     /// </summary>
     internal const string DecodedValueName = "decodedValue";
 
+    private const string NoSiblingsError = "'siblings' must be an array that is not empty.";
+
     private static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = MaxDepth };
     private static readonly JsonWriterOptions WriterOptions = new() { Encoder = ApiJson.Encoder, SkipValidation = true };
 
@@ -69,8 +71,9 @@ public static class EntryJson
 
     /// <summary>Parses one entry. Unknown and duplicate properties are errors, so that nothing in a file is ignored silently.</summary>
     /// <param name="utf8">One JSON object, with any formatting. The result does not refer to this memory.</param>
+    /// <param name="allowsDelete">Whether the list of siblings may be empty.</param>
     /// <exception cref="JsonException">The text is not an entry. The message names the cause.</exception>
-    public static Entry Parse(ReadOnlySpan<byte> utf8)
+    public static Entry Parse(ReadOnlySpan<byte> utf8, bool allowsDelete = false)
     {
         try
         {
@@ -80,7 +83,7 @@ public static class EntryJson
 
             // Read past the closing brace, so that the reader throws if anything follows the object.
             reader.Read();
-            return entry;
+            return entry.Values.Count > 0 || allowsDelete ? entry : throw new JsonException(NoSiblingsError);
         }
         catch (JsonException failure)
         {
@@ -134,7 +137,7 @@ public static class EntryJson
             siblings.Add(ReadObject(ref reader, isSibling: true).ToValue());
         }
 
-        return siblings.Count > 0 ? siblings : throw new JsonException("'siblings' must be an array that is not empty.");
+        return isArray ? siblings : throw new JsonException(NoSiblingsError);
     }
 
     private static RawJson ReadValue(ref Utf8JsonReader reader)

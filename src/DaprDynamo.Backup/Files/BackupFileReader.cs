@@ -11,10 +11,12 @@ namespace DaprDynamo.Backup.Files;
 /// checksum it has verified, and throws when it reaches damage or a premature end.
 /// </summary>
 /// <param name="input">The file or pipe, which the caller disposes of.</param>
-public sealed class BackupFileReader(Stream input)
+/// <param name="isIncrement">Whether the file must be an increment. Otherwise it must be a full backup.</param>
+public sealed class BackupFileReader(Stream input, bool isIncrement = false)
 {
     private readonly ArrayBufferWriter<byte> _block = new();
     private HeaderRecord? _header;
+    private byte[] _lastHash = [];
     private long _sizeBytes;
 
     /// <summary>The number of entries that have been returned.</summary>
@@ -42,6 +44,19 @@ public sealed class BackupFileReader(Stream input)
         {
             return false;
         }
+    }
+
+    /// <summary>Reads and verifies only the start of the file.</summary>
+    /// <inheritdoc cref="ReadAsync" path="/exception"/>
+    public async Task<BackupOrigin> ReadOriginAsync(CancellationToken cancellationToken = default)
+    {
+        await using var raw = await BackupInput.OpenAsync(input, cancellationToken);
+        await using var text = raw.Decompress();
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var lines = new LineReader(text, EntryJson.MaxSizeBytes);
+        var header = await ReadHeaderAsync(lines, hash, cancellationToken);
+        await ReadBlockAsync(lines, hash, cancellationToken);
+        return header.ToOrigin();
     }
 
     /// <summary>Reads the whole file, and checks all of its checksums.</summary>
@@ -92,16 +107,16 @@ public sealed class BackupFileReader(Stream input)
             throw Corrupt("its last bytes are missing or wrong");
         }
 
-        Info = BackupInfo.Of(_header, end);
+        Info = BackupInfo.Of(_header, end, _lastHash);
     }
 
-    private static List<Entry> ParseEntries(ReadOnlyMemory<byte> block)
+    private List<Entry> ParseEntries(ReadOnlyMemory<byte> block)
     {
         var entries = new List<Entry>();
         for (var rest = block.Span; !rest.IsEmpty;)
         {
             var lineFeed = rest.IndexOf((byte)'\n');
-            entries.Add(EntryJson.Parse(rest[..lineFeed]));
+            entries.Add(EntryJson.Parse(rest[..lineFeed], allowsDelete: isIncrement));
             rest = rest[(lineFeed + 1)..];
         }
 
@@ -119,9 +134,16 @@ public sealed class BackupFileReader(Stream input)
     private async Task<HeaderRecord> ReadHeaderAsync(LineReader lines, IncrementalHash hash, CancellationToken cancellationToken)
     {
         var line = await ReadLineAsync(lines, cancellationToken);
-        if (!line.Span.StartsWith(BackupFormat.HeaderStart))
+        if (!line.Span.StartsWith(isIncrement ? BackupFormat.IncrementHeaderStart : BackupFormat.HeaderStart))
         {
-            throw new BackupFileException(line.IsEmpty ? "The file is empty or truncated." : "The file is not a DaprDynamo backup.");
+            throw new BackupFileException(line.Span switch
+            {
+                [] => "The file is empty or truncated.",
+                _ when isIncrement => "The file is not an increment of a DaprDynamo backup.",
+                var start when start.StartsWith(BackupFormat.IncrementHeaderStart) =>
+                    "The file holds only changes. Restore its folder with 'daprdynamo restore'.",
+                _ => "The file is not a DaprDynamo backup.",
+            });
         }
 
         var version = Parse(line, ParseVersion);
@@ -149,7 +171,8 @@ public sealed class BackupFileReader(Stream input)
 
             if (line.Span.StartsWith(BackupFormat.ChecksumStart))
             {
-                var isIntact = line.Span.SequenceEqual(BackupFormat.ChecksumLine(hash.GetCurrentHash()));
+                _lastHash = hash.GetCurrentHash();
+                var isIntact = line.Span.SequenceEqual(BackupFormat.ChecksumLine(_lastHash));
                 hash.AppendData(line.Span);
                 return isIntact ? _block.WrittenMemory : throw Corrupt($"the checksum in line {lines.LineNumber:N0} does not match");
             }

@@ -33,14 +33,17 @@ public sealed class BackupFileWriter : IAsyncDisposable
     {
     }
 
-    /// <summary>Creates a writer for a backup that may be of one moment.</summary>
+    /// <summary>Creates a writer for a backup that may be of one moment, or for an increment if the origin has a predecessor.</summary>
     public BackupFileWriter(Stream output, BackupOrigin origin)
     {
         ArgumentNullException.ThrowIfNull(origin);
         _gzip = new GZipStream(output, CompressionLevel.Optimal, leaveOpen: true);
-        _header = new(BackupFormat.Name, BackupFormat.Version, origin.StartedAt, origin.Prefix, ClientVersion.Current, origin.ClusterId)
+        var format = origin.Predecessor is null ? BackupFormat.Name : BackupFormat.IncrementName;
+        _header = new(format, BackupFormat.Version, origin.StartedAt, origin.Prefix, ClientVersion.Current, origin.ClusterId)
         {
             ConsistentAt = origin.ConsistentAt,
+            Position = origin.Position,
+            Predecessor = origin.Predecessor,
         };
         AppendLine(JsonSerializer.SerializeToUtf8Bytes(_header, BackupJsonContext.Default.HeaderRecord));
         AppendChecksum();
@@ -76,6 +79,21 @@ public sealed class BackupFileWriter : IAsyncDisposable
         }
     }
 
+    /// <summary>Writes a whole file that lacks no write.</summary>
+    /// <inheritdoc cref="WriteAsync" path="/exception"/>
+    public static async Task<BackupInfo> WriteAllAsync(
+        Stream output, BackupOrigin origin, IEnumerable<Entry> entries, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(entries);
+        await using var file = new BackupFileWriter(output, origin);
+        foreach (var entry in entries)
+        {
+            await file.WriteAsync(entry, cancellationToken);
+        }
+
+        return await file.CompleteAsync(warnings: [], cancellationToken);
+    }
+
     /// <summary>Writes the end of the file.</summary>
     /// <param name="warnings">Why the backup may lack acknowledged writes; empty if it is complete.</param>
     /// <exception cref="IOException">The destination could not be written.</exception>
@@ -84,9 +102,10 @@ public sealed class BackupFileWriter : IAsyncDisposable
         AppendChecksum();
         var end = new EndTotals(KeyCount, warnings) { NotConsistentReason = NotConsistentReason };
         AppendLine(JsonSerializer.SerializeToUtf8Bytes(new EndRecord(end), BackupJsonContext.Default.EndRecord));
+        var lastHash = _hash.GetCurrentHash();
         await WriteBlockAsync(cancellationToken);
         await _gzip.DisposeAsync();
-        return BackupInfo.Of(_header, end) with { OversizedKeys = _oversized.Keys };
+        return BackupInfo.Of(_header, end, lastHash) with { OversizedKeys = _oversized.Keys };
     }
 
     /// <inheritdoc/>

@@ -17,16 +17,23 @@ namespace DaprDynamo.Backup.Files;
 /// A checksum line holds the SHA-256 hash of all uncompressed bytes before it. The lines between two checksums form a block. A reader
 /// releases a block's entries only after it has verified them, so not even a restore from a pipe writes a corrupt value. The checksum of
 /// gzip cannot do that, because it comes at the end of the file.
+/// <para>
+/// An increment has another format name. It holds the keys that have changed from <c>startedAt</c>, which is its predecessor's moment, to
+/// <c>consistentAt</c>. A deleted key has an empty list of siblings.
+/// </para>
 /// </summary>
 internal static class BackupFormat
 {
     internal const string Name = "daprdynamo-backup";
+    internal const string IncrementName = "daprdynamo-changes";
     internal const int Version = 1;
 
     /// <summary>A block ends as soon as it has reached this size. It bounds what a salvage loses before the point of damage.</summary>
     internal const int FullBlockSizeBytes = 64 * 1024;
 
     internal static ReadOnlySpan<byte> HeaderStart => "{\"format\":\"daprdynamo-backup\""u8;
+
+    internal static ReadOnlySpan<byte> IncrementHeaderStart => "{\"format\":\"daprdynamo-changes\""u8;
 
     internal static ReadOnlySpan<byte> ChecksumStart => "{\"sha256\":"u8;
 
@@ -44,7 +51,16 @@ internal sealed record HeaderRecord(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? ConsistentAt { get; init; }
 
-    internal BackupOrigin ToOrigin() => new(StartedAt, Prefix, ClusterId) { ConsistentAt = ConsistentAt };
+    /// <inheritdoc cref="BackupOrigin.Position"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Position { get; init; }
+
+    /// <inheritdoc cref="BackupOrigin.Predecessor"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Predecessor { get; init; }
+
+    internal BackupOrigin ToOrigin() =>
+        new(StartedAt, Prefix, ClusterId) { ConsistentAt = ConsistentAt, Position = Position, Predecessor = Predecessor };
 }
 
 /// <summary>The line that follows the last entry. Only a complete backup has it.</summary>

@@ -21,6 +21,12 @@ public sealed record BackupInfo(DateTimeOffset StartedAt, string Prefix, long Ke
     /// </summary>
     public string? NotConsistentReason { get; init; }
 
+    /// <inheritdoc cref="BackupOrigin.Position"/>
+    public string? Position { get; init; }
+
+    /// <summary>The file's last checksum, in hexadecimal digits. It covers the whole file.</summary>
+    public string Checksum { get; init; } = "";
+
     /// <summary>How long the backup has paused writes, in milliseconds. Only the writer of a file knows it.</summary>
     public int PauseMs { get; init; }
 
@@ -38,12 +44,15 @@ public sealed record BackupInfo(DateTimeOffset StartedAt, string Prefix, long Ke
     public IEnumerable<string> DescribeOversizedKeys(Func<string, string> formatKey) => OversizedKeys.Select(oversized =>
         $"'{formatKey(oversized.Key)}' is in the backup, but cannot be restored. {oversized.Reason} Merge them, and back up again.");
 
-    internal static BackupInfo Of(HeaderRecord header, EndTotals end) => new(header.StartedAt, header.Prefix, end.Keys, end.Warnings)
-    {
-        ClusterId = header.ClusterId,
-        ConsistentAt = header.ConsistentAt,
-        NotConsistentReason = end.NotConsistentReason,
-    };
+    internal static BackupInfo Of(HeaderRecord header, EndTotals end, byte[] hash) =>
+        new(header.StartedAt, header.Prefix, end.Keys, end.Warnings)
+        {
+            ClusterId = header.ClusterId,
+            ConsistentAt = header.ConsistentAt,
+            NotConsistentReason = end.NotConsistentReason,
+            Position = header.Position,
+            Checksum = Convert.ToHexStringLower(hash),
+        };
 }
 
 /// <summary>A file is not a backup, has a newer format, or is truncated or corrupt. The message names the cause.</summary>

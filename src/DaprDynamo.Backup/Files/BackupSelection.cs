@@ -13,6 +13,9 @@ public sealed class BackupSelection(Stream input, KeyFilter filter)
 {
     private readonly long? _start = input.CanSeek ? input.Position : null;
 
+    /// <summary>Whether the file is an increment.</summary>
+    public bool IsIncrement { get; init; }
+
     /// <summary>The number of selected keys that the latest reading has returned. It remains available after a failure.</summary>
     public long KeyCount { get; private set; }
 
@@ -30,7 +33,7 @@ public sealed class BackupSelection(Stream input, KeyFilter filter)
 
         KeyCount = 0;
         Info = null;
-        var file = new BackupFileReader(input);
+        var file = new BackupFileReader(input, IsIncrement);
         await foreach (var entry in file.ReadAsync(cancellationToken))
         {
             if (filter.Includes(entry.Key))

@@ -1,3 +1,4 @@
+using System.Net.Http.Headers;
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
@@ -33,7 +34,8 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
         List<PendingEntry> pending = [.. entries.Select(static entry => new PendingEntry(entry))];
         foreach (var each in pending)
         {
-            if (EntryRules.FindError(each.Entry) is { } error)
+            var isDelete = options.AppliesChanges && each.Entry.Values.Count == 0;
+            if (!isDelete && EntryRules.FindError(each.Entry) is { } error)
             {
                 each.Reject(error);
             }
@@ -100,7 +102,7 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
         foreach (var each in pending.Where(static each => each.Outcome is null))
         {
             each.LiveValues = [.. each.Entry.Values.Where(value => value.ExpiresAt is not { } expiry || expiry > now)];
-            each.Outcome = each.LiveValues.Count == 0 ? ExpiredKey : null;
+            each.Outcome = each.LiveValues.Count == 0 && !options.AppliesChanges ? ExpiredKey : null;
         }
 
         var uncompared = pending.FindAll(each => each.Outcome is null && IsWaitingForComparison(each));
@@ -110,7 +112,7 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
         }
 
         var writable = pending.FindAll(each => each.Outcome is null && !IsWaitingForComparison(each));
-        await SendBatchAsync(writable.FindAll(static each => each.LiveValues.Count == 1), cancellationToken);
+        await SendBatchAsync(writable.FindAll(static each => each.LiveValues.Count <= 1), cancellationToken);
 
         // A batch cannot write siblings, so each key that has several values needs a request of its own. After one such request has failed,
         // the rest wait for the retry, because each could take the client's whole timeout to fail.
@@ -167,6 +169,11 @@ internal sealed class BatchWriter(IDaprDynamoClient client, WriteOptions options
     private (BatchOperation Operation, Func<WriteReport?> ReadOutcome) AddOperation(KeyBatch batch, PendingEntry pending)
     {
         var key = pending.Entry.Key;
+        if (pending.LiveValues.Count == 0)
+        {
+            return WithOutcome(batch.TryDelete(key, EntityTagHeaderValue.Any.Tag), _ => pending.OutcomeIfOverwritten!);
+        }
+
         var (json, expiresAt) = pending.LiveValues[0];
         var expiry = ValueExpiry.At(expiresAt);
         if (options.Overwrites)

@@ -7,8 +7,6 @@ namespace DaprDynamo.Backup.Transfer;
 /// <summary>Compares entries with the current values of their keys, for a dry run and for a restore that overwrites.</summary>
 internal sealed class EntryComparer(IDaprDynamoClient client, WriteOptions options)
 {
-    private static readonly WriteReport UnchangedKey = new() { Unchanged = 1 };
-
     /// <summary>Whether entries must be compared before they are written.</summary>
     internal bool IsNeeded => options.IsDryRun || SkipsUnchanged;
 
@@ -61,9 +59,9 @@ internal sealed class EntryComparer(IDaprDynamoClient client, WriteOptions optio
             return false;
         }
 
-        if (pending.LiveValues is [var only])
+        if (pending.LiveValues.Count <= 1)
         {
-            return only.ExpiresAt == current.ExpiresAt;
+            return pending.LiveValues.FirstOrDefault().ExpiresAt == current.ExpiresAt;
         }
 
         // Only a listing reports the expiry of each sibling.
@@ -78,7 +76,7 @@ internal sealed class EntryComparer(IDaprDynamoClient client, WriteOptions optio
     {
         if (isUnchanged)
         {
-            pending.Outcome = UnchangedKey;
+            pending.Outcome = PendingEntry.UnchangedKey;
             return;
         }
 
@@ -88,9 +86,10 @@ internal sealed class EntryComparer(IDaprDynamoClient client, WriteOptions optio
             return;
         }
 
-        pending.OutcomeIfOverwritten = PendingEntry.WrittenKey with
+        var isDelete = pending.LiveValues.Count == 0;
+        pending.OutcomeIfOverwritten = (isDelete ? PendingEntry.DeletedKey : PendingEntry.WrittenKey) with
         {
-            Replaced = current.Exists && options.IsDryRun ? 1 : 0,
+            Replaced = current.Exists && options.IsDryRun && !isDelete ? 1 : 0,
             ReplacedExpiring = current.ExpiresAt is not null && SkipsUnchanged ? new(1, pending.Entry.Key) : default,
         };
         pending.Outcome = options.IsDryRun ? pending.OutcomeIfOverwritten : null;

@@ -10,6 +10,8 @@ internal sealed class PendingEntry(Entry entry)
 {
     internal static readonly WriteReport WrittenKey = new() { Written = 1 };
     internal static readonly WriteReport ExistingKey = new() { Existing = 1 };
+    internal static readonly WriteReport UnchangedKey = new() { Unchanged = 1 };
+    internal static readonly WriteReport DeletedKey = new() { Deleted = 1 };
 
     internal Entry Entry => entry;
 

@@ -66,6 +66,12 @@ public sealed record WriteOptions : TransferOptions
     /// </summary>
     public bool CreatesUnconditionally { get; init; }
 
+    /// <summary>
+    /// Whether the entries are changes to an earlier restore. An entry without unexpired values then deletes its key, whose older value
+    /// may have no expiry. It requires <see cref="Overwrites"/> and <see cref="IsRestore"/>.
+    /// </summary>
+    public bool AppliesChanges { get; init; }
+
     /// <summary>Whether to report what would happen without writing anything.</summary>
     public bool IsDryRun { get; init; }
 

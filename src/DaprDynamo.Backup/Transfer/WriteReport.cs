@@ -26,6 +26,9 @@ public sealed record WriteReport
     /// <summary>The number of keys that were skipped, because all of their values have expired.</summary>
     public long Expired { get; init; }
 
+    /// <summary>The number of keys that changes have deleted.</summary>
+    public long Deleted { get; init; }
+
     /// <summary>The number of entries that the store does not accept, for example because a value is too large.</summary>
     public long Rejected { get; init; }
 
@@ -33,7 +36,7 @@ public sealed record WriteReport
     public ImmutableList<Rejection> Rejections { get; init; } = [];
 
     /// <summary>The number of entries that have an outcome.</summary>
-    public long Processed => Written + Unchanged + Existing + Expired + Rejected;
+    public long Processed => Written + Unchanged + Existing + Expired + Deleted + Rejected;
 
     /// <summary>Returns the report of one rejected entry.</summary>
     internal static WriteReport Of(Rejection rejection) => new() { Rejected = 1, Rejections = [rejection] };
@@ -47,6 +50,7 @@ public sealed record WriteReport
         Unchanged = Unchanged + other.Unchanged,
         Existing = Existing + other.Existing,
         Expired = Expired + other.Expired,
+        Deleted = Deleted + other.Deleted,
         Rejected = Rejected + other.Rejected,
         Rejections = other.Rejected == 0 ? Rejections : Rejections.AddRange(other.Rejections.Take(MaxRejections - Rejections.Count)),
     };

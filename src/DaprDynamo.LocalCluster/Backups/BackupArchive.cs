@@ -1,3 +1,4 @@
+using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Files;
 using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.LocalCluster.Transfers;
@@ -7,7 +8,7 @@ namespace DaprDynamo.LocalCluster.Backups;
 /// <summary>Writes a backup. It calls its argument once, to open the output.</summary>
 internal delegate Task<BackupInfo> BackupWriter(Func<BackupOrigin, Task<Stream>> openOutput);
 
-/// <summary>Adds dated backups to a store, and verifies them.</summary>
+/// <summary>Adds dated backups and their increments to a store, and verifies them.</summary>
 /// <param name="report">Shows a warning.</param>
 internal sealed class BackupArchive(IBackupStore store, Func<string, Task> report)
 {
@@ -42,6 +43,25 @@ internal sealed class BackupArchive(IBackupStore store, Func<string, Task> repor
         }
     }
 
+    /// <summary>Writes an increment, and reads it back.</summary>
+    /// <exception cref="ToolException">The increment could not be written or verified.</exception>
+    internal async Task<BackupInfo> AddIncrementAsync(
+        IncrementName name, BackupOrigin origin, IEnumerable<Entry> changes, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await using var file = await store.CreateAsync(name.ToString(), cancellationToken);
+            var increment = await BackupFileWriter.WriteAllAsync(file.Stream, origin, changes, cancellationToken);
+            await file.CommitAsync();
+            await VerifyAsync(name.ToString(), increment, cancellationToken);
+            return increment;
+        }
+        catch (Exception failure) when (DataFiles.IsStorageFailure(failure))
+        {
+            throw DataFiles.CannotWrite(store.LocationOf(name.ToString()), failure);
+        }
+    }
+
     /// <summary>Starts the summary before the backup appears. While it is unfinished, a concurrent job does not prune the backup.</summary>
     private async Task CommitAsync(IPendingFile file, BackupSummary summary, BackupInfo backup, CancellationToken cancellationToken)
     {
@@ -50,7 +70,7 @@ internal sealed class BackupArchive(IBackupStore store, Func<string, Task> repor
         {
             await TryForSummaryAsync(summary, async () => summaryFile = await store.CreateAsync(summary.ToString(), cancellationToken));
             await file.CommitAsync();
-            await VerifyAsync(summary.Name, backup, cancellationToken);
+            await VerifyAsync(summary.Name.ToString(), backup, cancellationToken);
             if (summaryFile is not null)
             {
                 await TryForSummaryAsync(summary, async () =>
@@ -80,20 +100,20 @@ internal sealed class BackupArchive(IBackupStore store, Func<string, Task> repor
         }
     }
 
-    private async Task VerifyAsync(BackupName name, BackupInfo backup, CancellationToken cancellationToken)
+    private async Task VerifyAsync(string name, BackupInfo backup, CancellationToken cancellationToken)
     {
-        var location = store.LocationOf(name.ToString());
+        var location = store.LocationOf(name);
         try
         {
             var stored = await ReadIfIntactAsync(name, cancellationToken);
             if (stored is null)
             {
                 // A restore would otherwise select the damaged file as the newest backup.
-                await store.DeleteAsync(name.ToString(), cancellationToken);
+                await store.DeleteAsync(name, cancellationToken);
                 throw new ToolException($"The backup in '{location}' was damaged when it was read back, and has been deleted.");
             }
 
-            if (stored.StartedAt != backup.StartedAt)
+            if (stored.Checksum != backup.Checksum)
             {
                 throw new ToolException($"Another job began in the same millisecond, and has replaced '{location}' with its own backup.");
             }
@@ -105,12 +125,12 @@ internal sealed class BackupArchive(IBackupStore store, Func<string, Task> repor
     }
 
     /// <returns>Null if the file is damaged or missing.</returns>
-    private async Task<BackupInfo?> ReadIfIntactAsync(BackupName name, CancellationToken cancellationToken)
+    private async Task<BackupInfo?> ReadIfIntactAsync(string name, CancellationToken cancellationToken)
     {
         try
         {
-            await using var file = await store.OpenAsync(name.ToString(), cancellationToken);
-            return await new BackupFileReader(file).VerifyAsync(cancellationToken);
+            await using var file = await store.OpenAsync(name, cancellationToken);
+            return await new BackupFileReader(file, isIncrement: IncrementName.Parse(name) is not null).VerifyAsync(cancellationToken);
         }
         catch (Exception failure) when (failure is BackupFileException or FileNotFoundException)
         {

@@ -19,14 +19,16 @@ internal sealed record BackupName(DateTime StartedAt, string Series)
     private static readonly TimeSpan ClockTolerance = TimeSpan.FromMinutes(10);
 
     /// <summary>Whether a wrong clock has dated the backup in the future. It would count as the newest until then.</summary>
-    internal bool IsDatedAhead => StartedAt > DateTime.UtcNow + ClockTolerance;
+    internal bool IsDatedAhead => IsInFuture(StartedAt);
 
     internal static BackupName Of(BackupOrigin origin)
     {
-        var hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{origin.ClusterId}\n{origin.Prefix}"));
         var startedAt = DateTimeOffset.FromUnixTimeMilliseconds(origin.StartedAt.ToUnixTimeMilliseconds());
-        return new(startedAt.UtcDateTime, Convert.ToHexStringLower(hash)[..SeriesLength]);
+        return new(startedAt.UtcDateTime, SeriesOf(origin.ClusterId, origin.Prefix));
     }
+
+    internal static string SeriesOf(string? clusterId, string prefix) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{clusterId}\n{prefix}")))[..SeriesLength];
 
     /// <returns>Null for any name that the tool did not choose, so that such a file is never pruned.</returns>
     internal static BackupName? Parse(string name)
@@ -36,15 +38,23 @@ internal sealed record BackupName(DateTime StartedAt, string Series)
             return null;
         }
 
-        const DateTimeStyles Utc = DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal;
         var isSeries = series.Length == SeriesLength && series.All(char.IsAsciiHexDigitLower);
-        return isSeries && DateTime.TryParseExact(time, TimeFormat, CultureInfo.InvariantCulture, Utc, out var startedAt)
-            ? new(startedAt, series)
-            : null;
+        return isSeries && ParseTime(time) is { } startedAt ? new(startedAt, series) : null;
     }
+
+    /// <returns>Null unless the text is a result of <see cref="FormatTime"/>.</returns>
+    internal static DateTime? ParseTime(string text)
+    {
+        const DateTimeStyles Utc = DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal;
+        return DateTime.TryParseExact(text, TimeFormat, CultureInfo.InvariantCulture, Utc, out var time) ? time : null;
+    }
+
+    internal static string FormatTime(DateTime utc) => utc.ToString(TimeFormat, CultureInfo.InvariantCulture);
+
+    internal static bool IsInFuture(DateTime utc) => utc > DateTime.UtcNow + ClockTolerance;
 
     /// <summary>Whether this is an earlier backup of the same series.</summary>
     internal bool Precedes(BackupName other) => Series == other.Series && StartedAt < other.StartedAt;
 
-    public override string ToString() => $"{StartedAt.ToString(TimeFormat, CultureInfo.InvariantCulture)}-{Series}{Extension}";
+    public override string ToString() => $"{FormatTime(StartedAt)}-{Series}{Extension}";
 }

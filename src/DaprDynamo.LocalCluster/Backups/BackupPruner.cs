@@ -18,6 +18,9 @@ internal sealed class BackupPruner(IBackupStore store, Func<string, Task> report
     // A file's lock is not enough: it ends before the rename, and some network file systems have none.
     private static readonly TimeSpan MaxIdleTimeOfFile = TimeSpan.FromHours(1);
 
+    /// <summary>The age below which no backup is deleted, so that the extra backups after crashes do not shorten the history.</summary>
+    internal TimeSpan? MinAge { get; init; }
+
     /// <param name="added">The summary of the new backup.</param>
     /// <param name="keep">The number of backups to keep, including the new one.</param>
     /// <returns>The locations of the deleted backups.</returns>
@@ -34,6 +37,12 @@ internal sealed class BackupPruner(IBackupStore store, Func<string, Task> report
         var deleted = new List<BackupName>();
         foreach (var old in older.Skip(keep - 1))
         {
+            if (DateTime.UtcNow - old.Name.StartedAt < MinAge)
+            {
+                kept.Add(old);
+                continue;
+            }
+
             if (Retention.FindReasonToKeep(old, kept) is { } reason)
             {
                 kept.Add(old);
@@ -41,7 +50,7 @@ internal sealed class BackupPruner(IBackupStore store, Func<string, Task> report
                 continue;
             }
 
-            var isDeleted = await TryDeleteAsync(old.Name.ToString(), cancellationToken);
+            var isDeleted = await TryDeleteChainAsync(old.Name, files, cancellationToken);
             if (isDeleted)
             {
                 deleted.Add(old.Name);
@@ -84,7 +93,7 @@ internal sealed class BackupPruner(IBackupStore store, Func<string, Task> report
         }
     }
 
-    /// <summary>Lists the unfinished backups and summaries that precede the new backup.</summary>
+    /// <summary>Lists the unfinished backups, summaries and increments that precede the new backup.</summary>
     private async Task<List<(UnfinishedFile File, BackupName Backup)>> ListUnfinishedAsync(
         BackupName added, CancellationToken cancellationToken)
     {
@@ -94,7 +103,7 @@ internal sealed class BackupPruner(IBackupStore store, Func<string, Task> report
         return
         [
             .. from file in unfinished
-               let backup = BackupName.Parse(file.Name) ?? BackupSummary.Parse(file.Name)?.Name
+               let backup = BackupName.Parse(file.Name) ?? BackupSummary.Parse(file.Name)?.Name ?? IncrementName.Parse(file.Name)?.Full
                where backup is not null && backup.Precedes(added)
                select (file, backup),
         ];
@@ -117,9 +126,25 @@ internal sealed class BackupPruner(IBackupStore store, Func<string, Task> report
                 // A series with more recent backups belongs to another job, which prunes it.
                 await report(
                     $"Note: --keep does not delete {CountText.Of(series.Count(), "backup")} of an earlier cluster or another prefix. "
-                    + $"Delete '{store.LocationOf($"*-{series.Key}{BackupName.Extension}")}' when you no longer need that data.");
+                    + $"Delete '{store.LocationOf($"*-{series.Key}*")}' when you no longer need that data.");
             }
         }
+    }
+
+    /// <summary>Deletes from the end backwards, and stops at a failure, so that what remains is still a chain.</summary>
+    private async Task<bool> TryDeleteChainAsync(BackupName full, List<StoredFile> files, CancellationToken cancellationToken)
+    {
+        var increments = IncrementName.FindAll(files).Where(each => each.Full == full);
+        foreach (var name in increments.Select(static each => each.ToString()).Append(full.ToString()))
+        {
+            var isDeleted = await TryDeleteAsync(name, cancellationToken);
+            if (!isDeleted)
+            {
+                return false;
+            }
+        }
+
+        return true;
     }
 
     private Task<bool> TryDeleteAsync(string name, CancellationToken cancellationToken) =>

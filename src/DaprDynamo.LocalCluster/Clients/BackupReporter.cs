@@ -1,4 +1,5 @@
 using System.Net;
+using DaprDynamo.Backup.Files;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.LocalCluster.Clients;
@@ -7,6 +8,17 @@ namespace DaprDynamo.LocalCluster.Clients;
 internal sealed class BackupReporter(HttpClient http, Uri address, string? apiToken)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Reports a complete backup of all keys. A failure fails no command, because the alert errs on the safe side.</summary>
+    /// <param name="age">The time since the cluster had the backup's state.</param>
+    /// <returns>A note that the report has failed; null if it has succeeded, or the backup is not complete.</returns>
+    internal async Task<string?> ReportIfCompleteAsync(BackupInfo backup, TimeSpan age, CancellationToken cancellationToken)
+    {
+        var failure = backup is { Prefix: "", IsDegraded: false, OversizedKeys: [], ClusterId: { } clusterId }
+            ? await ReportAsync(clusterId, age, cancellationToken)
+            : null;
+        return failure is null ? null : $"Note: the cluster's metric and portal will not show this backup. {failure}";
+    }
 
     /// <param name="clusterId">The cluster of the backup. A node of another cluster rejects the report.</param>
     /// <param name="age">The time since the backup began.</param>

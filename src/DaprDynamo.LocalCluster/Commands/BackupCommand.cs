@@ -32,17 +32,19 @@ internal static class BackupCommand
             Description = "In a folder or S3, keep this many backups of the cluster, and any that no later one can replace. Default: all.",
             HelpName = "count",
         }.InRange(1);
+        var follow = new FollowArguments();
         var transfer = new TransferArguments();
         var s3 = new S3Arguments();
         var command = new Command("backup", "Writes all keys to a compressed file while the cluster keeps serving.")
         {
-            file, prefix, consistent, allowDegraded, keep, transfer.Rate, transfer.Timeout,
-            s3.Endpoint, s3.Addressing, s3.Encryption, s3.KmsKey,
+            file, prefix, consistent, allowDegraded, keep, follow.Follow, follow.Interval, follow.FullEvery, transfer.Rate,
+            transfer.Timeout, s3.Endpoint, s3.Addressing, s3.Encryption, s3.KmsKey,
         };
         return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
         {
             var path = DataFiles.NormalizeOutputPath(run.ValueOf(file));
             using var store = OpenStore(path, s3.ToSettings(run, path));
+            var intervals = follow.Read(run, hasStore: store is not null);
             if (store is null)
             {
                 await RejectUnusablePathAsync(run, path, hasKeepOption: run.ValueOf(keep) is not null);
@@ -50,6 +52,14 @@ internal static class BackupCommand
 
             using var cluster = await run.ConnectAsync();
             var scope = run.ValueOf(allowDegraded) ? ReadScope.ReachableReplicas : ReadScope.AllReplicas;
+            if (intervals is var (interval, fullEvery))
+            {
+                var source = transfer.ToSourceOptions(run, progress: null) with { Prefix = run.ValueOf(prefix) ?? "", Scope = scope };
+                var options = new FollowOptions(source, interval, fullEvery, run.ValueOf(keep), FindOutputFolder(path, store));
+                await new BackupFollower(run, cluster, store!, options).RunAsync();
+                return ExitCodes.Success;
+            }
+
             var steps = new BackupSteps(run, transfer, cluster, run.ValueOf(prefix) ?? "", scope)
             {
                 IsConsistent = run.ValueOf(consistent),

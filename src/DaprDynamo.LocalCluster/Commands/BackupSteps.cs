@@ -67,17 +67,11 @@ internal sealed class BackupSteps(Invocation run, TransferArguments transfer, Cl
         return new BackupOutcome(store.LocationOf(summary.Name.ToString()), backup) { Pruned = pruned };
     }
 
-    /// <summary>A failed report does not fail the command, because the backup is good, and the alert errs on the safe side.</summary>
     private async Task ReportIfCompleteAsync(BackupInfo backup)
     {
-        if (backup is not { Prefix: "", IsDegraded: false, OversizedKeys: [], ClusterId: { } clusterId })
+        if (await cluster.Backups.ReportIfCompleteAsync(backup, DateTimeOffset.UtcNow - backup.StartedAt, run.Stopping) is { } note)
         {
-            return;
-        }
-
-        if (await cluster.Backups.ReportAsync(clusterId, DateTimeOffset.UtcNow - backup.StartedAt, run.Stopping) is { } failure)
-        {
-            await run.Terminal.WriteMessageAsync($"Note: the cluster's metric and portal will not show this backup. {failure}");
+            await run.Terminal.WriteMessageAsync(note);
         }
     }
 

@@ -75,18 +75,32 @@ internal static class KeyArguments
         CustomParser = ParseFutureTime,
     };
 
-    private static DateTimeOffset? ParseFutureTime(ArgumentResult result)
+    /// <summary>Creates an option for any time with an offset.</summary>
+    internal static Option<DateTimeOffset?> CreateMomentOption(string name, string description)
+    {
+        var option = CreateTimeOption(name, description);
+        option.CustomParser = ParseTime;
+        return option;
+    }
+
+    private static DateTimeOffset? ParseTime(ArgumentResult result)
     {
         var text = result.Tokens[0].Value;
-        if (ExpiryParser.ParseTime(text) is not { } time)
+        var time = ExpiryParser.ParseTime(text);
+        if (time is null)
         {
             result.AddError($"{result.Argument.Name} must be a time with an offset, such as 2030-01-31T12:00:00Z, not '{text}'.");
-            return null;
         }
 
+        return time;
+    }
+
+    private static DateTimeOffset? ParseFutureTime(ArgumentResult result)
+    {
+        var time = ParseTime(result);
         if (time <= TimeProvider.System.GetUtcNow())
         {
-            result.AddError($"{result.Argument.Name} must be in the future, but '{text}' has passed.");
+            result.AddError($"{result.Argument.Name} must be in the future, but '{result.Tokens[0].Value}' has passed.");
             return null;
         }
 

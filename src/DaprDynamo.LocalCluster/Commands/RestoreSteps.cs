@@ -14,7 +14,7 @@ namespace DaprDynamo.LocalCluster.Commands;
 /// <summary>What <c>restore</c> has done, or would do.</summary>
 /// <param name="Result">The outcomes of the backup's keys.</param>
 /// <param name="IsDryRun">Whether the numbers are predictions.</param>
-/// <param name="Deleted">The extra keys; null without <c>--delete-extra</c>.</param>
+/// <param name="Deleted">The deleted keys; null without <c>--delete-extra</c> or <c>--since</c>.</param>
 internal sealed record RestoreOutcome(RestoreResult Result, bool IsDryRun, ExtraKeyCount? Deleted = null)
 {
     internal ExpiringKeys Expiring => Result.Report.ReplacedExpiring.Add(Deleted?.Expiring ?? default);
@@ -32,6 +32,9 @@ internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, D
 
     internal bool IsFast { get; init; }
 
+    /// <inheritdoc cref="WriteOptions.AppliesChanges"/>
+    internal bool AppliesChanges { get; init; }
+
     /// <summary>Writes the backup's keys.</summary>
     internal async Task<RestoreOutcome> WriteAsync(bool isDryRun)
     {
@@ -43,6 +46,7 @@ internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, D
                 Overwrites = Overwrites,
                 IsDryRun = isDryRun,
                 CreatesUnconditionally = IsFast,
+                AppliesChanges = AppliesChanges,
             };
             var job = new RestoreJob(client.ExtendLimits(), options)
             {
@@ -53,7 +57,19 @@ internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, D
             };
             return RunAsync(job, isDryRun);
         }, run.Stopping);
-        return new RestoreOutcome(result, isDryRun);
+        return new RestoreOutcome(result, isDryRun, AppliesChanges ? new(result.Report.Deleted, Expiring: default) : null);
+    }
+
+    /// <summary>Writes and deletes the keys of an increment.</summary>
+    internal async Task<RestoreOutcome> WriteChangesAsync(bool isDryRun, bool isConfirmed)
+    {
+        if (!isDryRun && !isConfirmed)
+        {
+            await ConfirmAsync(await WriteAsync(isDryRun: true), filter.Prefix);
+            input.Position = 0;
+        }
+
+        return await WriteAsync(isDryRun);
     }
 
     /// <summary>Returns the selected keys to their saved state. It deletes last, so that a failed restore has removed nothing.</summary>
@@ -75,7 +91,7 @@ internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, D
                 return predicted;
             }
 
-            await ConfirmAsync(predicted, extra);
+            await ConfirmAsync(predicted, extra.Prefix);
         }
 
         input.Position = start;
@@ -122,16 +138,16 @@ internal sealed class RestoreSteps(Invocation run, TransferArguments transfer, D
         }
     }
 
-    private async Task ConfirmAsync(RestoreOutcome predicted, ExtraKeys extra)
+    private async Task ConfirmAsync(RestoreOutcome predicted, string prefix)
     {
         if (predicted.ExpiringKeysWarning is { } warning)
         {
             await run.Terminal.WriteMessageAsync(warning);
         }
 
-        var scope = extra.Prefix.Length > 0 ? KeyText.DescribePrefix(extra.Prefix) : " of the whole cluster";
-        await run.Terminal.ConfirmAsync(
-            $"Delete {CountText.OfKeys(extra.Found.Count)}{scope}, and restore {CountText.OfKeys(predicted.Result.Report.Written)}?");
+        var scope = prefix.Length > 0 ? KeyText.DescribePrefix(prefix) : " of the whole cluster";
+        var deleted = CountText.OfKeys(predicted.Deleted!.Value.Count);
+        await run.Terminal.ConfirmAsync($"Delete {deleted}{scope}, and restore {CountText.OfKeys(predicted.Result.Report.Written)}?");
     }
 
     private async Task<ExtraKeyCount> DeleteAsync(ExtraKeys extra, KeyProgress progress)

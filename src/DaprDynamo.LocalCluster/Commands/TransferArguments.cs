@@ -22,8 +22,11 @@ internal sealed class TransferArguments
 
     internal static Argument<string> CreateBackupArgument() => new("file")
     {
-        Description = "A backup: a file, an s3:// URL, or - for standard input. A folder or S3 prefix selects its newest backup.",
+        Description = "A backup: a file, an s3:// URL, or - for standard input. A folder or S3 prefix selects its newest state.",
     };
+
+    internal static Option<DateTimeOffset?> CreateUntilOption() =>
+        KeyArguments.CreateMomentOption("--until", "In a folder or S3, use the last saved moment up to this time.");
 
     internal static Option<string?> CreatePrefixOption(string description) =>
         new("--prefix") { Description = description, CustomParser = KeyArguments.ParseKey };
@@ -43,7 +46,7 @@ internal sealed class TransferArguments
         DaprDynamoException failure, WriteReport report, bool hasHadUnknownOutcome, bool isDryRun)
     {
         var (message, exitCode) = Failure.FromException(failure, isMutating: !isDryRun)!;
-        var mayHaveWritten = report.Written > 0 || hasHadUnknownOutcome || exitCode == ExitCodes.OutcomeUnknown;
+        var mayHaveWritten = report.Written + report.Deleted > 0 || hasHadUnknownOutcome || exitCode == ExitCodes.OutcomeUnknown;
         if (isDryRun || !mayHaveWritten)
         {
             return new ToolException(message!, exitCode);
@@ -60,8 +63,12 @@ internal sealed class TransferArguments
     }
 
     /// <summary>Returns the options for reading from the cluster, with the rate and the timeout of the command line.</summary>
-    internal SourceOptions ToSourceOptions(Invocation run, KeyProgress progress) =>
-        new() { MaxKeysPerSecond = run.ValueOf(Rate), RetryTimeout = RetryTimeoutOf(run), OnRetry = progress.ReportWait };
+    internal SourceOptions ToSourceOptions(Invocation run, KeyProgress? progress) => new()
+    {
+        MaxKeysPerSecond = run.ValueOf(Rate),
+        RetryTimeout = RetryTimeoutOf(run),
+        OnRetry = progress is null ? null : progress.ReportWait,
+    };
 
     /// <summary>Returns the options for writing to the cluster, with the rate and the timeout of the command line.</summary>
     internal WriteOptions ToWriteOptions(Invocation run, KeyProgress progress) => new()

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using DaprDynamo.Backup.Files;
+using DaprDynamo.LocalCluster.Backups;
 using DaprDynamo.LocalCluster.Keys;
 using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.LocalCluster.Transfers;
@@ -14,19 +15,22 @@ internal static class VerifyCommand
     {
         var file = TransferArguments.CreateBackupArgument();
         var allowDegraded = new Option<bool>("--allow-degraded") { Description = "Exit with 0 for an intact backup that is degraded." };
+        var until = TransferArguments.CreateUntilOption();
         var s3 = new S3Arguments();
-        var command = new Command("verify", "Checks a backup without a cluster. The exit code is 1 unless it is intact and complete.")
+        var command = new Command(
+            "verify", "Checks a backup without a cluster, and lists its moments. The exit code is 1 unless it is intact and complete.")
         {
-            file, allowDegraded, s3.Endpoint, s3.Addressing,
+            file, until, allowDegraded, s3.Endpoint, s3.Addressing,
         };
         return set.ConfigureCommandWithoutCluster(command, async run =>
         {
-            await using var source = await s3.OpenBackupAsync(run, run.ValueOf(file));
+            await using var source =
+                await s3.OpenBackupAsync(run, run.ValueOf(file), new() { Until = run.ValueOf(until), Salvages = true });
             var reader = new BackupFileReader(source.Content);
             var damage = await KeyProgress.ShowAsync(
                 run.Terminal, "Verifying", progress => FindDamageAsync(reader, progress, run.Stopping), run.Stopping);
-            await PrintAsync(run, source.Location, reader, damage);
-            var isAccepted = reader.Info is { } backup && (!backup.IsDegraded || run.ValueOf(allowDegraded));
+            await PrintAsync(run, source, reader, damage ?? source.Damage);
+            var isAccepted = source.Damage is null && reader.Info is { } backup && (!backup.IsDegraded || run.ValueOf(allowDegraded));
             return isAccepted ? ExitCodes.Success : ExitCodes.Failed;
         });
     }
@@ -49,7 +53,7 @@ internal static class VerifyCommand
         }
     }
 
-    private static async Task PrintAsync(Invocation run, string location, BackupFileReader reader, string? damage)
+    private static async Task PrintAsync(Invocation run, BackupSource source, BackupFileReader reader, string? damage)
     {
         var (startedAt, prefix, clusterId) = reader.Origin!;
         var warnings = reader.Info?.Warnings ?? [];
@@ -64,9 +68,26 @@ internal static class VerifyCommand
             ? $"consistent as of {moment.ToString("u", CultureInfo.InvariantCulture)}"
             : $"not consistent. {notConsistentReason ?? (damage is null ? "It was made without --consistent." : "It is damaged.")}";
         var keys = reader.KeyCount;
-        var json = new { file = location, state, startedAt, clusterId, prefix, keys, warnings, damage, consistentAt, notConsistentReason };
+        IReadOnlyList<DateTimeOffset> moments = source.Moments is [] && consistentAt is { } only ? [only] : source.Moments;
+        var json = new
+        {
+            file = source.Location,
+            state,
+            startedAt,
+            clusterId,
+            prefix,
+            keys,
+            warnings,
+            damage,
+            consistentAt,
+            notConsistentReason,
+            moments,
+        };
+
+        // The summary comes last, so that a day's moments do not push it off the screen.
         string[] lines =
         [
+            .. reader.Origin.Position is null ? [] : moments.Select(static moment => $"Saved:   {MomentText.Of(moment)}"),
             $"Started: {startedAt.ToString("u", CultureInfo.InvariantCulture)}",
             $"Cluster: {clusterId ?? "not recorded"}",
             $"Keys:    {reader.KeyCount:N0}{KeyText.DescribePrefix(prefix)}",

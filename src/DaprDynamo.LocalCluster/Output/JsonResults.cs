@@ -51,15 +51,16 @@ internal static class JsonResults
         "backup" => """
             {"file","keys","prefix","startedAt","degraded","warnings","oversizedKeys","clusterId","kept","pruned",
              "consistentAt","notConsistentReason","pauseMs"}
+            With --follow, one line for each saved file: {"file","increment","keys","consistentAt","degraded"}
             """,
         "verify" => """
-            {"file","state","startedAt","clusterId","prefix","keys","warnings","damage","consistentAt","notConsistentReason"}
-            'state' is complete, degraded or damaged.
+            {"file","state","startedAt","clusterId","prefix","keys","warnings","damage","consistentAt","notConsistentReason","moments"}
+            'state' is complete, degraded or damaged. 'moments' are those that the selected chain can restore.
             """,
         "restore" => """
             {"written","replaced","existing","expired","rejected","dryRun","damage","backup":{"keys","prefix","startedAt","warnings"},
-            "unchanged","deleted","changedWithTtl"}
-            Only a dry run counts 'replaced'.
+            "unchanged","deleted","changedWithTtl","consistentAt"}
+            Only a dry run counts 'replaced'. 'consistentAt' is the moment for a later --since.
             """,
         "export" => """{"file","keys","prefix","format","oversizedKeys"}""",
         "import" => """

@@ -12,6 +12,7 @@ using DaprDynamo.Core.Versioning;
 using DaprDynamo.HostTests.Node.Access;
 using DaprDynamo.HostTests.Tool;
 using DaprDynamo.LocalCluster.Clients;
+using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.Node.Access;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Admission;
@@ -57,6 +58,18 @@ public sealed class ConsistentBackupTests(ScopedCluster cluster) : IClassFixture
             (json.GetProperty("keys").GetInt32(), Has(json, "consistentAt"), Has(json, "notConsistentReason"))));
 
         static bool Has(JsonElement json, string property) => json.GetProperty(property).ValueKind != JsonValueKind.Null;
+    }
+
+    [Fact]
+    public async Task Follower_whose_token_may_not_write_saves_nothing()
+    {
+        using var tool = new ToolRun(
+            (ClusterConnectionSettings.AddressVariable, cluster.Node.Address.ToString()),
+            (ClusterConnectionSettings.ApiTokenVariable, ScopedCluster.TokenOf("reader")));
+
+        (await tool.RunAsync("backup", tool.Folder, "--prefix", _prefix, "--follow")).ShouldEndWith(ExitCodes.Unauthorized);
+
+        Assert.Empty(Directory.GetFiles(tool.Folder));
     }
 
     [Theory]

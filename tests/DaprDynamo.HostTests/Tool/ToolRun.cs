@@ -14,6 +14,7 @@ namespace DaprDynamo.HostTests.Tool;
 internal sealed class ToolRun : IDisposable
 {
     private readonly TempFolder _folder = new();
+    private StringWriter? _output;
 
     public ToolRun(params IEnumerable<(string Name, string Value)> environment)
     {
@@ -39,6 +40,9 @@ internal sealed class ToolRun : IDisposable
     /// <summary>The bytes that the last command wrote to standard output as a stream.</summary>
     public byte[] BinaryOutput { get; private set; } = [];
 
+    /// <summary>Whether the running command has written to standard output.</summary>
+    public bool HasPrinted => _output?.GetStringBuilder().Length > 0;
+
     /// <summary>A temporary folder for the test's files.</summary>
     public string Folder => _folder.Path;
 
@@ -62,6 +66,7 @@ internal sealed class ToolRun : IDisposable
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         using var output = StopsAfterFirstLine ? new StoppingWriter(stop) : new StringWriter();
+        _output = output;
         using var error = new StringWriter();
         using var binaryOutput = new MemoryStream();
         var terminal = new Terminal

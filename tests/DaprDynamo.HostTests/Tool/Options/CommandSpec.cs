@@ -34,7 +34,7 @@ internal sealed record CommandSpec(Dictionary<string, OptionSpec> Options, param
     /// <summary>Groups of options of which at most one is allowed.</summary>
     public string[][] Exclusive { get; init; } = [];
 
-    /// <summary>The options that take effect only with another server. Here they must be rejected, and other tests cover them.</summary>
+    /// <summary>The options that need another server, or a chain of backups. Here they must be rejected; other tests cover them.</summary>
     public string[] NeedServer { get; init; } = [];
 
     /// <summary>

@@ -3,7 +3,9 @@ namespace DaprDynamo.HostTests.Tool.Options;
 // The commands that read and write backups.
 internal static partial class CommandSpecs
 {
-    private static OptionSpec UnusedS3Option(string value) => new(_ => value, _ => false);
+    private static OptionSpec UnusedOption(string value) => new(_ => value, _ => false);
+
+    private static OptionSpec UnusedMoment => UnusedOption("2030-01-31T09:14:00Z");
 
     private static CommandSpec Backup() => new(
         ForKeys(new()
@@ -14,31 +16,39 @@ internal static partial class CommandSpecs
             ["--rate"] = new(_ => "500", t => t.SentQuery("limit=50")),
             ["--timeout"] = FaultFlag with { Value = _ => "5m" },
             ["--keep"] = FaultFlag with { Value = _ => "1" },
-            ["--s3-endpoint"] = UnusedS3Option("http://127.0.0.1:1"),
-            ["--s3-addressing"] = UnusedS3Option("path"),
-            ["--s3-encryption"] = UnusedS3Option("aws:kms"),
-            ["--s3-kms-key"] = UnusedS3Option("key"),
+            ["--follow"] = Flag(_ => false),
+            ["--interval"] = UnusedOption("10s"),
+            ["--full-every"] = UnusedOption("1h"),
+            ["--s3-endpoint"] = UnusedOption("http://127.0.0.1:1"),
+            ["--s3-addressing"] = UnusedOption("path"),
+            ["--s3-encryption"] = UnusedOption("aws:kms"),
+            ["--s3-kms-key"] = UnusedOption("key"),
         }),
         new CommandForm(t => [t.BackupFile], t => File.Exists(t.BackupFile) && t.SentQuery("allReplicas=true"))
         {
             Always = ["--prefix"],
             Rejects = ["--keep"],
         },
-        new CommandForm(t => [t.Tool.Folder], t => Directory.GetFiles(t.Tool.Folder, "*.backup").Length == 1) { Always = ["--prefix"] })
+        new CommandForm(t => [t.Tool.Folder], t => Directory.GetFiles(t.Tool.Folder, "*.backup").Length == 1)
+        {
+            Always = ["--prefix"],
+            Omits = ["--follow"],
+        })
     {
-        NeedServer = ["--s3-endpoint", "--s3-addressing", "--s3-encryption", "--s3-kms-key"],
+        NeedServer = ["--s3-endpoint", "--s3-addressing", "--s3-encryption", "--s3-kms-key", "--follow", "--interval", "--full-every"],
     };
 
     private static CommandSpec Verify() => new(
         ForOutput(new()
         {
             ["--allow-degraded"] = FaultFlag,
-            ["--s3-endpoint"] = UnusedS3Option("http://127.0.0.1:1"),
-            ["--s3-addressing"] = UnusedS3Option("path"),
+            ["--until"] = UnusedMoment,
+            ["--s3-endpoint"] = UnusedOption("http://127.0.0.1:1"),
+            ["--s3-addressing"] = UnusedOption("path"),
         }),
         new CommandForm(t => [t.WriteBackup()], t => t.Prints("complete") && t.Requests.Count == 0))
     {
-        NeedServer = ["--s3-endpoint", "--s3-addressing"],
+        NeedServer = ["--s3-endpoint", "--s3-addressing", "--until"],
     };
 
     private static CommandSpec Restore() => new(
@@ -51,12 +61,14 @@ internal static partial class CommandSpecs
             ["--yes"] = Yes,
             ["--dry-run"] = Flag(t => t.Keys.Count == 3 && t.After.ETag == t.Before.ETag),
             ["--salvage"] = FaultFlag,
+            ["--until"] = UnusedMoment,
+            ["--since"] = UnusedMoment,
 
             // Bodies are not recorded. The three creates exceed this size only if they have conditions.
             ["--fast"] = Flag(t => t.KeyRequests.All(request => request.BodySize is null or < 200)),
             ["--rate"] = new(_ => "19", t => t.Has("--prefix") || t.KeyRequests.Count(request => request.Method == "POST") >= 2),
-            ["--s3-endpoint"] = UnusedS3Option("http://127.0.0.1:1"),
-            ["--s3-addressing"] = UnusedS3Option("path"),
+            ["--s3-endpoint"] = UnusedOption("http://127.0.0.1:1"),
+            ["--s3-addressing"] = UnusedOption("path"),
             ["--timeout"] = FaultFlag with { Value = _ => "5m" },
         }),
         new CommandForm(t => [t.WriteBackup()], t => IsRestored(t) && (t.Has("--overwrite") || t.After.ETag == t.Before.ETag))
@@ -68,7 +80,7 @@ internal static partial class CommandSpecs
     {
         // This exclusion lies outside this prefix. UndoTests combines the two options.
         Exclusive = [["--fast", "--overwrite"], ["--prefix", "--exclude"]],
-        NeedServer = ["--s3-endpoint", "--s3-addressing"],
+        NeedServer = ["--s3-endpoint", "--s3-addressing", "--until", "--since"],
     };
 
     private static bool IsRestored(Trial trial) => trial.Keys.Contains($"{trial.Prefix}z") != trial.Has("--dry-run");

@@ -25,6 +25,9 @@ internal static partial class FaultSweep
             IsRejected = true,
         },
         ["dated-backup"] = node => new ToolScenario(node, ["backup", "FOLDER"], ["backup", "FOLDER", "--keep", "1"]),
+        ["append-increment"] = _ => new ChainScenario(ChainStep.Append),
+        ["read-chain"] = _ => new ChainScenario(ChainStep.Read),
+        ["prune-chain"] = _ => new ChainScenario(ChainStep.Prune),
         ["export"] = node => new ToolScenario(node, ["backup", "FOLDER/a.jsonl"], ["export", "FOLDER/a.jsonl", "--overwrite"]),
         ["export-onto-other-file"] = node => new ToolScenario(node, ["backup", "FOLDER/a.jsonl"], ["export", "FOLDER/a.jsonl"])
         {
