@@ -14,6 +14,9 @@ internal sealed record BackupOptions(TimeSpan IntervalMean, int PageLimit, TimeS
     /// <summary>How long the scan runs between two catch-ups.</summary>
     internal TimeSpan CatchUpInterval { get; init; } = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>The share of the consistent backups that increments follow.</summary>
+    internal double FollowedShare { get; init; }
+
     /// <summary>Adds backups to some of the runs with transactions.</summary>
     internal static RunOptions AddTo(RunOptions run)
     {
@@ -26,6 +29,7 @@ internal sealed record BackupOptions(TimeSpan IntervalMean, int PageLimit, TimeS
         var options = new BackupOptions(random.BetweenMs(20, 800), random.Pick([2, 5, 500]), random.BetweenMs(1, 40), prefix)
         {
             CatchUpInterval = random.Pick([TimeSpan.Zero, TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(5)]),
+            FollowedShare = random.Pick([0, 0.5, 1]),
         };
         return run with
         {

@@ -22,7 +22,7 @@ internal sealed class BackupsAreConsistent(Simulator simulator, SimulatedCluster
     private readonly string _prefix = options.Backups!.Prefix;
 
     private readonly SimulatedBackupTool _tool =
-        new(simulator, new("backup", simulator, cluster, streams.Open("backup tool")), options.Backups);
+        new(simulator, new("backup", simulator, cluster, streams.Open("backup tool")), options.Backups, streams.Open("chains"));
 
     internal SequentialWriter Writer { get; } =
         new(simulator, new("steps", simulator, cluster, streams.Open("line of steps")), options, streams.Open("steps"));

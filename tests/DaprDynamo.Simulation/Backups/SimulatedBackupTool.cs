@@ -1,3 +1,4 @@
+using DaprDynamo.Backup.Chains;
 using DaprDynamo.Backup.Consistency;
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Transfer;
@@ -8,6 +9,7 @@ using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Runs;
 using DaprDynamo.Simulation.Time;
 
 namespace DaprDynamo.Simulation.Backups;
@@ -15,10 +17,17 @@ namespace DaprDynamo.Simulation.Backups;
 /// <summary>A finished backup.</summary>
 /// <param name="NotConsistentReason">Null if the backup calls itself consistent.</param>
 /// <param name="LastRoundAt">When the request was sent within which its moment must lie.</param>
-internal sealed record TakenBackup(IReadOnlyList<Entry> Entries, string? NotConsistentReason, TimeSpan LastRoundAt, TimeSpan EndedAt);
+internal sealed record TakenBackup(IReadOnlyList<Entry> Entries, string? NotConsistentReason, TimeSpan LastRoundAt, TimeSpan EndedAt)
+{
+    /// <summary>Whether the entries are those of a chain up to an increment.</summary>
+    internal bool IsIncrement { get; init; }
+}
 
-/// <summary>Takes one backup after another with the tool's own <see cref="ChangeFollower"/>. It replaces only HTTP and the files.</summary>
-internal sealed class SimulatedBackupTool(Simulator simulator, RemoteClient client, BackupOptions options)
+/// <summary>
+/// Takes one backup after another with the tool's own <see cref="ChangeFollower"/>, and follows some with its <see cref="ChainRecorder"/>.
+/// It replaces only HTTP and the files.
+/// </summary>
+internal sealed class SimulatedBackupTool(Simulator simulator, RemoteClient client, BackupOptions options, Random random)
 {
     /// <summary>A few changes fill it, so that backups merge many runs.</summary>
     private const int SpoolBufferSizeBytes = 1000;
@@ -28,19 +37,27 @@ internal sealed class SimulatedBackupTool(Simulator simulator, RemoteClient clie
     /// <summary>Other clients may work for minutes after the last transaction, and more backups of that state show nothing.</summary>
     private const int MaxBackups = 25;
 
+    private const int MaxRunsPerChain = 3;
+
     private readonly Key? _prefix = KeyOf(options.Prefix);
     private readonly List<TakenBackup> _backups = [];
     private TimeSpan _lastRoundAt;
 
     internal IReadOnlyList<TakenBackup> Backups => _backups;
 
+    private SourceOptions Transfer => new() { Time = client.Clock, RetryTimeout = TimeSpan.FromSeconds(12) };
+
     internal void Start() => client.Start(async () =>
     {
         while (_backups.Count < MaxBackups)
         {
             await client.DelayAsync(options.IntervalMean);
-            _backups.Add(await BackUpAsync());
-            client.Trace($"a backup of {_backups[^1].Entries.Count} keys ends. {_backups[^1].NotConsistentReason ?? "It is consistent."}");
+            var (backup, follower) = await BackUpAsync();
+            Add(backup);
+            if (follower.ConsistentAt is { } moment && random.Chance(options.FollowedShare))
+            {
+                await FollowAsync(new(client, random, new(moment, follower.Position, backup.Entries), BeginIncrement));
+            }
         }
     });
 
@@ -60,19 +77,66 @@ internal sealed class SimulatedBackupTool(Simulator simulator, RemoteClient clie
         Expiries = [.. record.ValueExpiriesMs.Select(TimeOf)],
     };
 
-    private async Task<TakenBackup> BackUpAsync()
+    private static EntrySpool CreateSpool() => new(static () => new MemoryStream(), SpoolBufferSizeBytes);
+
+    private void Add(TakenBackup backup)
     {
-        using var spool = new EntrySpool(static () => new MemoryStream(), SpoolBufferSizeBytes);
-        var transfer = new SourceOptions { Time = client.Clock, RetryTimeout = TimeSpan.FromSeconds(12) };
-        var follower = new ChangeFollower(SendRoundAsync, spool, transfer) { CatchUpInterval = options.CatchUpInterval };
+        _backups.Add(backup);
+        var kind = backup.IsIncrement ? "a chain" : "a backup";
+        client.Trace($"{kind} of {backup.Entries.Count} keys ends. {backup.NotConsistentReason ?? "It is consistent."}");
+    }
+
+    /// <returns>The receiver of the chain's state, if the increment is stored.</returns>
+    private Action<IReadOnlyList<Entry>> BeginIncrement()
+    {
+        var (lastRoundAt, endedAt) = (_lastRoundAt, simulator.Now);
+        return entries => Add(new(entries, NotConsistentReason: null, lastRoundAt, endedAt) { IsIncrement = true });
+    }
+
+    private async Task<(TakenBackup Backup, ChangeFollower Follower)> BackUpAsync()
+    {
+        using var spool = CreateSpool();
+        var follower = new ChangeFollower(SendRoundAsync, spool, Transfer) { CatchUpInterval = options.CatchUpInterval };
         await follower.StartAsync(CancellationToken.None);
         if (follower.NotConsistentReason is not null)
         {
-            return new([], follower.NotConsistentReason, _lastRoundAt, simulator.Now);
+            return (new([], follower.NotConsistentReason, _lastRoundAt, simulator.Now), follower);
         }
 
         await follower.RunAsync(ScanAsync(), CancellationToken.None);
-        return new([.. follower.ReadEntries()], follower.NotConsistentReason, _lastRoundAt, simulator.Now);
+        return (new([.. follower.ReadEntries()], follower.NotConsistentReason, _lastRoundAt, simulator.Now), follower);
+    }
+
+    /// <summary>Runs the tool several times on one chain. Each run is stopped or crashes, and the next continues from the files.</summary>
+    private async Task FollowAsync(SimulatedChain chain)
+    {
+        for (var run = 0; run < MaxRunsPerChain && _backups.Count < MaxBackups; run++)
+        {
+            using var stop = new CancellationTokenSource();
+            using var crash = new CancellationTokenSource();
+            var end = random.Chance(0.5) ? stop : crash;
+            await using var timer = client.Clock.CreateTimer(
+                _ => end.Cancel(), state: null, random.Exponential(options.IntervalMean * 3), Timeout.InfiniteTimeSpan);
+            var source = new ChainSource(SendRoundAsync, static _ => Task.FromResult<string?>(null), CreateSpool);
+            var recorder = new ChainRecorder(source, chain, Transfer)
+            {
+                Interval = options.IntervalMean,
+                RoundInterval = options.IntervalMean / 3,
+            };
+            var last = chain.Reopen();
+            try
+            {
+                if (await recorder.RunAsync(last.Moment, last.Position, stop.Token, crash.Token) is { } reason)
+                {
+                    client.Trace($"the chain ends. {reason}");
+                    return;
+                }
+            }
+            catch (OperationCanceledException)
+            {
+                client.Trace("the tool crashes");
+            }
+        }
     }
 
     private async Task<BackupChangesResponse> SendRoundAsync(string from, string upTo, bool mayPause, CancellationToken cancellationToken)
@@ -81,7 +145,8 @@ internal sealed class SimulatedBackupTool(Simulator simulator, RemoteClient clie
         var position = BackupPosition.TryParse(from, out var parsed) ? parsed : null;
         var request = new BackupRoundRequest(_prefix, position, MaxRoundSizeBytes) { UpTo = KeyOf(upTo), MayPause = mayPause };
         var round = await client.CallAsync<BackupRound>(
-            async (node, deadline) => await node.Backups.RunRoundAsync(request, deadline, cancellationToken));
+            async (node, deadline) => await node.Backups.RunRoundAsync(request, deadline, CancellationToken.None));
+        cancellationToken.ThrowIfCancellationRequested();
         round ??= BackupRound.Empty(position: null, new("The node does not respond."));
         client.Trace($"a round has [{string.Join(", ", round.Changes.Keys)}] after a pause of {round.Pause}. {round.Obstacle?.Reason}");
         return new()

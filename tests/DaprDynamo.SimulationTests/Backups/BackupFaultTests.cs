@@ -42,6 +42,7 @@ public sealed class BackupFaultTests(ITestOutputHelper output)
         var failures = runs.Where(static run => !run.Passed).Select(static run => $"Seed {run.Options.Seed}: {run.Violations[0]}").ToList();
         Assert.True(failures.Count == 0, string.Join('\n', failures));
         Assert.InRange(outcomes.GetValueOrDefault(""), count, int.MaxValue);
+        Assert.InRange(runs.SelectMany(static run => run.Backups).Count(static backup => backup.IsIncrement), count, int.MaxValue);
     }
 
     private static RunOptions OptionsOf(long seed)
@@ -61,7 +62,12 @@ public sealed class BackupFaultTests(ITestOutputHelper output)
                 LateDuplicateProbability = 0.3,
             },
             Transactions = run.Transactions! with { ThinkTimeMean = TimeSpan.FromMilliseconds(100) },
-            Backups = run.Backups! with { Prefix = random.Pick(["", "", "account-1"]), IntervalMean = TimeSpan.FromMilliseconds(200) },
+            Backups = run.Backups! with
+            {
+                Prefix = random.Pick(["", "", "account-1"]),
+                IntervalMean = TimeSpan.FromMilliseconds(200),
+                FollowedShare = 0.5,
+            },
         };
     }
 }
