@@ -132,6 +132,8 @@ portal:
 backup:
   # Whether to create a CronJob that runs "daprdynamo backup". See src/docs/backup.md.
   enabled: false
+  # Whether a Deployment runs "daprdynamo backup --follow" instead, which saves the changes every minute. The schedule then does not apply.
+  follow: false
   # An existing persistent volume claim for the backup files. Either this or s3.url is required.
   existingClaim: ""
   s3:

@@ -1,3 +1,82 @@
+{{- define "daprdynamo.backupPod" }}
+{{- $arguments := .arguments }}
+{{- $addresses := .addresses }}
+{{- $selector := .selector }}
+{{- $isFollower := .isFollower }}
+{{- with .root }}
+{{- $backup := .Values.backup }}
+{{- $s3 := $backup.s3 | default dict -}}
+metadata:
+  labels: {{- include "daprdynamo.podLabels" (dict "selector" $selector "users" $backup.podLabels) | nindent 4 }}
+  {{- with $backup.podAnnotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  {{- if $isFollower }}
+  # The last increment may take as long as the tool's --timeout.
+  terminationGracePeriodSeconds: 70
+  {{- else }}
+  # Keep the pod of a failed attempt, because its log names the reason.
+  restartPolicy: Never
+  {{- end }}
+  {{- include "daprdynamo.podAccount" . | nindent 2 }}
+  securityContext: {{- toYaml .Values.nodes.podSecurityContext | nindent 4 }}
+  {{- with .Values.image.pullSecrets }}
+  imagePullSecrets: {{- toYaml . | nindent 4 }}
+  {{- end }}
+  {{- range $field := list "nodeSelector" "tolerations" "affinity" "priorityClassName" }}
+  {{- with get $backup $field }}
+  {{ $field }}: {{ toJson . }}
+  {{- end }}
+  {{- end }}
+  containers:
+    - name: backup
+      image: {{ include "daprdynamo.image" (dict "root" . "component" "tool") }}
+      imagePullPolicy: {{ .Values.image.pullPolicy }}
+      args: {{ $arguments | toJson }}
+      env:
+        {{- if not $isFollower }}
+        - name: JOB_NAME
+          valueFrom:
+            fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/job-name']"}
+        {{- end }}
+        - name: DAPRDYNAMO_ADDRESS
+          value: {{ join "," $addresses | quote }}
+        {{- if not .Values.tokens.anonymousClients }}
+        {{- include "daprdynamo.token" (dict "root" . "variable" "DAPRDYNAMO_API_TOKEN" "key" "api-token") | nindent 8 }}
+        {{- end }}
+        {{- with $s3.endpoint }}
+        - {name: AWS_ENDPOINT_URL_S3, value: {{ . | quote }}}
+        {{- end }}
+        {{- with $s3.addressing }}
+        - {name: DAPRDYNAMO_S3_ADDRESSING, value: {{ . | quote }}}
+        {{- end }}
+        {{- with $s3.region }}
+        - {name: AWS_REGION, value: {{ . | quote }}}
+        {{- end }}
+      {{- with $s3.existingSecret }}
+      envFrom:
+        - secretRef: {name: {{ . | quote }}}
+      {{- end }}
+      securityContext: {{- include "daprdynamo.containerSecurity" . | nindent 8 }}
+      {{- with $backup.resources }}
+      resources: {{- toYaml . | nindent 8 }}
+      {{- end }}
+      volumeMounts:
+        {{- if not $s3.url }}
+        - {name: backups, mountPath: /backups}
+        {{- end }}
+        - {name: tmp, mountPath: /tmp}
+  volumes:
+    {{- if not $s3.url }}
+    - name: backups
+      persistentVolumeClaim:
+        claimName: {{ required "backup.enabled requires backup.existingClaim or backup.s3.url." $backup.existingClaim | quote }}
+    {{- end }}
+    - name: tmp
+      emptyDir: {}
+{{- end }}
+{{- end }}
 {{- $backup := .Values.backup | default dict }}
 {{- if $backup.enabled }}
 {{- $name := include "daprdynamo.fullname" . }}
@@ -14,7 +93,8 @@
 {{- fail "backup.s3.kmsKey requires backup.s3.encryption=aws:kms." }}
 {{- end }}
 {{- /* Without pruning, a file on the volume is named after its job, which ends with its time in minutes since 1970. */}}
-{{- $arguments := list "backup" ($s3.url | default (ternary "/backups/$(JOB_NAME).backup" "/backups" (empty $backup.keep))) }}
+{{- $isNamedAfterJob := and (empty $backup.keep) (not $backup.follow) }}
+{{- $arguments := list "backup" ($s3.url | default (ternary "/backups/$(JOB_NAME).backup" "/backups" $isNamedAfterJob)) }}
 {{- /* Leave the option out where it would fail the job: older tools reject it, and a pod that exceeds its storage limit is evicted. */}}
 {{- $isOlderTool := regexMatch "^v?0\\.[0-4]\\." (.Values.image.tag | default "" | toString) }}
 {{- $hasStorageLimit := and $s3.url (get (($backup.resources).limits | default dict) "ephemeral-storage") }}
@@ -40,6 +120,11 @@
 {{- $pod := printf (ternary "%s-%d-0" "%s-%d" (eq $.Values.nodes.transport "Dapr")) $name $index }}
 {{- $addresses = append $addresses (printf "http://%s.%s-nodes.%s.svc:5081" $pod $name $.Release.Namespace) }}
 {{- end }}
+{{- if and $backup.follow (regexMatch "^v?0\\.[0-6]\\." (.Values.image.tag | default "" | toString)) }}
+{{- fail "backup.follow requires an image of release 0.7.0 or later." }}
+{{- end }}
+{{- $arguments = concat $arguments ($backup.arguments | default list) }}
+{{- $pod := dict "root" . "addresses" $addresses "selector" $selector }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -50,71 +135,29 @@ spec:
   {{- with $backup.timeZone }}
   timeZone: {{ . | quote }}
   {{- end }}
+  {{- if $backup.follow }}
+  # The follower makes the backups. This job remains as the template of a restore.
+  suspend: true
+  {{- end }}
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
       backoffLimit: 3
-      template:
-        metadata:
-          labels: {{- include "daprdynamo.podLabels" (dict "selector" $selector "users" $backup.podLabels) | nindent 12 }}
-          {{- with $backup.podAnnotations }}
-          annotations: {{- toYaml . | nindent 12 }}
-          {{- end }}
-        spec:
-          # Keep the pod of a failed attempt, because its log names the reason.
-          restartPolicy: Never
-          {{- include "daprdynamo.podAccount" . | nindent 10 }}
-          securityContext: {{- toYaml .Values.nodes.podSecurityContext | nindent 12 }}
-          {{- with .Values.image.pullSecrets }}
-          imagePullSecrets: {{- toYaml . | nindent 12 }}
-          {{- end }}
-          {{- range $field := list "nodeSelector" "tolerations" "affinity" "priorityClassName" }}
-          {{- with get $backup $field }}
-          {{ $field }}: {{ toJson . }}
-          {{- end }}
-          {{- end }}
-          containers:
-            - name: backup
-              image: {{ include "daprdynamo.image" (dict "root" . "component" "tool") }}
-              imagePullPolicy: {{ .Values.image.pullPolicy }}
-              args: {{ concat $arguments ($backup.arguments | default list) | toJson }}
-              env:
-                - name: JOB_NAME
-                  valueFrom:
-                    fieldRef: {fieldPath: "metadata.labels['batch.kubernetes.io/job-name']"}
-                - name: DAPRDYNAMO_ADDRESS
-                  value: {{ join "," $addresses | quote }}
-                {{- if not .Values.tokens.anonymousClients }}
-                {{- include "daprdynamo.token" (dict "root" . "variable" "DAPRDYNAMO_API_TOKEN" "key" "api-token") | nindent 16 }}
-                {{- end }}
-                {{- with $s3.endpoint }}
-                - {name: AWS_ENDPOINT_URL_S3, value: {{ . | quote }}}
-                {{- end }}
-                {{- with $s3.addressing }}
-                - {name: DAPRDYNAMO_S3_ADDRESSING, value: {{ . | quote }}}
-                {{- end }}
-                {{- with $s3.region }}
-                - {name: AWS_REGION, value: {{ . | quote }}}
-                {{- end }}
-              {{- with $s3.existingSecret }}
-              envFrom:
-                - secretRef: {name: {{ . | quote }}}
-              {{- end }}
-              securityContext: {{- include "daprdynamo.containerSecurity" . | nindent 16 }}
-              {{- with $backup.resources }}
-              resources: {{- toYaml . | nindent 16 }}
-              {{- end }}
-              volumeMounts:
-                {{- if not $s3.url }}
-                - {name: backups, mountPath: /backups}
-                {{- end }}
-                - {name: tmp, mountPath: /tmp}
-          volumes:
-            {{- if not $s3.url }}
-            - name: backups
-              persistentVolumeClaim:
-                claimName: {{ required "backup.enabled requires backup.existingClaim or backup.s3.url." $backup.existingClaim | quote }}
-            {{- end }}
-            - name: tmp
-              emptyDir: {}
+      template: {{- include "daprdynamo.backupPod" (merge (dict "arguments" $arguments) $pod) | nindent 8 }}
+{{- if $backup.follow }}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: {{ $name }}-backup
+  labels: {{- include "daprdynamo.labels" $labels | nindent 4 }}
+spec:
+  replicas: 1
+  # The next pod continues the chain only after the previous one has saved its last increment.
+  strategy: {type: Recreate}
+  selector:
+    matchLabels: {{- toYaml $selector | nindent 6 }}
+  {{- $follower := dict "arguments" (append $arguments "--follow") "isFollower" true }}
+  template: {{- include "daprdynamo.backupPod" (merge $follower $pod) | nindent 4 }}
+{{- end }}
 {{- end }}

@@ -89,6 +89,20 @@ public sealed class BackupJobTests(SeaweedServer s3) : IClassFixture<SeaweedServ
         Assert.Equal(["backup", "/backups", "--consistent", "--keep=14"], pod.Arguments);
     }
 
+    [Fact]
+    public async Task Follower_replaces_the_schedule_and_has_the_job_s_environment()
+    {
+        var chart = await RenderedChart.RenderAsync("backup.enabled=true", "backup.existingClaim=backups", "backup.follow=true");
+
+        var schedule = chart.One("CronJob", $"{Name}-backup")["spec"]!;
+        var job = new Pod(chart, schedule["jobTemplate"]!, "pod") { JobName = "job" };
+        var follower = new Pod(chart, chart.One("Deployment", $"{Name}-backup"), "pod");
+
+        Assert.True((bool)schedule["suspend"]!);
+        Assert.Equal(["backup", "/backups", "--consistent", "--follow"], follower.Arguments);
+        Assert.Equal(job.Environment.Where(static variable => variable.Key != "JOB_NAME"), follower.Environment);
+    }
+
     [Theory]
     [InlineData("nodes.count=5", "0 1 2")]
     [InlineData("image.tag=0.5.0", "")]
