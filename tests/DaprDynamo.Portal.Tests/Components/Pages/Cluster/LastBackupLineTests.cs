@@ -2,6 +2,8 @@ using Bunit;
 using DaprDynamo.Portal.Components.Pages.Cluster;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.TestKit.Snapshots;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;
@@ -18,6 +20,21 @@ public sealed class LastBackupLineTests : PortalTestContext
         Cluster.Update(cluster => cluster.With("node-2", BackedUpOn(31)).With("node-3", BackedUpOn(30)));
 
         line.WaitForAssertion(() => Assert.Equal("2030-01-31 03:00", line.Find("time").TextContent));
+    }
+
+    [Fact]
+    public void Age_advances_while_no_further_moment_is_saved()
+    {
+        var time = new FakeTimeProvider();
+        Services.AddSingleton<TimeProvider>(time);
+        var stats = TestStats.Of(1) with { LastBackupAt = time.GetUtcNow() };
+        Cluster.Update(_ => TestSnapshots.Of(3).With("node-1", node => node with { Stats = stats }));
+        var line = Render<LastBackupLine>();
+
+        time.Advance(TimeSpan.FromMinutes(5));
+        Cluster.Update(cluster => cluster.With("node-2", node => node with { Stats = stats }));
+
+        line.WaitForAssertion(() => Assert.Contains("5 min", line.Find(".age").TextContent, StringComparison.Ordinal));
     }
 
     private static Func<NodeSnapshot, NodeSnapshot> BackedUpOn(int day) =>
