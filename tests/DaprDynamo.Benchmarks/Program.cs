@@ -307,6 +307,14 @@ Command consistentBackup = new(
 };
 consistentBackup.SetAction((parsed, _) => new ConsistentBackupRun(parsed.GetValue(backupKeys), parsed.GetValue(valueSize)).RunAsync());
 
+Command continuousBackup = new(
+    "continuous-backup", "Follow a cluster during transfers, move it, and lose it; exit code 1 if a request fails or an account differs")
+{
+    backupKeys, valueSize, loadSeconds,
+};
+continuousBackup.SetAction((parsed, _) => new ContinuousBackupRun(
+    parsed.GetValue(backupKeys), parsed.GetValue(valueSize), TimeSpan.FromSeconds(parsed.GetValue(loadSeconds))).RunAsync());
+
 Option<int> reads = new("--reads") { Description = "How many replica reads each measurement takes", DefaultValueFactory = _ => 200_000 };
 Command peers = new("peers", "Measure the CPU cost of a replica read on each carrier, without a store") { reads };
 peers.SetAction((parsed, _) => new PeerRun(parsed.GetValue(reads)).RunAsync());
@@ -342,7 +350,7 @@ bare.SetAction((parsed, _) => BareEndpoint.ServeAsync(parsed.GetValue(port), par
 RootCommand root = new("Benchmarks and load tests of DaprDynamo, against real node processes on this machine.")
 {
     load, compare, growth, replication, overload, tail, rates, deletes, expiry, absent, pages, cpuComparison, peers, routing, watchers,
-    listing, neighbours, coldStart, backup, consistentBackup, codecs, bare,
+    listing, neighbours, coldStart, backup, consistentBackup, continuousBackup, codecs, bare,
     RestoreCpuRun.CreateCommand(valueSize), WorkflowsRun.CreateCommand(threeNodes), RangesRun.CreateCommand(manyKeys, baseline),
     ActorsRun.CreateCommand(), NamedClientsRun.CreateCommand(), FairnessRun.CreateCommand(), BlockingCacheRun.CreateCommand(),
     StateStoreRun.CreateCommand(), ScaleRun.CreateCommand(), FailoverRun.CreateCommand(threeNodes, etcdPrograms),
