@@ -19,7 +19,7 @@ public static class DaprSetup
     {
         services.AddDaprClient(static dapr =>
         {
-            // These options replace the SDK's, so repeat its only one.
+            // UseGrpcChannelOptions discards the SDK's default, so set ThrowOperationCanceledOnCancellation again.
             var channel = DirectHandler.CreateChannelOptions();
             channel.ThrowOperationCanceledOnCancellation = true;
             dapr.UseGrpcChannelOptions(channel);

@@ -23,7 +23,7 @@ public sealed class SidecarReadiness(
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(10);
 
-    // The SDK's health check has an HTTP handler that cannot be replaced, and that tries the addresses of localhost sequentially.
+    // Probe with a separate client. The SDK's health check has a fixed HTTP handler, which tries the addresses of localhost sequentially.
     private readonly HttpClient _http = new(DirectHandler.Create());
 
     private volatile string? _notReadyReason = $"Waiting for the Dapr sidecar at {settings.HttpEndpoint}.";

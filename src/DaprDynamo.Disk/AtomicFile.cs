@@ -74,7 +74,7 @@ public static class AtomicFile
         }
         catch (Exception error) when (DiskErrors.IsFileError(error))
         {
-            // The next attempt uses the same name.
+            // Leave the file. Leftovers do not accumulate, because the next write of the same path reuses the temporary name.
         }
     }
 
@@ -139,7 +139,7 @@ public static class AtomicFile
         {
             HeldFiles.Retry(() => File.Move(earlierPath, path, overwrite: true));
 
-            // A rename does nothing if both names are still links to the same file.
+            // Delete the second name, because the rename does nothing if both names are still links to the same file.
             File.Delete(earlierPath);
         }
         catch (Exception error) when (DiskErrors.IsFileError(error))

@@ -53,7 +53,7 @@ public static class DiskSync
         var error = Libc.OpenDirectory(folder, out var directory);
         using (directory)
         {
-            // A process cannot flush a directory that it may write to but not read.
+            // Ignore a denied access, because a process cannot flush a directory that it may write to but not read.
             if (!DiskErrors.IsDenied(error))
             {
                 Libc.ThrowIfFailed(error);

@@ -32,7 +32,7 @@ public static class PrivateFiles
         var granted = FindGrantedMode(parent, audience) & GroupDirectoryMode;
         Directory.CreateDirectory(folder, OwnerDirectoryMode | granted);
 
-        // A change of the mode clears the inherited setgid bit, unless the user is in the group.
+        // Change the mode only if necessary, because that clears the inherited setgid bit unless the user is in the group.
         if (granted != UnixFileMode.None && !File.GetUnixFileMode(folder).HasFlag(granted))
         {
             OverrideUmask(folder, OwnerDirectoryMode | granted);
@@ -133,7 +133,7 @@ public static class PrivateFiles
         }
         catch (Exception error) when (error is UnauthorizedAccessException || DiskErrors.IsUnsupported(error.HResult))
         {
-            // The mount options determine the permissions, as on SMB.
+            // Keep the mode as it is: on such a file system, as on SMB, the mount options determine the permissions.
         }
     }
 }

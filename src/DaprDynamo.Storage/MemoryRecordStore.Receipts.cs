@@ -29,7 +29,7 @@ public sealed partial class MemoryRecordStore
     {
         lock (_lock)
         {
-            // A full store has its own error.
+            // Return true for a full store, so that the write fails with the full store's own error.
             var freeBytes = FreeBytesFor(SpaceUse.Value);
             return freeBytes <= 0 || _receipts.CountOf(key.RingPosition) * ReceiptSizeBytes / MaxRatioOfReceiptsToFreeSpace < freeBytes;
         }

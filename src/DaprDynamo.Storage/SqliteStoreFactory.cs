@@ -138,7 +138,8 @@ internal static class SqliteStoreFactory
         }
         catch (SqliteException error) when (file.ExceptionFactory.IsAccessFailure(error))
         {
-            // The failure may pass before the store opens, and the caller would then have skipped its check.
+            // Throw instead of returning null: the failure may pass before the store opens, and the caller would
+            // then have skipped its check.
             throw file.ExceptionFactory.FromSqlite(error);
         }
         catch (Exception unreadable) when (unreadable is SqliteException or StoreException)

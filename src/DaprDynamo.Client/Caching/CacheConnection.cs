@@ -53,7 +53,7 @@ internal sealed class CacheConnection(KeyConnection connection, string probeKey,
         {
             if (failure is QuorumNotReachedException)
             {
-                // This error causes no failover, so the client has not learned which nodes are down.
+                // Have all nodes probed: this error causes no failover, so the client has not learned which are down.
                 connection.SuspectAllNodes();
             }
 
@@ -146,7 +146,7 @@ internal sealed class CacheConnection(KeyConnection connection, string probeKey,
 
             _outage = IsConfirmedByNodeHealth(failure) ? failure : null;
 
-            // Without discovery, nothing else finds out whether the callers are impatient or the node is down.
+            // Probe after a cancellation too. Without discovery, nothing else distinguishes an impatient caller from a node that is down.
             if (!_isProbing && (_outage is not null || failure is OperationCanceledException))
             {
                 _isProbing = true;

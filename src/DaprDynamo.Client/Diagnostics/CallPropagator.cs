@@ -27,7 +27,7 @@ internal sealed class CallPropagator(DistributedContextPropagator inner) : Distr
         activity.IsAllDataRequested = false;
         activity.ActivityTraceFlags &= ~ActivityTraceFlags.Recorded;
 
-        // OpenTelemetry's instrumentation has already named HttpClient's span, and the setter replaces no header.
+        // Remove the header first: OpenTelemetry's instrumentation has set it to HttpClient's span, and the setter does not overwrite.
         request.Headers.Remove("traceparent");
         inner.Inject(activity.Parent, carrier, setter);
     }

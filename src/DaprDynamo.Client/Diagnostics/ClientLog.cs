@@ -13,7 +13,7 @@ internal sealed partial class ClientLog(ILogger logger, TimeProvider time)
 
     private readonly LogRateLimiter<string> _limiter = new(MinLogInterval, time);
 
-    // The program's types limit the size.
+    // Entries are never evicted, because the number of types in the program bounds the size.
     private readonly ConcurrentDictionary<(string Warning, Type Type), bool> _warnedTypes = [];
 
     internal bool IsEnabled => logger.IsEnabled(LogLevel.Warning);

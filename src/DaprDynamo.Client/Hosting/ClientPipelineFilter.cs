@@ -29,7 +29,7 @@ internal sealed class ClientPipelineFilter : IHttpMessageHandlerBuilderFilter
             return;
         }
 
-        // Other types of handler expose neither their connections nor their propagator.
+        // Prepare only a SocketsHttpHandler, because other types of handler expose neither their connections nor their propagator.
         var sockets = builder.PrimaryHandler as SocketsHttpHandler;
         if (sockets is not null)
         {

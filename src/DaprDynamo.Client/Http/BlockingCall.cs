@@ -34,7 +34,8 @@ internal sealed class BlockingCall
         Task completion;
         try
         {
-            // An application's handler could resume on the caller's context or scheduler, whose only thread may be the blocked one.
+            // Start on the thread pool if the caller has a context or scheduler. An application's handler could resume there, and its only
+            // thread may be the blocked one.
             var hasContext = SynchronizationContext.Current is not null || TaskScheduler.Current != TaskScheduler.Default;
             completion = hasContext ? Task.Run(start) : start();
         }

@@ -43,7 +43,7 @@ internal sealed class BlockingSendHandler(SocketsHttpHandler? primary) : Delegat
             var response = _connections?.Value.SendNow(request, cancellationToken) ?? Send(request, cancellationToken);
             try
             {
-                // The synchronous methods of a response body cannot be cancelled.
+                // Buffer the body now, because the synchronous methods of a response body cannot be cancelled.
                 response.Content.ReadAsByteArrayAsync(cancellationToken).GetAwaiter().GetResult();
                 return response;
             }

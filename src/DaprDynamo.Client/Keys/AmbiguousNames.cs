@@ -27,7 +27,7 @@ internal static class AmbiguousNames
 
     private static void ThrowIfAmbiguous(JsonElement stored, JsonTypeInfo declared, JsonTypeInfo contract)
     {
-        // With exact names, the extension data keeps the second spelling.
+        // Skip the check: with case-sensitive names, the extension data keeps the second spelling, so nothing is lost.
         if (!contract.Options.PropertyNameCaseInsensitive && StoredObjects.HasExtensionData(contract))
         {
             return;

@@ -67,7 +67,7 @@ internal sealed class CoalescedBatchSender(
             .ConfigureAwait(false);
         if (response.IsRenewalSkipped)
         {
-            // Only a single renewal reports that to its caller.
+            // Have the requests sent again singly, because only a single request reports a skipped renewal to its caller.
             return FailAll(requests, static () => null, isRefused: true);
         }
 

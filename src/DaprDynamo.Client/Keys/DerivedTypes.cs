@@ -106,7 +106,8 @@ internal sealed class DerivedTypes(JsonSerializerOptions options)
         polymorphism.DerivedTypes.Any(known => known.DerivedType == actual && known.TypeDiscriminator is not null)
         && options.GetTypeInfo(actual).Properties.All(own => own.Get is null || own.Name != polymorphism.TypeDiscriminatorPropertyName);
 
-    // Earlier releases moved the discriminator into the extension data. With a second one, no contract could read the value.
+    // Earlier releases moved the discriminator into the extension data. Detect it there, so that no second one is written: no contract
+    // could read a value that has two.
     private bool HasExtensionMember(object value, string name) =>
         options.GetTypeInfo(value.GetType()).Properties.FirstOrDefault(static own => own.IsExtensionData)?.Get?.Invoke(value) switch
         {
@@ -130,7 +131,7 @@ internal sealed class DerivedTypes(JsonSerializerOptions options)
             var contract = options.TypeInfoResolver!.GetTypeInfo(ancestor, options);
             var isUsable = contract?.PolymorphismOptions is not null && !EmptyContracts.OnlySerializes(contract.OriginatingResolver);
 
-            // Only the options validate the contract and those of all its derived types.
+            // Return the options' contract instead of the resolver's, because only the options validate it and those of all derived types.
             return isUsable ? options.GetTypeInfo(ancestor) : null;
         }
         catch (Exception failure) when (failure is InvalidOperationException or NotSupportedException)

@@ -72,7 +72,7 @@ internal static class EmptyContracts
         var stored = contract.Properties.Where(static property => property.Get is not null).ToList();
         if (stored.Count == 0)
         {
-            // If the type has a public property, the application's resolver has removed it on purpose.
+            // Accept an empty contract if the type has a public property, because the application's resolver has removed that on purpose.
             return !TypeMembers.PublicPropertiesOf(contract.Type).Any();
         }
 
@@ -103,7 +103,7 @@ internal static class EmptyContracts
     /// <returns>Null if a value of this type has no data to lose.</returns>
     private static string? FindReasonToReject(Type actual, JsonTypeInfo contract)
     {
-        // The private fields of a type with a discriminator are usually constants that its constructor sets.
+        // Accept private fields in a type with a discriminator, because they are usually constants that its constructor sets.
         if (!HasPublicField(actual) && (!TypeMembers.DataFieldsOf(actual).Any() || HasDiscriminator(actual, contract.Options)))
         {
             return null;

@@ -168,7 +168,8 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
             throw unknownInBatch;
         }
 
-        // Another key may have made the batch fail, so the request's own failures say more. They also report the unknown outcome.
+        // Do not start from the batch's failure, which another key may have caused. The request's own failures are more specific, and also
+        // report the unknown outcome.
         DaprDynamoException? unknown = null;
         var mayHaveArrived = unknownInBatch is not null;
         var pacing = request is { Batch.Atomic: true, IsReadOnly: false }

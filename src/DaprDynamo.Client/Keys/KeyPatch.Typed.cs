@@ -92,7 +92,7 @@ public sealed class KeyPatch<T> : KeyPatch
     private KeyPatch<T> AddWithSource(string name, MemberPath from, MemberPath path) =>
         AddAt(name, path.Resolve, (writer, target, values) =>
         {
-            // The compiler infers the wider of the two types, so it does not prove that the target can read the value.
+            // Compare the types here. The compiler infers the wider of the two, so it does not prove that the target can read the value.
             var source = from.Resolve(values.Json);
             if (source.Type != target.Type && source.Type != Nullable.GetUnderlyingType(target.Type))
             {

@@ -143,7 +143,7 @@ public class KeyPatch
         _operations.Add(new(name, path, writeArguments));
     }
 
-    // A batch embeds the text unchanged, so anything but one JSON value could add operations on other keys.
+    // Require exactly one JSON value. A batch embeds the text unchanged, so anything else could add operations on other keys.
     private static RawJson Parse(string json, int maxDepth)
     {
         ArgumentNullException.ThrowIfNull(json);

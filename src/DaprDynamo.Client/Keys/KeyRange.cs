@@ -26,7 +26,7 @@ public sealed record KeyRange(string Prefix = "")
             KeyAddress.ValidateAndCountUtf8Bytes(text, nameof(range));
         }
 
-        // A request omits an empty parameter, which would extend a delete to the whole prefix.
+        // Reject an empty bound: the request would omit the parameter, which would extend a delete to the whole prefix.
         if (range.Start is "" || range.End is "")
         {
             var name = range.Start is "" ? nameof(Start) : nameof(End);

@@ -74,7 +74,7 @@ public sealed record PatchResult
         var text = GetIncremented(index);
         var isInRange = decimal.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number);
 
-        // Parsing silently rounds to 28 or 29 digits.
+        // Parsing silently rounds to 28 or 29 digits, so format the number again to detect a loss of precision.
         return isInRange && number.ToString(CultureInfo.InvariantCulture) == text ? number : throw CreateOverflowException("decimal");
     }
 

@@ -19,7 +19,7 @@ internal readonly record struct PatchTarget(string Pointer, Type Type)
     /// <summary>Whether the position is, or is inside, a member that is stored but not read back.</summary>
     internal bool IsIgnoredByReads { get; init; }
 
-    // A converter may store an integer in another unit, such as cents as dollars.
+    // A member with a converter does not count as an integer, because the converter may store another unit, such as dollars for cents.
     private bool IsInteger => Converter is null && (Nullable.GetUnderlyingType(Type) ?? Type) is var type
         && (Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.UInt64 || type == typeof(Int128) || type == typeof(UInt128));
 
@@ -87,7 +87,7 @@ internal readonly record struct PatchTarget(string Pointer, Type Type)
             return shared;
         }
 
-        // The shared contract is read-only, and the resolver returns a new one.
+        // Get a new contract from the resolver, because the shared one is read-only.
         var own = options.TypeInfoResolver!.GetTypeInfo(Type, options)!;
         own.NumberHandling = NumberHandling;
         return own;

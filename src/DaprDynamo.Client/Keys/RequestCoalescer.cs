@@ -33,7 +33,7 @@ internal sealed class RequestCoalescer
     /// <summary>The least time after which a request counts as slow, so that a garbage collection does not make it so.</summary>
     internal static readonly TimeSpan MinSlowTime = TimeSpan.FromMilliseconds(50);
 
-    // Dependency injection creates a client for each of its users, and they share only the router.
+    // Share one coalescer per router: dependency injection creates a client for each of its users, and those share only the router.
     private static readonly ConditionalWeakTable<ClusterRouter, RequestCoalescer> Shared = [];
 
     private readonly object _lock = new();
@@ -222,7 +222,7 @@ internal sealed class RequestCoalescer
         {
             if (!member.IsSent)
             {
-                // The caller gave up in the queue, which says nothing about the lane.
+                // Record no latency: the caller abandoned the request while it was queued, which says nothing about the lane.
                 return;
             }
 
@@ -298,7 +298,7 @@ internal sealed class RequestCoalescer
             var isInFlight = coalescer.IsInBatch(this, group) && !_outcome.Task.IsCompleted;
             if (isInFlight)
             {
-                // Otherwise callers with short deadlines would be routed to a hung node forever.
+                // Report the node as slow, or callers with short deadlines would be routed to a hung node forever.
                 coalescer._cluster.OnSlow(group.Lane.Node);
             }
 

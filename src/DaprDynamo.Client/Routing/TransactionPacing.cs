@@ -12,7 +12,7 @@ namespace DaprDynamo.Client.Routing;
 /// <param name="time">The clock.</param>
 internal sealed class TransactionPacing(TimeSpan timeout, TimeSpan nodeTimeout, TimeProvider time)
 {
-    // An attempt that gets its turn needs the other half to commit.
+    // An attempt waits for at most half of the remaining time, because it needs the other half to commit.
     private const double WaitFractionOfRemainingTime = 0.5;
 
     // The rejection must arrive before the client asks another node, or two attempts would compete for the key.

@@ -20,7 +20,8 @@ internal sealed class MergeUpdate<T>(KeyConnection store, KeyUpdate<T> update, T
     private static readonly string[] ObstacleTypes =
         [ProblemTypes.NoMajority, ProblemTypes.QuorumNotReached, ProblemTypes.NotSupportedYet, ProblemTypes.UnknownPrecondition];
 
-    // A caller that asks for one node must not wait for a majority. After an obstacle, further conditional writes would meet it again.
+    // Whether to write with a clock instead of a condition. True for a quorum of one, whose caller must not wait for a majority, and after
+    // an obstacle, which further conditional writes would meet again.
     private bool _needsClock = update.Quorum == 1;
 
     /// <summary>
@@ -86,7 +87,7 @@ internal sealed class MergeUpdate<T>(KeyConnection store, KeyUpdate<T> update, T
             return await WriteUnconditionallyAsync(current, value, json, cancellationToken).ConfigureAwait(false);
         }
 
-        // Without an idempotency key, the nodes store no receipt.
+        // Send the write without an idempotency key, so that the nodes store no receipt for it.
         var replace = KeyRequest.ReplaceIfMatch(update.Key, json, EntityTags.Parse(etag), update.Quorum, update.Expiry) with
         {
             ProblemTypesHandledByCaller = ObstacleTypes,

@@ -28,7 +28,10 @@ internal sealed class ClusterBootstrapper(
     // hold the data, even while it does not respond. A node that has lost its disk would serve an empty second cluster beside it.
     private readonly Dictionary<string, string> _rejectionsBySeedName = new(StringComparer.Ordinal);
 
-    /// <summary>The nodes outside the seed list that had no cluster either when this node joined or created its own.</summary>
+    /// <summary>
+    /// The nodes outside the seed list that this node met while they, too, were searching for a cluster. They may have created a second
+    /// one since, so <see cref="SeedMonitor"/> checks them like seeds.
+    /// </summary>
     internal IReadOnlyList<Seed> NodesMetWithoutCluster { get; private set; } = [];
 
     /// <summary>Runs one round of the search: contacts the seeds, then joins a cluster, creates one, or keeps waiting.</summary>

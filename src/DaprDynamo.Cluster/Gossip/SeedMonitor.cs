@@ -19,7 +19,7 @@ internal sealed class SeedMonitor(NodeContext node, ClusterBootstrapper bootstra
 {
     private const string AlertName = "older cluster";
 
-    // An older cluster may have returned while this node was down.
+    // Serve no client before the first pass, because an older cluster may have returned while this node was down.
     private volatile bool _awaitsFirstPass = node.Members is { SeedCheck: not null, Options.Discovery.IsStandalone: false };
 
     internal bool MayServe => !_awaitsFirstPass && node.Members.OlderClusterSeed is null;

@@ -163,7 +163,7 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
         var all = Task.WhenAll(round.Select(static call => call.Response));
         await ResponseSignal.WaitForAsync(all, Deadline.After(detector.MaxHedgeDelay, node.Time), node.TimeoutTimer);
 
-        // Otherwise the reads of the listed values, and the next pages, would each wait for the same member again.
+        // Record the members that are late, or the reads of the listed values and the next pages would each wait for them again.
         foreach (var late in round.Where(call => !call.Response.IsCompleted && call.NodeId != node.SelfId))
         {
             detector.ObserveLateRead(late.NodeId);

@@ -58,7 +58,7 @@ internal sealed class BatchExecutor(
             return;
         }
 
-        // A message has as many requests as one of a proposer, or of a group.
+        // Read in chunks, so that a message to a replica has no more requests than one that a proposer or a group would send.
         foreach (var chunk in indexes.Chunk((isStrong ? 2 : 1) * capacity.ConcurrentBatchOperations))
         {
             using var lease = epochs.AcquireViewLease();

@@ -104,7 +104,7 @@ internal sealed class BulkRead(BulkReadServices services, ClusterView view, Batc
         await ResponseSignal.WaitForAsync(all, deadline.Min(Deadline.After(maxWait, Node.Time)), Node.TimeoutTimer);
         if (!all.IsCompleted)
         {
-            // Otherwise the single reads that follow would wait for the same replica again.
+            // Record the replicas that are late, or the single reads that follow would wait for them again.
             var hadTime = !deadline.HasPassed(Node.Time);
             foreach (var late in calls.Where(call => hadTime && !call.Responses.IsCompleted && call.NodeId != Node.SelfId))
             {

@@ -89,7 +89,7 @@ internal sealed class OrderedWriteRouter(
         }
         catch (StoreException)
         {
-            // The proposer does not need this replica.
+            // Continue without the local context, because the proposer does not need this replica.
             return VersionVector.Empty;
         }
     }
@@ -127,7 +127,7 @@ internal sealed class OrderedWriteRouter(
             OperationResult { Status: OperationStatus.NotFound } => ordered,
             OperationResult failure => failure.After(OperationEffect.Unknown, operation.ReplicaCount),
 
-            // Starting again would send the operation to the proposer twice.
+            // Report an unknown outcome instead of routing again, which would send the operation to the proposer twice.
             _ => operation.CreateResult(OperationStatus.QuorumNotReached, node.SelfId, OperationEffect.Unknown),
         };
     }

@@ -41,7 +41,7 @@ internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selec
         AttemptResult? last = null;
         foreach (var nodeId in proposerIds)
         {
-            // Failing over to a frozen replica would make the outcome unknown, and so prevent the fallback to a quorum write.
+            // Skip an overdue replica. If it is frozen, the outcome would become unknown, which prevents the fallback to a quorum write.
             if (last is not null && operation.Operation.IsOrderedWrite && coordinators.IsOverdue(nodeId))
             {
                 continue;

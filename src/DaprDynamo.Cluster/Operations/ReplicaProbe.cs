@@ -25,7 +25,8 @@ internal sealed class ReplicaProbe(NodeContext node, FailureDetector detector, R
     /// <returns>The operation, with its <see cref="RunningOperation.SilentIds"/>.</returns>
     internal async ValueTask<RunningOperation> MarkSilentReplicasAsync(RunningOperation operation, ImmutableArray<string> proposerIds)
     {
-        // A local proposer fails without effect if it finds no majority. Only a smaller quorum could succeed without waiting for that.
+        // Probe for a majority only if W is smaller than one: only then could a quorum write succeed where the proposer finds no majority.
+        // Otherwise a responsive proposer suffices, because it fails without effect.
         var needsMajority = operation.WriteQuorum < Majority.Of(operation.ReplicaCount);
         if (proposerIds.IsEmpty || (!needsMajority && HasResponded(proposerIds[0])))
         {
@@ -41,7 +42,7 @@ internal sealed class ReplicaProbe(NodeContext node, FailureDetector detector, R
             await ResponseSignal.WaitForAsync(next, until, node.TimeoutTimer);
         }
 
-        // If all are silent, the cause is more likely this node's own load.
+        // Mark no replica if all are unresponsive, because the cause is then more likely this node's own load.
         var silentIds = HasEnoughResponses() ? [] : proposerIds.RemoveAll(HasEnded);
         return silentIds.Length < proposerIds.Length ? operation with { SilentIds = silentIds } : operation;
 

@@ -25,7 +25,7 @@ internal sealed class IdleBallots(long maxSizeBytes)
     {
         if (leadership.RingEpoch > _ringEpoch)
         {
-            // Promises hold only for the ring whose replicas gave them.
+            // Drop the ballots of the earlier ring, because promises hold only for the ring whose replicas gave them.
             (_newer, _older, _newerSizeBytes, _ringEpoch) = ([], [], 0, leadership.RingEpoch);
         }
 

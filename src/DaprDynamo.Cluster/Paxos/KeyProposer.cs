@@ -299,7 +299,8 @@ internal sealed class KeyProposer
         State.GiveUpBallotIfRingChanged(Batch.View.RingEpoch);
         if (State.Held is { HasValue: false } && Batch.Step is Resolve or Decide or WriteIntent)
         {
-            // These steps may need the value. Phase 1 finds it in the acceptors' registers, as after a restart.
+            // These steps may need the intent's value, which is not in memory. Drop the ballot, so that phase 1 reads the value from the
+            // acceptors' registers, as after a restart.
             State.GiveUpBallot();
         }
 
@@ -625,7 +626,8 @@ internal sealed class KeyProposer
             return Retry();
         }
 
-        // The promises of writes that cannot fit would use up the space for deletes. A key that has had a proposal may have their receipts.
+        // On a full disk, reject writes of values before phase 1, whose promises would use up the space for deletes. A key that has had a
+        // proposal is exempt, because it may have the receipts of these writes.
         var needsSpace = local.IsDiskFull && stored.Accepted is null && stored.LastCommittedProposalId == ProposalId.None;
         if (needsSpace && Batch.Operations.TrueForAll(queued => queued.StoresValueOver(Batch.Record, local.Actor)))
         {

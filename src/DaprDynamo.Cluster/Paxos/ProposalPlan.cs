@@ -225,7 +225,7 @@ internal sealed class ProposalPlan
             RetryKind.KeyReused => Failure(queued, OperationStatus.ConditionFailed, retry),
             RetryKind.Ambiguous => Failure(queued, OperationStatus.QuorumNotReached, retry),
 
-            // The status of a full store would make other nodes avoid this proposer for all keys.
+            // Report an overload instead of a full store, which would make other nodes avoid this proposer for all keys.
             _ when _context.LacksSpaceForReceipts && write is { Value: not null, IdempotencyIdentity.IsIdempotent: true }
                 && !queued.WasProposed => new(queued, OperationStatus.Overloaded, DottedVersionVectorSet.Empty),
             _ => ApplyNewWrite(queued, write),

@@ -85,7 +85,10 @@ internal sealed class QueuedOperation : TaskCompletionSource<AttemptResult>
     /// </summary>
     internal ImmutableArray<ProposedWrite> ProposedWrites { get; private set; } = [];
 
-    /// <summary>The result of this patch in its latest proposal, which a later write of that proposal may replace; else null.</summary>
+    /// <summary>
+    /// The record that this patch produced in its latest proposal; null for other operations. It is kept so that the response can carry the
+    /// patched value even if a later write has replaced it.
+    /// </summary>
     internal DottedVersionVectorSet? LastPatchedRecord { get; private set; }
 
     /// <summary>Whether the operation was part of a proposal, so that it may take effect even if it is reported as failed.</summary>

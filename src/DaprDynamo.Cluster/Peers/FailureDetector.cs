@@ -46,7 +46,8 @@ internal sealed class FailureDetector(string selfId, TimeProvider time, TimeSpan
     /// <param name="timeout">How long the request could wait; null if it had a heartbeat's time.</param>
     internal void Observe(string nodeId, PeerResponse response, long startedAt, bool isPaxosRead = false, TimeSpan? timeout = null)
     {
-        // Requests that start just before their operation's deadline time out at every peer, and would make all of them suspect.
+        // Ignore the timeout of a request that started just before its deadline. It occurs at every peer, and
+        // would make all of them suspect.
         var hadTooLittleTime = response is PeerFailure { Kind: PeerFailureKind.NoAnswer } && timeout < HedgeDelay(nodeId);
         if (hadTooLittleTime || response is PeerFailure { WasNeverSent: true })
         {

@@ -154,7 +154,7 @@ internal sealed class LargeMessageCheck(NodeContext node, IReplicaTransport tran
                 return false;
             }
 
-            // If the ping has broken the link, the heartbeats need time to show that the peer is alive.
+            // Wait until the deadline. If the ping has broken the link, the heartbeats need that time to show that the peer is alive.
             await Task.Delay(deadline.Remaining(node.Time), node.Time, stopping);
             return true;
         }

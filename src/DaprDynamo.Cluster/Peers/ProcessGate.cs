@@ -40,7 +40,7 @@ internal sealed class ProcessGate(
         var isFirstHolder = acceptedId == 0 && statuses.LatestOf(request.SenderId)?.Clock.Session == request.SenderProcessId;
         if (!isFirstHolder && MayBeRunning(request.SenderId))
         {
-            // This kind makes the sender's next heartbeat, and so its claim, follow immediately.
+            // Respond with StaleView, because that makes the sender send its next heartbeat, and so its claim, immediately.
             return new(PeerFailureKind.StaleView, $"{node.SelfId} does not know the sending process.") { NeedsClaim = true };
         }
 

@@ -224,7 +224,8 @@ internal sealed class OwnershipTransfer(
         {
             if (await copy.CopyAsync(view, partition, stopping) is not { } copied)
             {
-                // A source that is down gets no request, and the pass may have thousands of such partitions.
+                // Report progress, or the loop would look stalled: a source that is down gets no request, and may
+                // have thousands of partitions.
                 BackgroundLoop.ReportProgress();
                 failed = true;
                 await Task.Delay(RetryDelay, node.Time, stopping);

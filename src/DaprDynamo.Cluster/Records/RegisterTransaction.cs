@@ -33,7 +33,7 @@ internal abstract class RegisterTransaction(RegisterStore registers, Key key) : 
         _acceptedBeforeUpdate = before.Accepted;
         var (after, record) = Decide(before, current.Record);
 
-        // An exception would count as a fault of the disk, and fail the other changes of the group.
+        // Record a violation instead of throwing. An exception would count as a fault of the disk, and fail the other changes of the group.
         Violation = ReferenceEquals(before, after) ? null : after.FindViolation(IsPurge ? before with { Accepted = null } : before);
         (RegisterAfterUpdate, record) = Violation is null ? (after, record) : (before, current.Record);
         HasChangedRegister = !ReferenceEquals(before, RegisterAfterUpdate);

@@ -27,7 +27,8 @@ internal sealed class StartOrderClock(ClusterTime clusterTime, TimeProvider time
     /// <summary>Takes a peer's <see cref="ReportedMs"/>. If two calls race, the next heartbeat corrects the result.</summary>
     internal void Observe(string peerId, long reportedMs)
     {
-        // The fastest peer's later reports are no higher than its extrapolated one, but must keep that from expiring.
+        // Take every report of the fastest peer, even one that is no higher than its extrapolated time, so that
+        // its reading does not expire.
         var fastest = _fastestPeer;
         if (fastest?.PeerId == peerId || reportedMs > Advance(fastest))
         {

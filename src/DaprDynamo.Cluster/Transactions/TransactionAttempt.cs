@@ -52,7 +52,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
     // The time by which all keys judge expiry; 0 while each uses the time of its proposer.
     private long _momentMs;
 
-    // From sending the decision until the anchor rules it out.
+    // True from when the decision is sent until the anchor's response proves that it was not stored.
     private bool _mayBeDecided;
 
     /// <summary>Whether the transaction may have taken effect, although <see cref="RunAsync"/> has not reported success.</summary>
@@ -257,7 +257,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
             RejectedPatch = rejection.Patch,
         });
 
-        // Only the intent's result has the record that explains the rejection.
+        // If the anchor has stored the same rejection, return the intent's result, because only that has the record that explains it.
         var isSameRejection = stored.Step == reply && stored.Patch == rejection.Patch;
         return await EndUndecidedAsync(isSameRejection ? rejection with { RetryKind = stored.RetryKind } : stored);
     }

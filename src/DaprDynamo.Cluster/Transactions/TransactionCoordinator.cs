@@ -62,7 +62,8 @@ internal sealed class TransactionCoordinator(
             return rejection with { BusyKey = turn!.BusiestKey };
         }
 
-        // The start order follows the turn, or each new turn would abort the transactions that other nodes are running.
+        // Assign the start order only now, after the wait for the turn. With the order of its arrival, a transaction that has waited would
+        // be older than those that other nodes are running, and would abort them.
         var quorum = node.Members.Current.Settings.Quorum;
         var exceedsMajority = quorum.EffectiveQuorum(transaction.Quorum, quorum.WriteQuorum) > Majority.Of(quorum.Replicas);
         var run = new TransactionRun(transaction, plan, identity, CreateStartOrder(), response, deadline)

@@ -45,7 +45,7 @@ internal sealed class TransactionTurns(NodeContext node)
                 turns ??= [];
                 turns.Add(own);
 
-                // The key's proposer does not see that several transactions wait behind a running one.
+                // Report the contention here, because the key's proposer does not see that several transactions wait behind a running one.
                 if (turns.Count > 2 && earlier.Length > 0)
                 {
                     node.Contention?.OnContended(key.Key);

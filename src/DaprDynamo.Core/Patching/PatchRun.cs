@@ -159,7 +159,7 @@ internal sealed class PatchRun(Patch patch, ReadOnlyMemory<byte> original, Patch
             return PatchFailure.None;
         }
 
-        // A patch that creates its key could not add the container itself, because that would reset an existing value.
+        // Create the root container of an absent value. The patch cannot add it itself, because that would reset an existing value.
         _root ??= new(name == EndOfArray ? EmptyArray : EmptyObject, budget);
         var (parent, obstacle) = Find(parentPath);
         switch (parent)

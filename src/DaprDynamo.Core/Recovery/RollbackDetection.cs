@@ -135,7 +135,7 @@ public sealed record RollbackDetection
         ArgumentNullException.ThrowIfNull(handled);
         var highest = handled.Values.Select(static witness => witness.Remembered.Latest).Append(Watermarks.Own).Max();
 
-        // A second process with this node's ID causes reports without end, which must not use up the histories.
+        // Begin at most one new history. A second process with this node's ID causes endless reports, which would use up the histories.
         var raised = HasBegunNewHistory
             ? Watermarks with { Own = highest + 1 }
             : Watermarks with { Own = DiskVersion.FirstAfterRestore(highest), HistoryId = historyId };

@@ -32,7 +32,7 @@ public static class PartitionCover
             }
         }
 
-        // Every page of a list runs this, and sorted sets would cost it more than its scan.
+        // Use an array of flags: every page of a list runs this, and sorted sets would cost more than the page's scan.
         var isAssigned = new bool[sorted.LastOrDefault() + 1];
         var chosen = ImmutableDictionary.CreateBuilder<string, ImmutableArray<int>>(StringComparer.Ordinal);
         while (candidates.MaxBy(nodeId => uncoveredByMember[nodeId].Count) is { } best && uncoveredByMember[best].Count > 0)

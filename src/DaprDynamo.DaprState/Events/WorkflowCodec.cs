@@ -17,7 +17,8 @@ internal static class WorkflowCodec
     // No ID can be longer than a key.
     private const int MaxIdLength = 1024;
 
-    // Dapr ends the description of a stall with this advice, which can make the instance too large to load from this store.
+    // Dapr ends the description of a stall with this advice. It is removed, because following it can make the instance too large to load
+    // from this store.
     private const string AdviceToRaiseLimit = "; increase daprd --max-body-size";
 
     // A wait without a timeout is recorded as a timer that fires in this year.

@@ -122,7 +122,8 @@ public sealed class PackedSave
     /// <summary>Moves whole lists until the rest fits into the head. Taking the largest first keeps the segments few.</summary>
     private List<SlotRange> ChooseNewSegments(Entries entries, int segmentCount)
     {
-        // A restart or a purge deletes all segments in one transaction, so their number must grow more slowly than the history.
+        // Raise the limit as the segments multiply. A restart or a purge deletes all of them in one transaction, so their number must grow
+        // more slowly than the history.
         var limitBytes = (long)HeadLimitBytes << Math.Min(segmentCount / SegmentsPerDoubling, MaxDoublings);
         var excessBytes = entries.Values.Sum(SizeOf) - limitBytes;
         if (excessBytes <= 0)

@@ -61,7 +61,7 @@ internal sealed class InstanceRead(WorkflowId id, Action<int, StateEntry> delive
             }
             else
             {
-                // A segment belongs to an instance that was created after the metadata was read.
+                // Treat a packed record as a miss: it is a segment of an instance that was created after the metadata was read.
                 located.Add(new(wanted.Key, entry => Receive(wanted, PackedCodec.IsPacked(entry.Value.Span) ? null : entry)));
             }
         }

@@ -31,7 +31,7 @@ public sealed class ClientStateSource(IDaprDynamoClient client) : IStateSource
         ArgumentNullException.ThrowIfNull(convert);
         if (keys is [var only] && CanStartKey(only))
         {
-            // A single request goes to the key's proposer, and can share a batch with concurrent requests.
+            // Read one key without a batch: a single request goes to the key's proposer, and can be coalesced with concurrent requests.
             return [convert(only, await client.GetAsync<RawJson>(only, ReadConsistency.Strong, quorum: null, cancellationToken))];
         }
 

@@ -118,7 +118,7 @@ public sealed class WorkflowFollower(WorkflowReader reader, WorkflowId id, int m
 
     private async Task MeasureAsync(WorkflowSummary summary, long unnumberedSizeBytes, CancellationToken cancellationToken)
     {
-        // The whole inbox must be read again, so an instance that has not been saved keeps its measurement.
+        // Measuring reads the whole inbox, so skip it unless the instance has been saved since the last measurement.
         if (summary.Lengths is not { } lengths || summary.MetadataETag == _measured?.MetadataETag)
         {
             return;

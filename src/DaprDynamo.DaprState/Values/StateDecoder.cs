@@ -74,7 +74,7 @@ public static class StateDecoder
         writer.WriteEndObject();
         writer.Flush();
 
-        // The object adds a level, which can exceed the maximum depth.
+        // Validate the JSON again, because the object adds a level, which can exceed the maximum depth.
         return Compact(json.WrittenMemory);
     }
 

@@ -22,7 +22,7 @@ internal static class AvailabilityRules
 
     internal static ClusterProblem? FindOutage(ClusterFacts facts)
     {
-        // A node that lacks only the space for writes is still ready.
+        // An outage alone does not make the node unready, because a node that lacks only the space for writes is still ready.
         var isUnready = facts.Members.Trouble is not null || facts.Members.Members.Any(self => self is { IsSelf: true, IsReady: false });
         var outage = FindNotServing(facts) ?? FindLostQuorums(facts);
         return outage is not null && isUnready ? outage with { Condition = MemberCondition.NotReady } : outage;

@@ -114,7 +114,7 @@ internal static class MemberRules
         var ring = facts.Ring;
         var ownerCount = ring.Members.Count(member => member.ReplicaPartitions > 0);
 
-        // A single local node is a choice. Two are more likely what remains of a larger cluster.
+        // Rate one owner apart from several: a single local node is a choice, but two are more likely what remains of a larger cluster.
         return ownerCount == 0 || ownerCount >= ring.Replicas ? null : Create(
             TooFewMembers, ownerCount == 1 ? RateMissingRedundancy(facts) : Warning, nodeId: null, "Too few members",
             detail: $"Every key has {CountText.Of(ownerCount, "replica")} instead of the configured {ring.Replicas}.",

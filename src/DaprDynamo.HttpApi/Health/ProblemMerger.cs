@@ -17,7 +17,7 @@ internal static class ProblemMerger
         [ClusterProblemKinds.NoQuorum] = ClusterProblemKinds.NotReady,
         [ClusterProblemKinds.DiskFull] = ClusterProblemKinds.DiskNearlyFull,
 
-        // Heartbeats to a node that does not run, or waits for a processor, are slow whatever the network does.
+        // These hide a slow link: heartbeats to a node that does not run, or waits for a processor, are slow whatever the network does.
         [ClusterProblemKinds.MemberDown] = ClusterProblemKinds.SlowLink,
         [ClusterProblemKinds.SidecarUnavailable] = ClusterProblemKinds.SlowLink,
         [ClusterProblemKinds.ProcessStalled] = ClusterProblemKinds.SlowLink,
@@ -37,7 +37,7 @@ internal static class ProblemMerger
             where IsFirstHand(problem, node) || !(isAnyConnected && IsCutOff(node))
             select isAnyServing && IsUnconfirmed(problem, current) ? AsDisagreement(problem) : Rate(problem, isAnyServing);
 
-        // The observer's own error says more about a node than its peers' missed heartbeats.
+        // Report a node that is down with the observer's own error, which says more than its peers' missed heartbeats.
         var downIds = nodes.Where(node => node.IsDown).Select(node => node.NodeId).ToList();
         var byIsObserved = reported.ToLookup(
             problem => problem.Kind == ClusterProblemKinds.MemberDown && downIds.Contains(problem.NodeId!));
@@ -125,7 +125,7 @@ internal static class ProblemMerger
     {
         var worst = worstFirst[0];
 
-        // The nodes' figures about the whole cluster differ only by the time at which each took them.
+        // Keep one detail of a cluster-wide problem, because the nodes' figures differ only by the time at which each took them.
         var isClusterWide = worst.NodeId is null || worst.Severity == ProblemSeverity.Outage;
         var nodeIds = isClusterWide ? [] : worstFirst.Select(problem => problem.NodeId).OfType<string>().Distinct(StringComparer.Ordinal);
         var details = worstFirst.Take(isClusterWide ? 1 : worstFirst.Count).Select(problem => problem.Detail).OfType<string>()
@@ -133,7 +133,7 @@ internal static class ProblemMerger
         var rest = details.Count > MaxDetails ? $" And {details.Count - MaxDetails} more." : "";
         var detail = details.Count == 0 ? null : string.Join(' ', details.Take(MaxDetails)) + rest;
 
-        // The remedies differ in the steps that name a node.
+        // Collect the steps of several nodes, because their remedies differ in the steps that name a node.
         var steps = worstFirst.DistinctBy(problem => problem.NodeId).Take(isClusterWide ? 1 : MaxDetails)
             .SelectMany(problem => problem.Steps!);
         return new(

@@ -16,7 +16,7 @@ internal sealed class LoopMonitor(
 
     public override Task StartAsync(CancellationToken cancellationToken)
     {
-        // These have their own thread or timer, or also run in hosts that have no engine.
+        // Observe these services from here, because they have their own thread or timer, or also run in hosts that have no engine.
         foreach (var service in services.GetServices<IHostedService>().OfType<IPeriodicService>().Append(hotSpots))
         {
             service.OnPassCompleted = hostLoops.Observe(service.LoopName);

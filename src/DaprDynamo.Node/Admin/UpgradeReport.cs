@@ -16,7 +16,7 @@ internal static class UpgradeReport
 
     private static IEnumerable<string> Describe(ClusterView view)
     {
-        // A new cluster is final too, and has never run the previous release.
+        // Do not say that an upgrade was finalized: a new cluster is final too, and has never run the previous release.
         var isFinal = view.Upgrade.IsFinal;
         yield return isFinal
             ? $"The cluster uses the formats of release {UpgradeState.CurrentRelease}."

@@ -11,7 +11,7 @@ internal sealed class AnonymousAccess(NodeOptions options, NodeTokens tokens, IL
     /// <exception cref="StartupFailureException">A token is missing, and anonymous access is not allowed.</exception>
     internal void CheckNonLoopbackAddress(string address)
     {
-        // Being closed is not enough, because the routes open when the fault is corrected.
+        // Require the tokens even while a fault keeps the routes closed, because the routes open when the fault is corrected.
         var (missing, exposure) = (tokens.HasClusterToken, tokens.HasApiCredentials) switch
         {
             (false, false) => (

@@ -6,7 +6,8 @@ namespace DaprDynamo.Node.Hosting;
 /// <summary>Creates a web host that neither reads the configuration of the process that it runs in, nor shows in its telemetry.</summary>
 internal static class IsolatedHost
 {
-    // Listeners are process-wide and select their sources by name, so the application's would record the node's requests as its own.
+    // The host's telemetry sources get this name. Listeners are process-wide and select their sources by name, so with the usual names the
+    // application would record the node's requests as its own.
     private const string Name = "IsolatedNode";
 
     internal static WebApplicationBuilder CreateBuilder()

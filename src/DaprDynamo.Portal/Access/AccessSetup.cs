@@ -134,7 +134,7 @@ internal static class AccessSetup
 
     private static string ChooseScheme(HttpContext context)
     {
-        // Only the tokens that the nodes accept can pass.
+        // While the portal's own tokens are closed, use the bearer scheme, so that only tokens that the nodes accept can pass.
         if (context.RequestServices.GetRequiredService<PortalTokens>().IsClosed)
         {
             return BearerHandler.SchemeName;

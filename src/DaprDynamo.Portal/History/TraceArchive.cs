@@ -69,7 +69,7 @@ internal sealed class TraceArchive : IDisposable
 
         return [.. found.Select(Restrict)];
 
-        // A filter that saw hidden keys would reveal them through its matches.
+        // Hide the keys before filtering, because a filter that saw hidden keys would reveal them through its matches.
         bool Matches(RequestTrace trace) => filter(Restrict(trace));
     }
 

@@ -93,7 +93,7 @@ internal sealed class FolderCounter(KeyPageReader pages, TimeProvider time) : IC
         {
             var (count, hasMissingPartitions) = await ScanAsync(path, cancellationToken);
 
-            // No event announces that the missing partitions are back.
+            // Keep scanning while partitions are missing, because no event announces that they are back.
             folder.IsStale |= hasMissingPartitions;
             if (count != folder.Count)
             {

@@ -26,7 +26,7 @@ internal sealed class ClusterPoller(
     private const int BestMemberListRank = 3;
     private const string ProcessingError = "The portal failed to process a node's report. See the portal's log.";
 
-    // The message of the 401 names only settings of the nodes.
+    // Replaces the message of the 401, which names only settings of the nodes.
     private const string TokenError = "The nodes reject the portal's Portal:ClusterToken.";
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);

@@ -50,7 +50,10 @@ internal sealed class StateWrite
         return new(request.Key, StateETag.ToHttp(request.Etag), StateValue.Encode(request.Value.Memory), isFirstWrite, expiry);
     }
 
-    /// <summary>Converts a write of a head or a segment. Their headers fit into the space that values leave for the key.</summary>
+    /// <summary>
+    /// Converts a write of a packed head or segment. It needs no size check: its header fits into the space that
+    /// <see cref="MaxValueSizeBytes"/> reserves for the key.
+    /// </summary>
     internal static StateWrite From(string keyPrefix, RecordWrite write) =>
         new(keyPrefix + write.Key, etag: null, write.Record is null ? null : StateValue.Encode(PackedCodec.Encode(write.Record)));
 

@@ -21,7 +21,7 @@ internal sealed class RecentMetadata : IDisposable
     /// <param name="client">Identifies the cluster.</param>
     internal void Remember(DaprDynamoClient client, string key, Versioned<RawJson> stored)
     {
-        // A value can be a slice of a large batch's response, which must not stay in memory.
+        // Copy the values, because each can be a slice of a large batch's response, which must not stay in memory.
         RawJson[] values = [.. stored.Siblings.Select(static value => new RawJson(value.Utf8.ToArray()))];
         using var entry = _cache.CreateEntry((client, key));
         entry.Size = OverheadPerEntryBytes + (sizeof(char) * key.Length) + values.Sum(static value => (long)value.Utf8.Length);

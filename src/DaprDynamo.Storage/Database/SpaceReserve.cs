@@ -39,7 +39,8 @@ internal static class SpaceReserve
 
     public static SpaceUse UseOf(StoredKey before, StoredKey after)
     {
-        // Readers and deletes of the key wait until its accepted proposal is repeated or committed.
+        // Let this change use the reserve for deletes, because reads and deletes of the key wait until its
+        // accepted proposal is repeated or committed.
         if (before.Register?.MayHaveProposal == true && ValuesSizeBytesOf(after) <= ValuesSizeBytesOf(before))
         {
             return SpaceUse.Deletion;

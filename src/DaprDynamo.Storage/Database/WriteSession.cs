@@ -157,7 +157,8 @@ internal sealed class WriteSession : IWriteSession
             {
                 if (_growthLimit.IsSpaceShort && !record.HasValueBytes)
                 {
-                    // SQLite merges nearly empty pages when a row is deleted, but not when it shrinks.
+                    // Delete the row before writing its tombstone: SQLite merges nearly empty pages when a row is
+                    // deleted, but not when it shrinks.
                     _records.Rows.Remove(key);
                 }
 

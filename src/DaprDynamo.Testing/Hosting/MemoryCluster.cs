@@ -56,7 +56,7 @@ internal sealed class MemoryCluster : IAsyncDisposable
             await Task.WhenAll(Nodes.Select(static node => node.EraseAsync())).ConfigureAwait(false);
             await StartTogetherAsync(Nodes, cancellationToken).ConfigureAwait(false);
 
-            // A node only logs an invalid client, and waits for a correction that cannot come in a test.
+            // Throw for an invalid client. A node only logs it, and waits for a correction that cannot come in a test.
             if (Nodes[0].TokenErrors is { Count: > 0 } errors)
             {
                 throw new OptionsValidationException(Options.DefaultName, typeof(NodeOptions), errors);

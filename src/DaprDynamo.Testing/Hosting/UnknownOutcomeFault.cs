@@ -10,7 +10,8 @@ namespace DaprDynamo.Testing.Hosting;
 /// <summary>Replaces the response to one write with an error that leaves its outcome unknown. All nodes share it. Thread-safe.</summary>
 internal sealed class UnknownOutcomeFault : IStartupFilter
 {
-    // A client retries a linearizable write until it knows the outcome, unless the retry would come after its timeout.
+    // Ask for a retry only after a day. A client retries a linearizable write until it knows the outcome, unless
+    // the retry would come after its timeout.
     private const string RetryAfterSeconds = "86400";
 
     private const string Body = $$"""

@@ -42,7 +42,7 @@ internal static class WriteProbe
     {
         try
         {
-            // The replicas agree on the rejection as they do on a write, but no list or watch shows it.
+            // Probe with a write that is rejected: the replicas agree on a rejection as they do on a write, but no list or watch shows it.
             await client.TryReplaceAsync(AbsentKey, 0, etag: "*", cancellationToken: cancellationToken).ConfigureAwait(false);
             return null;
         }

@@ -148,7 +148,7 @@ public sealed class SidecarService(
             SubstituteId, nodeId, known?.Tags ?? [ConsulNode.Tag], address, known?.Port ?? 0, meta,
             BuildCheck("http", "Dapr sidecar") with { HTTP = new Uri(httpEndpoint, "/v1.0/healthz/outbound").AbsoluteUri },
 
-            // The port may be outdated or mistyped, and must then not pass for healthy.
+            // Check the port too, so that an outdated or mistyped one does not pass for healthy.
             [BuildCheck("port", "Dapr's internal gRPC port") with { TCP = FormattableString.Invariant($"{checkedHost}:{port}") }]);
     }
 

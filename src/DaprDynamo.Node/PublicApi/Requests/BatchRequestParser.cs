@@ -59,7 +59,7 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
             var (items, isAtomic) = BatchBody.Parse(body);
             if (items.Any(static item => HttpMethods.IsPatch(item.Method)) && context.Request.Query.Keys.Any(IsOptionOfPatch))
             {
-                // Only a batch without patches must ignore these names, as earlier releases did.
+                // Reject a patch's options in the batch's query string. A batch without patches still ignores them, as in earlier releases.
                 return (null, PatchProblems.OptionOfWholeBatch);
             }
 

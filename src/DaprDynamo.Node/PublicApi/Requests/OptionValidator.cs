@@ -48,7 +48,8 @@ internal static class OptionValidator
             }
         }
 
-        // An ignored "max" or "initial_ttl" would lift a limit. Older endpoints must keep ignoring unknown names.
+        // Reject unknown parameters of a patch, where an ignored "max" or "initial_ttl" would lift a limit. Older endpoints must keep
+        // ignoring unknown names.
         return endpoint == KeyEndpoint.Patch && FindUnknownParameter(request.Query.Keys, KeyApiOptions.All) is { } unknown
             ? PatchProblems.UnknownParameter(unknown)
             : null;
