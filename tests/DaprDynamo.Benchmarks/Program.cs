@@ -1,40 +1,19 @@
 using System.CommandLine;
-using DaprDynamo.Benchmarks.Absent;
-using DaprDynamo.Benchmarks.Access;
 using DaprDynamo.Benchmarks.Backups;
-using DaprDynamo.Benchmarks.Baseline;
 using DaprDynamo.Benchmarks.Codecs;
 using DaprDynamo.Benchmarks.Compare;
-using DaprDynamo.Benchmarks.Deletes;
-using DaprDynamo.Benchmarks.Expiry;
 using DaprDynamo.Benchmarks.Failover;
 using DaprDynamo.Benchmarks.Fairness;
 using DaprDynamo.Benchmarks.Growth;
 using DaprDynamo.Benchmarks.Load;
 using DaprDynamo.Benchmarks.Overload;
 using DaprDynamo.Benchmarks.Pages;
-using DaprDynamo.Benchmarks.Peers;
-using DaprDynamo.Benchmarks.Replication;
-using DaprDynamo.Benchmarks.Routing;
 using DaprDynamo.Benchmarks.Scale;
-using DaprDynamo.Benchmarks.Sessions;
 using DaprDynamo.Benchmarks.Soak;
 using DaprDynamo.Benchmarks.StateStore;
-using DaprDynamo.Benchmarks.Tail;
 using DaprDynamo.Benchmarks.Transactions;
 using DaprDynamo.Benchmarks.WarmUp;
-using DaprDynamo.Benchmarks.Watchers;
 using DaprDynamo.Benchmarks.Workflows;
-
-if (args is [SingleInvocationNode.Command, .. var settings])
-{
-    return await SingleInvocationNode.RunAsync(settings);
-}
-
-if (args is [CacheBurst.Command, var address, var operation, var isCold])
-{
-    return await CacheBurst.RunAsync(address, Enum.Parse<CacheOperation>(operation), bool.Parse(isCold));
-}
 
 Option<int> nodes = new("--nodes") { Description = "How many node processes to start", DefaultValueFactory = _ => 5 };
 Option<int> keys = new("--keys") { Description = "How many real key-value pairs to write", DefaultValueFactory = _ => 20_000 };
@@ -137,52 +116,6 @@ coldStart.SetAction((parsed, _) => new WarmUpRun(
     parsed.GetValue(baselines)!, parsed.GetValue(loadSeconds), parsed.GetValue(connections), parsed.GetValue(valueSize)).RunAsync());
 
 Option<int> manyKeys = new("--keys") { Description = "How many keys the cluster grows to", DefaultValueFactory = _ => 1_000_000 };
-Option<string?> cache = new("--cache") { Description = "A folder in which loaded data directories are kept for later runs" };
-Command growth = new("growth", "Compare the throughput with many keys and with few, and measure memory")
-{
-    threeNodes, manyKeys, roundSeconds, rounds, connections, valueSize, cache,
-};
-growth.SetAction((parsed, _) => new GrowthRun(LoadedClusterOf(parsed), parsed.GetValue(roundSeconds), parsed.GetValue(rounds)).RunAsync());
-
-Argument<string> earlierRelease = new("folder") { Description = "The folder that holds an earlier release, in the subfolder 'node'" };
-Command listing = new("listing", "List many keys with an earlier release, upgrade its nodes, and list the keys again")
-{
-    earlierRelease, threeNodes, manyKeys, connections, valueSize, cache,
-};
-listing.SetAction((parsed, _) => new ListingRun(LoadedClusterOf(parsed), parsed.GetValue(earlierRelease)!).RunAsync());
-
-Command neighbours = new("neighbours", "Measure a short page of keys and a get of an absent key beside large values and tombstones")
-{
-    rounds,
-};
-neighbours.SetAction((parsed, _) => NeighboursRun.RunAsync(parsed.GetValue(rounds)));
-
-LoadedClusterOptions LoadedClusterOf(ParseResult parsed) => new(
-    parsed.GetValue(threeNodes), parsed.GetValue(manyKeys), parsed.GetValue(connections), parsed.GetValue(valueSize),
-    parsed.GetValue(cache));
-
-Option<int[]> sizes = new("--nodes")
-{
-    Description = "How many nodes the clusters have; one comparison runs for each value",
-    AllowMultipleArgumentsPerToken = true,
-    DefaultValueFactory = _ => [3, 5],
-};
-Option<int> replicationConnections = new("--connections")
-{
-    Description = "How many connections send concurrently",
-    DefaultValueFactory = _ => 64,
-};
-Command replication = new(
-    "replication", "Compare direct links, links through Dapr sidecars, and one Dapr invocation per replica operation; needs Consul")
-{
-    sizes, roundSeconds, rounds, replicationConnections, valueSize,
-};
-replication.SetAction((parsed, _) => new ReplicationRun(new ReplicationOptions(
-    parsed.GetValue(sizes)!,
-    parsed.GetValue(roundSeconds),
-    parsed.GetValue(rounds),
-    parsed.GetValue(replicationConnections),
-    parsed.GetValue(valueSize))).RunAsync());
 
 Command overload = new("overload", "Measure goodput at four times the peak load, and again with one node killed")
 {
@@ -201,94 +134,6 @@ Command pages = new("pages", "Measure the portal's CPU usage, memory and update 
 };
 pages.SetAction((parsed, _) => new PagesRun(new PagesOptions(
     parsed.GetValue(nodes), parsed.GetValue(pageCount), parsed.GetValue(rate), parsed.GetValue(seconds))).RunAsync());
-
-Argument<string> baselineFolder = new("folder") { Description = "The other build, published to the subfolders 'node' and 'portal'" };
-Option<int> baselineWarmUp = new("--warm-up") { Description = "How many seconds to warm up", DefaultValueFactory = _ => 120 };
-Command cpuComparison = new("baseline", "Compare the nodes' CPU time per request with that of another build, while a portal polls each")
-{
-    baselineFolder, rate, seconds, rounds, baselineWarmUp,
-};
-cpuComparison.SetAction((parsed, _) => new BaselineRun(new BaselineOptions(
-    parsed.GetValue(baselineFolder)!,
-    parsed.GetValue(rate),
-    parsed.GetValue(seconds),
-    parsed.GetValue(rounds),
-    parsed.GetValue(baselineWarmUp))).RunAsync());
-
-Command tail = new("tail", "Measure tail latency at 70 % of the peak load, and again with one node frozen")
-{
-    nodes, seconds, connections, keyCount, valueSize,
-};
-tail.SetAction((parsed, _) => new TailRun(new TailOptions(
-    parsed.GetValue(nodes),
-    parsed.GetValue(seconds),
-    parsed.GetValue(connections),
-    parsed.GetValue(keyCount),
-    parsed.GetValue(valueSize))).RunAsync());
-
-Option<int> rateRounds = new("--rounds") { Description = "How many rounds of reads and creates to measure", DefaultValueFactory = _ => 3 };
-Option<int> warmUp = new("--warm-up")
-{
-    Description = "How many seconds to warm up reads and creates, each",
-    DefaultValueFactory = _ => 60,
-};
-Command rates = new("rates", "Measure tail latency at fixed rates of 11,000 reads and 3,500 creates per second")
-{
-    seconds, rateRounds, warmUp, connections, keyCount, valueSize, baseline,
-};
-rates.SetAction((parsed, _) => new FixedRatesRun(new FixedRatesOptions(
-    parsed.GetValue(seconds),
-    parsed.GetValue(rateRounds),
-    parsed.GetValue(warmUp),
-    parsed.GetValue(connections),
-    parsed.GetValue(keyCount),
-    parsed.GetValue(valueSize),
-    parsed.GetValue(baseline))).RunAsync());
-
-Option<int> deletedKeys = new("--keys") { Description = "How many keys are deleted", DefaultValueFactory = _ => 100_000 };
-Option<int> grace = new("--grace") { Description = "The tombstone grace period in seconds", DefaultValueFactory = _ => 60 };
-Command deletes = new(
-    "deletes", "Delete many keys; exit code 1 unless their tombstones are reaped and the nodes idle two minutes after the grace period")
-{
-    threeNodes, deletedKeys, connections, grace,
-};
-deletes.SetAction((parsed, _) => new DeletesRun(new DeletesOptions(
-    parsed.GetValue(threeNodes), parsed.GetValue(deletedKeys), parsed.GetValue(connections), parsed.GetValue(grace))).RunAsync());
-
-Option<int> expiringKeys = new("--keys") { Description = "How many values expire", DefaultValueFactory = _ => 1_000_000 };
-Option<int> permanentKeys = new("--staying")
-{
-    Description = "How many keys without a TTL the measured requests use",
-    DefaultValueFactory = _ => 100_000,
-};
-Option<int> measuredRate = new("--rate") { Description = "How many measured requests to send per second", DefaultValueFactory = _ => 500 };
-Option<int> maxWait = new("--wait")
-{
-    Description = "How many seconds the nodes have to purge the expired values",
-    DefaultValueFactory = _ => 600,
-};
-Command expiry = new(
-    "expiry", "Let many values expire within a minute; exit code 1 if the p99 latency doubles or the values are not purged from disk")
-{
-    threeNodes, expiringKeys, permanentKeys, connections, valueSize, measuredRate, grace, maxWait,
-};
-expiry.SetAction((parsed, _) => new ExpiryRun(new ExpiryOptions(
-    parsed.GetValue(threeNodes),
-    parsed.GetValue(expiringKeys),
-    parsed.GetValue(permanentKeys),
-    parsed.GetValue(connections),
-    parsed.GetValue(valueSize),
-    parsed.GetValue(measuredRate),
-    parsed.GetValue(grace), parsed.GetValue(maxWait))).RunAsync());
-
-Option<int> missingKeys = new("--keys") { Description = "How many missing keys are requested", DefaultValueFactory = _ => 1_000_000 };
-Command absent = new(
-    "absent", "Send strong reads and failing conditions for missing keys; exit code 1 if rows remain two minutes after the grace period")
-{
-    threeNodes, missingKeys, connections, grace,
-};
-absent.SetAction((parsed, _) => new AbsentRun(new AbsentOptions(
-    parsed.GetValue(threeNodes), parsed.GetValue(missingKeys), parsed.GetValue(connections), parsed.GetValue(grace))).RunAsync());
 
 Option<int> backupKeys = new("--keys") { Description = "How many keys are backed up", DefaultValueFactory = _ => 1_000_000 };
 Option<int> loadRate = new("--rate") { Description = "How many requests per second run beside the backup", DefaultValueFactory = _ => 500 };
@@ -315,30 +160,6 @@ Command continuousBackup = new(
 continuousBackup.SetAction((parsed, _) => new ContinuousBackupRun(
     parsed.GetValue(backupKeys), parsed.GetValue(valueSize), TimeSpan.FromSeconds(parsed.GetValue(loadSeconds))).RunAsync());
 
-Option<int> reads = new("--reads") { Description = "How many replica reads each measurement takes", DefaultValueFactory = _ => 200_000 };
-Command peers = new("peers", "Measure the CPU cost of a replica read on each carrier, without a store") { reads };
-peers.SetAction((parsed, _) => new PeerRun(parsed.GetValue(reads)).RunAsync());
-
-Option<int> watcherCount = new("--watchers") { Description = "How many clients watch a key", DefaultValueFactory = _ => 2000 };
-Option<bool> streams = new("--streams") { Description = "Use change streams instead of long polls" };
-Command watchers = new("watchers", "Measure the cost of idle watchers to a node; exit code 1 if it exceeds 1 % of a core or 20 MiB")
-{
-    threeNodes, watcherCount, seconds, streams,
-};
-watchers.SetAction((parsed, _) => new WatchersRun(new WatchersOptions(
-    parsed.GetValue(threeNodes), parsed.GetValue(watcherCount), parsed.GetValue(seconds), parsed.GetValue(streams))).RunAsync());
-
-Command routing = new("routing", "Measure the CPU time that nodes save when the typed client sends each request to a replica of its key")
-{
-    nodes, roundSeconds, rounds, connections, keyCount,
-};
-routing.SetAction((parsed, _) => new RoutingRun(new RoutingOptions(
-    parsed.GetValue(nodes),
-    parsed.GetValue(roundSeconds),
-    parsed.GetValue(rounds),
-    parsed.GetValue(connections),
-    parsed.GetValue(keyCount))).RunAsync());
-
 Option<int> rowDuration = new("--milliseconds") { Description = "How long each comparison takes", DefaultValueFactory = _ => 1000 };
 Command codecs = new("codecs", "Compare our MD5 and protobuf field codec with the libraries that they replace") { rowDuration };
 codecs.SetAction(parsed => CodecsRun.Run(TimeSpan.FromMilliseconds(parsed.GetValue(rowDuration))));
@@ -349,10 +170,9 @@ bare.SetAction((parsed, _) => BareEndpoint.ServeAsync(parsed.GetValue(port), par
 
 RootCommand root = new("Benchmarks and load tests of DaprDynamo, against real node processes on this machine.")
 {
-    load, compare, growth, replication, overload, tail, rates, deletes, expiry, absent, pages, cpuComparison, peers, routing, watchers,
-    listing, neighbours, coldStart, backup, consistentBackup, continuousBackup, codecs, bare,
+    load, compare, overload, pages, coldStart, backup, consistentBackup, continuousBackup, codecs, bare,
     RestoreCpuRun.CreateCommand(valueSize), WorkflowsRun.CreateCommand(threeNodes), RangesRun.CreateCommand(manyKeys, baseline),
-    ActorsRun.CreateCommand(), NamedClientsRun.CreateCommand(), FairnessRun.CreateCommand(), BlockingCacheRun.CreateCommand(),
+    ActorsRun.CreateCommand(), FairnessRun.CreateCommand(),
     StateStoreRun.CreateCommand(), ScaleRun.CreateCommand(), FailoverRun.CreateCommand(threeNodes, etcdPrograms),
     TransactionSizesRun.CreateCommand(), TransactionLatencyRun.CreateCommand(etcdPrograms), SoakRun.CreateCommand(),
 };

@@ -16,9 +16,6 @@ internal sealed class ManyKeysClient(KeyClient client, int number, int keys, int
     /// <inheritdoc/>
     public Task CreateKeysAsync() => SendBatchesAsync(key => $$"""{"create":"{{KeyOf(key)}}","value":{{_value}}}""");
 
-    /// <summary>Reads the causal contexts (clocks) of keys that another client created. This must precede the first put.</summary>
-    public Task ReadClocksAsync() => SendBatchesAsync(key => $$"""{"get":"{{KeyOf(key)}}"}""");
-
     /// <inheritdoc/>
     public async Task<int> PutAsync()
     {

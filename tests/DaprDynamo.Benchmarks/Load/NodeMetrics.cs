@@ -10,10 +10,6 @@ internal static class NodeMetrics
     public static async Task<long> ReadAllocatedSizeBytesAsync(NodeCluster cluster) =>
         (long)await SumAsync(cluster, "dotnet_gc_heap_total_allocated_bytes_total");
 
-    /// <summary>Reads how long the nodes' JIT compilers have run since the nodes started.</summary>
-    public static async Task<TimeSpan> ReadJitTimeAsync(NodeCluster cluster) =>
-        TimeSpan.FromSeconds(await SumAsync(cluster, "dotnet_jit_compilation_time_seconds_total"));
-
     private static async Task<double> SumAsync(NodeCluster cluster, string metricName)
     {
         var texts = await Task.WhenAll(cluster.Nodes.Select(node => cluster.Http.GetStringAsync(new Uri(node.Address, "/metrics"))));
