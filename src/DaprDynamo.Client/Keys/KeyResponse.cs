@@ -157,10 +157,9 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
     {
         null => ToAppliedPatchResult(json),
         { Type: ProblemTypes.NotFound } => new() { Reason = PatchResult.NotFoundReason },
-        { Type: ProblemTypes.ConditionFailed, ExpiresAt: var expiresAt } =>
-            new() { Reason = PatchResult.ConditionFailedReason, ExpiresAt = expiresAt, ExpiresIn = ExpiresIn },
+        { Type: ProblemTypes.ConditionFailed } => new() { Reason = PatchResult.ConditionFailedReason, ExpiresIn = ExpiresIn },
         { Type: ProblemTypes.PatchFailed or ProblemTypes.TooLarge, Reason: { } reason } problem =>
-            new() { Reason = reason, PatchOperation = problem.PatchOperation, ExpiresAt = problem.ExpiresAt, ExpiresIn = ExpiresIn },
+            new() { Reason = reason, PatchOperation = problem.PatchOperation, ExpiresIn = ExpiresIn },
         _ => throw ToException(),
     };
 

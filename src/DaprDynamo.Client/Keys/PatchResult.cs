@@ -43,12 +43,13 @@ public sealed record PatchResult
     /// <summary>The key's ETag after the patch; null after a rejection, or if the same transaction wrote the key again.</summary>
     public string? ETag { get; init; }
 
-    /// <summary>
-    /// When the key expires; null if it never does, or has no value. After a rejection, nodes before release 0.7.0 may not report it.
-    /// </summary>
+    /// <summary>When the key expires; null if it never does, or after a rejection.</summary>
     public DateTimeOffset? ExpiresAt { get; init; }
 
-    /// <summary>The time until <see cref="ExpiresAt"/> by the cluster's clock, rounded up to whole seconds; null if not reported.</summary>
+    /// <summary>
+    /// The time until the key expires by the cluster's clock, rounded up to whole seconds, also after a rejection. Null if it never
+    /// expires, or the node has not reported it.
+    /// </summary>
     public TimeSpan? ExpiresIn { get; init; }
 
     internal string Key { get; init; } = "";

@@ -119,7 +119,7 @@ public sealed class PatchTests(RunningStore store) : IClassFixture<RunningStore>
 
         PatchResult[] results = [await SendAsync(_client, form, patch, once), await SendAsync(_client, form, patch, once)];
 
-        Assert.All(results, result => Assert.Equal((false, created.ExpiresAt, null), (result.Applied, result.ExpiresAt, result.ETag)));
+        Assert.All(results, result => Assert.Equal((false, null, null), (result.Applied, result.ExpiresAt, result.ETag)));
         Assert.All([created, .. results], result => Assert.InRange(result.ExpiresIn?.TotalSeconds ?? 0, 1, 3_600));
     }
 
