@@ -63,6 +63,17 @@ public static class DaprDynamoStateStoreExtensions
             .WaitFor(store);
     }
 
+    /// <summary>Selects whether new workflows are stored packed, which is the default and is cheaper.</summary>
+    /// <param name="stateStore">The state store.</param>
+    /// <param name="isPacked">False to store each event under its own key, for programs that read those keys.</param>
+    public static IResourceBuilder<DaprDynamoStateStoreResource> WithPackedWorkflows(
+        this IResourceBuilder<DaprDynamoStateStoreResource> stateStore, bool isPacked)
+    {
+        ArgumentNullException.ThrowIfNull(stateStore);
+        stateStore.Resource.PacksWorkflows = isPacked;
+        return stateStore;
+    }
+
     // The socket's file proves nothing, because a killed process leaves it behind.
     private static async Task<HealthCheckResult> ConnectAsync(DaprDynamoStateStoreResource stateStore, CancellationToken cancellationToken)
     {

@@ -23,4 +23,6 @@ public sealed class DaprDynamoStateStoreResource : ExecutableResource
     /// the API token of this run. It exists from the start of this resource until the app host stops, and never in publish mode.
     /// </summary>
     public string ResourcesPath { get; }
+
+    internal bool PacksWorkflows { get; set; } = true;
 }

@@ -34,7 +34,7 @@ internal static class StateStoreComponent
                 - {name: nodes, value: {{JsonSerializer.Serialize(string.Join(',', nodes))}}}
                 - {name: apiToken, value: {{JsonSerializer.Serialize(token ?? "")}}}
                 - {name: actorStateStore, value: "true"}
-                - {name: workflowLayout, value: packed}
+                - {name: workflowLayout, value: {{(stateStore.PacksWorkflows ? "packed" : "unpacked")}}}
 
             """;
         Directory.CreateDirectory(stateStore.ResourcesPath, OwnerOnly);

@@ -66,6 +66,7 @@ public sealed class AppHostTests : IDisposable
             var component = YamlText(state);
             Assert.Contains($"\"{Assert.Single(cluster.Nodes).GetEndpoint("http").Url}\"", component, StringComparison.Ordinal);
             Assert.Contains("a: #secret", component, StringComparison.Ordinal);
+            Assert.Contains("{name: workflowLayout, value: unpacked}", component, StringComparison.Ordinal);
             Assert.True(File.Exists(Path.Combine(state.SocketsFolder, "daprdynamo.sock")));
             Assert.True(OperatingSystem.IsWindows() || !File.GetUnixFileMode(state.ResourcesPath).HasFlag(UnixFileMode.OtherExecute));
             return Task.CompletedTask;
@@ -105,7 +106,7 @@ public sealed class AppHostTests : IDisposable
         await using var builder = DistributedApplicationTestingBuilder.Create();
         builder.Configuration["DcpPublisher:DashboardPath"] = "none";
         var store = builder.AddDaprDynamo("store");
-        var state = store.AddStateStore("carts", _folder.Path).Resource;
+        var state = store.AddStateStore("carts", _folder.Path).WithPackedWorkflows(false).Resource;
 
         // These calls come last, because the component file must not depend on the order.
         store.WithNodes(1).WithApiToken(builder.AddParameter("api-token", "a: #secret", secret: true));
