@@ -25,10 +25,10 @@ public sealed partial class DocumentedNamesTests
     }
 
     [Fact]
-    public void Operations_page_explains_exactly_the_alerts_of_the_rules_file()
+    public void Page_of_problems_names_exactly_the_alerts_of_the_rules_file()
     {
         var rules = File.ReadAllText(Path.Combine(Programs.RepositoryRoot, "dapr", "observability", "prometheus-alerts.yaml"));
-        var explained = AlertRow().Matches(MarkdownPage.At("src/docs/operations.md").Text).Select(match => match.Value).ToHashSet();
+        var explained = AlertReference().Matches(MarkdownPage.At("src/docs/problems.md").Text).Select(match => match.Value).ToHashSet();
 
         Assert.NotEmpty(explained);
         Assert.Equal(AlertRule().Matches(rules).Select(match => match.Value).ToHashSet(), explained);
@@ -37,6 +37,6 @@ public sealed partial class DocumentedNamesTests
     [GeneratedRegex(@"(?<=- alert: )\w+")]
     private static partial Regex AlertRule();
 
-    [GeneratedRegex(@"(?<=\n\| `)Dynamo\w+(?=` \|)")]
-    private static partial Regex AlertRow();
+    [GeneratedRegex(@"(?<=Its alert is `)\w+")]
+    private static partial Regex AlertReference();
 }

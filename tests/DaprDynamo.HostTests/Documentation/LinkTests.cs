@@ -37,14 +37,16 @@ public sealed partial class LinkTests
         Assert.DoesNotContain(MarkdownPage.At(path).CodeSpans, span => RepositoryPath().IsMatch(span) && !Exists(span));
 
     [Fact]
-    public void Readme_table_lists_every_page_of_the_manual()
+    public void Index_lists_every_page_of_the_manual()
     {
-        var rows = MarkdownPage.At("README.md").Text.Split('\n').Where(line => line.StartsWith('|')).ToList();
-        var manual = MarkdownPage.All.Select(page => page.Path).Where(path => path.StartsWith("src/docs/", StringComparison.Ordinal));
+        const string Folder = "src/docs/";
+        var index = MarkdownPage.At($"{Folder}README.md");
+        var manual = MarkdownPage.All.Select(page => page.Path).Where(path => path.StartsWith(Folder, StringComparison.Ordinal)).ToList();
 
         Assert.NotEmpty(manual);
-        Assert.All(manual, path => Assert.True(
-            rows.Exists(row => row.Contains($"]({path})", StringComparison.Ordinal)), $"Add {path} to the README's table of pages."));
+        Assert.All(
+            manual.Except([index.Path]),
+            path => Assert.Contains($"]({path[Folder.Length..]})", index.Text, StringComparison.Ordinal));
     }
 
     /// <summary>Checks one link of a Markdown page.</summary>

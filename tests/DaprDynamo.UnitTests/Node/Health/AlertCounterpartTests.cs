@@ -66,6 +66,9 @@ public sealed partial class AlertCounterpartTests
         ["DynamoLogEventsDropped"] = (ClusterProblemKinds.LogEventsDropped, OfMinutes(new(DroppedLogEvents: 1))),
     };
 
+    /// <summary>The alerts by the kind of problem that reports the same state.</summary>
+    internal static ILookup<string, string> AlertsByKind => Counterparts.ToLookup(pair => pair.Value.Kind, pair => pair.Key);
+
     public static TheoryData<string> Alerts =>
     [
         .. AlertName().Matches(File.ReadAllText(Path.Combine(Programs.RepositoryRoot, "dapr", "observability", "prometheus-alerts.yaml")))

@@ -64,7 +64,7 @@ public sealed partial class ObservabilityFilesTests : IAsyncLifetime, IDisposabl
     public async Task Manual_lists_exactly_the_metrics_that_a_node_serves()
     {
         var served = (await ReadSamplesAsync()).Select(sample => HistogramSuffix().Replace(sample.Name, ""));
-        var rows = MarkdownPage.At("src/docs/observability.md").Text.Split('\n')
+        var rows = MarkdownPage.At("src/docs/observability-reference.md").Text.Split('\n')
             .Where(line => line.StartsWith("| `dynamo_", StringComparison.Ordinal));
 
         var listed = rows.SelectMany(row => Name().Matches(row.Split('|')[1])).Select(match => match.Value);
