@@ -1,6 +1,6 @@
 using DaprDynamo.LocalCluster;
 using DaprDynamo.LocalCluster.Commands;
-using DaprDynamo.LocalCluster.Output;
+using DaprDynamo.Tool.Output;
 
 if (HostCommands.TryRun(args) is { } exitCode)
 {
@@ -9,4 +9,4 @@ if (HostCommands.TryRun(args) is { } exitCode)
 
 WindowsConsole.UseUnicode();
 using var signals = new StopSignals(TimeProvider.System);
-return await ToolCommands.RunAsync(args, Terminal.ForCurrentProcess(), signals.Token);
+return await CommandTree.RunAsync(args, Terminal.ForCurrentProcess(), signals.Token);

@@ -157,13 +157,13 @@ public static class PortalHost
         services.AddSingleton(TimeProvider.System);
         services.AddSidecar();
         services.AddScopedAdminClient();
-        services.AddSingleton<KeyService>();
+        services.AddSingleton<PortalKeys>();
         services.AddSingleton<ReplicaReader>();
         services.AddSingleton<KeyPageReader>();
         services.AddSingleton<KeyEventReader>();
         services.AddSingleton<KeyWatchHub>();
         services.AddSingleton<IStateSource>(provider => new ScopedStateSource(
-            new ClientStateSource(provider.GetRequiredService<KeyService>().Client), provider.GetRequiredService<LiveCluster>()));
+            new ClientStateSource(provider.GetRequiredService<PortalKeys>().Client), provider.GetRequiredService<LiveCluster>()));
         services.AddScoped<AuditedKeyWriter>();
         services.AddScoped<KeyScript>();
         services.AddSingleton<DownloadRegistry>();

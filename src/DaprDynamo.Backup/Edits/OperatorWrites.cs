@@ -18,7 +18,6 @@ public sealed class OperatorWrites(DaprDynamoClient client)
     private const string QuorumReason = "it has an explicit quorum";
 
     // Only a node before 0.5.0 rejects this parameter, which the operator has not written.
-    private const string QuotedConsistency = $"'{KeyApi.ConsistencyParameter}'";
 
     // A key whose transaction has lost its coordinator stays locked for about as long as one request waits.
     private const int MaxProbes = 2;
@@ -112,11 +111,6 @@ public sealed class OperatorWrites(DaprDynamoClient client)
         catch (DaprDynamoException failure) when (countOfRejectedPages > 0)
         {
             failure.SetOutcome(OperationOutcome.Unknown);
-            throw;
-        }
-        catch (DaprDynamoRequestException rejection) when (rejection.Message.Contains(QuotedConsistency, StringComparison.Ordinal))
-        {
-            rejection.SetMessage("A delete by prefix needs nodes of release 0.5.0 or later. Upgrade them.");
             throw;
         }
 

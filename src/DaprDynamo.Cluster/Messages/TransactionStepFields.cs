@@ -47,7 +47,8 @@ internal static class TransactionStepFields
         return m ?? step with { Quorum = quorum > 0 ? quorum : null, Identity = new(requestId, fingerprint) };
     }
 
-    private static Replacement Replacement(ref FieldCodec f, Replacement? m) => new(f.Fixed64(1, m?.IntentId), f.Number(2, m?.MomentMs));
+    private static IntentReplacement Replacement(ref FieldCodec f, IntentReplacement? m) =>
+        new(f.Fixed64(1, m?.IntentId), f.Number(2, m?.MomentMs));
 
     private static TransactionStep? Variant<T>(ref FieldCodec f, int number, T? m, FieldLayout<T> fields)
         where T : TransactionStep => f.LengthDelimitedField(number, m, fields);

@@ -38,7 +38,7 @@ internal sealed record RenewAttempt(Key Key, ulong AttemptId) : TransactionStep(
 /// </summary>
 /// <param name="IntentId">The intent, which no decision may list. If it no longer locks the key, the step uses the proposer's time.</param>
 /// <param name="MomentMs">A cluster time at which the attempt held all of its keys, in milliseconds since 1970.</param>
-internal sealed record Replacement(ulong IntentId, long MomentMs);
+internal sealed record IntentReplacement(ulong IntentId, long MomentMs);
 
 /// <summary>A step that evaluates the transaction's operations on its key.</summary>
 /// <param name="AttemptId">The attempt; 0 if the step locks nothing.</param>
@@ -56,7 +56,7 @@ internal abstract record EvaluatingStep(Key Key, ulong AttemptId, ulong StartOrd
     public bool ReportsWaiting { get; init; }
 
     /// <summary>Null unless the attempt has locked the key already.</summary>
-    public Replacement? Replacement { get; init; }
+    public IntentReplacement? Replacement { get; init; }
 
     public override int ValuesSizeBytes => Operations.Sum(static operation => operation.Value.Length);
 

@@ -175,7 +175,7 @@ internal sealed class BatchResults(IReadOnlyList<KeyOperation> operations, long 
     {
         lock (_lock)
         {
-            var largestSizeBytes = Math.Min(maxSizeBytes, (long)operations.Count * LocalCoordinator.AssumedRecordSizeBytes);
+            var largestSizeBytes = Math.Min(maxSizeBytes, (long)operations.Count * OperationGate.AssumedRecordSizeBytes);
             return ReserveOnceAsync(Enumerable.Range(0, _results.Length).Sum(ExpectedSizeBytesOf), largestSizeBytes);
         }
     }

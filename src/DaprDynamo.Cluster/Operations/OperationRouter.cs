@@ -22,6 +22,7 @@ namespace DaprDynamo.Cluster.Operations;
 /// <list type="number">
 /// <item>If necessary, <see cref="QuorumWriteRouter"/> sends it to a replica, where it arrives in
 /// <see cref="ExecuteForwardedAsync"/>.</item>
+/// <item><see cref="OperationGate"/> reserves memory if the record is large.</item>
 /// <item><see cref="KeyOperationCoordinator"/> computes the new record. A plain PUT has no condition. A create (the key must have no
 /// value), a delete and a PUT that keeps the expiry (the key must have one) are first checked against a quorum read. That check is
 /// best-effort, not atomic: concurrent writes on different coordinators may all pass it.</item>
@@ -31,7 +32,7 @@ namespace DaprDynamo.Cluster.Operations;
 /// <item>On each of those nodes, <see cref="LocalReplica"/> merges the record, and acknowledges it once it is durable.</item>
 /// </list>
 /// <para>
-/// A GET uses <see cref="ReadCoordinator"/> and <see cref="QuorumRead"/> instead of steps 3 and 4. A linearizable operation continues in
+/// A GET uses <see cref="ReadCoordinator"/> and <see cref="QuorumRead"/> instead of steps 4 and 5. A linearizable operation continues in
 /// <see cref="ProposerRouter"/>. So does a renewal or a delete without a clock, if <see cref="OrderedWriteRouter"/> finds a majority.
 /// </para>
 /// <para>
@@ -44,7 +45,7 @@ internal sealed class OperationRouter(
     MemberGossip gossip,
     IReplicaTransport transport,
     CoordinatorSelector selector,
-    LocalCoordinator local,
+    OperationGate local,
     QuorumWriteRouter writes,
     ProposerRouter proposers,
     OrderedWriteRouter orderedWrites,

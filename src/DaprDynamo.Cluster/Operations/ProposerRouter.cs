@@ -10,7 +10,7 @@ namespace DaprDynamo.Cluster.Operations;
 /// Sends a linearizable operation to the key's first healthy replica. As long as all nodes choose the same proposer, no ballots compete.
 /// Fallback nodes never propose. A write fails over to the next replica only if it certainly had no effect, or is idempotent.
 /// </summary>
-internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selector, LocalCoordinator local, CoordinatorClient coordinators)
+internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selector, OperationGate local, CoordinatorClient coordinators)
 {
     internal async Task<AttemptResult> RouteAsync(RunningOperation operation, CancellationToken cancellationToken)
     {

@@ -10,7 +10,7 @@ namespace DaprDynamo.Cluster.Operations;
 /// only if it certainly had no effect.
 /// </summary>
 internal sealed class QuorumWriteRouter(
-    NodeContext node, CoordinatorSelector selector, LocalCoordinator local, CoordinatorClient coordinators)
+    NodeContext node, CoordinatorSelector selector, OperationGate local, CoordinatorClient coordinators)
 {
     internal Task<AttemptResult> RouteAsync(RunningOperation operation, CancellationToken cancellationToken) =>
         selector.ShouldCoordinateWrite(operation)

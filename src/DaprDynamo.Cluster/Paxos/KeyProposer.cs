@@ -23,7 +23,8 @@ namespace DaprDynamo.Cluster.Paxos;
 /// <item><b>Prepare</b>: a majority promises a ballot, and a proposal that an earlier proposer left in progress is completed. As in
 /// Multi-Paxos, the ballot is reused until it is lost or the ring changes. Conditions then only need a check that no unconditional write
 /// was missed.</item>
-/// <item><b>Accept</b>: the new record and its receipts (<see cref="ProposalPlan"/>) are chosen once a majority has persisted them.</item>
+/// <item><b>Accept</b>: the new record and its receipts (<see cref="ProposalPlan"/>) are chosen once this node has a
+/// majority's votes.</item>
 /// <item><b>Commit</b>: the replicas merge the record. If all of them have accepted it, writes are acknowledged first, and the commit
 /// leaves with the next message. A transaction's proposal stays uncommitted, and so locks the key until a <see cref="Resolve"/>
 /// step.</item>
@@ -728,7 +729,7 @@ internal sealed class KeyProposer
             : new(Phase.Planning);
     }
 
-    // Phase 2. Once a majority has accepted a proposal, it takes effect even if this node dies, because every later phase 1 finds it.
+    // Phase 2. Once a proposal is chosen, it takes effect even if this node dies, because every later phase 1 finds it.
 
     private Stage Propose(ProposalPlan plan)
     {
@@ -938,7 +939,7 @@ internal sealed class KeyProposer
     };
 
     /// <summary>A proposer removes no value that has yet to expire by its own time, so it first waits for the attempt's moment.</summary>
-    private Stage StartReplacement(Replacement replacement, Ballot ballot)
+    private Stage StartReplacement(IntentReplacement replacement, Ballot ballot)
     {
         Batch.OnIntentRemoved(ballot);
         var lagMs = Math.Clamp(replacement.MomentMs + 1 - Node.ClusterTime.Read().UnixTimeMs, 0, MaxWaitForMomentMs);

@@ -30,6 +30,6 @@ internal readonly record struct PlanContext(DottedVersionVectorSet MergedRecord,
     /// <inheritdoc cref="BatchAttempt.PromiseDigest"/>
     internal ulong? PromiseDigest { get; init; }
 
-    /// <summary>Whether no other operation has run since the intent that a step's <see cref="Messages.Replacement"/> names.</summary>
+    /// <summary>Whether no other operation has run since the intent that a step's <see cref="Messages.IntentReplacement"/> names.</summary>
     internal bool HasKeptLock { get; init; }
 }

@@ -127,7 +127,7 @@ internal sealed class TransactionAttempt(NodeContext node, StepClient steps, Bac
         return await WriteIntentsAsync(run.Plan.Others.Where(key => _intents[key.Key].Window.HasEndedAt(_momentMs)));
     }
 
-    private Replacement? ReplacementFor(Key key) => _intents.TryGetValue(key, out var held) ? new(held.IntentId, _momentMs) : null;
+    private IntentReplacement? ReplacementFor(Key key) => _intents.TryGetValue(key, out var held) ? new(held.IntentId, _momentMs) : null;
 
     /// <returns>The result of the first step that prevents the commit; null if all intents are written.</returns>
     private async Task<OperationResult?> WriteIntentsAsync(IEnumerable<KeyOperations> keys)

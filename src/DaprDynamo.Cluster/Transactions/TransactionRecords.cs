@@ -50,7 +50,7 @@ internal sealed class TransactionRecords(NodeContext node, TransactionRun run)
             return null;
         }
 
-        var largestSizeBytes = (run.Plan.Others.Length + 1L) * LocalCoordinator.AssumedRecordSizeBytes;
+        var largestSizeBytes = (run.Plan.Others.Length + 1L) * OperationGate.AssumedRecordSizeBytes;
         var isReserved = await run.Response.GrowToAsync(Math.Min(run.Transaction.MaxReadSizeBytes, largestSizeBytes), run.Deadline);
         return isReserved ? null : OperationResult.NotExecuted(OperationStatus.Overloaded, node.SelfId);
     }

@@ -46,12 +46,6 @@ public static class RecordCodec
         return (record.CachedEncoding ??= new(EncodeAndReleaseSourceBuffers(record))).Value;
     }
 
-    /// <summary>
-    /// Serializes a record into a new array. Use it for bytes that are retained: the result of <see cref="Encode"/> may be a slice that
-    /// keeps a whole message in memory.
-    /// </summary>
-    public static byte[] EncodeToArray(DottedVersionVectorSet record) => Encode(record).ToArray();
-
     /// <summary>Deserializes a record without copying its values.</summary>
     /// <param name="bytes">The bytes. They must not change afterwards, because the values point into them.</param>
     /// <param name="skipChecksum">True to skip the checksum, because the caller has verified one that covers these bytes.</param>

@@ -3,6 +3,8 @@ using DaprDynamo.LocalCluster.Nodes;
 using DaprDynamo.LocalCluster.Portal;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.ServiceDefaults.Startup;
+using DaprDynamo.Tool.Control;
+using DaprDynamo.Tool.Output;
 using Spectre.Console;
 
 namespace DaprDynamo.LocalCluster.Commands;
@@ -62,7 +64,7 @@ internal static class ClusterRunner
             Console.WriteLine($"  {command}");
         }
 
-        var portHint = options.Port == LocalClusterOptions.DefaultPort ? "" : $", with --port {options.Port}";
+        var portHint = options.Port == LocalControl.DefaultPort ? "" : $", with --port {options.Port}";
         Console.WriteLine($"To add or remove a node, run 'join' or 'leave {nodes[^1].Id}' in another terminal{portHint}.");
         var table = new Table().AddColumn("Node").AddColumn("Address").AddColumn("Data");
         foreach (var node in nodes)

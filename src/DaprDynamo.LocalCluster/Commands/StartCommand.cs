@@ -1,5 +1,7 @@
 using System.CommandLine;
 using DaprDynamo.LocalCluster.Configuration;
+using DaprDynamo.Tool.Commands;
+using DaprDynamo.Tool.Control;
 
 namespace DaprDynamo.LocalCluster.Commands;
 
@@ -12,7 +14,7 @@ internal sealed class StartCommand(CommandSet set, Func<LocalClusterOptions, Can
     {
         Description = "Number of nodes in a new cluster. To resize an existing cluster, use 'join' or 'leave'.",
         DefaultValueFactory = _ => LocalClusterOptions.DefaultNodeCount,
-    }.InRange(1, LocalClusterOptions.MaxNodes);
+    }.InRange(1, LocalControl.MaxNodes);
     private readonly Option<string> _data = new("--data")
     {
         Description = "Folder for the data.",

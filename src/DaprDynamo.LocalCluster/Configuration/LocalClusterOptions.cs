@@ -7,11 +7,7 @@ namespace DaprDynamo.LocalCluster.Configuration;
 /// <summary>The options of the <c>start</c> command.</summary>
 internal sealed record LocalClusterOptions
 {
-    internal const int MaxNodes = 32;
-
     internal const int DefaultNodeCount = 5;
-
-    internal const int DefaultPort = 5080;
 
     /// <summary>
     /// The number of nodes to create for a new cluster. If the data folder already holds a cluster, its saved nodes are used.
@@ -52,7 +48,7 @@ internal sealed record LocalClusterOptions
 
     internal string? FolderOf(int number) => DataDirectory is null ? null : Path.Combine(DataDirectory, NodeIdOf(number));
 
-    // Socket.OSSupportsIPv6 is true even in a container whose interfaces have IPv6 disabled.
+    // Probe the address, because Socket.OSSupportsIPv6 is true even in a container whose interfaces have IPv6 disabled.
     private static bool HasIPv6Loopback()
     {
         try

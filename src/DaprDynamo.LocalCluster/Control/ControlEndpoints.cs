@@ -1,5 +1,6 @@
 using DaprDynamo.HttpApi.Guard;
 using DaprDynamo.LocalCluster.Nodes;
+using DaprDynamo.Tool.Control;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -13,12 +14,11 @@ namespace DaprDynamo.LocalCluster.Control;
 /// </summary>
 internal static class ControlEndpoints
 {
-    internal const string Path = "/local/nodes";
-
     internal static void Map(IEndpointRouteBuilder routes, LocalNodeManager nodes)
     {
         var control =
-            routes.MapGroup(Path).AddEndpointFilter(RejectCrossOriginAsync).AddEndpointFilter(HandleExceptionsAsync).AllowAnonymous();
+            routes.MapGroup(LocalControl.Path).AddEndpointFilter(RejectCrossOriginAsync)
+                .AddEndpointFilter(HandleExceptionsAsync).AllowAnonymous();
         control.MapGet("", async (CancellationToken cancellationToken) =>
             Results.Ok((await nodes.ReadNodeReportsAsync(cancellationToken)).Select(report => report.ToResponse())));
 

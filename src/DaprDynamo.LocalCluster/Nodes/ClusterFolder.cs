@@ -3,6 +3,7 @@ using System.Text.Json;
 using DaprDynamo.Disk;
 using DaprDynamo.LocalCluster.Configuration;
 using DaprDynamo.ServiceDefaults.Startup;
+using DaprDynamo.Tool.Control;
 
 namespace DaprDynamo.LocalCluster.Nodes;
 
@@ -87,7 +88,7 @@ internal sealed class ClusterFolder
 
         // Accept a file that contains only the number of nodes, which is the format of older releases.
         if (int.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var count)
-            && count is >= 1 and <= LocalClusterOptions.MaxNodes)
+            && count is >= 1 and <= LocalControl.MaxNodes)
         {
             return CreateNumberedNodes(count);
         }
@@ -95,7 +96,7 @@ internal sealed class ClusterFolder
         try
         {
             var nodes = JsonSerializer.Deserialize<List<NodeEntry>>(text, JsonSerializerOptions.Web);
-            if (nodes is { Count: > 0 } && nodes.TrueForAll(node => node is { Number: >= 1 and <= LocalClusterOptions.MaxNodes })
+            if (nodes is { Count: > 0 } && nodes.TrueForAll(node => node is { Number: >= 1 and <= LocalControl.MaxNodes })
                 && nodes.DistinctBy(node => node.Number).Count() == nodes.Count)
             {
                 return nodes;

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using DaprDynamo.LocalCluster.Configuration;
 using DaprDynamo.ServiceDefaults.Startup;
+using DaprDynamo.Tool.Control;
+using DaprDynamo.Tool.Output;
 
 namespace DaprDynamo.LocalCluster.Nodes;
 
@@ -34,7 +36,7 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
         get
         {
             var taken = (_folder?.Nodes ?? []).Select(node => node.Number);
-            return Enumerable.Range(1, LocalClusterOptions.MaxNodes).Except(taken).Cast<int?>().FirstOrDefault();
+            return Enumerable.Range(1, LocalControl.MaxNodes).Except(taken).Cast<int?>().FirstOrDefault();
         }
     }
 
@@ -92,7 +94,7 @@ internal sealed class LocalNodeManager(LocalClusterOptions options) : IAsyncDisp
             var before = _folder!.Nodes;
             if (NextFreeNodeNumber is not { } number)
             {
-                return (null, Rejection.Conflict($"A local cluster can have at most {LocalClusterOptions.MaxNodes} nodes."));
+                return (null, Rejection.Conflict($"A local cluster can have at most {LocalControl.MaxNodes} nodes."));
             }
 
             // Persist the new node's entry before starting the node, so that a crash cannot leave a member that is missing from the saved

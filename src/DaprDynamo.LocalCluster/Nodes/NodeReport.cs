@@ -1,4 +1,5 @@
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Tool.Control;
 
 namespace DaprDynamo.LocalCluster.Nodes;
 

@@ -2,6 +2,7 @@ using DaprDynamo.Client;
 using DaprDynamo.LocalCluster.Configuration;
 using DaprDynamo.LocalCluster.Nodes;
 using DaprDynamo.Portal.Nodes;
+using DaprDynamo.Tool.Control;
 
 namespace DaprDynamo.LocalCluster.Portal;
 
@@ -15,7 +16,7 @@ internal sealed class NodeStarter(LocalNodeManager nodes, LocalClusterOptions op
 
     public IReadOnlyList<string> RunningNodeIdsAndAddresses => [.. nodes.Running.Select(node => $"{node.Id}={node.Address}")];
 
-    public string NextId => LocalClusterOptions.NodeIdOf(nodes.NextFreeNodeNumber ?? LocalClusterOptions.MaxNodes);
+    public string NextId => LocalClusterOptions.NodeIdOf(nodes.NextFreeNodeNumber ?? LocalControl.MaxNodes);
 
     public IReadOnlyList<string> Stopped => [.. nodes.Stopped.Select(entry => entry.Id)];
 

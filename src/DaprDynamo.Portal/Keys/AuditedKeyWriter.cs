@@ -21,7 +21,7 @@ namespace DaprDynamo.Portal.Keys;
 /// <param name="access">Checks the user's permissions.</param>
 /// <param name="time">The clock that decides whether a copied value has already expired.</param>
 internal sealed class AuditedKeyWriter(
-    KeyService keys,
+    PortalKeys keys,
     ReplicaReader replicas,
     AuditLog audit,
     AuthenticationStateProvider users,

@@ -20,7 +20,7 @@ public sealed record MeasuredUsage(UsageReport Report, ListingState State, strin
 /// <summary>A page's <see cref="UsageScan"/>, which the user can cancel and continue. Use it only on the page's context.</summary>
 /// <param name="onChanged">Called after each page of keys, and when the state changes.</param>
 internal sealed class UsageMeasurement(
-    KeyService keys, KeyScope readable, string prefix, FolderDelimiters delimiters, TimeProvider time, Action onChanged) : IDisposable
+    PortalKeys keys, KeyScope readable, string prefix, FolderDelimiters delimiters, TimeProvider time, Action onChanged) : IDisposable
 {
     /// <summary>The number of folders that are kept of each level. The tree offers to measure any other folder separately.</summary>
     internal const int MaxFoldersPerLevel = 2000;

@@ -15,7 +15,7 @@ namespace DaprDynamo.Portal.Transfers;
 /// audits both the start and the outcome, so that not even a crash of the portal hides an import.
 /// </summary>
 internal sealed class AuditedImporter(
-    KeyService keys,
+    PortalKeys keys,
     AuditLog audit,
     AuthenticationStateProvider users,
     IAuthorizationService access,

@@ -17,7 +17,7 @@ namespace DaprDynamo.Portal.Transfers;
 /// </summary>
 internal sealed class DownloadEndpoint(
     DownloadRegistry downloads,
-    KeyService keys,
+    PortalKeys keys,
     AuditLog audit,
     SignInRegistry signIns,
     IHostApplicationLifetime lifetime,

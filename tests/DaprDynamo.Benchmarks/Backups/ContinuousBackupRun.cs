@@ -4,9 +4,9 @@ using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Benchmarks.Load;
 using DaprDynamo.Client;
-using DaprDynamo.LocalCluster.Backups;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.TestKit.Waiting;
+using DaprDynamo.Tool.Backups;
 using static System.FormattableString;
 
 namespace DaprDynamo.Benchmarks.Backups;

@@ -1,8 +1,8 @@
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.HostTests.Tool;
-using DaprDynamo.LocalCluster.Backups;
-using DaprDynamo.LocalCluster.Clients;
-using DaprDynamo.LocalCluster.Output;
+using DaprDynamo.Tool.Backups;
+using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.Output;
 using Xunit;
 using static DaprDynamo.TestKit.Backups.Samples;
 

@@ -1,8 +1,8 @@
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.HostTests.Tool;
-using DaprDynamo.LocalCluster.Clients;
-using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.TestKit.Waiting;
+using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.Output;
 using Xunit;
 using static DaprDynamo.TestKit.Backups.Samples;
 

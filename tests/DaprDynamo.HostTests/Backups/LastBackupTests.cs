@@ -2,9 +2,9 @@ using System.Net;
 using System.Net.Http.Json;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HostTests.Tool;
-using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.Node.Telemetry;
 using DaprDynamo.TestKit.InProcess;
+using DaprDynamo.Tool.Clients;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 

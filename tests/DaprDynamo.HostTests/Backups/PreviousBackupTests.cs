@@ -1,6 +1,6 @@
 using DaprDynamo.Backup.Files;
-using DaprDynamo.LocalCluster.Backups;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Backups;
 using Xunit;
 using static DaprDynamo.TestKit.Backups.Samples;
 

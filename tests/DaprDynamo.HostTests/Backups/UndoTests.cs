@@ -2,8 +2,8 @@ using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.HostTests.Tool;
-using DaprDynamo.LocalCluster.Clients;
-using DaprDynamo.LocalCluster.Output;
+using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.Output;
 using Xunit;
 using static DaprDynamo.TestKit.Backups.Samples;
 

@@ -1,6 +1,6 @@
 using DaprDynamo.HostTests.Tool;
-using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Output;
 using Xunit;
 using static DaprDynamo.TestKit.Backups.Samples;
 

@@ -2,11 +2,11 @@ using System.Net;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HostTests.PublicApi;
 using DaprDynamo.HostTests.Tool;
-using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Clients;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 

@@ -2,8 +2,8 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HostTests.PublicApi;
 using DaprDynamo.HostTests.Tool;
-using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.TestKit.InProcess;
+using DaprDynamo.Tool.Clients;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Cluster;

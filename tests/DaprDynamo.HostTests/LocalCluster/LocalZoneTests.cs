@@ -2,6 +2,7 @@ using System.Net.Http.Json;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.LocalCluster.Nodes;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Output;
 using Xunit;
 
 namespace DaprDynamo.HostTests.LocalCluster;

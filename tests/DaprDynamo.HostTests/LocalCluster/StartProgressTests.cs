@@ -1,5 +1,6 @@
 using DaprDynamo.LocalCluster.Nodes;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Output;
 using Microsoft.Extensions.Time.Testing;
 using Xunit;
 

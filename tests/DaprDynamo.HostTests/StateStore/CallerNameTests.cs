@@ -2,10 +2,10 @@ using System.Net.Http.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.StateStore.State;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Clients;
 using Xunit;
 using static DaprDynamo.HostTests.StateStore.FakeSidecar;
 

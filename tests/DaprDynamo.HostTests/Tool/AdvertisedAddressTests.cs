@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using DaprDynamo.Contracts.Admin;
-using DaprDynamo.LocalCluster.Clients;
-using DaprDynamo.LocalCluster.Output;
-using DaprDynamo.LocalCluster.Settings;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Snapshots;
+using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.Output;
+using DaprDynamo.Tool.Settings;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

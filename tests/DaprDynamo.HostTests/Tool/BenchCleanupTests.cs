@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using DaprDynamo.HostTests.Client;
-using DaprDynamo.LocalCluster.Load;
 using DaprDynamo.TestKit.Fakes;
+using DaprDynamo.Tool.Load;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Tool;

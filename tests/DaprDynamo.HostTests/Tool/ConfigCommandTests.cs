@@ -1,6 +1,6 @@
-using DaprDynamo.LocalCluster.Clients;
-using DaprDynamo.LocalCluster.Output;
-using DaprDynamo.LocalCluster.Settings;
+using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.Output;
+using DaprDynamo.Tool.Settings;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Tool;

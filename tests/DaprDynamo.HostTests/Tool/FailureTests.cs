@@ -1,7 +1,7 @@
 using System.Net;
 using DaprDynamo.Client;
-using DaprDynamo.LocalCluster.Commands;
-using DaprDynamo.LocalCluster.Output;
+using DaprDynamo.Tool.Commands;
+using DaprDynamo.Tool.Output;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Tool;

@@ -1,9 +1,9 @@
 using System.Text.RegularExpressions;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.LocalCluster.Clients;
-using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.TestKit.Documentation;
 using DaprDynamo.TestKit.InProcess;
+using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.Output;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Tool;

@@ -1,7 +1,7 @@
-using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.LocalCluster.Commands;
-using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.TestKit.InProcess;
+using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.Output;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Tool;
@@ -127,7 +127,7 @@ public sealed class KeyCommandTests(KeyCommandTests.TokenNode node) : IClassFixt
             In = TextReader.Null,
             GetVariable = _tool.Environment.GetValueOrDefault,
         };
-        var watch = ToolCommands.RunAsync(["watch", _key, "--json"], terminal, stop.Token);
+        var watch = CommandTree.RunAsync(["watch", _key, "--json"], terminal, stop.Token);
 
         // A watch reports only changes after its start, so write until one arrives.
         await Poll.UntilAsync(

@@ -1,7 +1,7 @@
 using DaprDynamo.Client;
-using DaprDynamo.LocalCluster.Clients;
-using DaprDynamo.LocalCluster.Keys;
 using DaprDynamo.TestKit.InProcess;
+using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.Keys;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Tool;

@@ -1,10 +1,10 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
-using DaprDynamo.LocalCluster.Clients;
-using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.TestKit.InProcess;
+using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.Output;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 

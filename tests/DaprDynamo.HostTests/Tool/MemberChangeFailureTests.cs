@@ -1,8 +1,8 @@
 using DaprDynamo.Contracts.Admin;
-using DaprDynamo.LocalCluster.Changes;
-using DaprDynamo.LocalCluster.Clients;
-using DaprDynamo.LocalCluster.Commands;
-using DaprDynamo.LocalCluster.Output;
+using DaprDynamo.Tool.Changes;
+using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.Commands;
+using DaprDynamo.Tool.Output;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

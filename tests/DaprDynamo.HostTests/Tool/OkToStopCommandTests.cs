@@ -1,6 +1,6 @@
-using DaprDynamo.LocalCluster.Clients;
-using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.TestKit.InProcess;
+using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.Output;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Tool;

@@ -1,6 +1,6 @@
 using DaprDynamo.HostTests.Client;
-using DaprDynamo.LocalCluster.Clients;
-using DaprDynamo.LocalCluster.Output;
+using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.Output;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Tool;

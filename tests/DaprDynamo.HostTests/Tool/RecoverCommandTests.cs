@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.LocalCluster.Output;
+using DaprDynamo.Tool.Output;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
-using DaprDynamo.LocalCluster.Clients;
-using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.Output;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Xunit;

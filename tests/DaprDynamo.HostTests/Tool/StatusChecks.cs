@@ -1,5 +1,5 @@
 using System.Text.Json;
-using DaprDynamo.LocalCluster.Output;
+using DaprDynamo.Tool.Output;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Tool;

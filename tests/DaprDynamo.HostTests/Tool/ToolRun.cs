@@ -3,9 +3,10 @@ using System.Text;
 using System.Text.Json;
 using DaprDynamo.LocalCluster.Commands;
 using DaprDynamo.LocalCluster.Configuration;
-using DaprDynamo.LocalCluster.Output;
-using DaprDynamo.LocalCluster.Settings;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Commands;
+using DaprDynamo.Tool.Output;
+using DaprDynamo.Tool.Settings;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Tool;
@@ -49,7 +50,7 @@ internal sealed class ToolRun : IDisposable
     public string SettingsPath => Path.Combine(_folder.Path, "settings", "config.json");
 
     /// <summary>Returns the tool's commands, for inspection only.</summary>
-    public static RootCommand CreateCommandTree() => ToolCommands.Create(
+    public static RootCommand CreateCommandTree() => CommandTree.Create(
         new Terminal { Out = TextWriter.Null, Error = TextWriter.Null, In = TextReader.Null },
         (_, _) => throw new NotSupportedException(),
         CancellationToken.None);
@@ -81,7 +82,7 @@ internal sealed class ToolRun : IDisposable
             IsStdoutTerminal = IsOutTerminal,
             IsStdinTerminal = IsInTerminal,
         };
-        var exitCode = await ToolCommands.RunAsync(ToolCommands.Create(terminal, RecordStartAsync, stop.Token), arguments, terminal);
+        var exitCode = await ToolCommands.RunAsync(CommandTree.Create(terminal, RecordStartAsync, stop.Token), arguments, terminal);
         BinaryOutput = binaryOutput.ToArray();
         return new ToolResult(exitCode, output.ToString(), error.ToString());
     }

@@ -4,9 +4,9 @@ using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.DaprState.Values;
 using DaprDynamo.HostTests.Client;
-using DaprDynamo.LocalCluster.Clients;
-using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.TestKit.Workflows;
+using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.Output;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Tool;

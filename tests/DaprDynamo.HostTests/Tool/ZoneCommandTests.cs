@@ -1,8 +1,8 @@
 using System.Net.Http.Json;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HostTests.ServiceDefaults;
-using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.TestKit.InProcess;
+using DaprDynamo.Tool.Clients;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Tool;

@@ -67,7 +67,7 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
         Services.AddSingleton(new DaprDynamoAdminClient(Nodes, timeout: TestTimeout.Max));
         Services.AddSingleton(_ => new FailoverHandler(Nodes, options, Cluster, new StoppedClock(), NullLogger<FailoverHandler>.Instance));
         Services.AddSingleton<DiagnosticsPoller>();
-        Services.AddSingleton<KeyService>();
+        Services.AddSingleton<PortalKeys>();
         Services.AddSingleton<ReplicaReader>();
         Services.AddSingleton<KeyPageReader>();
         Services.AddSingleton<KeyEventReader>();

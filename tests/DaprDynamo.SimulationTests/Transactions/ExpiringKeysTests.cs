@@ -84,7 +84,7 @@ public sealed class ExpiringKeysTests : IDisposable
     public void Replacement_judges_at_its_moment_only_if_the_key_has_stayed_locked(bool staysLocked)
     {
         var step = new WriteIntent(Leases[50], _scenario.Begin(Counter), StartOrder: 1, [Get(Leases[50])], Counter);
-        var replacement = new Replacement(_scenario.Lock(step), MomentMs: NowMs);
+        var replacement = new IntentReplacement(_scenario.Lock(step), MomentMs: NowMs);
         _scenario.Run(TimeSpan.FromMilliseconds(ExpiryMsOf(60) - NowMs));
         if (!staysLocked)
         {

@@ -51,11 +51,9 @@ public partial class LayerTests
             "Workflows", "Hubs", "Components.Shared", "Components.Charts", "Components.Pages", "Components.Layout", "Components",
         ],
         ["DaprDynamo.StateStore"] = ["Protocol", "Configuration", "Sockets", "State", "Workflows", "Components", "Telemetry"],
-        ["DaprDynamo.LocalCluster"] =
-        [
-            "Configuration", "Nodes", "Output", "Control", "Portal", "Settings", "Clients", "Changes", "Keys", "Load", "Transfers",
-            "Backups", "Workflows", "Commands",
-        ],
+        ["DaprDynamo.Tool"] =
+            ["Output", "Control", "Settings", "Clients", "Changes", "Keys", "Load", "Transfers", "Backups", "Workflows", "Commands"],
+        ["DaprDynamo.LocalCluster"] = ["Configuration", "Nodes", "Control", "Portal", "Commands"],
         ["DaprDynamo.Testing"] = ["Hosting"],
     };
 

@@ -34,11 +34,16 @@ public class ProjectReferenceTests
         ],
         ["DaprDynamo.StateStore"] =
             ["DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.ServiceDefaults", "DaprDynamo.DaprState", "DaprDynamo.Disk"],
+        ["DaprDynamo.Tool"] =
+        [
+            "DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.ServiceDefaults", "DaprDynamo.Backup", "DaprDynamo.HttpApi",
+            "DaprDynamo.DaprState", "DaprDynamo.Disk",
+        ],
         ["DaprDynamo.LocalCluster"] =
         [
             // The tool hosts nodes and the portal, but talks to them through their public APIs, never to the engine directly.
             "DaprDynamo.Contracts", "DaprDynamo.Client", "DaprDynamo.ServiceDefaults", "DaprDynamo.Node", "DaprDynamo.Portal",
-            "DaprDynamo.Backup", "DaprDynamo.StateStore", "DaprDynamo.HttpApi", "DaprDynamo.DaprState", "DaprDynamo.Disk",
+            "DaprDynamo.Tool", "DaprDynamo.StateStore", "DaprDynamo.HttpApi", "DaprDynamo.Disk",
         ],
         ["DaprDynamo.Testing"] =
         [

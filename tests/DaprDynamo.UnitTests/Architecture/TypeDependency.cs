@@ -16,7 +16,7 @@ internal sealed record TypeDependency(string From, string To)
         "DaprDynamo.Contracts", "DaprDynamo.Core", "DaprDynamo.Cluster", "DaprDynamo.Storage", "DaprDynamo.Dapr", "DaprDynamo.Transport",
         "DaprDynamo.HttpApi",
         "DaprDynamo.ServiceDefaults", "DaprDynamo.Client", "DaprDynamo.Node", "DaprDynamo.Portal", "DaprDynamo.LocalCluster",
-        "DaprDynamo.Backup", "DaprDynamo.StateStore", "DaprDynamo.DaprState", "DaprDynamo.Disk", "DaprDynamo.Testing",
+        "DaprDynamo.Backup", "DaprDynamo.StateStore", "DaprDynamo.DaprState", "DaprDynamo.Disk", "DaprDynamo.Testing", "DaprDynamo.Tool",
     ];
 
     private static readonly Lazy<IType[]> Types = new(() =>

@@ -121,7 +121,6 @@ public sealed class OperatorWritesTests : IDisposable
 
         var failure = await Assert.ThrowsAsync<DaprDynamoRequestException>(() => DeleteAllAsync(quorum: null));
 
-        Assert.Contains("0.5.0", failure.Message, StringComparison.Ordinal);
         Assert.Empty(_unconditionalDeletes);
     }
 

@@ -6,10 +6,10 @@ using DaprDynamo.DaprState.Keys;
 using DaprDynamo.DaprState.Reading;
 using DaprDynamo.DaprState.Values;
 using DaprDynamo.DaprState.Workflows;
-using DaprDynamo.LocalCluster.Output;
-using DaprDynamo.LocalCluster.Workflows;
 using DaprDynamo.TestKit;
 using DaprDynamo.TestKit.Workflows;
+using DaprDynamo.Tool.Output;
+using DaprDynamo.Tool.Workflows;
 using Xunit;
 using static DaprDynamo.TestKit.Workflows.TestWorkflow;
 

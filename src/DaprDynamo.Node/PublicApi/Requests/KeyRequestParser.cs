@@ -14,13 +14,13 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
 {
     /// <summary>Reads a single-key request, including its body, and converts it to an operation.</summary>
     /// <returns>Either the operation or the problem.</returns>
-    internal async ValueTask<(ParsedOperation? Asked, Problem? Problem)> ReadAsync(HttpContext context)
+    internal async ValueTask<(ParsedOperation? Parsed, Problem? Problem)> ReadAsync(HttpContext context)
     {
         var (parsed, problem) = await ParseAsync(context);
         return parsed?.Authorize(context.GetRights()) is { } denial ? (null, denial) : (parsed, problem);
     }
 
-    private async ValueTask<(ParsedOperation? Asked, Problem? Problem)> ParseAsync(HttpContext context)
+    private async ValueTask<(ParsedOperation? Parsed, Problem? Problem)> ParseAsync(HttpContext context)
     {
         var request = context.Request;
         if (!TryReadKey(context, out var key, out var problem))
@@ -117,7 +117,7 @@ internal sealed class KeyRequestParser(OperationRules rules, RequestBodyReader b
     }
 
     /// <summary>Reads the body of a PUT that sets several siblings. Such a body may be as large as the largest record.</summary>
-    private async Task<(ParsedOperation? Asked, Problem? Problem)> ReadSiblingsAsync(
+    private async Task<(ParsedOperation? Parsed, Problem? Problem)> ReadSiblingsAsync(
         HttpRequest request, WriteKey write, OperationOptions options)
     {
         if (!write.IsLinearizable)

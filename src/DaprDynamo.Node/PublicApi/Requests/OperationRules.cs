@@ -67,7 +67,7 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
     /// <param name="write">The result of <see cref="TryCreateOperation"/>.</param>
     /// <param name="body">The value and the clock. A delete has no value.</param>
     /// <returns>Either the operation or the problem.</returns>
-    internal (ParsedOperation? Asked, Problem? Problem) ApplyBodyAndOptionsToWrite(
+    internal (ParsedOperation? Parsed, Problem? Problem) ApplyBodyAndOptionsToWrite(
         string method, WriteKey write, OperationOptions options, WriteBody body)
     {
         if (HttpMethods.IsPatch(method))
@@ -108,7 +108,7 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
             : ApplyTimeToLive(write with { Value = value, Seen = seen }, options);
     }
 
-    private (ParsedOperation? Asked, Problem? Problem) ApplyPatchToWrite(WriteKey write, OperationOptions options, WriteBody body)
+    private (ParsedOperation? Parsed, Problem? Problem) ApplyPatchToWrite(WriteKey write, OperationOptions options, WriteBody body)
     {
         if (body is not { Value: { } json, PatchFormat: { } format })
         {
@@ -137,7 +137,7 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
         }
     }
 
-    private (ParsedOperation? Asked, Problem? Problem) ApplyOptionsToLinearizableWrite(
+    private (ParsedOperation? Parsed, Problem? Problem) ApplyOptionsToLinearizableWrite(
         string method, WriteKey write, ReadOnlyMemory<byte>? value, OperationOptions options)
     {
         if (!IdempotencyKey.IsValid(options.IdempotencyKey))
@@ -156,7 +156,7 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
     /// <param name="write">The result of <see cref="TryCreateOperation"/>.</param>
     /// <param name="siblings">The values, of which there is at least one.</param>
     /// <returns>Either the operation or the problem.</returns>
-    internal (ParsedOperation? Asked, Problem? Problem) ApplySiblingsToWrite(
+    internal (ParsedOperation? Parsed, Problem? Problem) ApplySiblingsToWrite(
         WriteKey write, OperationOptions options, IReadOnlyList<SiblingItem> siblings)
     {
         if (!IdempotencyKey.IsValid(options.IdempotencyKey))
@@ -191,7 +191,7 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
     /// <summary>
     /// Applies the <c>ttl</c> option to a read or write, and returns either the operation, now ready to execute, or the validation error.
     /// </summary>
-    internal (ParsedOperation? Asked, Problem? Problem) ApplyTimeToLive(KeyOperation operation, OperationOptions options)
+    internal (ParsedOperation? Parsed, Problem? Problem) ApplyTimeToLive(KeyOperation operation, OperationOptions options)
     {
         if (operation is ReadKey && options.TimeToLive is ['/', ..] text)
         {

@@ -79,7 +79,7 @@ public sealed class ErrorCountTests
         await using var portal = await TestPortal.StartAsync([$"--Portal:Nodes:0={node.Address}"]);
 
         await Assert.ThrowsAnyAsync<DaprDynamoException>(
-            () => portal.Host.Services.GetRequiredService<KeyService>().Client.DeleteAsync("cart"));
+            () => portal.Host.Services.GetRequiredService<PortalKeys>().Client.DeleteAsync("cart"));
 
         await Poll.UntilAsync(() => ErrorLedger.ShownBy(portal).Count > 0, () => portal.Output(30));
         Assert.Equal("507: 1", ErrorLedger.Describe(ErrorLedger.ActivityOf(portal).PortalCounters.Operations["delete"].ErrorsByStatus));

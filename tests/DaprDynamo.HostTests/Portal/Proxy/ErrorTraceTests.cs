@@ -43,7 +43,7 @@ public sealed class ErrorTraceTests
     public async Task Each_error_of_a_page_is_counted_and_found_by_the_ID_that_the_page_shows()
     {
         await using var portal = await TestPortal.StartAsync([]);
-        var keys = portal.Host.Services.GetRequiredService<KeyService>();
+        var keys = portal.Host.Services.GetRequiredService<PortalKeys>();
         var traces = portal.Host.Services.GetRequiredService<TraceLog>();
 
         var failure = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => keys.Client.DeleteAsync("cart/7"));
@@ -61,7 +61,7 @@ public sealed class ErrorTraceTests
     {
         await using var node = await ScriptedNode.StartAsync(FailAsync);
         await using var portal = await TestPortal.StartAsync([$"--Portal:Nodes:0={node.Address}"]);
-        var keys = portal.Host.Services.GetRequiredService<KeyService>();
+        var keys = portal.Host.Services.GetRequiredService<PortalKeys>();
         var traces = portal.Host.Services.GetRequiredService<TraceLog>();
 
         var failure = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => keys.Client.DeleteAsync("cart"));

@@ -22,7 +22,7 @@ public sealed class TransferFixture : IAsyncLifetime
 
     internal PortalUnderTest Portal { get; private set; } = null!;
 
-    internal IDaprDynamoClient Client => Get<KeyService>().Client;
+    internal IDaprDynamoClient Client => Get<PortalKeys>().Client;
 
     public async Task InitializeAsync()
     {

@@ -1,6 +1,6 @@
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.LocalCluster.Control;
-using DaprDynamo.LocalCluster.Output;
+using DaprDynamo.Tool.Control;
+using DaprDynamo.Tool.Output;
 using Microsoft.AspNetCore.Http;
 using OptionTable = System.Collections.Generic.Dictionary<string, DaprDynamo.HostTests.Tool.Options.OptionSpec>;
 
@@ -57,7 +57,7 @@ internal static partial class CommandSpecs
         ["tokens"] = new(ForMembers([]), new CommandForm(_ => [], t => t.Prints("0badc0de"))),
         ["join"] = new(
             ForMembers(new() { ["--zone"] = new(_ => "west", t => t.SentQuery("zone=west")) }),
-            new CommandForm(_ => [], t => Posted(t, ControlEndpoints.Path)) { Always = ["--port"] },
+            new CommandForm(_ => [], t => Posted(t, LocalControl.Path)) { Always = ["--port"] },
             new CommandForm(_ => [Member], t => t.Prints(Member)) { Rejects = ["--port", "--zone"] }),
         ["leave"] = new(
             ForMembers(new()
@@ -65,7 +65,7 @@ internal static partial class CommandSpecs
                 ["--force"] = Flag(t => t.SentQuery("force=true")),
                 ["--cancel"] = Flag(t => Posted(t, "/admin/leave/cancel")),
             }),
-            new CommandForm(_ => [Member], t => Posted(t, "/admin/leave") || t.RequestsTo($"{ControlEndpoints.Path}/{Member}").Any()))
+            new CommandForm(_ => [Member], t => Posted(t, "/admin/leave") || t.RequestsTo($"{LocalControl.Path}/{Member}").Any()))
         {
             Exclusive = [["--force", "--cancel"]],
         },
@@ -286,8 +286,8 @@ internal static partial class CommandSpecs
 
     private static OptionTable ForCluster(OptionTable own) => ForOutput(new(own, StringComparer.Ordinal)
     {
-        ["--address"] = new(t => t.Node.Address.ToString(), t => t.Requests.Count > 0 && !t.RequestsTo(ControlEndpoints.Path).Any()),
-        ["--port"] = new(t => $"{t.Node.Address.Port}", t => t.RequestsTo(ControlEndpoints.Path).Any()),
+        ["--address"] = new(t => t.Node.Address.ToString(), t => t.Requests.Count > 0 && !t.RequestsTo(LocalControl.Path).Any()),
+        ["--port"] = new(t => $"{t.Node.Address.Port}", t => t.RequestsTo(LocalControl.Path).Any()),
     });
 
     private static OptionTable ForOutput(OptionTable own) => new(own, StringComparer.Ordinal)

@@ -1,9 +1,9 @@
 using System.CommandLine;
 using System.Text.Json;
-using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.Node.Configuration;
 using DaprDynamo.Portal.Configuration;
 using DaprDynamo.ServiceDefaults.Startup;
+using DaprDynamo.Tool.Output;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Tool.Options;

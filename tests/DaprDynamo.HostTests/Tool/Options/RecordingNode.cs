@@ -2,10 +2,10 @@ using System.Collections.Concurrent;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.LocalCluster.Control;
 using DaprDynamo.LocalCluster.Nodes;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Workflows;
+using DaprDynamo.Tool.Control;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -94,9 +94,9 @@ public sealed class RecordingNode : IAsyncLifetime, IStartupFilter
     private IResult? Fake(HttpRequest request) => (request.Method, request.Path.Value) switch
     {
         (_, KeyApi.NodesPath) => Results.NotFound(),
-        ("GET", ControlEndpoints.Path) => Results.Json(HasLeft ? [] : new[] { LocalNode() }, ApiJson.Options),
-        ("POST", ControlEndpoints.Path) => Results.Json(LocalNode(), ApiJson.Options),
-        ("DELETE", $"{ControlEndpoints.Path}/{MemberId}") => Results.Accepted(),
+        ("GET", LocalControl.Path) => Results.Json(HasLeft ? [] : new[] { LocalNode() }, ApiJson.Options),
+        ("POST", LocalControl.Path) => Results.Json(LocalNode(), ApiJson.Options),
+        ("DELETE", $"{LocalControl.Path}/{MemberId}") => Results.Accepted(),
         ("GET", "/admin/members") => Results.Json(Members()),
         ("GET", "/admin/lost-records") => Results.Json(
             new LostRecordsResponse { NodeId = MemberId, Total = 3, Unacknowledged = 1, Keys = ["orders/7"] }),

@@ -4,8 +4,8 @@ using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.LocalCluster.Clients;
-using DaprDynamo.LocalCluster.Settings;
+using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.Settings;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Tool.Options;

@@ -6,11 +6,11 @@ using System.Runtime.Versioning;
 using System.Text;
 using System.Text.Json.Nodes;
 using DaprDynamo.HostTests.Documentation;
-using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.SmokeTests;
 using DaprDynamo.Storage.Log;
 using DaprDynamo.TestKit.Documentation;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Output;
 using Xunit;
 
 namespace DaprDynamo.BrowserTests.Packaging;

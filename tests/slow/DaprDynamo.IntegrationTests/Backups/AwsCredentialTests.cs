@@ -1,7 +1,7 @@
-using DaprDynamo.LocalCluster.Output;
-using DaprDynamo.LocalCluster.Settings;
 using DaprDynamo.TestKit.Backups;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Output;
+using DaprDynamo.Tool.Settings;
 using Xunit;
 
 namespace DaprDynamo.IntegrationTests.Backups;

@@ -3,10 +3,11 @@ using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.HostTests.Tool;
 using DaprDynamo.HostTests.Tool.Options;
 using DaprDynamo.IntegrationTests.Storage;
-using DaprDynamo.LocalCluster.Clients;
-using DaprDynamo.LocalCluster.Output;
-using DaprDynamo.LocalCluster.Transfers;
+using DaprDynamo.LocalCluster.Commands;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.Output;
+using DaprDynamo.Tool.Transfers;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
@@ -168,7 +169,7 @@ public sealed class BackupCommandTests(RecordingNode node) : IClassFixture<Recor
 
         // With SIGXFSZ ignored, a write fails as it does at the limit of a file system. The runtime's W^X mapping also counts as a file.
         const string Script = "trap '' XFSZ; ulimit -f 0; DOTNET_EnableWriteXorExecute=0 exec dotnet \"$@\"";
-        string[] backup = [typeof(DataFiles).Assembly.Location, "backup", FilePath, "--address", node.Address.ToString()];
+        string[] backup = [typeof(CommandTree).Assembly.Location, "backup", FilePath, "--address", node.Address.ToString()];
 
         await using var tool = ChildProcess.StartProgram("backup", "sh", ["-c", Script, "sh", .. backup], _tool.Folder);
 

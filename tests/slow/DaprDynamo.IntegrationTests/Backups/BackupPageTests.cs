@@ -1,6 +1,6 @@
-using DaprDynamo.LocalCluster.Settings;
 using DaprDynamo.TestKit.Documentation;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Settings;
 using Xunit;
 
 namespace DaprDynamo.IntegrationTests.Backups;

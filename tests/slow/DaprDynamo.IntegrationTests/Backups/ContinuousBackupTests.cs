@@ -2,10 +2,10 @@ using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Client;
 using DaprDynamo.IntegrationTests.Cluster;
-using DaprDynamo.LocalCluster.Backups;
-using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.TestKit.Waiting;
+using DaprDynamo.Tool.Backups;
+using DaprDynamo.Tool.Output;
 using Xunit;
 using Xunit.Abstractions;
 

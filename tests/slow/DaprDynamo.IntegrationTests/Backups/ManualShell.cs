@@ -1,7 +1,7 @@
-using DaprDynamo.LocalCluster.Clients;
-using DaprDynamo.LocalCluster.Settings;
 using DaprDynamo.TestKit.Documentation;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.Settings;
 using Xunit;
 
 namespace DaprDynamo.IntegrationTests.Backups;

@@ -2,9 +2,9 @@ using System.Text.RegularExpressions;
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.Client;
-using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Output;
 using Xunit;
 using static DaprDynamo.TestKit.Backups.Samples;
 

@@ -1,9 +1,9 @@
 using Amazon.S3;
 using DaprDynamo.HostTests.Tool;
 using DaprDynamo.HostTests.Tool.Options;
-using DaprDynamo.LocalCluster.Backups;
-using DaprDynamo.LocalCluster.Clients;
-using DaprDynamo.LocalCluster.Output;
+using DaprDynamo.Tool.Backups;
+using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.Output;
 using Xunit;
 using static DaprDynamo.TestKit.Backups.Samples;
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Amazon.S3;
-using DaprDynamo.LocalCluster.Backups;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Backups;
 using Xunit;
 
 namespace DaprDynamo.IntegrationTests.Backups;

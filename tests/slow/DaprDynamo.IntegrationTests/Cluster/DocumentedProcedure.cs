@@ -1,7 +1,7 @@
 using DaprDynamo.HostTests.Tool;
-using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.TestKit.Documentation;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Clients;
 using Xunit;
 
 namespace DaprDynamo.IntegrationTests.Cluster;

@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using System.Net.Http.Json;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HostTests.Tool;
-using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Clients;
 using Xunit;
 using Xunit.Abstractions;
 

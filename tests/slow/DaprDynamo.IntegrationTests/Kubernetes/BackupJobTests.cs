@@ -1,9 +1,9 @@
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Client;
 using DaprDynamo.IntegrationTests.Backups;
-using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Clients;
 using Xunit;
 
 namespace DaprDynamo.IntegrationTests.Kubernetes;

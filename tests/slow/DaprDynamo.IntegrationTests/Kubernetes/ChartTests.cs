@@ -1,9 +1,9 @@
 using System.Text.Json.Nodes;
 using DaprDynamo.HostTests.Tool;
-using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.Node;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Clients;
 using Xunit;
 
 namespace DaprDynamo.IntegrationTests.Kubernetes;

@@ -1,7 +1,7 @@
 using DaprDynamo.IntegrationTests.StateStore;
-using DaprDynamo.LocalCluster.Settings;
 using DaprDynamo.TestKit.Processes;
 using DaprDynamo.TestKit.Releases;
+using DaprDynamo.Tool.Settings;
 using Xunit;
 using Xunit.Abstractions;
 

@@ -1,6 +1,6 @@
 using DaprDynamo.HostTests.Tool;
-using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Clients;
 using Xunit;
 using Xunit.Abstractions;
 

@@ -1,7 +1,7 @@
 using DaprDynamo.IntegrationTests.Backups;
-using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.TestKit.Documentation;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Clients;
 using Xunit;
 
 namespace DaprDynamo.IntegrationTests.StateStore;

@@ -1,8 +1,8 @@
 using Dapr.Client;
 using DaprDynamo.Client;
 using DaprDynamo.HostTests.Tool;
-using DaprDynamo.LocalCluster.Clients;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Clients;
 using Xunit;
 
 namespace DaprDynamo.IntegrationTests.StateStore;

@@ -1,7 +1,7 @@
 using Dapr.Client;
-using DaprDynamo.LocalCluster.Settings;
 using DaprDynamo.TestKit.Documentation;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Settings;
 using Xunit;
 
 namespace DaprDynamo.IntegrationTests.StateStore;

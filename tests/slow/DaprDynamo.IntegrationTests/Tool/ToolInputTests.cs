@@ -2,9 +2,9 @@ using System.Text;
 using System.Text.Json;
 using DaprDynamo.HostTests.Tool;
 using DaprDynamo.HostTests.Tool.Options;
-using DaprDynamo.LocalCluster.Clients;
-using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Clients;
+using DaprDynamo.Tool.Output;
 using Xunit;
 
 namespace DaprDynamo.IntegrationTests.Tool;

@@ -1,7 +1,7 @@
 using DaprDynamo.HostTests.Tool;
-using DaprDynamo.LocalCluster.Load;
-using DaprDynamo.LocalCluster.Output;
 using DaprDynamo.TestKit.Processes;
+using DaprDynamo.Tool.Load;
+using DaprDynamo.Tool.Output;
 using Xunit;
 
 namespace DaprDynamo.IntegrationTests.Tool;

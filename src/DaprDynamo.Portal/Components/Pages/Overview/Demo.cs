@@ -16,7 +16,7 @@ internal sealed record DemoState(bool IsRunning, string? Error);
 /// Writes sample keys under <c>demo/</c> and generates light traffic for one minute, for first-time users. Only one run is active per
 /// portal. Thread-safe.
 /// </summary>
-internal sealed class Demo(KeyService keys, AuditLog audit, TimeProvider time) : IChangeSource, IDisposable
+internal sealed class Demo(PortalKeys keys, AuditLog audit, TimeProvider time) : IChangeSource, IDisposable
 {
     internal const string ConflictKey = Prefix + "cart/ada";
     internal const int KeyCount = 200;

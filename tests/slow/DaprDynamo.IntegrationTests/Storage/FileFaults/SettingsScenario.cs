@@ -1,5 +1,5 @@
-using DaprDynamo.LocalCluster.Output;
-using DaprDynamo.LocalCluster.Settings;
+using DaprDynamo.Tool.Output;
+using DaprDynamo.Tool.Settings;
 using Xunit;
 
 namespace DaprDynamo.IntegrationTests.Storage.FileFaults;

@@ -1,7 +1,7 @@
 using DaprDynamo.Backup.Files;
 using DaprDynamo.HostTests.Tool;
-using DaprDynamo.LocalCluster.Backups;
-using DaprDynamo.LocalCluster.Output;
+using DaprDynamo.Tool.Backups;
+using DaprDynamo.Tool.Output;
 using Xunit;
 
 namespace DaprDynamo.IntegrationTests.Storage.FileFaults;

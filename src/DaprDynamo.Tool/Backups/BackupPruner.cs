@@ -1,0 +1,167 @@
+using DaprDynamo.Contracts.Text;
+using DaprDynamo.Tool.Output;
+using DaprDynamo.Tool.Transfers;
+
+namespace DaprDynamo.Tool.Backups;
+
+/// <summary>
+/// Deletes the oldest backups of a new backup's series, and what killed backups have left. It decides from listings, and reads no file.
+/// It never deletes a backup that began after the new one, because two concurrent jobs would then delete each other's. An earlier one that
+/// its job may still be writing or verifying is neither deleted nor counted.
+/// </summary>
+/// <param name="report">Shows a warning or a note.</param>
+internal sealed class BackupPruner(IBackupStore store, Func<string, Task> report)
+{
+    // An S3 upload shows no sign of life, so only its age distinguishes it from that of a slow job.
+    private static readonly TimeSpan MaxUploadTime = TimeSpan.FromDays(7);
+
+    // A file's lock is not enough: it ends before the rename, and some network file systems have none.
+    private static readonly TimeSpan MaxIdleTimeOfFile = TimeSpan.FromHours(1);
+
+    /// <summary>The age below which no backup is deleted, so that the extra backups after crashes do not shorten the history.</summary>
+    internal TimeSpan? MinAge { get; init; }
+
+    /// <param name="added">The summary of the new backup.</param>
+    /// <param name="keep">The number of backups to keep, including the new one.</param>
+    /// <returns>The locations of the deleted backups.</returns>
+    /// <exception cref="ToolException">The store could not be listed.</exception>
+    internal async Task<IReadOnlyList<string>> PruneAsync(BackupSummary added, int keep, CancellationToken cancellationToken)
+    {
+        var files = await ListAsync(added.Name, cancellationToken);
+        var all = StoredBackup.FindAll(files);
+        var unfinished = await ListUnfinishedAsync(added.Name, cancellationToken);
+        var abandoned = unfinished.FindAll(static each => IsAbandoned(each.File, each.Backup));
+        var running = unfinished.Except(abandoned).Select(static each => each.Backup).ToHashSet();
+        var older = all.FindAll(each => each.Name.Precedes(added.Name) && (each.Summary is not null || !running.Contains(each.Name)));
+        List<StoredBackup> kept = [new(added.Name, added.SizeBytes, added), .. older.Take(keep - 1)];
+        var deleted = new List<BackupName>();
+        foreach (var old in older.Skip(keep - 1))
+        {
+            if (DateTime.UtcNow - old.Name.StartedAt < MinAge)
+            {
+                kept.Add(old);
+                continue;
+            }
+
+            if (Retention.FindReasonToKeep(old, kept) is { } reason)
+            {
+                kept.Add(old);
+                await report($"Warning: '{LocationOf(old.Name)}' was kept, because {reason}.");
+                continue;
+            }
+
+            var isDeleted = await TryDeleteChainAsync(old.Name, files, cancellationToken);
+            if (isDeleted)
+            {
+                deleted.Add(old.Name);
+            }
+        }
+
+        var remaining = older.Select(static each => each.Name).Except(deleted).ToHashSet();
+        var summaries = files.Select(static file => BackupSummary.Parse(file.Name)).OfType<BackupSummary>();
+        foreach (var orphan in summaries.Where(summary => summary.Name.Precedes(added.Name) && !remaining.Contains(summary.Name)))
+        {
+            await TryDeleteAsync(orphan.ToString(), cancellationToken);
+        }
+
+        foreach (var (file, _) in abandoned)
+        {
+            await TryAsync(
+                $"the unfinished '{store.LocationOf(file.Name)}' could not be deleted",
+                () => store.DeleteUnfinishedAsync(file, cancellationToken));
+        }
+
+        await MentionIgnoredAsync(all, firstOfSeries: older.LastOrDefault()?.Name ?? added.Name);
+        return deleted.ConvertAll(LocationOf);
+    }
+
+    private static bool IsAbandoned(UnfinishedFile file, BackupName backup) => file.LastWrittenAt is { } lastWrittenAt
+        ? DateTime.UtcNow - lastWrittenAt > MaxIdleTimeOfFile
+        : DateTime.UtcNow - backup.StartedAt > MaxUploadTime;
+
+    private string LocationOf(BackupName name) => store.LocationOf(name.ToString());
+
+    private async Task<List<StoredFile>> ListAsync(BackupName added, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await store.ListAsync(cancellationToken);
+        }
+        catch (Exception failure) when (DataFiles.IsStorageFailure(failure))
+        {
+            throw new ToolException($"The backup is in '{LocationOf(added)}', but pruning failed. {DataFiles.Explain(failure)}");
+        }
+    }
+
+    /// <summary>Lists the unfinished backups, summaries and increments that precede the new backup.</summary>
+    private async Task<List<(UnfinishedFile File, BackupName Backup)>> ListUnfinishedAsync(
+        BackupName added, CancellationToken cancellationToken)
+    {
+        List<UnfinishedFile> unfinished = [];
+        await TryAsync(
+            "unfinished backups could not be listed", async () => unfinished = await store.ListUnfinishedAsync(cancellationToken));
+        return
+        [
+            .. from file in unfinished
+               let backup = BackupName.Parse(file.Name) ?? BackupSummary.Parse(file.Name)?.Name ?? IncrementName.Parse(file.Name)?.Full
+               where backup is not null && backup.Precedes(added)
+               select (file, backup),
+        ];
+    }
+
+    /// <summary>Names the backups that no run of this job will ever delete.</summary>
+    private async Task MentionIgnoredAsync(List<StoredBackup> newestFirst, BackupName firstOfSeries)
+    {
+        foreach (var series in newestFirst.Select(static each => each.Name).GroupBy(static name => name.Series))
+        {
+            if (series.Key == firstOfSeries.Series)
+            {
+                foreach (var name in series.Where(static name => name.IsDatedAhead))
+                {
+                    await report($"Warning: '{LocationOf(name)}' is dated in the future. Check the clocks, and delete it.");
+                }
+            }
+            else if (series.First().StartedAt < firstOfSeries.StartedAt)
+            {
+                // A series with more recent backups belongs to another job, which prunes it.
+                await report(
+                    $"Note: --keep does not delete {CountText.Of(series.Count(), "backup")} of an earlier cluster or another prefix. "
+                    + $"Delete '{store.LocationOf($"*-{series.Key}*")}' when you no longer need that data.");
+            }
+        }
+    }
+
+    /// <summary>Deletes from the end backwards, and stops at a failure, so that what remains is still a chain.</summary>
+    private async Task<bool> TryDeleteChainAsync(BackupName full, List<StoredFile> files, CancellationToken cancellationToken)
+    {
+        var increments = IncrementName.FindAll(files).Where(each => each.Full == full);
+        foreach (var name in increments.Select(static each => each.ToString()).Append(full.ToString()))
+        {
+            var isDeleted = await TryDeleteAsync(name, cancellationToken);
+            if (!isDeleted)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    private Task<bool> TryDeleteAsync(string name, CancellationToken cancellationToken) =>
+        TryAsync($"'{store.LocationOf(name)}' could not be deleted", () => store.DeleteAsync(name, cancellationToken));
+
+    /// <summary>Turns a failure into a warning, because the new backup is good, and one locked file must not hold up the others.</summary>
+    private async Task<bool> TryAsync(string failureClause, Func<Task> step)
+    {
+        try
+        {
+            await step();
+            return true;
+        }
+        catch (Exception failure) when (DataFiles.IsStorageFailure(failure))
+        {
+            await report($"Warning: {failureClause}. {DataFiles.Explain(failure)}");
+            return false;
+        }
+    }
+}

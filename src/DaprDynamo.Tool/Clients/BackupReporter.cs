@@ -1,0 +1,51 @@
+using System.Net;
+using DaprDynamo.Backup.Files;
+using DaprDynamo.Contracts.PublicApi;
+
+namespace DaprDynamo.Tool.Clients;
+
+/// <summary>Tells a node that a complete backup has been stored, for its metric and for the portal.</summary>
+internal sealed class BackupReporter(HttpClient http, Uri address, string? apiToken)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Reports a complete backup of all keys. A failure fails no command, because the alert errs on the safe side.</summary>
+    /// <param name="age">The time since the cluster had the backup's state.</param>
+    /// <returns>A note that the report has failed; null if it has succeeded, or the backup is not complete.</returns>
+    internal async Task<string?> ReportIfCompleteAsync(BackupInfo backup, TimeSpan age, CancellationToken cancellationToken)
+    {
+        var failure = backup is { Prefix: "", IsDegraded: false, OversizedKeys: [], ClusterId: { } clusterId }
+            ? await ReportAsync(clusterId, age, cancellationToken)
+            : null;
+        return failure is null ? null : $"Note: the cluster's metric and portal will not show this backup. {failure}";
+    }
+
+    /// <param name="clusterId">The cluster of the backup. A node of another cluster rejects the report.</param>
+    /// <param name="age">The time since the backup began.</param>
+    /// <param name="cancellationToken">Cancels the request.</param>
+    /// <returns>Why the report failed, as a sentence; null if it succeeded.</returns>
+    internal async Task<string?> ReportAsync(string clusterId, TimeSpan age, CancellationToken cancellationToken)
+    {
+        var url = $"{address.AbsoluteUri.TrimEnd('/')}{KeyApi.BackupsPath}?ageSeconds={Math.Max(0, (int)age.TotalSeconds)}";
+        using var request = new HttpRequestMessage(HttpMethod.Post, url);
+        request.Headers.Authorization = string.IsNullOrEmpty(apiToken) ? null : new("Bearer", apiToken);
+        request.Headers.Add(KeyApi.ClusterIdHeader, Uri.EscapeDataString(clusterId));
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(Timeout);
+        try
+        {
+            using var response = await http.SendAsync(request, deadline.Token);
+            return response.StatusCode switch
+            {
+                HttpStatusCode.NoContent => null,
+                HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed => "That needs the address of a node, not of the portal.",
+                var status => $"The server responded with {(int)status}.",
+            };
+        }
+        catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            return $"{address} did not respond.";
+        }
+    }
+}

@@ -1,0 +1,174 @@
+using System.CommandLine;
+using DaprDynamo.Backup.Transfer;
+using DaprDynamo.Contracts.Text;
+using DaprDynamo.Tool.Backups;
+using DaprDynamo.Tool.Keys;
+using DaprDynamo.Tool.Output;
+using DaprDynamo.Tool.Transfers;
+
+namespace DaprDynamo.Tool.Commands;
+
+/// <summary>The <c>backup</c> command: writes the keys of a serving cluster to a file, a pipe, a folder or S3.</summary>
+internal static class BackupCommand
+{
+    internal static Command Create(CommandSet set)
+    {
+        var file = new Argument<string>("file")
+        {
+            Description = "The file to write, or - for standard output. In a folder or in s3://BUCKET/PREFIX, it gets a dated name.",
+        };
+        var prefix = TransferArguments.CreatePrefixOption("Back up only the keys with this prefix.");
+        var allowDegraded = new Option<bool>("--allow-degraded")
+        {
+            Description = "Back up what can be read despite lost records, or nodes that are down or older. The file is marked as degraded.",
+        };
+        var consistent = new Option<bool>("--consistent")
+        {
+            Description = "Save the state of one moment. It pauses linearizable writes briefly, and needs the right to write the keys. "
+                + "--rate does not limit the reading of keys that change meanwhile.",
+        };
+        var keep = new Option<int?>("--keep")
+        {
+            Description = "In a folder or S3, keep this many backups of the cluster, and any that no later one can replace. Default: all.",
+            HelpName = "count",
+        }.InRange(1);
+        var follow = new FollowArguments();
+        var transfer = new TransferArguments();
+        var s3 = new S3Arguments();
+        var command = new Command("backup", "Writes all keys to a compressed file while the cluster keeps serving.")
+        {
+            file, prefix, consistent, allowDegraded, keep, follow.Follow, follow.Interval, follow.FullEvery, transfer.Rate,
+            transfer.Timeout, s3.Endpoint, s3.Addressing, s3.Encryption, s3.KmsKey,
+        };
+        return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
+        {
+            var path = DataFiles.NormalizeOutputPath(run.ValueOf(file));
+            using var store = OpenStore(path, s3.ToSettings(run, path));
+            var intervals = follow.Read(run, hasStore: store is not null);
+            if (store is null)
+            {
+                await RejectUnusablePathAsync(run, path, hasKeepOption: run.ValueOf(keep) is not null);
+            }
+
+            using var cluster = await run.ConnectAsync();
+            var scope = run.ValueOf(allowDegraded) ? ReadScope.ReachableReplicas : ReadScope.AllReplicas;
+            if (intervals is var (interval, fullEvery))
+            {
+                var source = transfer.ToSourceOptions(run, progress: null) with { Prefix = run.ValueOf(prefix) ?? "", Scope = scope };
+                var options = new FollowOptions(source, interval, fullEvery, run.ValueOf(keep), FindOutputFolder(path, store));
+                await new BackupFollower(run, cluster, store!, options).RunAsync();
+                return ExitCodes.Success;
+            }
+
+            var steps = new BackupSteps(run, transfer, cluster, run.ValueOf(prefix) ?? "", scope)
+            {
+                IsConsistent = run.ValueOf(consistent),
+                OutputFolder = FindOutputFolder(path, store),
+            };
+            var outcome = store is null ? await steps.WriteToPathAsync(path) : await steps.AddToStoreAsync(store, run.ValueOf(keep));
+            await PrintAsync(run, outcome, run.ValueOf(consistent));
+            return ExitCodes.Success;
+        });
+    }
+
+    /// <returns>Null if the path names one file or standard output.</returns>
+    private static IBackupStore? OpenStore(string path, S3Settings s3)
+    {
+        if (S3Url.Parse(path) is { } url)
+        {
+            return url.Key.EndsWith(BackupName.Extension, StringComparison.Ordinal)
+                ? throw new ToolException("Backups in S3 get dated names. Name a prefix, not a file.", ExitCodes.BadArguments)
+                : new S3Store(url, s3);
+        }
+
+        if (path != DataFiles.StandardStream && Directory.Exists(path))
+        {
+            return new FolderStore(path);
+        }
+
+        return Path.EndsInDirectorySeparator(path) ? throw new ToolException($"The folder '{path}' does not exist. Create it.") : null;
+    }
+
+    /// <returns>Null for S3, a pipe or a device.</returns>
+    private static string? FindOutputFolder(string path, IBackupStore? store) => store switch
+    {
+        FolderStore => path,
+        null when path != DataFiles.StandardStream && (!Path.Exists(path) || DataFiles.WouldReplaceContent(path)) =>
+            Path.GetDirectoryName(Path.GetFullPath(path)),
+        _ => null,
+    };
+
+    private static Task RejectUnusablePathAsync(Invocation run, string path, bool hasKeepOption)
+    {
+        if (hasKeepOption)
+        {
+            throw new ToolException("--keep applies only to an existing folder, or to s3://BUCKET/PREFIX.", ExitCodes.BadArguments);
+        }
+
+        if (path == DataFiles.StandardStream && run.IsJson)
+        {
+            throw new ToolException("--json cannot be used with '-', because the backup goes to standard output.", ExitCodes.BadArguments);
+        }
+
+        if (path == DataFiles.StandardStream && run.Terminal.IsStdoutTerminal)
+        {
+            throw new ToolException("A backup is binary. Redirect standard output, or name a file.", ExitCodes.BadArguments);
+        }
+
+        return PreviousBackup.RejectOtherFileAsync(run.Terminal, path, run.Stopping);
+    }
+
+    private static async Task PrintAsync(Invocation run, BackupOutcome outcome, bool wantsConsistency)
+    {
+        var (path, backup) = outcome;
+        if (outcome.Kept is { } kept)
+        {
+            await run.Terminal.WriteMessageAsync($"Warning: the previous backup was kept as '{kept.Path}', because {kept.Reason}.");
+        }
+
+        if (backup.IsDegraded)
+        {
+            await run.Terminal.WriteMessageAsync(
+                $"Warning: the backup is marked as degraded, and may lack acknowledged writes. {string.Join(' ', backup.Warnings)}");
+        }
+
+        if (backup.NotConsistentReason is { } reason)
+        {
+            await run.Terminal.WriteMessageAsync(wantsConsistency
+                ? $"Warning: the backup was saved, but is not consistent. {reason}"
+                : $"Note: the backup is not consistent. {reason} To save one moment, add --consistent.");
+        }
+
+        foreach (var warning in backup.DescribeOversizedKeys(KeyText.Format))
+        {
+            await run.Terminal.WriteMessageAsync($"Warning: {warning}");
+        }
+
+        var keys = CountText.OfKeys(backup.KeyCount) + KeyText.DescribePrefix(backup.Prefix);
+        var consistency = backup.ConsistentAt is null ? "" : $" It is consistent, and paused writes for {backup.PauseMs} ms in total.";
+        if (path == DataFiles.StandardStream)
+        {
+            await run.Terminal.WriteMessageAsync($"Backed up {keys}.{consistency}");
+            return;
+        }
+
+        var json = new
+        {
+            file = path,
+            keys = backup.KeyCount,
+            backup.Prefix,
+            backup.StartedAt,
+            degraded = backup.IsDegraded,
+            backup.Warnings,
+            oversizedKeys = backup.OversizedKeys.Select(static oversized => oversized.Key),
+            backup.ClusterId,
+            backup.ConsistentAt,
+            backup.NotConsistentReason,
+            backup.PauseMs,
+            kept = outcome.Kept?.Path,
+            pruned = outcome.Pruned,
+        };
+        var pruned = outcome.Pruned.Count is > 0 and var count ? $" Deleted {CountText.Of(count, "older backup")}." : "";
+        await run.PrintAsync(json, $"Backed up {keys} to {path}.{consistency}{pruned}");
+    }
+}

@@ -1,0 +1,47 @@
+using System.CommandLine;
+using DaprDynamo.Backup.Formats;
+
+namespace DaprDynamo.Tool.Commands;
+
+/// <summary>Creates the options that describe the files of <c>import</c> and <c>export</c>.</summary>
+internal static class FormatArguments
+{
+    internal static Option<DataFormat?> CreateFormatOption(string description)
+    {
+        var option = CreateParsedOption<DataFormat?>(
+            "--format",
+            description,
+            "jsonl|json|csv",
+            text => DataFormats.FromExtension(text) ?? throw new FormatException($"'{text}' is not a format. Use jsonl, json or csv."));
+        option.CompletionSources.Add("jsonl", "json", "csv");
+        return option;
+    }
+
+    internal static Option<IReadOnlyList<string>?> CreateColumnsOption(string description) =>
+        CreateParsedOption<IReadOnlyList<string>?>("--columns", description, "a,b,c", ImportOptionParser.ParseColumns);
+
+    /// <summary>
+    /// Creates an option whose text is parsed with the command line, so that a mistake sends no request. If the option is a list, it can
+    /// be repeated.
+    /// </summary>
+    /// <param name="description">The help text.</param>
+    /// <param name="helpName">The name of the value in the help.</param>
+    /// <param name="parse">Parses the text, or throws a <see cref="FormatException"/>.</param>
+    internal static Option<T> CreateParsedOption<T>(string name, string description, string helpName, Func<string, T> parse) => new(name)
+    {
+        Description = description,
+        HelpName = helpName,
+        CustomParser = result =>
+        {
+            try
+            {
+                return parse(string.Join(',', result.Tokens.Select(token => token.Value)));
+            }
+            catch (FormatException invalid)
+            {
+                result.AddError($"{name}: {invalid.Message}");
+                return default;
+            }
+        },
+    };
+}

@@ -1,0 +1,104 @@
+using System.CommandLine;
+using System.Text.Json;
+using DaprDynamo.Client;
+using DaprDynamo.Client.Keys;
+using DaprDynamo.Tool.Keys;
+using DaprDynamo.Tool.Output;
+using Spectre.Console;
+
+namespace DaprDynamo.Tool.Commands;
+
+/// <summary>The <c>list</c> command: prints keys in sorted order, optionally with their values or grouped into folders.</summary>
+internal static class ListCommand
+{
+    internal static Command Create(CommandSet set)
+    {
+        var prefix = KeyArguments.CreatePrefixArgument();
+        var after = new Option<string>("--after")
+        {
+            Description = "Continue after this key, in the order of the list.",
+            DefaultValueFactory = _ => "",
+            HelpName = "key",
+            CustomParser = KeyArguments.ParseKey,
+        };
+        var limit = new Option<int?>("--limit") { Description = "Maximum number of keys and folders. Default: no limit." }.InRange(1);
+        var values = new Option<bool>("--values") { Description = "Also print the values." };
+        var delimiter = new Option<string?>("--delimiter")
+        {
+            Description = "Group keys into folders whose names end with this text, such as / or '||'.",
+            HelpName = "text",
+            CustomParser = KeyArguments.ParseKey,
+        };
+        var reverse = new Option<bool>("--reverse") { Description = "List in descending order. --start remains the lower bound." };
+        var bounds = new RangeOptions();
+        var command = new Command("list", "Lists keys in sorted order.") { prefix, after, limit, values, delimiter, reverse };
+        bounds.AddTo(command);
+        command.RejectTogether(delimiter, values, "--delimiter cannot be combined with --values, because folders have no values.");
+        command.RejectTogether(delimiter, reverse, "--delimiter cannot be combined with --reverse.");
+        return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
+        {
+            using var cluster = await run.ConnectAsync();
+            var range = bounds.Read(run, run.ValueOf(prefix));
+            var options = new ListOptions { After = run.ValueOf(after), Limit = run.ValueOf(limit), IsReversed = run.ValueOf(reverse) };
+            if (run.ValueOf(delimiter) is { } separator)
+            {
+                var entries = new RangeReader(cluster.Keys.KeyConnection, range, options).ReadFolderAsync(separator, run.Stopping);
+                await PrintNamesAsync(run, entries, static entry => entry.Name);
+            }
+            else if (run.ValueOf(values))
+            {
+                await PrintValuesAsync(run, cluster.Keys.ListRangeAsync<JsonElement>(range, options, run.Stopping));
+            }
+            else
+            {
+                await PrintNamesAsync(run, cluster.Keys.ListRangeAsync(range, options, run.Stopping), static key => key);
+            }
+
+            return ExitCodes.Success;
+        });
+    }
+
+    private static async Task PrintNamesAsync<T>(Invocation run, IAsyncEnumerable<T> entries, Func<T, string> nameOf)
+    {
+        if (run.IsJson)
+        {
+            await PrintArrayAsync(run, entries);
+            return;
+        }
+
+        await foreach (var entry in entries)
+        {
+            await run.Terminal.Out.WriteLineAsync(KeyText.Format(nameOf(entry)));
+        }
+    }
+
+    private static async Task PrintValuesAsync(Invocation run, IAsyncEnumerable<KeyValuePair<string, Versioned<JsonElement>>> entries)
+    {
+        if (run.IsJson)
+        {
+            await PrintArrayAsync(run, entries.Select(entry => KeyOutput.Of(entry.Key, entry.Value)));
+            return;
+        }
+
+        await foreach (var (key, current) in entries)
+        {
+            foreach (var value in current.Siblings)
+            {
+                await run.Terminal.Out.WriteLineAsync($"{KeyText.Format(key)}\t{PlainText.EscapeControlCharacters(value.GetRawText())}");
+            }
+        }
+    }
+
+    /// <summary>Prints the entries as a JSON array while they arrive, because all of them together may not fit in memory.</summary>
+    internal static async Task PrintArrayAsync<T>(Invocation run, IAsyncEnumerable<T> entries)
+    {
+        var separator = "[";
+        await foreach (var entry in entries)
+        {
+            await run.Terminal.Out.WriteAsync(separator + JsonOutput.ToSingleLineJson(entry));
+            separator = ",\n";
+        }
+
+        await run.Terminal.Out.WriteLineAsync(separator == "[" ? "[]" : "]");
+    }
+}

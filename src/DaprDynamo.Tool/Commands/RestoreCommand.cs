@@ -1,0 +1,169 @@
+using System.CommandLine;
+using DaprDynamo.Backup.Entries;
+using DaprDynamo.Contracts.Text;
+using DaprDynamo.Tool.Backups;
+using DaprDynamo.Tool.Keys;
+using DaprDynamo.Tool.Output;
+using DaprDynamo.Tool.Transfers;
+
+namespace DaprDynamo.Tool.Commands;
+
+/// <summary>The <c>restore</c> command: writes the keys of a backup file to a cluster.</summary>
+internal static class RestoreCommand
+{
+    internal static Command Create(CommandSet set)
+    {
+        var file = TransferArguments.CreateBackupArgument();
+        var prefix = TransferArguments.CreatePrefixOption("Restore only the keys with this prefix.");
+        var exclude = new Option<string[]>("--exclude")
+        {
+            Description = "Leave the keys with this prefix as they are, such as locks. You can repeat the option.",
+            HelpName = "prefix",
+        };
+        var overwrite = TransferArguments.CreateOverwriteOption();
+        var deleteExtra = new Option<bool>("--delete-extra")
+        {
+            Description = "Overwrite, and also delete the keys that the backup covers but does not contain. Asks for confirmation first.",
+        };
+        var until = TransferArguments.CreateUntilOption();
+        var since = KeyArguments.CreateMomentOption(
+            "--since",
+            "Overwrite and delete only the keys that have changed since this moment, which an earlier restore has printed. "
+            + "The cluster must have had no other writes. Asks for confirmation first.");
+        var yes = Confirmation.CreateYesOption();
+        var dryRun = TransferArguments.CreateDryRunOption();
+        var salvage = new Option<bool>("--salvage")
+        {
+            Description = "If the file is truncated or corrupt, restore the intact keys before the damage; of a chain, restore "
+                + "the last intact moment. The exit code is then 1.",
+        };
+        var fast = new Option<bool>("--fast")
+        {
+            Description = "Create keys without consensus, in a cluster that no application uses yet. Concurrent writes become siblings.",
+        };
+        var transfer = new TransferArguments();
+        var s3 = new S3Arguments();
+        var command = new Command("restore", "Writes the keys of a backup to a cluster of any size. It is safe to repeat.")
+        {
+            file, prefix, exclude, until, since, overwrite, deleteExtra, yes, dryRun, salvage, fast, transfer.Rate, transfer.Timeout,
+            s3.Endpoint, s3.Addressing,
+        };
+        command.RejectTogether(deleteExtra, salvage, "--delete-extra needs an intact backup, so it cannot be used with --salvage.");
+        command.RejectTogether(fast, overwrite, "--fast only creates keys, so it cannot be used with --overwrite.");
+        command.RejectTogether(fast, deleteExtra, "--fast only creates keys, so it cannot be used with --delete-extra.");
+        command.RejectTogether(since, fast, "--fast only creates keys, so it cannot be used with --since.");
+        command.RejectTogether(since, deleteExtra, "--since deletes the keys that were deleted, so it cannot be used with --delete-extra.");
+        command.RejectTogether(since, salvage, "--since needs an intact chain. Select its last intact moment with --until, not --salvage.");
+        return set.ConfigureKeyApiCommand(command, isMutating: true, async run =>
+        {
+            if (run.ValueOf(yes) && !run.ValueOf(deleteExtra) && run.ValueOf(since) is null)
+            {
+                throw new ToolException("--yes applies only to --delete-extra and --since.", ExitCodes.BadArguments);
+            }
+
+            var filter = CreateFilter(run.ValueOf(prefix) ?? "", run.ValueOf(exclude)!);
+            var moments = new MomentOptions { Until = run.ValueOf(until), Since = run.ValueOf(since), Salvages = run.ValueOf(salvage) };
+            await using var source = await s3.OpenBackupAsync(run, run.ValueOf(file), moments);
+            RejectIfShrunk(source);
+            using var cluster = await run.ConnectAsync();
+            var restore = new RestoreSteps(run, transfer, cluster.Keys, source.Content, filter)
+            {
+                Overwrites = run.ValueOf(overwrite) || run.ValueOf(deleteExtra) || moments.Since is not null,
+                Salvages = run.ValueOf(salvage),
+                IsFast = run.ValueOf(fast),
+                AppliesChanges = moments.Since is not null,
+            };
+            var outcome = await ((run.ValueOf(deleteExtra), restore.AppliesChanges) switch
+            {
+                (true, _) => restore.WriteAndDeleteExtraAsync(run.ValueOf(dryRun), isConfirmed: run.ValueOf(yes)),
+                (_, true) => restore.WriteChangesAsync(run.ValueOf(dryRun), isConfirmed: run.ValueOf(yes)),
+                _ => restore.WriteAsync(run.ValueOf(dryRun)),
+            });
+            outcome = outcome with { Result = outcome.Result with { Damage = outcome.Result.Damage ?? source.Damage } };
+            await WarnAsync(run.Terminal, outcome, restore.AppliesChanges ? null : run.ValueOf(prefix));
+            await PrintAsync(run, outcome, printsMoment: moments.Until is not null || outcome.Result.Backup?.Position is not null);
+            return outcome.Result is { Damage: null, Report.Rejected: 0 } ? ExitCodes.Success : ExitCodes.Failed;
+        });
+    }
+
+    private static void RejectIfShrunk(BackupSource source)
+    {
+        if (source.HasShrunk)
+        {
+            throw new ToolException(
+                "The newest moment has less than half of the keys of its full backup, so keys may have been deleted by mistake. Select a "
+                + $"moment from {MomentText.Of(source.Moments[0])} to {MomentText.Of(source.Moments[^1])} with --until.",
+                ExitCodes.BadArguments);
+        }
+    }
+
+    /// <summary>Rejects an exclusion that would protect nothing, because the restore would then change the intended keys.</summary>
+    private static KeyFilter CreateFilter(string prefix, string[] exclusions)
+    {
+        if (Array.Exists(exclusions, static text => text.EndsWith('\r')))
+        {
+            throw new ToolException("--exclude ends in a carriage return, as a line of a Windows file does.", ExitCodes.BadArguments);
+        }
+
+        var excluded = Array.ConvertAll(exclusions, KeyText.Parse);
+        return Array.Find(excluded, each => !each.StartsWith(prefix, StringComparison.Ordinal)) is { } outside
+            ? throw new ToolException(
+                $"--exclude '{KeyText.Format(outside)}' must start with the --prefix, '{KeyText.Format(prefix)}'.", ExitCodes.BadArguments)
+            : new(prefix) { ExcludedPrefixes = excluded };
+    }
+
+    private static async Task WarnAsync(Terminal terminal, RestoreOutcome outcome, string? prefix)
+    {
+        var (report, backup, damage) = outcome.Result;
+        await WriteReportText.WriteRejectionsAsync(terminal, report);
+        if (damage is not null)
+        {
+            await terminal.WriteMessageAsync($"{damage} Any later {(backup is null ? "keys" : "changes")} are lost.");
+        }
+
+        if (backup is { Warnings: [_, ..] warnings })
+        {
+            await terminal.WriteMessageAsync(
+                $"Warning: the backup was made of a degraded cluster, and may lack acknowledged writes. {string.Join(' ', warnings)}");
+        }
+
+        if (backup is { NotConsistentReason: { } reason })
+        {
+            await terminal.WriteMessageAsync($"Warning: the backup is not of one moment, and may hold part of a transaction. {reason}");
+        }
+
+        if (outcome.ExpiringKeysWarning is { } warning)
+        {
+            await terminal.WriteMessageAsync(warning);
+        }
+
+        if (prefix is not null && backup is not null && report.Processed == 0)
+        {
+            await terminal.WriteMessageAsync($"The backup has no key{KeyText.DescribePrefix(prefix)}.");
+        }
+    }
+
+    private static Task PrintAsync(Invocation run, RestoreOutcome outcome, bool printsMoment)
+    {
+        var ((report, backup, damage), isDryRun, extra) = outcome;
+        var json = new
+        {
+            report.Written,
+            replaced = isDryRun ? report.Replaced : (long?)null,
+            report.Existing,
+            report.Expired,
+            report.Rejected,
+            dryRun = isDryRun,
+            damage,
+            backup = backup is null ? null : new { keys = backup.KeyCount, backup.Prefix, backup.StartedAt, backup.Warnings },
+            report.Unchanged,
+            deleted = extra?.Count,
+            changedWithTtl = outcome.Expiring.Count,
+            backup?.ConsistentAt,
+        };
+        var deleted = extra is { Count: var count } ? $" {(isDryRun ? "Would delete" : "Deleted")} {CountText.OfKeys(count)}." : "";
+        var moment = printsMoment && backup?.ConsistentAt is { } time ? $" The moment is {MomentText.Of(time)}." : "";
+        var summary = WriteReportText.Summarize(report, isDryRun ? "Would restore" : "Restored", isDryRun);
+        return run.PrintAsync(json, summary + deleted + moment);
+    }
+}

@@ -1,0 +1,61 @@
+using System.CommandLine;
+using System.Globalization;
+using DaprDynamo.Client;
+using DaprDynamo.Tool.Keys;
+using DaprDynamo.Tool.Output;
+
+namespace DaprDynamo.Tool.Commands;
+
+/// <summary>The <c>watch</c> command: prints changes to keys as they happen.</summary>
+internal static class WatchCommand
+{
+    internal static Command Create(CommandSet set)
+    {
+        var prefix = KeyArguments.CreatePrefixArgument();
+        var from = new Option<string?>("--from")
+        {
+            Description =
+                "Resume an earlier watch from a 'position' that it printed with --json. The position can be up to 10 minutes old.",
+            HelpName = "position",
+        }.RequirePrintableAscii("watch --json");
+        var command = new Command("watch", "Prints changes to keys until you press Ctrl-C.") { prefix, from };
+        return set.ConfigureKeyApiCommand(command, isMutating: false, async run =>
+        {
+            using var cluster = await run.ConnectAsync();
+            var position = run.ValueOf(from)?.Trim() ?? await cluster.Keys.GetWatchPositionAsync(run.Stopping);
+            await run.Terminal.WriteMessageAsync("Watching. Press Ctrl-C to stop.");
+            try
+            {
+                await foreach (var change in cluster.Keys.WatchAsync(run.ValueOf(prefix), position, run.Stopping))
+                {
+                    await run.Terminal.Out.WriteLineAsync(
+                        run.IsJson ? JsonOutput.ToSingleLineJson(ChangeLine.Of(change)) : Describe(change));
+                }
+            }
+            catch (OperationCanceledException) when (run.Stopping.IsCancellationRequested)
+            {
+                // Exit normally, because pressing Ctrl-C is the usual way to end the watch command.
+            }
+
+            return ExitCodes.Success;
+        });
+    }
+
+    private static string Describe(ChangedKey change) =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{DateTimeOffset.Now:HH:mm:ss}  {FormatChangeKind(change.Kind),-7}  {KeyText.Format(change.Key)}");
+
+    private static string FormatChangeKind(KeyChangeKind kind) => kind switch
+    {
+        KeyChangeKind.Created => "created",
+        KeyChangeKind.Updated => "updated",
+        KeyChangeKind.Deleted => "deleted",
+        _ => "expired",
+    };
+
+    private sealed record ChangeLine(string Key, string Change, string? Etag, string? Position)
+    {
+        internal static ChangeLine Of(ChangedKey change) => new(change.Key, FormatChangeKind(change.Kind), change.ETag, change.Position);
+    }
+}
