@@ -118,9 +118,9 @@ internal sealed class RequestReporter : IKeyRequestObserver, IDisposable
             {
                 _logger.Log(
                     level,
-                    "{Verb} of key {KeyHash}: {Status} with {Answered} of {Needed} required responses counted ({Replicas} replicas), "
-                    + "coordinated by {Coordinator} in {TookMs:0.0} ms",
-                    operation.Verb, operation.Key.HashText, operation.Outcome.Status, quorum.Responded, quorum.Needed, quorum.Replicas,
+                    "{Verb} of key {KeyHash}: {Status}, {Answered} of {Replicas} responded, {Needed} needed, coordinated by {Coordinator} "
+                    + "in {TookMs:0.0} ms",
+                    operation.Verb, operation.Key.HashText, operation.Outcome.Status, quorum.Responded, quorum.Replicas, quorum.Needed,
                     quorum.Coordinator, execution.Duration.TotalMilliseconds);
             }
         }
