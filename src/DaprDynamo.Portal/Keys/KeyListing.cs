@@ -67,7 +67,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
         _prefersSeek = prefersSeek;
         _stale.Clear();
         _rereadUpTo = "";
-        var remaining = _current.Keys.Where(listed => !listed.IsFolder() && query.Accepts(listed) && query.FolderOf(listed.Key) is null);
+        var remaining = query.Filter(_current.Keys).Where(listed => !listed.IsFolder() && query.FolderOf(listed.Key) is null);
         return ScanAsync(new() { Query = query, Keys = query.DivergentReplicasOnly || query.Order != Order ? [] : [.. remaining] });
     }
 
@@ -249,7 +249,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
         if (_prefersSeek && page.Keys.Count > 0)
         {
             var seek = _current with { IsSeek = true };
-            Publish(WithPage(seek with { Keys = [.. seek.Keys.Where(seek.Scope.Accepts)] }, page, matches));
+            Publish(WithPage(seek with { Keys = [.. seek.Scope.Filter(seek.Keys)] }, page, matches));
             return;
         }
 
@@ -261,7 +261,7 @@ internal sealed class KeyListing(KeyPageReader pages, ReplicaReader replicas) : 
     private async Task<List<ListedKeyResponse>> FilterAsync(
         KeyQuery query, IReadOnlyList<ListedKeyResponse> page, CancellationToken cancellationToken)
     {
-        var accepted = page.Where(query.Accepts).ToList();
+        var accepted = query.Filter(page).ToList();
         if (query.DivergentReplicasOnly)
         {
             accepted = await replicas.FilterByDivergentReplicasAsync(accepted, listed => listed.Key, cancellationToken);

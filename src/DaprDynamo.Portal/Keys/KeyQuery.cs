@@ -46,16 +46,16 @@ public sealed partial record KeyQuery
     public bool MatchesPrefixAndSearch(string key)
     {
         ArgumentNullException.ThrowIfNull(key);
-        return key.StartsWith(Prefix, StringComparison.Ordinal) && (Search.Length == 0 || ContainsInOrder(key, SearchParts));
+        return Matches(key, SearchParts);
     }
 
     /// <summary>
-    /// Whether a key meets all conditions except <see cref="DivergentReplicasOnly"/>, which requires reading its replicas.
+    /// Returns the keys that meet all conditions except <see cref="DivergentReplicasOnly"/>, which requires reading their replicas.
     /// </summary>
-    public bool Accepts(ListedKeyResponse listed)
+    internal IEnumerable<ListedKeyResponse> Filter(IEnumerable<ListedKeyResponse> keys)
     {
-        ArgumentNullException.ThrowIfNull(listed);
-        return MatchesPrefixAndSearch(listed.Key) && (!ConflictsOnly || listed.Siblings > 1);
+        var parts = SearchParts;
+        return keys.Where(listed => Matches(listed.Key, parts) && (!ConflictsOnly || listed.Siblings > 1));
     }
 
     /// <summary>Returns the folder that stands for a key with the prefix; null if the key is listed itself.</summary>
@@ -78,4 +78,7 @@ public sealed partial record KeyQuery
 
         return true;
     }
+
+    private bool Matches(string key, string[] searchParts) =>
+        key.StartsWith(Prefix, StringComparison.Ordinal) && ContainsInOrder(key, searchParts);
 }

@@ -116,9 +116,8 @@ public sealed record ListedKeys
         var from = Order.CountUpTo(Keys, range.After);
         var to = range.UpTo is null ? Keys.Count : Order.CountUpTo(Keys, range.UpTo);
         var before = Keys.Take(from..to).ToDictionary(entry => entry.Key, StringComparer.Ordinal);
-        var scope = Scope;
-        var found = page.Keys
-            .Where(entry => range.Contains(entry.Key) && scope.Accepts(entry) && (before.ContainsKey(entry.Key) || MayInsert(entry.Key)))
+        var found = Scope.Filter(page.Keys)
+            .Where(entry => range.Contains(entry.Key) && (before.ContainsKey(entry.Key) || MayInsert(entry.Key)))
             .Select(entry => before.GetValueOrDefault(entry.Key) is { } old && LookTheSame(old, entry) ? old : entry);
 
         // If some partitions could not be read, a key's absence from the page does not show that it has no value.

@@ -159,7 +159,7 @@ public sealed class PortalSearch(SnapshotPublisher snapshots, PortalHistory hist
             if (Cluster.ReachableNodes.FirstOrDefault() is { } node)
             {
                 var page = await nodes.ReadKeysAsync(node, query.SearchParts[0], after: "", MaxKeys, cancellationToken);
-                found.AddRange(page.Keys.Where(query.Accepts).Select(listed => listed.Key));
+                found.AddRange(query.Filter(page.Keys).Select(listed => listed.Key));
             }
         }
         catch (DaprDynamoException)
