@@ -1,4 +1,5 @@
 using DaprDynamo.TestKit.Traces;
+using Microsoft.Extensions.Time.Testing;
 
 namespace DaprDynamo.Portal.Tests.Live;
 
@@ -14,6 +15,10 @@ internal sealed class SettableClock : TimeProvider
     public override long GetTimestamp() => Uptime.Ticks;
 
     public override DateTimeOffset GetUtcNow() => Now;
+
+    // These timers never fire. A real one would report a busy machine's slow disk as hanging, and reads of the history would be empty.
+    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+        new FakeTimeProvider().CreateTimer(callback, state, dueTime, period);
 
     internal void Advance(TimeSpan time)
     {
