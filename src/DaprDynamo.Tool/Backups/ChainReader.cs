@@ -80,7 +80,7 @@ internal sealed class ChainReader(IBackupStore store, BackupName full)
     internal Task<BackupOrigin> ReadOriginAsync(IncrementName? increment, CancellationToken cancellationToken) => ReadAsync(
         increment, file => new BackupFileReader(file, increment is not null).ReadOriginAsync(cancellationToken), cancellationToken);
 
-    private static Stream CreateTemporaryFile() => TemporaryFile.Create(Path.GetTempPath());
+    private static FileStream CreateTemporaryFile() => TemporaryFile.Create(Path.GetTempPath());
 
     /// <returns>The increments after <paramref name="since"/>, or after the full backup, oldest first.</returns>
     private async Task<List<IncrementName>> FindLinksAsync(

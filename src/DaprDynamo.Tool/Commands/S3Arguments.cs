@@ -60,7 +60,6 @@ internal sealed class S3Arguments
         };
     }
 
-    /// <inheritdoc cref="BackupSource.OpenAsync"/>
     internal Task<BackupSource> OpenBackupAsync(Invocation run, string location, MomentOptions options) =>
         BackupSource.OpenAsync(run.Terminal, location, ToSettings(run, location), options, run.Stopping);
 }

@@ -5,7 +5,6 @@ using DaprDynamo.Backup.Files;
 using DaprDynamo.Benchmarks.Load;
 using DaprDynamo.Client;
 using DaprDynamo.TestKit.Processes;
-using DaprDynamo.TestKit.Waiting;
 using DaprDynamo.Tool.Backups;
 using static System.FormattableString;
 

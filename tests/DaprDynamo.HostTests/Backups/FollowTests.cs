@@ -1,6 +1,5 @@
 using DaprDynamo.Backup.Transfer;
 using DaprDynamo.HostTests.Tool;
-using DaprDynamo.TestKit.Waiting;
 using DaprDynamo.Tool.Clients;
 using DaprDynamo.Tool.Output;
 using Xunit;

@@ -2,7 +2,6 @@ using DaprDynamo.Backup.Chains;
 using DaprDynamo.Backup.Consistency;
 using DaprDynamo.Backup.Entries;
 using DaprDynamo.Simulation.Runs;
-using DaprDynamo.Simulation.Time;
 
 namespace DaprDynamo.Simulation.Backups;
 

@@ -31,7 +31,7 @@ internal sealed record ProgressOptions(bool AfterFaults, bool AfterReaping)
 
     /// <summary>
     /// With a shorter message lifetime, the replicas reject a transaction's commits as too old, and every locked key must be prepared
-    /// again. The product's lifetime is two minutes.
+    /// again. The product's lifetime is two minutes. The limit is empirical: investigate a failure above it instead of raising it.
     /// </summary>
     internal static bool MessagesOutliveAnAttempt(RunOptions run) => run.Engine.MessageLifetimeMs >= 2_000;
 

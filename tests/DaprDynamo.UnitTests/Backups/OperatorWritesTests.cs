@@ -119,7 +119,7 @@ public sealed class OperatorWritesTests : IDisposable
     {
         _responsesToDeletes = ["old node"];
 
-        var failure = await Assert.ThrowsAsync<DaprDynamoRequestException>(() => DeleteAllAsync(quorum: null));
+        await Assert.ThrowsAsync<DaprDynamoRequestException>(() => DeleteAllAsync(quorum: null));
 
         Assert.Empty(_unconditionalDeletes);
     }

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.PublicApi;
-using DaprDynamo.LocalCluster.Nodes;
 using DaprDynamo.TestKit.InProcess;
 using DaprDynamo.TestKit.Workflows;
 using DaprDynamo.Tool.Control;

@@ -3,7 +3,6 @@ using DaprDynamo.Backup.Files;
 using DaprDynamo.Client;
 using DaprDynamo.IntegrationTests.Cluster;
 using DaprDynamo.TestKit.Processes;
-using DaprDynamo.TestKit.Waiting;
 using DaprDynamo.Tool.Backups;
 using DaprDynamo.Tool.Output;
 using Xunit;
