@@ -8,7 +8,7 @@ using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;
 
-public sealed class LastBackupLineTests : PortalTestContext
+public sealed class LastBackupLineTests() : PortalTestContext(services => services.AddSingleton<TimeProvider, FakeTimeProvider>())
 {
     [Fact]
     public void Latest_backup_of_any_node_is_shown()
@@ -25,8 +25,7 @@ public sealed class LastBackupLineTests : PortalTestContext
     [Fact]
     public void Age_advances_while_no_further_moment_is_saved()
     {
-        var time = new FakeTimeProvider();
-        Services.AddSingleton<TimeProvider>(time);
+        var time = (FakeTimeProvider)Services.GetRequiredService<TimeProvider>();
         var stats = TestStats.Of(1) with { LastBackupAt = time.GetUtcNow() };
         Cluster.Update(_ => TestSnapshots.Of(3).With("node-1", node => node with { Stats = stats }));
         var line = Render<LastBackupLine>();
