@@ -15,7 +15,8 @@ internal sealed class OversizedKeyCollector
 
     internal void AddIfOversized(Entry entry)
     {
-        if (_keys.Count < WriteReport.MaxRejections && EntryRules.FindSiblingsError(entry) is { } reason)
+        var isDelete = entry.Values.Count == 0;
+        if (!isDelete && _keys.Count < WriteReport.MaxRejections && EntryRules.FindSiblingsError(entry) is { } reason)
         {
             _keys.Add(new Rejection(entry.Key, Line: null, reason));
         }

@@ -117,6 +117,11 @@ internal sealed class BackupSource(Terminal terminal, string path, MomentOptions
     {
         var selector = new MomentSelector(_store!, Location, await _store!.ListAsync(cancellationToken), terminal.WriteMessageAsync);
         var point = await selector.SelectAsync(options.Until, cancellationToken);
+        if (options.Until is not null)
+        {
+            await terminal.WriteMessageAsync($"Using the last moment up to that time, {_store.LocationOf(point.FileName)}.");
+        }
+
         return await OpenAsync(point, isChosen: options.Until is not null, cancellationToken);
     }
 

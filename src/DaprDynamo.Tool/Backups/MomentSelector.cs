@@ -53,12 +53,36 @@ internal sealed class MomentSelector(IBackupStore store, string location, IReadO
             throw new ToolException(until is null ? Advice : "Name one of these files instead of --until.", ExitCodes.BadArguments);
         }
 
-        if (until is null)
+        if (until is { } time)
         {
-            await CheckNewestAsync(newest[0]);
+            return await FindMissingMomentAsync(newest[0], time, cancellationToken) ?? newest[0];
         }
 
+        await CheckNewestAsync(newest[0]);
         return newest[0];
+    }
+
+    /// <summary>Returns a missing increment that the time may select, so that it is reported instead of an older state restored.</summary>
+    /// <param name="found">The last existing state up to <paramref name="until"/>.</param>
+    private async Task<RestorePoint?> FindMissingMomentAsync(RestorePoint found, DateTimeOffset until, CancellationToken cancellationToken)
+    {
+        var moment = found.Increment?.Moment ?? await ReadMomentAsync(found.Full, cancellationToken);
+        var next = _increments.FindLast(each => each.Full == found.Full && each.Moment > until);
+        if (next is null || moment == until)
+        {
+            return null;
+        }
+
+        try
+        {
+            var previous = (await new ChainReader(store, found.Full).ReadOriginAsync(next, cancellationToken)).StartedAt;
+            return previous > moment ? found with { Increment = new(found.Full, previous) } : null;
+        }
+        catch (BrokenChainException)
+        {
+            // Damage after the time must not prevent the restore.
+            return null;
+        }
     }
 
     /// <summary>Reads headers only if names cannot decide, because a full backup's name has its start, and not its moment.</summary>

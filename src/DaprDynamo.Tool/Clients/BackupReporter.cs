@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using DaprDynamo.Backup.Files;
 using DaprDynamo.Contracts.PublicApi;
@@ -5,7 +6,8 @@ using DaprDynamo.Contracts.PublicApi;
 namespace DaprDynamo.Tool.Clients;
 
 /// <summary>Tells a node that a complete backup has been stored, for its metric and for the portal.</summary>
-internal sealed class BackupReporter(HttpClient http, Uri address, string? apiToken)
+/// <param name="addresses">The nodes to try, in order. The one that accepts the report tells the others.</param>
+internal sealed class BackupReporter(HttpClient http, IReadOnlyList<Uri> addresses, string? apiToken)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
@@ -25,6 +27,24 @@ internal sealed class BackupReporter(HttpClient http, Uri address, string? apiTo
     /// <param name="cancellationToken">Cancels the request.</param>
     /// <returns>Why the report failed, as a sentence; null if it succeeded.</returns>
     internal async Task<string?> ReportAsync(string clusterId, TimeSpan age, CancellationToken cancellationToken)
+    {
+        var startedAt = Stopwatch.GetTimestamp();
+        string? firstFailure = null;
+        foreach (var address in addresses)
+        {
+            var failure = await SendAsync(address, clusterId, age + Stopwatch.GetElapsedTime(startedAt), cancellationToken);
+            if (failure is null)
+            {
+                return null;
+            }
+
+            firstFailure ??= failure;
+        }
+
+        return firstFailure;
+    }
+
+    private async Task<string?> SendAsync(Uri address, string clusterId, TimeSpan age, CancellationToken cancellationToken)
     {
         var url = $"{address.AbsoluteUri.TrimEnd('/')}{KeyApi.BackupsPath}?ageSeconds={Math.Max(0, (int)age.TotalSeconds)}";
         using var request = new HttpRequestMessage(HttpMethod.Post, url);

@@ -36,7 +36,7 @@ internal sealed class ClusterClients : IDisposable
         };
         options.TimeoutMs = timeoutMs ?? options.TimeoutMs;
         Keys = new DaprDynamoClient(_http, options);
-        Backups = new BackupReporter(_http, Node.Uri, settings.ApiToken);
+        Backups = new BackupReporter(_http, [.. Nodes.Select(static node => node.Uri)], settings.ApiToken);
         Admin = new DaprDynamoAdminClient(connections, settings.ClusterToken);
     }
 
@@ -52,7 +52,7 @@ internal sealed class ClusterClients : IDisposable
     /// <summary>The client of the key API.</summary>
     internal DaprDynamoClient Keys { get; }
 
-    /// <summary>Reports backups to <see cref="Node"/>.</summary>
+    /// <summary>Reports backups to one of <see cref="Nodes"/>.</summary>
     internal BackupReporter Backups { get; }
 
     /// <summary>The client of the admin API.</summary>

@@ -51,22 +51,7 @@ internal sealed class FollowedChain(IBackupStore store, BackupName full, BackupR
     }
 
     /// <summary>Reads the earlier files in the background, which may take longer than the logs last. It ends a broken chain.</summary>
-    internal void CheckUpTo(IncrementName last) => _check = Task.Run(async () =>
-    {
-        try
-        {
-            await new ChainReader(store, full).VerifyAllAsync(last, _end.Token);
-        }
-        catch (BrokenChainException broken)
-        {
-            _damage = broken.Message;
-            await _end.CancelAsync();
-        }
-        catch (ToolException unreadable)
-        {
-            await log.WarnAsync($"the chain could not be verified. {unreadable.Message}");
-        }
-    });
+    internal void CheckUpTo(IncrementName last) => _check = Task.Run(() => CheckAsync(reader => reader.VerifyAllAsync(last, _end.Token)));
 
     /// <summary>Limits the time for the last increment.</summary>
     internal void EndAfter(TimeSpan timeout) => _end.CancelAfter(timeout);
@@ -98,6 +83,9 @@ internal sealed class FollowedChain(IBackupStore store, BackupName full, BackupR
 
     public async Task ReportSavedAsync(TimeSpan age, CancellationToken cancellationToken)
     {
+        // Cleanup jobs and lifecycle rules delete the oldest file first, so check that one before reporting a usable chain.
+        await CheckAsync(reader => reader.ReadOriginAsync(increment: null, cancellationToken));
+        cancellationToken.ThrowIfCancellationRequested();
         HasWorked = true;
         var failure = _hasOversizedKeys ? null : await reporter.ReportIfCompleteAsync(_last!, age, cancellationToken);
         if (failure is not null && failure != _reportFailure)
@@ -113,5 +101,23 @@ internal sealed class FollowedChain(IBackupStore store, BackupName full, BackupR
         await _end.CancelAsync();
         await Task.WhenAll(Ended, _check).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _end.Dispose();
+    }
+
+    /// <summary>Ends the chain if a read finds it broken.</summary>
+    private async Task CheckAsync(Func<ChainReader, Task> read)
+    {
+        try
+        {
+            await read(new ChainReader(store, full));
+        }
+        catch (BrokenChainException broken)
+        {
+            _damage = broken.Message;
+            await _end.CancelAsync();
+        }
+        catch (ToolException unreadable)
+        {
+            await log.WarnAsync($"the chain could not be verified. {unreadable.Message}");
+        }
     }
 }

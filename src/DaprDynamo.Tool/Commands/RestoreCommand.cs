@@ -81,10 +81,25 @@ internal static class RestoreCommand
             });
             outcome = outcome with { Result = outcome.Result with { Damage = outcome.Result.Damage ?? source.Damage } };
             await WarnAsync(run.Terminal, outcome, restore.AppliesChanges ? null : run.ValueOf(prefix));
-            await PrintAsync(run, outcome, printsMoment: moments.Until is not null || outcome.Result.Backup?.Position is not null);
+            var hasMoment = HasMoment(outcome, restore.Overwrites);
+            var wantsMoment = moments.Until is not null || outcome.Result.Backup?.Position is not null;
+            if (wantsMoment && !hasMoment)
+            {
+                await run.Terminal.WriteMessageAsync(
+                    "Note: the cluster may differ from the saved moment. Before you use --since, restore with --delete-extra.");
+            }
+
+            await PrintAsync(run, outcome, hasMoment ? outcome.Result.Backup?.ConsistentAt : null, wantsMoment);
             return outcome.Result is { Damage: null, Report.Rejected: 0 } ? ExitCodes.Success : ExitCodes.Failed;
         });
     }
+
+    /// <summary>
+    /// Whether the cluster has exactly the backup's state, so that <c>--since</c> can continue from it. Keys that were there before may be
+    /// of an earlier moment, for example after an interrupted restore, and only <c>--delete-extra</c> and <c>--since</c> remove those.
+    /// </summary>
+    private static bool HasMoment(RestoreOutcome outcome, bool overwrites) =>
+        outcome.Result.Report is { Rejected: 0, Existing: 0 } && (!overwrites || outcome.Deleted is not null);
 
     private static void RejectIfShrunk(BackupSource source)
     {
@@ -143,7 +158,7 @@ internal static class RestoreCommand
         }
     }
 
-    private static Task PrintAsync(Invocation run, RestoreOutcome outcome, bool printsMoment)
+    private static Task PrintAsync(Invocation run, RestoreOutcome outcome, DateTimeOffset? consistentAt, bool printsMoment)
     {
         var ((report, backup, damage), isDryRun, extra) = outcome;
         var json = new
@@ -159,10 +174,10 @@ internal static class RestoreCommand
             report.Unchanged,
             deleted = extra?.Count,
             changedWithTtl = outcome.Expiring.Count,
-            backup?.ConsistentAt,
+            consistentAt,
         };
         var deleted = extra is { Count: var count } ? $" {(isDryRun ? "Would delete" : "Deleted")} {CountText.OfKeys(count)}." : "";
-        var moment = printsMoment && backup?.ConsistentAt is { } time ? $" The moment is {MomentText.Of(time)}." : "";
+        var moment = printsMoment && consistentAt is { } time ? $" The moment is {MomentText.Of(time)}." : "";
         var summary = WriteReportText.Summarize(report, isDryRun ? "Would restore" : "Restored", isDryRun);
         return run.PrintAsync(json, summary + deleted + moment);
     }

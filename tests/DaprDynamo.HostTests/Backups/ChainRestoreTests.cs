@@ -73,6 +73,50 @@ public sealed class ChainRestoreTests(TwoClusters clusters) : IClassFixture<TwoC
         await AssertStateAsync(Key("a", 11));
     }
 
+    [Theory]
+    [InlineData(12)]
+    [InlineData(12.5)]
+    [InlineData(13.5)]
+    public async Task Until_does_not_skip_missing_moments(double until)
+    {
+        var intact = await Folder.AppendAsync(await Folder.AddFullAsync(10, [Key("a", 10)]), 11, Key("a", 11));
+        var first = await Folder.AppendAsync(intact, 12, Key("a", 12));
+        var second = await Folder.AppendAsync(first, 13, Key("a", 13));
+        await Folder.AppendAsync(second, 14, Key("a", 14));
+        File.Delete(first.Path);
+        File.Delete(second.Path);
+
+        var refused = (await RestoreAsync("--until", ChainFolder.TimeOf(until))).ShouldEndWith(ExitCodes.Failed);
+
+        Assert.Contains($"'{second.Path}'", refused.Messages, StringComparison.Ordinal);
+        await AssertStateAsync();
+        (await RestoreAsync("--until", intact.Moment)).ShouldSucceed();
+        await AssertStateAsync(Key("a", 11));
+    }
+
+    [Theory]
+    [InlineData("--json", false)]
+    [InlineData("--json --overwrite", false)]
+    [InlineData("--json --delete-extra --yes", true)]
+    public async Task Repeated_restore_reports_a_moment_only_if_the_cluster_has_it(string options, bool hasMoment)
+    {
+        var full = await Folder.AddFullAsync(10, [Key("a", 10), Key("b", 10), Key("c", 10)]);
+        (await RestoreAsync()).ShouldSucceed();
+        await Folder.AppendAsync(full, 11, Key("a", 11), Deleted("b"));
+
+        var repeated = (await RestoreAsync(options.Split(' '))).ShouldSucceed();
+
+        Assert.Equal(hasMoment, repeated.Json.GetProperty("consistentAt").GetString() is not null);
+    }
+
+    [Fact]
+    public async Task Deleted_key_does_not_count_as_too_large_to_restore()
+    {
+        var increment = await Folder.AppendAsync(await Folder.AddFullAsync(10, [Key("a", 10)]), 11, Deleted("a"));
+
+        Assert.Empty(increment.Info.OversizedKeys);
+    }
+
     [Fact]
     public async Task Chain_without_its_full_backup_restores_nothing()
     {

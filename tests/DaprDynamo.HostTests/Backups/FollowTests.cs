@@ -51,6 +51,20 @@ public sealed class FollowTests(TwoClusters clusters) : IClassFixture<TwoCluster
         (await _tool.RunAsync("verify", _tool.Folder)).ShouldSucceed();
     }
 
+    [Fact]
+    public async Task Tool_reports_no_success_for_a_chain_whose_full_backup_was_deleted()
+    {
+        var followed = await RunFollowerAsync(beforeStop: () =>
+        {
+            File.Delete(Fulls[0]);
+            return clusters.FirstClient.OverwriteAsync($"{_prefix}a", 1);
+        });
+
+        // If the tool notices the loss before it is stopped, it has time for a new chain.
+        var verified = await _tool.RunAsync("verify", _tool.Folder);
+        Assert.True(followed.ExitCode == ExitCodes.Unavailable || (followed.ExitCode, verified.ExitCode) == (0, 0), followed.Messages);
+    }
+
     [Theory]
     [InlineData("backup - --follow")]
     [InlineData("backup FOLDER/a.backup --follow")]
@@ -70,8 +84,10 @@ public sealed class FollowTests(TwoClusters clusters) : IClassFixture<TwoCluster
 
     public void Dispose() => _tool.Dispose();
 
+    private async Task FollowAsync(Func<Task>? beforeStop = null) => (await RunFollowerAsync(beforeStop)).ShouldSucceed();
+
     /// <summary>Runs the tool until it has saved a file, and stops it.</summary>
-    private async Task FollowAsync(Func<Task>? beforeStop = null)
+    private async Task<ToolResult> RunFollowerAsync(Func<Task>? beforeStop)
     {
         using var stop = new CancellationTokenSource();
         var following = _tool.RunAsync("", ["backup", _tool.Folder, "--follow", "--prefix", _prefix], stop.Token);
@@ -85,7 +101,7 @@ public sealed class FollowTests(TwoClusters clusters) : IClassFixture<TwoCluster
             await stop.CancelAsync();
         }
 
-        (await following).ShouldSucceed();
+        return await following;
     }
 
     private Task<ToolResult> RestoreAsync(params string[] options) =>

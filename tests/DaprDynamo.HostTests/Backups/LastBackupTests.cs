@@ -22,7 +22,7 @@ public sealed class LastBackupTests
         (await tool.RunAsync("backup", tool.Folder, "--prefix", "orders/")).ShouldSucceed();
         (await tool.RunAsync("backup", "-")).ShouldSucceed();
         using var invalid = await cluster[1].Http.PostAsync(new Uri("/backups?ageSeconds=-1", UriKind.Relative), null);
-        var foreign = await new BackupReporter(cluster.Http, cluster[1].Address, null).ReportAsync("other", default, default);
+        var foreign = await new BackupReporter(cluster.Http, [cluster[1].Address], null).ReportAsync("other", default, default);
         Assert.Equal((HttpStatusCode.BadRequest, "The server responded with 421."), (invalid.StatusCode, foreign));
         Assert.Null(await ReadTimeAsync(cluster[1]));
 
@@ -40,6 +40,19 @@ public sealed class LastBackupTests
         Assert.Equal(ofFolder, await ReadTimeAsync(node));
         var metrics = await node.Http.GetStringAsync(new Uri("/metrics", UriKind.Relative));
         Assert.Matches($@"(?m)^dynamo_backup_last_complete_seconds(\{{.*\}})? {ofFolder!.Value.ToUnixTimeSeconds()}\b", metrics);
+    }
+
+    [Fact]
+    public async Task Report_goes_to_the_next_address_if_a_node_is_gone()
+    {
+        await using var cluster = await TestCluster.StartAsync(2);
+        var reporter = new BackupReporter(cluster.Http, [cluster[1].Address, cluster[2].Address], null);
+        using var clients = new ClusterClients(cluster[2].Address, null, null);
+        var members = await clients.Admin.ReadMembersAsync(clients.Node);
+        await cluster.StopAsync("node-1");
+
+        Assert.Null(await reporter.ReportAsync(members.Formation!, default, default));
+        Assert.NotNull(await ReadTimeAsync(cluster[2]));
     }
 
     [Fact]
