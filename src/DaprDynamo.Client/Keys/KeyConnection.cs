@@ -151,7 +151,7 @@ internal sealed class KeyConnection(HttpClient http, DaprDynamoClientOptions opt
             KeyAddress.ThrowIfInvalidKey(request.Key, parameterName: "key");
         }
 
-        var timeout = cluster.Timeout + request.ExtraTimeout;
+        var timeout = TimeSpan.FromMilliseconds(options.TimeoutMs) + request.ExtraTimeout;
         using var deadline = new CancellationTokenSource(timeout, BlockingCall.TimersOf(TimeProvider.System));
         using var link = cancellationToken.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), deadline);
         var startedAt = time.GetTimestamp();
