@@ -150,7 +150,7 @@ public sealed class BackupCommandTests(RecordingNode node) : IClassFixture<Recor
         var log = Path.Combine(_tool.Folder, "calls.log");
         string[] backup = ["backup", FilePath, "--prefix", _prefix, "--address", node.Address.ToString()];
 
-        await using var tool = Strace.Run([.. SystemCallLog.Options, "-o", log], typeof(DataFiles), backup, _tool.Folder);
+        await using var tool = Strace.Run([.. SystemCallLog.Options, "-o", log], typeof(CommandTree), backup, _tool.Folder);
 
         Assert.True(await tool.WaitForExitAsync() == ExitCodes.Success, tool.Output.ToString());
         var steps = SystemCallLog.Read(log).Select(call => call switch
