@@ -18,6 +18,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Documentation;
 
 /// <summary>Runs the recipes of <c>dotnet.md</c>, as they are printed, against the testing package, with a named client's token.</summary>
+[Trait("Tier", "Second")]
 public sealed partial class RecipeTests : IAsyncLifetime
 {
     private const string ShopToken = "the-token-of-the-named-client";
@@ -203,7 +204,6 @@ public sealed partial class RecipeTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task Transaction_recipes_transfer_index_and_publish()
     {
         await Shop.OverwriteAsync("accounts/ann", 15);
@@ -232,7 +232,6 @@ public sealed partial class RecipeTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task Watch_recipe_survives_a_start_during_an_outage()
     {
         await Shop.OverwriteAsync("orders/1", "listed");

@@ -56,6 +56,7 @@ public sealed class DataPermissionTests : IDisposable
     [Theory]
     [InlineData("644")]
     [InlineData("640")]
+    [Trait("Tier", "Second")]
     public async Task New_logs_have_the_permissions_of_the_existing_database(string mode)
     {
         await (await StartAndWriteAsync()).DisposeAsync();

@@ -95,6 +95,7 @@ public sealed class LoggingTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Seq_receives_events_without_user_data()
     {
         const int requests = 1_500;

@@ -19,6 +19,7 @@ public sealed class WorkflowCommandTests(RunningStore store) : IClassFixture<Run
     [Theory]
     [InlineData(RecordedWorkflows.DotNet)]
     [InlineData(RecordedWorkflows.JavaScript)]
+    [Trait("Tier", "Second")]
     public async Task List_and_show_say_what_Dapr_has_reported(string sdk)
     {
         var recorded = RecordedWorkflows.Load(sdk);

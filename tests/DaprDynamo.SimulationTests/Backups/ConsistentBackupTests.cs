@@ -31,6 +31,7 @@ public sealed class ConsistentBackupTests : IDisposable
     [Theory]
     [InlineData(98_000_001)]
     [InlineData(98_000_002)]
+    [Trait("Tier", "Second")]
     public void Backups_of_a_calm_cluster_are_consistent_and_fail_no_transaction(long seed)
     {
         var run = SimulationRun.Execute(WorkloadBuilder.Baseline(seed).WithBackups().WithExpiry(share: 0.5));

@@ -19,6 +19,7 @@ public class BusyNodesTests
     [Theory]
     [InlineData(1)]
     [InlineData(5)]
+    [Trait("Tier", "Second")]
     public void Slow_cluster_serves_all_requests_with_one_of_five_nodes_down(int down)
     {
         using var scenario = Scenario.Start(Engine);

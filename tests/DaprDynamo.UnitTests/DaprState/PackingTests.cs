@@ -35,6 +35,7 @@ public sealed class PackingTests
     [InlineData(1)]
     [InlineData(8)]
     [InlineData(60)]
+    [Trait("Tier", "Second")]
     public async Task Packed_instance_equals_a_dictionary_under_saves_resets_and_purges(int headLimitBytes)
     {
         var packer = new WorkflowPacker(headLimitBytes);
@@ -87,6 +88,7 @@ public sealed class PackingTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public void Head_stays_below_4_KiB_and_most_saves_are_single_writes_up_to_the_load_limit()
     {
         int[] eventSizes = [27, 43, 83];

@@ -20,6 +20,7 @@ public sealed class WorkflowReaderTests
     private readonly FakeStateSource _source = new();
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Status_from_the_end_of_a_history_is_that_of_a_replay()
     {
         var random = new Random(TestSeed.Value);

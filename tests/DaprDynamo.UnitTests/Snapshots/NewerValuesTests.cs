@@ -76,6 +76,7 @@ public partial class NewerValuesTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task OpenAPI_document_lists_the_values_of_enums()
     {
         await using var node = await TestNode.StartAsync(new Dictionary<string, string?>());

@@ -77,6 +77,7 @@ public sealed class KeyIndexRepairTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Tier", "Second")]
     public async Task Ranges_of_flushed_and_newer_keys_agree_with_a_sorted_set(bool hasIndex)
     {
         var model = new RangeModel(Space, new Random(TestSeed.Value));

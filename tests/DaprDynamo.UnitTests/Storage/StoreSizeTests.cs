@@ -32,6 +32,7 @@ public sealed class StoreSizeTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "Second")]
     public async Task Idle_store_shrinks_its_file_after_deletes(bool isKilledAfterDeletes)
     {
         await using (var filled = Open(_folder))

@@ -8,6 +8,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Node.Access;
 
 /// <summary>While the secrets have a fault, the routes of nodes and portal that have no token are closed.</summary>
+[Trait("Tier", "Second")]
 public sealed class SecretFaultTests : IDisposable
 {
     private const string Client = """{"Dynamo":{"Clients":{"a":{"Tokens":["a"],"Read":["*"]}}}}""";
@@ -62,7 +63,6 @@ public sealed class SecretFaultTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task Later_fault_closes_a_node_and_ends_its_watches_until_it_is_corrected()
     {
         _secrets.Write(("secrets.json", "{}"));
@@ -80,7 +80,6 @@ public sealed class SecretFaultTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task Closed_node_links_to_no_peer_until_the_fault_is_corrected()
     {
         await using var cluster = await TestCluster.StartAsync(1);
@@ -109,7 +108,6 @@ public sealed class SecretFaultTests : IDisposable
     [InlineData("secrets.json", """{"Dynamo":{"ApiToken":""}}""", 200)]
     [InlineData("notes", "Rotate in May.", 200)]
     [InlineData("Dynamo__Clients.json", "{", 401)]
-    [Trait("Tier", "Second")]
     public async Task AllowAnonymous_keeps_routes_open_unless_they_have_clients(string name, string content, int keyApiStatus)
     {
         _secrets.Write((name, content));
@@ -136,7 +134,6 @@ public sealed class SecretFaultTests : IDisposable
     [InlineData("secrets.json", """{"Portal":{"Token":""}}""")]
     [InlineData("secrets.json", """{"Portal":{"Oidc":{"Authority":""}}}""")]
     [InlineData("Dynamo__Clients.json", "{")]
-    [Trait("Tier", "Second")]
     public async Task Portal_with_a_fault_is_closed_until_it_is_corrected(string name, string content)
     {
         _secrets.Write((name, content));

@@ -11,6 +11,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Node.Access;
 
 /// <summary>How a node reads clients and tokens at startup.</summary>
+[Trait("Tier", "Second")]
 public sealed class TokenSettingsTests
 {
     private const string Secret = "top-secret-value";
@@ -40,7 +41,6 @@ public sealed class TokenSettingsTests
     [InlineData("Dynamo__Clients__a__Tokens__0", " ", "the value is blank")]
     [InlineData("Dynamo__Clients__a__Tokens__0.copy", Secret, "named after a setting")]
     [InlineData("a.jsn", Secret, "named after a setting")]
-    [Trait("Tier", "Second")]
     public async Task Invalid_client_gains_nothing_and_is_a_problem_of_a_node_that_starts(string name, string content, string expected)
     {
         using var secrets = new SecretsFolder((name, content), ("Dynamo__ClusterToken", "the-cluster-token"), ("README", "Ask first."));

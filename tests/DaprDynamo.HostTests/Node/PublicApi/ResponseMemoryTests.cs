@@ -17,6 +17,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Node.PublicApi;
 
 /// <summary>Batches, listings and single-key requests on a node that has memory for only one full response.</summary>
+[Trait("Tier", "Second")]
 public sealed class ResponseMemoryTests
 {
     private const int ShortTimeoutMs = 200;
@@ -170,7 +171,6 @@ public sealed class ResponseMemoryTests
     [InlineData("GET /v1/large", "")]
     [InlineData("GET /v1?prefix=large&values=true", "")]
     [InlineData("POST /v1", """{"operations":[{"get":"large"}]}""")]
-    [Trait("Tier", "Second")]
     public async Task Response_memory_reserved_for_a_client_that_stops_reading_is_released(string request, string body)
     {
         await using var node = await StartAsync(ShortTimeoutMs);

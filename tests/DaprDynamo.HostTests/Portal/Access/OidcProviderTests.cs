@@ -6,6 +6,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Portal.Access;
 
 /// <summary>Tests single sign-on against the differences between providers, and their faults.</summary>
+[Trait("Tier", "Second")]
 public sealed class OidcProviderTests : IAsyncLifetime
 {
     private const string SignedIn = "/cluster";
@@ -87,7 +88,6 @@ public sealed class OidcProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task First_sign_in_after_a_key_rotation_succeeds_but_an_unpublished_key_fails()
     {
         await using var portal = await PortalUnderTest.StartAsync(_provider.PortalArguments);
@@ -108,7 +108,6 @@ public sealed class OidcProviderTests : IAsyncLifetime
     [InlineData("{}", false)]
     [InlineData("""{"token_endpoint_auth_methods_supported": ["client_secret_basic", "client_secret_post"]}""", false)]
     [InlineData("""{"token_endpoint_auth_methods_supported": ["client_secret_basic", "private_key_jwt"]}""", true)]
-    [Trait("Tier", "Second")]
     public async Task Client_secret_is_sent_once_by_a_method_that_the_provider_offers(string discovery, bool usesHeader)
     {
         _provider.Discovery = discovery;
@@ -138,7 +137,6 @@ public sealed class OidcProviderTests : IAsyncLifetime
     [InlineData("id_token_signing_alg_values_supported", "HS256", "ES256")]
     [InlineData("response_modes_supported", "form_post", "query")]
     [InlineData("token_endpoint_auth_methods_supported", "client_secret_jwt", "client_secret_basic")]
-    [Trait("Tier", "Second")]
     public async Task Log_names_a_list_without_any_supported_choice(string list, string unsupported, string supported)
     {
         Assert.True(await WarnsAsync($"\"{unsupported}\""));
@@ -182,7 +180,6 @@ public sealed class OidcProviderTests : IAsyncLifetime
     [InlineData("""{"prompt_values_supported": ["none", "login", "consent"]}""", "login")]
     [InlineData("""{"prompt_values_supported": ["login", "select_account"]}""", "select_account")]
     [InlineData("""{"prompt_values_supported": ["none"]}""", null)]
-    [Trait("Tier", "Second")]
     public async Task Switching_accounts_uses_a_prompt_that_the_provider_offers(string discovery, string? prompt)
     {
         _provider.Discovery = discovery;

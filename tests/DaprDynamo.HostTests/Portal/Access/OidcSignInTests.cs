@@ -59,6 +59,7 @@ public sealed class OidcSignInTests(TestIdentityProvider provider) : IClassFixtu
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Return_URL_cannot_leave_the_portal_or_renew_a_key()
     {
         await using var portal = await PortalUnderTest.StartAsync(provider.PortalArguments);

@@ -12,6 +12,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Portal.Access;
 
 /// <summary>Tests the portal behind a reverse proxy that serves it under a path prefix.</summary>
+[Trait("Tier", "Second")]
 public sealed partial class ReverseProxyTests
 {
     private const string Token = "operators-secret";
@@ -22,7 +23,6 @@ public sealed partial class ReverseProxyTests
     [InlineData(PathHandling.StripAndForwardPrefix, TrustsProxy)]
     [InlineData(PathHandling.StripPrefix, KnowsPath)]
     [InlineData(PathHandling.KeepPrefix, KnowsPath)]
-    [Trait("Tier", "Second")]
     public async Task Links_styles_and_scripts_work_below_a_path_base(PathHandling handling, string setting)
     {
         await using var portal = await TestPortal.StartAsync([$"--Portal:Token={Token}", setting]);

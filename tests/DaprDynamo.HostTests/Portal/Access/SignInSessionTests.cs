@@ -5,6 +5,7 @@ using Xunit;
 
 namespace DaprDynamo.HostTests.Portal.Access;
 
+[Trait("Tier", "Second")]
 public sealed class SignInSessionTests
 {
     private static readonly string[] WithTokens = ["--Portal:Token=operators-secret", "--Portal:ViewerToken=viewers-secret"];
@@ -14,7 +15,6 @@ public sealed class SignInSessionTests
     [InlineData("operators-secret", "--Portal:Token=operators-secret", "--Portal:ViewerToken=another", true)]
     [InlineData("viewers-secret", "--Portal:Token=operators-secret", "--Portal:ViewerToken=", false)]
     [InlineData("viewers-secret", "--Portal:Token=another", "--Portal:ViewerToken=viewers-secret", true)]
-    [Trait("Tier", "Second")]
     public async Task Changed_token_ends_only_the_sessions_that_used_it(
         string token, string nextToken, string nextViewerToken, bool isStillSignedIn)
     {

@@ -155,6 +155,7 @@ public sealed partial class TeamPortalTests : IAsyncLifetime, IDisposable
     [InlineData("cart")]
     [InlineData("cart||")]
     [InlineData("cart||dapr.internal.default.cart.workflow||")]
+    [Trait("Tier", "Second")]
     public async Task Teams_portal_finds_its_own_workflow_applications(string granted)
     {
         GrantCart(granted);
