@@ -200,7 +200,7 @@ public sealed partial class OverviewPageTests(PortalFixture portal)
 
         await tab.GoToAsync($"/?at={before:yyyy-MM-ddTHH:mm:ssZ}");
         await Assertions.Expect(tab.Page.Locator("[data-node]")).ToHaveCountAsync(3);
-        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "3 nodes" })).ToBeVisibleAsync();
+        await Assertions.Expect(tab.Page.GetByRole(AriaRole.Heading, new() { Name = "3 nodes", Exact = true })).ToBeVisibleAsync();
         await ClickAsync("Back to now");
         await Assertions.Expect(tab.Page.Locator("[data-node]")).ToHaveCountAsync(4);
         tab.AssertNoErrors();
