@@ -1,6 +1,8 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Membership;
+using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
 using Xunit;
@@ -34,6 +36,78 @@ public class InterruptedJoinTests
             node => Assert.Equal(second.NodeId, Assert.Single(node.Engine!.Membership.Current.ChangingMembers).NodeId));
         allowCopying();
         scenario.RunUntil(() => scenario.Cluster.IsRingStable, "both nodes have joined");
+    }
+
+    /// <summary>The members pull the returning node's record before that node learns of the join that started while it was down.</summary>
+    [Theory]
+    [Trait("Tier", "Second")]
+    [InlineData(false, ChangePhase.Copying)]
+    [InlineData(false, ChangePhase.Switched)]
+    [InlineData(true, ChangePhase.Copying)]
+    [InlineData(true, ChangePhase.Switched)]
+    public void Unannounced_change_that_surfaces_during_a_join_hides_no_write(bool isLeave, ChangePhase phase)
+    {
+        using var scenario = Scenario.Start(Engine with { SloppyQuorum = false }, nodes: 3);
+
+        // In a preformed ring, whose epoch is 0, a new node adds a step. Leave that state, so that both changes start from one epoch.
+        scenario.Join();
+        scenario.RunUntil(() => scenario.Cluster.IsRingStable, "the ring has four members");
+        var network = scenario.Cluster.Network.Conditions;
+        var members = scenario.Cluster.Nodes.Take(isLeave ? 3 : 4).ToList();
+        List<Key> written = [.. ManyKeys.Of(32)];
+        ManyKeys.WriteAll(scenario, written);
+        var first = isLeave ? scenario.Cluster.Nodes[3] : scenario.Join();
+        var allowGossip = network.Block((_, _, request) => request is SyncMembers && PhaseOf(first, at: first) == ChangePhase.Copying);
+        if (isLeave)
+        {
+            scenario.Leave(first);
+        }
+
+        scenario.RunUntil(() => PhaseOf(first, at: first) == ChangePhase.Copying, "the first node has persisted its change");
+        first.Crash();
+        allowGossip();
+        var second = scenario.Join();
+        network.Block((from, _, request) => from == second.NodeId && PhaseOf(second, at: second) == phase
+            && (phase == ChangePhase.Copying ? request is PullRecords : request is Ping));
+        scenario.RunUntil(() => members.TrueForAll(member => PhaseOf(second, at: member) == phase), "the join has reached its phase");
+        Assert.All(members, member => Assert.Equal(ChangePhase.None, PhaseOf(first, at: member)));
+
+        // A leader that is copying aborts when it learns of the other change, so let it only answer pulls.
+        string[] copyingIds = phase == ChangePhase.Copying ? [first.NodeId, second.NodeId] : [first.NodeId];
+        network.Block((from, to, request) =>
+            request is SyncMembers sync && (copyingIds.Contains(from) || (copyingIds.Contains(to) && !sync.Records.IsEmpty)));
+        first.Start();
+        scenario.RunUntil(() => SeeBothChanges() && first.Engine!.NotServingReason is null, "the members see both changes");
+        foreach (var (at, missed) in scenario.Cluster.Nodes.SelectMany(at => scenario.Cluster.Nodes.Select(missed => (at, missed))))
+        {
+            var allowWrites = network.Block((_, to, request) => to == missed.NodeId && request is MergeReplica);
+            var keys = Enumerable.Range(0, 4).Select(number => Key.FromText($"{at.NodeId} {missed.NodeId} {number}"));
+            written.AddRange(
+                keys.Where(key => scenario.Execute(at, WriteKey.Put(key, null, "1"u8.ToArray(), VersionVector.Empty)).HasWritten));
+            allowWrites();
+        }
+
+        Assert.True(written.Count >= 64, $"Only {written.Count - 32} writes were acknowledged during the overlap.");
+        AssertReadable(mustAnswer: members);
+        Assert.True(SeeBothChanges());
+        network.Heal();
+        scenario.RunUntil(() => scenario.Cluster.IsRingStable, "all nodes are in the ring");
+        AssertReadable(mustAnswer: scenario.Cluster.Nodes);
+
+        bool SeeBothChanges() =>
+            members.TrueForAll(member => PhaseOf(first, at: member) == ChangePhase.Copying && PhaseOf(second, at: member) == phase);
+
+        // A node with an outdated ring may fail a read, but must not answer it wrongly.
+        void AssertReadable(IReadOnlyList<SimulatedNode> mustAnswer)
+        {
+            foreach (var at in scenario.Cluster.Nodes)
+            {
+                var reads = scenario.ExecuteAll(written.Select(key => (at, (KeyOperation)new ReadKey(key, null))));
+                Assert.All(
+                    reads.Where(read => mustAnswer.Contains(at) || read.Status != OperationStatus.QuorumNotReached),
+                    read => Assert.Equal(["1"], Scenario.ValuesOf(read.Versions)));
+            }
+        }
     }
 
     /// <summary>If turns expired, all nodes on a slow network would end up proposing at once, and deny each other the lease.</summary>
@@ -70,4 +144,7 @@ public class InterruptedJoinTests
 
     private static MemberState? StateOf(SimulatedNode node, SimulatedNode at) =>
         at.Engine?.Membership.Current.Members.GetValueOrDefault(node.NodeId)?.State;
+
+    private static ChangePhase? PhaseOf(SimulatedNode node, SimulatedNode at) =>
+        at.Engine?.Membership.Current.Members.GetValueOrDefault(node.NodeId)?.RingChangePhase;
 }
