@@ -11,6 +11,9 @@ internal sealed class CalmPeriods(Simulator simulator, SimulatedCluster cluster,
     /// <summary>Suspicions and reports of a full disk end within this time.</summary>
     private static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(8);
 
+    /// <summary>A node that starts before its peers suspects them until the next heartbeat, and that precedes the first sample.</summary>
+    private readonly TimeSpan _startupEndsAt = TimeSpan.FromMilliseconds(1.5 * run.Engine.HeartbeatIntervalMs);
+
     private readonly Dictionary<string, TimeSpan> _faultyAt = [];
     private TimeSpan _allFaultyAt = TimeSpan.MinValue;
 
@@ -38,7 +41,8 @@ internal sealed class CalmPeriods(Simulator simulator, SimulatedCluster cluster,
     internal bool HasHealthyMajority(SimulatedNode node, Key key, TimeSpan since)
     {
         var calmSince = since - RecoveryTime;
-        return _allFaultyAt < calmSince && IsCalm(node.NodeId) && Majority.IsReachedBy(cluster.View.WriteGroupsOf(key), IsCalm);
+        return since > _startupEndsAt && _allFaultyAt < calmSince
+            && IsCalm(node.NodeId) && Majority.IsReachedBy(cluster.View.WriteGroupsOf(key), IsCalm);
 
         bool IsCalm(string nodeId) =>
             cluster.Find(nodeId) is { } found && IsHealthy(found) && _faultyAt.GetValueOrDefault(nodeId, TimeSpan.MinValue) < calmSince;
