@@ -8,6 +8,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Client;
 
 /// <summary><see cref="IDaprDynamoClient"/> covers the client, is registered with it, and can be faked by an application.</summary>
+[Trait("Tier", "Second")]
 public sealed class InterfaceTests
 {
     private const BindingFlags OwnPublic = BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly;

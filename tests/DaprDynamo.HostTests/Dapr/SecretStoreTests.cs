@@ -11,6 +11,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Dapr;
 
 /// <summary>Checks that a node loads its tokens through Dapr's SDK from the secret store component in <c>dapr/secrets</c>.</summary>
+[Trait("Tier", "Second")]
 public sealed class SecretStoreTests : IDisposable
 {
     private const string Store = "daprdynamo-secrets";

@@ -13,6 +13,7 @@ namespace DaprDynamo.HostTests.Node;
 
 /// <summary>Tests who may use the programs' new files. Modes are octal, and 2777 is a volume with Kubernetes's fsGroup.</summary>
 [UnsupportedOSPlatform("windows")]
+[Trait("Tier", "Second")]
 public sealed class DataPermissionTests : IDisposable
 {
     private readonly TempFolder _volume = new();
@@ -56,7 +57,6 @@ public sealed class DataPermissionTests : IDisposable
     [Theory]
     [InlineData("644")]
     [InlineData("640")]
-    [Trait("Tier", "Second")]
     public async Task New_logs_have_the_permissions_of_the_existing_database(string mode)
     {
         await (await StartAndWriteAsync()).DisposeAsync();
@@ -99,7 +99,6 @@ public sealed class DataPermissionTests : IDisposable
     [Theory]
     [InlineData("755", "700", "600")]
     [InlineData("2777", "2770", "660")]
-    [Trait("Tier", "Second")]
     public async Task Portal_shares_its_data_only_with_the_group_of_a_setgid_folder(string volume, string folder, string file)
     {
         SetMode(_volume.Path, volume);

@@ -12,6 +12,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Node;
 
 /// <summary>Tests mutual TLS on the links between nodes, and the renewal of certificates.</summary>
+[Trait("Tier", "Second")]
 public sealed class PeerTlsTests : IDisposable
 {
     private readonly TempFolder _folder = new();
@@ -43,7 +44,6 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task Node_that_requires_TLS_rejects_a_seed_without_TLS()
     {
         await using var cluster = await TestCluster.StartAsync(1);
@@ -54,7 +54,6 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task Renewed_certificate_is_used_on_both_ports_without_closing_a_connection()
     {
         var files = new TestCertificateAuthority("cluster", _folder);

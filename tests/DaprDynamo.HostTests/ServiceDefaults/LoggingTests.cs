@@ -8,6 +8,7 @@ using Xunit;
 
 namespace DaprDynamo.HostTests.ServiceDefaults;
 
+[Trait("Tier", "Second")]
 public sealed class LoggingTests
 {
     [Fact]
@@ -95,7 +96,6 @@ public sealed class LoggingTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task Seq_receives_events_without_user_data()
     {
         const int requests = 1_500;

@@ -6,6 +6,7 @@ using Xunit;
 
 namespace DaprDynamo.HostTests.ServiceDefaults;
 
+[Trait("Tier", "Second")]
 public sealed class StandardResponseHeadersTests
 {
     [Fact]

@@ -10,6 +10,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Tool;
 
 /// <summary>The <c>du</c> command and its scan, against one node.</summary>
+[Trait("Tier", "Second")]
 public sealed class DuCommandTests(RunningStore store) : IClassFixture<RunningStore>, IDisposable
 {
     private readonly string _root = $"{Guid.NewGuid():N}/";

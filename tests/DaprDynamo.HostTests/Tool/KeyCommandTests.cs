@@ -7,6 +7,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Tool;
 
 /// <summary>The tool's key commands, against a node that requires a token.</summary>
+[Trait("Tier", "Second")]
 public sealed class KeyCommandTests(KeyCommandTests.TokenNode node) : IClassFixture<KeyCommandTests.TokenNode>, IDisposable
 {
     private const string Token = "api-secret";

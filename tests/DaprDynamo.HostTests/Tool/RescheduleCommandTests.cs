@@ -13,6 +13,7 @@ using static DaprDynamo.TestKit.Workflows.TestWorkflow;
 namespace DaprDynamo.HostTests.Tool;
 
 /// <summary>Which events <c>workflows reschedule</c> replaces. <c>DaprRestoreTests</c> shows the effect on a real sidecar.</summary>
+[Trait("Tier", "Second")]
 public sealed class RescheduleCommandTests(RunningStore store) : IClassFixture<RunningStore>, IDisposable
 {
     private static readonly Timestamp Tomorrow = Timestamp.FromDateTimeOffset(DateTimeOffset.UtcNow.AddDays(1));

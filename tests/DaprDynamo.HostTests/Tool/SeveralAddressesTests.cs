@@ -12,6 +12,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Tool;
 
 /// <summary>Runs commands with a list of addresses, of which some lead to a dead node, a frozen one or another cluster.</summary>
+[Trait("Tier", "Second")]
 public sealed class SeveralAddressesTests : IDisposable
 {
     private static readonly Dictionary<string, string?> Tokens =
@@ -47,7 +48,6 @@ public sealed class SeveralAddressesTests : IDisposable
     [Theory]
     [InlineData("put cart 7")]
     [InlineData("rebalance")]
-    [Trait("Tier", "Second")]
     public async Task Frozen_node_gets_no_command(string command)
     {
         await using var node = await TestNode.StartAsync(Tokens);
@@ -116,7 +116,6 @@ public sealed class SeveralAddressesTests : IDisposable
     [InlineData("put cart 7", true)]
     [InlineData("status", false)]
     [InlineData("rebalance", true)]
-    [Trait("Tier", "Second")]
     public async Task Addresses_of_different_clusters_are_an_error(string command, bool otherRejectsTheToken)
     {
         await using var own = await TestNode.StartAsync();
@@ -129,7 +128,6 @@ public sealed class SeveralAddressesTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task Portal_counts_as_an_address_of_its_cluster()
     {
         await using var own = await TestNode.StartAsync();

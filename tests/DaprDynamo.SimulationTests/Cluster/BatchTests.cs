@@ -9,6 +9,7 @@ using Xunit;
 namespace DaprDynamo.SimulationTests.Cluster;
 
 /// <summary>Runs batch operations on real threads, to find race conditions that the single-threaded simulator cannot produce.</summary>
+[Trait("Tier", "Second")]
 public class BatchTests
 {
     private static readonly Key[] Keys = [.. Enumerable.Range(0, 100).Select(number => Key.FromText($"key {number}"))];
@@ -65,7 +66,6 @@ public class BatchTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task Concurrent_batches_from_many_clients_lose_no_write()
     {
         await using var cluster = await LinkedCluster.StartAsync();

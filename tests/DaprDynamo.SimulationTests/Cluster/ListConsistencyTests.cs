@@ -6,6 +6,7 @@ using Xunit;
 namespace DaprDynamo.SimulationTests.Cluster;
 
 /// <summary>Checks that a listing's consistency applies both to the scan and to the reads of the listed keys.</summary>
+[Trait("Tier", "Second")]
 public sealed class ListConsistencyTests
 {
     private static Deadline LongDeadline => Deadline.After(TestTimeout.Max, TimeProvider.System);

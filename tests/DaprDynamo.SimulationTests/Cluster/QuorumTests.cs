@@ -4,6 +4,7 @@ using Xunit;
 
 namespace DaprDynamo.SimulationTests.Cluster;
 
+[Trait("Tier", "Second")]
 public class QuorumTests
 {
     [Fact]

@@ -11,6 +11,7 @@ using Xunit;
 namespace DaprDynamo.SimulationTests.Cluster;
 
 /// <summary>Small requests for keys that hold large values stay within the memory budgets of each node.</summary>
+[Trait("Tier", "Second")]
 public class RecordMemoryTests
 {
     private const int ValueSizeBytes = 50_000;
@@ -48,7 +49,6 @@ public class RecordMemoryTests
 
     [Theory]
     [MemberData(nameof(KindsAndNodes))]
-    [Trait("Tier", "Second")]
     public async Task Memory_use_of_concurrent_batches_is_bounded(string kind, int nodes)
     {
         var meter = new LoadedRecordMeter();
@@ -71,7 +71,6 @@ public class RecordMemoryTests
 
     [Theory]
     [MemberData(nameof(KindsAndNodes))]
-    [Trait("Tier", "Second")]
     public async Task Memory_use_of_concurrent_single_operations_is_bounded(string kind, int nodes)
     {
         var meter = new LoadedRecordMeter();
@@ -166,7 +165,6 @@ public class RecordMemoryTests
     [Theory]
     [InlineData("overwrite")]
     [InlineData("put")]
-    [Trait("Tier", "Second")]
     public async Task Replica_that_lags_behind_the_quorum_loads_only_what_its_budget_allows(string kind)
     {
         var lagging = new LoadedRecordMeter();
@@ -208,7 +206,6 @@ public class RecordMemoryTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task Replica_returns_a_size_only_to_a_sender_that_states_a_limit()
     {
         await using var cluster = await StartAsync(nodes: 3, new LoadedRecordMeter());

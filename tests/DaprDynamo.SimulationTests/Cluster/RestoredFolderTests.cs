@@ -11,6 +11,7 @@ using Xunit;
 namespace DaprDynamo.SimulationTests.Cluster;
 
 /// <summary>Restarts a node on a real data folder that an operator has restored from an older backup.</summary>
+[Trait("Tier", "Second")]
 public sealed class RestoredFolderTests : IDisposable
 {
     private const string NodeId = "node-3";

@@ -5,6 +5,7 @@ using Xunit;
 
 namespace DaprDynamo.SimulationTests.Cluster;
 
+[Trait("Tier", "Second")]
 public class RoutingTests
 {
     [Fact]

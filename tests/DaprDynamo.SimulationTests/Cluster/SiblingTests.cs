@@ -5,6 +5,7 @@ using Xunit;
 
 namespace DaprDynamo.SimulationTests.Cluster;
 
+[Trait("Tier", "Second")]
 public class SiblingTests
 {
     [Fact]
@@ -119,7 +120,6 @@ public class SiblingTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task Blind_write_creates_a_sibling_even_if_the_coordinator_lost_its_disk()
     {
         await using var cluster = await LinkedCluster.StartAsync();

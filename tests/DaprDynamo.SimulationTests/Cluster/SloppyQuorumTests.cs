@@ -5,6 +5,7 @@ using Xunit;
 
 namespace DaprDynamo.SimulationTests.Cluster;
 
+[Trait("Tier", "Second")]
 public class SloppyQuorumTests
 {
     private static readonly StorageNodeOptions Sloppy = LinkedCluster.Strict with { SloppyQuorum = true };

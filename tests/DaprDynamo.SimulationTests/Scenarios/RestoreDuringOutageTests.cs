@@ -10,6 +10,7 @@ using Xunit;
 namespace DaprDynamo.SimulationTests.Scenarios;
 
 /// <summary>Restores the data directory of the first node while other members are down, lost or new.</summary>
+[Trait("Tier", "Second")]
 public sealed class RestoreDuringOutageTests : IDisposable
 {
     private static readonly IReadOnlyList<Key> Keys = ManyKeys.Of(100);
@@ -28,7 +29,6 @@ public sealed class RestoreDuringOutageTests : IDisposable
     [InlineData(5, true)]
     [InlineData(5, false)]
     [InlineData(7, false)]
-    [Trait("Tier", "Second")]
     public void Last_copies_survive_the_forced_removal_of_the_other_replicas(int size, bool startsFirst)
     {
         var copy = StartAndCopy(size);
@@ -58,7 +58,6 @@ public sealed class RestoreDuringOutageTests : IDisposable
     [InlineData(3, 2)]
     [InlineData(5, 1)]
     [InlineData(5, 2)]
-    [Trait("Tier", "Second")]
     public void Copies_of_different_ages_recover_after_the_other_members_are_removed(int size, int lostCount)
     {
         List<MemoryRecordStore> copies = [StartAndCopy(size), .. _nodes.Skip(1).Select(Copy)];

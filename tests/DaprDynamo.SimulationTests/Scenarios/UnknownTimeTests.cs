@@ -14,6 +14,7 @@ namespace DaprDynamo.SimulationTests.Scenarios;
 /// A node that does not know the cluster time cannot tell whether a value with a TTL has expired, so it must report the value neither as
 /// present nor as absent.
 /// </summary>
+[Trait("Tier", "Second")]
 public class UnknownTimeTests
 {
     private static readonly StorageNodeOptions Engine = new();

@@ -11,6 +11,7 @@ using Xunit;
 namespace DaprDynamo.SimulationTests.Watches;
 
 /// <summary>Tests change streams and single-key watches on real threads.</summary>
+[Trait("Tier", "Second")]
 public class ChangeStreamTests
 {
     [Fact]

@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 
 namespace DaprDynamo.UnitTests.Ring;
 
+[Trait("Tier", "Second")]
 public class RingBalanceTests(ITestOutputHelper output)
 {
     private const double MaxBalance = 1.10;
@@ -40,7 +41,6 @@ public class RingBalanceTests(ITestOutputHelper output)
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [Trait("Tier", "Second")]
     public void Ring_stays_balanced_and_moves_little_data_when_members_leave(int seed)
     {
         var space = new PartitionSpace(1024);
@@ -74,7 +74,6 @@ public class RingBalanceTests(ITestOutputHelper output)
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [Trait("Tier", "Second")]
     public void Ring_stays_balanced_when_members_both_join_and_leave(int seed)
     {
         var space = new PartitionSpace(1024);
@@ -104,7 +103,6 @@ public class RingBalanceTests(ITestOutputHelper output)
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [Trait("Tier", "Second")]
     public void Rebalance_restores_the_balance_after_members_fail(int seed)
     {
         var space = new PartitionSpace(1024);

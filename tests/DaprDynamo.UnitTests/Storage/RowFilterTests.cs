@@ -15,6 +15,7 @@ using static DaprDynamo.TestKit.Storage.StoreSamples;
 namespace DaprDynamo.UnitTests.Storage;
 
 /// <summary>Tests the Bloom filters that answer lookups of absent records, Paxos registers and receipts from memory.</summary>
+[Trait("Tier", "Second")]
 public sealed class RowFilterTests : IDisposable
 {
     private const ulong StoredRequestId = 7;
@@ -30,7 +31,6 @@ public sealed class RowFilterTests : IDisposable
     [Theory]
     [InlineData(0)]
     [InlineData(64 * 1024)]
-    [Trait("Tier", "Second")]
     public async Task Rows_written_before_during_and_after_a_build_are_found(int maxLogSizeBytes)
     {
         await using var store = await OpenAsync(maxLogSizeBytes);

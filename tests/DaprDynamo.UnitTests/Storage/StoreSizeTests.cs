@@ -12,6 +12,7 @@ using static DaprDynamo.TestKit.Storage.StoreSamples;
 namespace DaprDynamo.UnitTests.Storage;
 
 /// <summary>Checks that the database file shrinks after most of its records have been removed.</summary>
+[Trait("Tier", "Second")]
 public sealed class StoreSizeTests : IDisposable
 {
     private const int Records = 300;
@@ -32,7 +33,6 @@ public sealed class StoreSizeTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Tier", "Second")]
     public async Task Idle_store_shrinks_its_file_after_deletes(bool isKilledAfterDeletes)
     {
         await using (var filled = Open(_folder))
@@ -55,7 +55,6 @@ public sealed class StoreSizeTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task Deletes_reach_the_database_only_as_fast_as_it_shrinks()
     {
         // One chunk of the flush frees 8 MiB, and all of them 56 MiB.
@@ -133,7 +132,6 @@ public sealed class StoreSizeTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task Small_file_on_a_nearly_full_disk_returns_the_space_of_removed_records()
     {
         var keys = StoreKeys.Numbered("small-", 10_000).ToList();
@@ -206,7 +204,6 @@ public sealed class StoreSizeTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task Store_of_an_earlier_release_shrinks_its_file_when_opened()
     {
         await using (var store = Open(_folder))

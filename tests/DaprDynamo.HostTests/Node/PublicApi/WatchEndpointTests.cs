@@ -11,6 +11,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Node.PublicApi;
 
 /// <summary>Tests the format of watch streams, and how a node rejects and ends streams and long polls.</summary>
+[Trait("Tier", "Second")]
 public sealed class WatchEndpointTests
 {
     private const string ReleasedPortal = WatchResponse.BrowserRequestHeaders + "\nX-Correlation-Id: 1";
@@ -95,7 +96,6 @@ public sealed class WatchEndpointTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task Node_that_has_left_ends_streams_and_long_polls()
     {
         await using var cluster = await TestCluster.StartAsync(4);
@@ -109,7 +109,6 @@ public sealed class WatchEndpointTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task Node_that_cannot_reach_its_peers_ends_streams_and_long_polls()
     {
         await using var cluster = await TestCluster.StartAsync(3);

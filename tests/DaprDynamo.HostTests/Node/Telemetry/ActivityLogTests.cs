@@ -15,6 +15,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Node.Telemetry;
 
 /// <summary>The summaries and audit events that a node sends to Seq.</summary>
+[Trait("Tier", "Second")]
 public sealed class ActivityLogTests
 {
     private const string TraceId = "4bf92f3577b34da6a3ce929d0e0e4736";

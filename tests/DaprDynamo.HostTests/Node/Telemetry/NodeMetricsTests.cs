@@ -6,6 +6,7 @@ using Xunit;
 
 namespace DaprDynamo.HostTests.Node.Telemetry;
 
+[Trait("Tier", "Second")]
 public sealed class NodeMetricsTests
 {
     [Fact]

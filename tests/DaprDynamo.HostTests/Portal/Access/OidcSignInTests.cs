@@ -8,6 +8,7 @@ using static DaprDynamo.HostTests.Portal.Access.TestIdentityProvider;
 
 namespace DaprDynamo.HostTests.Portal.Access;
 
+[Trait("Tier", "Second")]
 public sealed class OidcSignInTests(TestIdentityProvider provider) : IClassFixture<TestIdentityProvider>
 {
     [Fact]
@@ -59,7 +60,6 @@ public sealed class OidcSignInTests(TestIdentityProvider provider) : IClassFixtu
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task Return_URL_cannot_leave_the_portal_or_renew_a_key()
     {
         await using var portal = await PortalUnderTest.StartAsync(provider.PortalArguments);
@@ -73,7 +73,6 @@ public sealed class OidcSignInTests(TestIdentityProvider provider) : IClassFixtu
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task Activity_does_not_extend_a_single_sign_on()
     {
         var clock = new ShiftedClock();
@@ -89,7 +88,6 @@ public sealed class OidcSignInTests(TestIdentityProvider provider) : IClassFixtu
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task Sign_in_survives_a_restart_but_not_a_new_sign_in_or_changed_roles()
     {
         await using var portal = await PortalUnderTest.StartAsync(provider.PortalArguments);

@@ -7,6 +7,7 @@ namespace DaprDynamo.HostTests.Portal.Access;
 /// Tests access control for requests forwarded by the portal's Dapr sidecar. They arrive over loopback but can originate on other machines.
 /// The portal has no reachable node, so a key request that passes the guard gets 503.
 /// </summary>
+[Trait("Tier", "Second")]
 public sealed class SidecarGuardTests
 {
     private const string HubPath = "/hubs/cluster/negotiate?negotiateVersion=1";
@@ -20,7 +21,6 @@ public sealed class SidecarGuardTests
     [InlineData("GET", "/cluster", "dapr-api-token: any")]
     [InlineData("POST", HubPath, Caller)]
     [InlineData("POST", "/_blazor/negotiate?negotiateVersion=1", Caller)]
-    [Trait("Tier", "Second")]
     public async Task Portal_without_a_token_denies_pages_and_hub_to_sidecar_callers(string method, string path, string header)
     {
         await using var portal = await PortalUnderTest.StartAsync();

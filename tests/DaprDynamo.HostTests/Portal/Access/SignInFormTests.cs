@@ -4,6 +4,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Portal.Access;
 
 /// <summary>Tests the sign-in form: its redirect to the requested page, its antiforgery check and the throttling of guesses.</summary>
+[Trait("Tier", "Second")]
 public sealed class SignInFormTests
 {
     private static readonly string[] WithTokens = ["--Portal:Token=operators-secret", "--Portal:ViewerToken=viewers-secret"];

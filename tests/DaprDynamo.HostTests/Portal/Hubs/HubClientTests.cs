@@ -10,6 +10,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Portal.Hubs;
 
 /// <summary>Tests the cluster hub with the .NET SignalR client.</summary>
+[Trait("Tier", "Second")]
 public sealed class HubClientTests
 {
     [Fact]
@@ -34,7 +35,6 @@ public sealed class HubClientTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task Client_receives_every_key_of_a_batch_and_the_read_of_an_open_long_poll()
     {
         const int batchSize = 150;

@@ -11,6 +11,7 @@ using Xunit;
 
 namespace DaprDynamo.HostTests.Portal.Proxy;
 
+[Trait("Tier", "Second")]
 public sealed class ProxyLimitTests
 {
     [Fact]
@@ -70,7 +71,6 @@ public sealed class ProxyLimitTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task Stalled_response_is_aborted_after_the_proxy_timeout()
     {
         await using var node = await ScriptedNode.StartAsync(static async context =>

@@ -18,6 +18,7 @@ using Xunit;
 namespace DaprDynamo.HostTests.Portal.Proxy;
 
 /// <summary>Tests watch streams and long polls through the portal's proxy.</summary>
+[Trait("Tier", "Second")]
 public sealed class WatchProxyTests
 {
     [Fact]
@@ -34,7 +35,6 @@ public sealed class WatchProxyTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task EventSource_fails_over_from_a_node_that_rejects_it()
     {
         await using var cluster = await TestCluster.StartAsync(3);
@@ -157,7 +157,6 @@ public sealed class WatchProxyTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task Watcher_that_does_not_read_does_not_block_shutdown()
     {
         await using var node = await ScriptedNode.StartAsync(static async context =>

@@ -10,6 +10,7 @@ using static DaprDynamo.TestKit.Storage.StoreSamples;
 namespace DaprDynamo.UnitTests.Storage.Log;
 
 /// <summary>Tests the write-ahead log when the disk fails its writes or syncs, or when the database is locked against a flush.</summary>
+[Trait("Tier", "Second")]
 public sealed class LogFaultTests : IDisposable
 {
     private static readonly CancellationToken None = CancellationToken.None;
@@ -153,7 +154,6 @@ public sealed class LogFaultTests : IDisposable
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task First_write_fails_while_the_database_is_locked_and_succeeds_afterwards()
     {
         await using var store = Open();
