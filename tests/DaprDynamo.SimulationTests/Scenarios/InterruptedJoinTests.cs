@@ -6,6 +6,7 @@ using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
 using Xunit;
+using static DaprDynamo.SimulationTests.Scenarios.MemberProgress;
 
 namespace DaprDynamo.SimulationTests.Scenarios;
 
@@ -141,10 +142,4 @@ public class InterruptedJoinTests
 
         scenario.RunUntil(() => scenario.Cluster.IsRingStable, "the replacement has joined");
     }
-
-    private static MemberState? StateOf(SimulatedNode node, SimulatedNode at) =>
-        at.Engine?.Membership.Current.Members.GetValueOrDefault(node.NodeId)?.State;
-
-    private static ChangePhase? PhaseOf(SimulatedNode node, SimulatedNode at) =>
-        at.Engine?.Membership.Current.Members.GetValueOrDefault(node.NodeId)?.RingChangePhase;
 }

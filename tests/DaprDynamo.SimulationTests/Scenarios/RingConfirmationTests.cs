@@ -5,6 +5,7 @@ using DaprDynamo.Core.Membership;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
 using Xunit;
+using static DaprDynamo.SimulationTests.Scenarios.MemberProgress;
 
 namespace DaprDynamo.SimulationTests.Scenarios;
 
@@ -22,14 +23,15 @@ public class RingConfirmationTests
             (from == other.NodeId && (request is PrepareChange || to == joiner.NodeId)) || (from == joiner.NodeId && to == other.NodeId));
         var announceOther = conditions.Block((from, _, request) => from == other.NodeId && request is SyncMembers);
         var releaseGossip = conditions.Block((from, to, request) =>
-            request is SyncMembers && (from == joiner.NodeId || to == joiner.NodeId) && PhaseOf(joiner) == ChangePhase.Copying);
-        scenario.RunUntil(() => PhaseOf(joiner) == ChangePhase.Copying, "the join has begun, but is unknown to the members");
+            request is SyncMembers && (from == joiner.NodeId || to == joiner.NodeId)
+            && PhaseOf(joiner, at: joiner) == ChangePhase.Copying);
+        scenario.RunUntil(() => PhaseOf(joiner, at: joiner) == ChangePhase.Copying, "the join has begun, but is unknown to the members");
 
         announceOther();
         scenario.RunUntil(() => EpochOf(member) == EpochOf(joiner), "the epochs are equal");
         scenario.Run(TimeSpan.FromSeconds(3));
 
-        Assert.Equal(ChangePhase.Copying, PhaseOf(joiner));
+        Assert.Equal(ChangePhase.Copying, PhaseOf(joiner, at: joiner));
         releaseGossip();
         releaseOther();
         scenario.RunUntil(() => member.Engine!.Membership.Current.ReadPlacement.Members.Length == 5, "both nodes have joined");
@@ -49,13 +51,10 @@ public class RingConfirmationTests
         scenario.Leave(second);
         scenario.Run(2 * RingChangeLeases.LeaseDuration);
 
-        Assert.Equal(ChangePhase.None, PhaseOf(second));
+        Assert.Equal(ChangePhase.None, PhaseOf(second, at: second));
         first.Disk.IsStalled = false;
         scenario.RunUntil(() => scenario.Cluster.Nodes[2].Engine!.Membership.Current.MemberIds.Length == 3, "both nodes have left");
     }
 
     private static ulong EpochOf(SimulatedNode node) => node.Engine!.Membership.Current.RingEpoch;
-
-    private static ChangePhase? PhaseOf(SimulatedNode node) =>
-        node.Engine?.Membership.Current.Members.GetValueOrDefault(node.NodeId)?.RingChangePhase;
 }
