@@ -43,6 +43,7 @@ public sealed class LastBackupTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Report_goes_to_the_next_address_if_a_node_is_gone()
     {
         await using var cluster = await TestCluster.StartAsync(2);

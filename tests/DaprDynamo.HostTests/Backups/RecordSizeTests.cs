@@ -58,6 +58,7 @@ public sealed class RecordSizeTests
     [Theory]
     [InlineData(KeyApi.MaxSiblingsPerWrite + 1, 1, "The key has 1,025 siblings, but the limit is 1,024.")]
     [InlineData(26, 1_020_000, "The key's siblings are larger than 26,214,400 bytes together.")]
+    [Trait("Tier", "Second")]
     public async Task Backup_keeps_and_names_a_key_that_is_too_large_to_restore(int siblingCount, int valueLength, string reason)
     {
         var oversized = EntryOf("a", [.. Enumerable.Repeat(Value($"\"{new string('x', valueLength)}\""), siblingCount)]);

@@ -16,6 +16,7 @@ public sealed class ReleasedFolderOfBackupsTests
 
     [Theory]
     [MemberData(nameof(Versions))]
+    [Trait("Tier", "Second")]
     public async Task Every_backup_is_verified_and_the_newest_is_restored(string version)
     {
         using var folder = new TempFolder();

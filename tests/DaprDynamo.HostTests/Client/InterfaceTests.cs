@@ -8,7 +8,6 @@ using Xunit;
 namespace DaprDynamo.HostTests.Client;
 
 /// <summary><see cref="IDaprDynamoClient"/> covers the client, is registered with it, and can be faked by an application.</summary>
-[Trait("Tier", "Second")]
 public sealed class InterfaceTests
 {
     private const BindingFlags OwnPublic = BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly;
@@ -65,6 +64,7 @@ public sealed class InterfaceTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Fake_with_few_methods_serves_reads_writes_batches_and_locks()
     {
         const string program = """
@@ -98,6 +98,7 @@ public sealed class InterfaceTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public void Result_and_exception_types_have_public_constructors()
     {
         var example = new CSharpExample("""

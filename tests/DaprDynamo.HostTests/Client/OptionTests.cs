@@ -11,7 +11,6 @@ namespace DaprDynamo.HostTests.Client;
 /// Calls every single-key method and every batch operation with all of its options. Each option must appear in the request, and a real
 /// node, which rejects options that an endpoint does not take, must accept the request.
 /// </summary>
-[Trait("Tier", "Second")]
 public sealed class OptionTests(RunningStore store) : IClassFixture<RunningStore>
 {
     [Fact]

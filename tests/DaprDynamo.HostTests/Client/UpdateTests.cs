@@ -29,6 +29,7 @@ public sealed class UpdateTests(RunningStore store) : IClassFixture<RunningStore
     [Theory]
     [InlineData(UpdateMode.PreferAtomic)]
     [InlineData(UpdateMode.Merge)]
+    [Trait("Tier", "Second")]
     public async Task Concurrent_updates_through_one_registration_need_one_attempt_each(UpdateMode mode)
     {
         const int Callers = 64;

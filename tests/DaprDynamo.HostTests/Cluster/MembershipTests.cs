@@ -8,12 +8,12 @@ using Xunit;
 namespace DaprDynamo.HostTests.Cluster;
 
 /// <summary>Tests how nodes leave the cluster, are removed from it and are replaced.</summary>
-[Trait("Tier", "Second")]
 public sealed class MembershipTests
 {
     private const int KeyCount = 200;
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Node_that_leaves_on_shutdown_hands_over_its_data_and_can_rejoin()
     {
         await using var cluster = await StartAsync(3);
@@ -32,6 +32,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Removed_node_rejoins_only_with_an_empty_disk()
     {
         await using var cluster = await StartAsync(5);
@@ -67,6 +68,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task New_node_replaces_a_dead_one_and_takes_its_tokens()
     {
         await using var cluster = await StartAsync(4);

@@ -11,13 +11,13 @@ using Xunit;
 namespace DaprDynamo.HostTests.Cluster;
 
 /// <summary>Restarts nodes with other values of the settings that are fixed when a cluster is created.</summary>
-[Trait("Tier", "Second")]
 public sealed class PermanentSettingsTests
 {
     [Theory]
     [InlineData("Dynamo:Replicas", "5", "3")]
     [InlineData("Dynamo:ClusterName", "renamed", "daprdynamo")]
     [InlineData("Dynamo:Partitions", "64", "256")]
+    [Trait("Tier", "Second")]
     public async Task Member_starts_only_with_the_value_that_its_cluster_was_created_with(string setting, string changed, string original)
     {
         await using var cluster = await StartAsync(2);
@@ -47,6 +47,7 @@ public sealed class PermanentSettingsTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Departed_node_rejoins_with_the_value_that_the_last_member_has_changed_to()
     {
         await using var cluster = await StartAsync(2);
@@ -63,6 +64,7 @@ public sealed class PermanentSettingsTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Folder_of_an_earlier_release_adopts_only_a_value_that_the_other_members_accept()
     {
         await using var cluster = await StartAsync(2);
@@ -79,6 +81,7 @@ public sealed class PermanentSettingsTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Wiped_node_with_another_value_rejoins_after_the_value_is_corrected()
     {
         await using var cluster = await StartAsync(2);

@@ -11,7 +11,6 @@ using Xunit;
 namespace DaprDynamo.HostTests.Dapr;
 
 /// <summary>Checks that a node loads its tokens through Dapr's SDK from the secret store component in <c>dapr/secrets</c>.</summary>
-[Trait("Tier", "Second")]
 public sealed class SecretStoreTests : IDisposable
 {
     private const string Store = "daprdynamo-secrets";
@@ -24,6 +23,7 @@ public sealed class SecretStoreTests : IDisposable
     [InlineData("""{"Dynamo__ApiToken":"kept by Dapr","Portal__Token":"another's"}""")]
     [InlineData("""{"Dynamo--ApiToken":"kept by Dapr"}""")]
     [InlineData("""{"Dynamo--Clients--cart--Tokens--0":"kept by Dapr","Dynamo--Clients--cart--Read--0":"key"}""")]
+    [Trait("Tier", "Second")]
     public async Task Token_from_the_secret_store_is_used(string secrets)
     {
         await using var sidecar = await InProcessSidecar.StartAsync("node-1", secrets: Read(secrets));

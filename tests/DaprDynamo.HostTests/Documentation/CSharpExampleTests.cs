@@ -5,7 +5,6 @@ using Xunit;
 namespace DaprDynamo.HostTests.Documentation;
 
 /// <summary>Compiles every C# block of every Markdown file.</summary>
-[Trait("Tier", "Second")]
 public sealed class CSharpExampleTests
 {
     private const string AppHostExamples = "tests/slow/DaprDynamo.Aspire.Tests/ReadmeExampleTests.cs";

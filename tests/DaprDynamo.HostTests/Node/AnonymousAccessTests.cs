@@ -16,6 +16,7 @@ public sealed class AnonymousAccessTests
     [InlineData("Kestrel:Endpoints:Http:Url", WildcardUrl, "", "", "Dynamo:ClusterToken and Dynamo:ApiToken")]
     [InlineData("urls", WildcardUrl, "a", "", "Dynamo:ApiToken")]
     [InlineData("urls", WildcardUrl, "", "b", "Dynamo:ClusterToken")]
+    [Trait("Tier", "Second")]
     public async Task Node_on_a_public_address_fails_to_start_if_a_token_is_not_configured(
         string name, string address, string clusterToken, string apiToken, string missing)
     {

@@ -13,7 +13,6 @@ namespace DaprDynamo.HostTests.Node;
 
 /// <summary>Tests who may use the programs' new files. Modes are octal, and 2777 is a volume with Kubernetes's fsGroup.</summary>
 [UnsupportedOSPlatform("windows")]
-[Trait("Tier", "Second")]
 public sealed class DataPermissionTests : IDisposable
 {
     private readonly TempFolder _volume = new();
@@ -29,6 +28,7 @@ public sealed class DataPermissionTests : IDisposable
     [InlineData("1777", "700", "600")]
     [InlineData("2750", "2750", "640")]
     [InlineData("2777", "2770", "660")]
+    [Trait("Tier", "Second")]
     public async Task Node_shares_its_data_only_with_the_group_of_a_setgid_folder(string volume, string folder, string file)
     {
         SetMode(_volume.Path, volume);
@@ -41,6 +41,7 @@ public sealed class DataPermissionTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Node_leaves_existing_permissions_unchanged()
     {
         await (await StartAndWriteAsync()).DisposeAsync();
@@ -57,6 +58,7 @@ public sealed class DataPermissionTests : IDisposable
     [Theory]
     [InlineData("644")]
     [InlineData("640")]
+    [Trait("Tier", "Second")]
     public async Task New_logs_have_the_permissions_of_the_existing_database(string mode)
     {
         await (await StartAndWriteAsync()).DisposeAsync();
@@ -99,6 +101,7 @@ public sealed class DataPermissionTests : IDisposable
     [Theory]
     [InlineData("755", "700", "600")]
     [InlineData("2777", "2770", "660")]
+    [Trait("Tier", "Second")]
     public async Task Portal_shares_its_data_only_with_the_group_of_a_setgid_folder(string volume, string folder, string file)
     {
         SetMode(_volume.Path, volume);

@@ -21,6 +21,7 @@ namespace DaprDynamo.HostTests.Node;
 public sealed class DiagnosticsTests
 {
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Node_reports_its_resources_disk_peers_and_settings()
     {
         await using var cluster = await TestCluster.StartAsync(2, new Dictionary<string, string?> { ["Dynamo:Storage"] = "Sqlite" });
@@ -147,6 +148,7 @@ public sealed class DiagnosticsTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Warning_names_its_exception_and_root_cause_without_secrets()
     {
         await using var node = await TestNode.StartAsync(new Dictionary<string, string?> { ["Dynamo:ApiToken"] = "s3cr3t-api" });

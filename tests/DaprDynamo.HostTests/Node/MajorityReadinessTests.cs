@@ -7,12 +7,12 @@ using Xunit;
 
 namespace DaprDynamo.HostTests.Node;
 
-[Trait("Tier", "Second")]
 public sealed class MajorityReadinessTests
 {
     private const string WithMajority = "/healthz/ready?majority=true";
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Node_without_a_majority_stays_ready_but_fails_the_probe_for_load_balancers()
     {
         await using var cluster = await TestCluster.StartAsync(

@@ -12,7 +12,6 @@ using Xunit;
 namespace DaprDynamo.HostTests.Node;
 
 /// <summary>Tests mutual TLS on the links between nodes, and the renewal of certificates.</summary>
-[Trait("Tier", "Second")]
 public sealed class PeerTlsTests : IDisposable
 {
     private readonly TempFolder _folder = new();
@@ -22,6 +21,7 @@ public sealed class PeerTlsTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "Second")]
     public async Task Nodes_with_certificates_of_one_authority_form_a_cluster(bool hasIntermediate)
     {
         var authority = new TestCertificateAuthority("cluster", _folder, hasIntermediate);
@@ -44,6 +44,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Node_that_requires_TLS_rejects_a_seed_without_TLS()
     {
         await using var cluster = await TestCluster.StartAsync(1);
@@ -54,6 +55,7 @@ public sealed class PeerTlsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Renewed_certificate_is_used_on_both_ports_without_closing_a_connection()
     {
         var files = new TestCertificateAuthority("cluster", _folder);

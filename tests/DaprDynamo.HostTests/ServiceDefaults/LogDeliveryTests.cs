@@ -156,6 +156,7 @@ public sealed class LogDeliveryTests : IDisposable
     [Theory]
     [InlineData("secret", "status 401. Check that Seq:ApiKey")]
     [InlineData("secret\nkey", "Seq:ApiKey contains characters")]
+    [Trait("Tier", "Second")]
     public async Task Wrong_API_key_is_reported_on_the_console_without_the_key(string key, string cause)
     {
         await using var seq = await FakeSeq.StartAsync(401);
@@ -202,6 +203,7 @@ public sealed class LogDeliveryTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Dropped_events_are_counted_in_a_metric()
     {
         await using var seq = await FakeSeq.StartAsync(400);

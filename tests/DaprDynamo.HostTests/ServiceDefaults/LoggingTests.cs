@@ -8,7 +8,6 @@ using Xunit;
 
 namespace DaprDynamo.HostTests.ServiceDefaults;
 
-[Trait("Tier", "Second")]
 public sealed class LoggingTests
 {
     [Fact]
@@ -74,6 +73,7 @@ public sealed class LoggingTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Configured_log_sink_receives_compact_JSON_that_contains_no_user_keys()
     {
         using var folder = new TempFolder();
@@ -96,6 +96,7 @@ public sealed class LoggingTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Seq_receives_events_without_user_data()
     {
         const int requests = 1_500;

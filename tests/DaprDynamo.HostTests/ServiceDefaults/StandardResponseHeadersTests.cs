@@ -6,7 +6,6 @@ using Xunit;
 
 namespace DaprDynamo.HostTests.ServiceDefaults;
 
-[Trait("Tier", "Second")]
 public sealed class StandardResponseHeadersTests
 {
     [Fact]
@@ -30,6 +29,7 @@ public sealed class StandardResponseHeadersTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Responses_of_a_node_are_marked_no_store()
     {
         await using var node = await TestNode.StartAsync();

@@ -88,6 +88,7 @@ public sealed class ComponentClusterTests(StateStoreFixture cluster) : IDisposab
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Name_in_use_keeps_a_token_that_the_cluster_still_accepts()
     {
         await using var store = await StartStoreAsync();

@@ -18,7 +18,6 @@ namespace DaprDynamo.HostTests.StateStore;
 /// <summary>Two components of one cluster, of which only one packs new workflows. Neither knows what the other has read.</summary>
 [UnsupportedOSPlatform("windows")]
 [Collection(StateStoreFixture.Collection)]
-[Trait("Tier", "Second")]
 public sealed class PackedWorkflowTests(StateStoreFixture cluster)
 {
     private static readonly string Large = new('x', 3000);
@@ -149,6 +148,7 @@ public sealed class PackedWorkflowTests(StateStoreFixture cluster)
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Largest_value_is_stored_and_a_larger_history_names_the_way_out()
     {
         var largest = new string('x', StateWrite.MaxValueSizeBytes);
@@ -164,6 +164,7 @@ public sealed class PackedWorkflowTests(StateStoreFixture cluster)
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Save_with_an_unknown_outcome_is_not_planned_again()
     {
         var writeIds = new HashSet<string>();

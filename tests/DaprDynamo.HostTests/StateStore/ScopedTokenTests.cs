@@ -39,6 +39,7 @@ public sealed class ScopedTokenTests(ScopedCluster cluster) : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Outbox_markers_are_stored_under_the_configured_prefix()
     {
         await using var store = await TestStateStore.StartAsync(_folder.Path);

@@ -129,6 +129,7 @@ public sealed class StateTransactionTests(StateStoreFixture cluster)
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Transaction_can_have_10000_operations()
     {
         // Few keys keep the test fast. The limit counts operations.

@@ -53,6 +53,7 @@ public sealed class AdvertisedAddressTests : IDisposable
     [InlineData("leave node-1")]
     [InlineData("ok-to-stop node-1")]
     [InlineData("remove node-2 --yes")]
+    [Trait("Tier", "Second")]
     public async Task Member_command_does_not_act_on_another_clusters_node(string command)
     {
         await using var foreign = await TestNode.StartAsync();

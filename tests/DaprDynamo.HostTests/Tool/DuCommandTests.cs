@@ -10,7 +10,6 @@ using Xunit;
 namespace DaprDynamo.HostTests.Tool;
 
 /// <summary>The <c>du</c> command and its scan, against one node.</summary>
-[Trait("Tier", "Second")]
 public sealed class DuCommandTests(RunningStore store) : IClassFixture<RunningStore>, IDisposable
 {
     private readonly string _root = $"{Guid.NewGuid():N}/";
@@ -78,6 +77,7 @@ public sealed class DuCommandTests(RunningStore store) : IClassFixture<RunningSt
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Cancelled_scan_continues_without_counting_a_key_twice()
     {
         await CreateAsync([.. Enumerable.Range(0, KeyApi.MaxPageLimit + 5).Select(number => ($"a/{number}", 10))]);
@@ -92,6 +92,7 @@ public sealed class DuCommandTests(RunningStore store) : IClassFixture<RunningSt
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Scan_has_the_same_result_at_a_node_that_ignores_the_request_for_sizes()
     {
         await CreateAsync([.. Enumerable.Range(0, KeyApi.MaxPageLimit + 5).Select(number => ($"a/{number}", 10))]);

@@ -7,7 +7,6 @@ using Xunit;
 namespace DaprDynamo.HostTests.Tool;
 
 /// <summary>The tool's key commands, against a node that requires a token.</summary>
-[Trait("Tier", "Second")]
 public sealed class KeyCommandTests(KeyCommandTests.TokenNode node) : IClassFixture<KeyCommandTests.TokenNode>, IDisposable
 {
     private const string Token = "api-secret";
@@ -145,6 +144,7 @@ public sealed class KeyCommandTests(KeyCommandTests.TokenNode node) : IClassFixt
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Bench_reports_rates_and_deletes_its_keys()
     {
         var report = (await _tool.RunAsync("bench", "--seconds", "3", "--connections", "4", "--keys", "8", "--json")).ShouldSucceed().Json;

@@ -6,7 +6,6 @@ using Xunit;
 namespace DaprDynamo.HostTests.Tool;
 
 /// <summary>The tool's membership commands, against a cluster that the tool did not start.</summary>
-[Trait("Tier", "Second")]
 public sealed class MemberCommandTests
 {
     [Fact]

@@ -86,6 +86,7 @@ public sealed class PurgeCommandTests(RunningStore store) : IClassFixture<Runnin
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "Second")]
     public async Task Instance_stays_until_all_its_descendants_have_ended(bool isPacked)
     {
         var grandchild = Create("c", isPacked, Schedule(0));

@@ -13,7 +13,6 @@ using static DaprDynamo.TestKit.Workflows.TestWorkflow;
 namespace DaprDynamo.HostTests.Tool;
 
 /// <summary>Which events <c>workflows reschedule</c> replaces. <c>DaprRestoreTests</c> shows the effect on a real sidecar.</summary>
-[Trait("Tier", "Second")]
 public sealed class RescheduleCommandTests(RunningStore store) : IClassFixture<RunningStore>, IDisposable
 {
     private static readonly Timestamp Tomorrow = Timestamp.FromDateTimeOffset(DateTimeOffset.UtcNow.AddDays(1));
@@ -25,6 +24,7 @@ public sealed class RescheduleCommandTests(RunningStore store) : IClassFixture<R
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "Second")]
     public async Task Only_activities_and_timers_without_a_result_are_replaced_and_only_once(bool isPacked)
     {
         _packer = isPacked ? new() : null;
@@ -51,6 +51,7 @@ public sealed class RescheduleCommandTests(RunningStore store) : IClassFixture<R
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Suspended_instance_is_rescheduled_but_not_listed_for_resuming()
     {
         var suspended = Create("suspended", Schedule(0)).Turn(Suspend());

@@ -102,6 +102,7 @@ public sealed partial class StatusCommandTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Nodes_add_up_their_failed_and_rejected_requests()
     {
         await using var cluster = await TestCluster.StartAsync(3, new Dictionary<string, string?> { ["Dynamo:ApiToken"] = new('a', 32) });

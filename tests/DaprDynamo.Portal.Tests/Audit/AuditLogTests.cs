@@ -69,6 +69,7 @@ public sealed class AuditLogTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Full_audit_file_is_rotated_and_its_entries_stay_readable()
     {
         var log = Open();
@@ -79,6 +80,7 @@ public sealed class AuditLogTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Flood_of_unauthenticated_entries_does_not_evict_user_actions()
     {
         var log = Open();

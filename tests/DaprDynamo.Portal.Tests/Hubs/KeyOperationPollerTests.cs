@@ -63,6 +63,7 @@ public sealed class KeyOperationPollerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Operations_of_a_restarted_or_returning_node_arrive_once()
     {
         _subscriptions.Subscribe("a", ClusterHubGroups.Traces);

@@ -90,6 +90,7 @@ public sealed class ActivityLogTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public void Detailed_activity_history_retains_only_the_last_15_minutes()
     {
         _log.Add("node-gone", TestStats.Of(100), Start);
@@ -117,6 +118,7 @@ public sealed class ActivityLogTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public void Activity_log_loses_no_sample_under_concurrent_adds_and_reads()
     {
         Parallel.For(0, 8, node =>

@@ -9,7 +9,6 @@ using Xunit;
 namespace DaprDynamo.SimulationTests.Cluster;
 
 /// <summary>Runs batch operations on real threads, to find race conditions that the single-threaded simulator cannot produce.</summary>
-[Trait("Tier", "Second")]
 public class BatchTests
 {
     private static readonly Key[] Keys = [.. Enumerable.Range(0, 100).Select(number => Key.FromText($"key {number}"))];
@@ -66,6 +65,7 @@ public class BatchTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Concurrent_batches_from_many_clients_lose_no_write()
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -115,6 +115,7 @@ public class BatchTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Batch_read_succeeds_while_a_member_hangs()
     {
         await using var cluster = await LinkedCluster.StartAsync(options: LinkedCluster.Strict with { HeartbeatTimeoutMs = 500 });
@@ -127,6 +128,7 @@ public class BatchTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Forwarded_reads_of_large_values_are_split_over_several_responses()
     {
         await using var cluster = await LinkedCluster.StartAsync(nodes: 3);

@@ -6,7 +6,6 @@ using Xunit;
 namespace DaprDynamo.SimulationTests.Cluster;
 
 /// <summary>Checks that a listing's consistency applies both to the scan and to the reads of the listed keys.</summary>
-[Trait("Tier", "Second")]
 public sealed class ListConsistencyTests
 {
     private static Deadline LongDeadline => Deadline.After(TestTimeout.Max, TimeProvider.System);
@@ -15,6 +14,7 @@ public sealed class ListConsistencyTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
+    [Trait("Tier", "Second")]
     public async Task Quorum_of_all_replicas_lists_a_key_that_only_one_replica_has(int replica)
     {
         await using var cluster = await LinkedCluster.StartAsync();

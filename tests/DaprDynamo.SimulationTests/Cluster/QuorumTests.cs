@@ -4,7 +4,6 @@ using Xunit;
 
 namespace DaprDynamo.SimulationTests.Cluster;
 
-[Trait("Tier", "Second")]
 public class QuorumTests
 {
     [Fact]
@@ -28,6 +27,7 @@ public class QuorumTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Reads_and_writes_work_with_one_of_three_replicas_down()
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -73,6 +73,7 @@ public class QuorumTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Read_contacts_only_as_many_replicas_as_needed()
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -94,6 +95,7 @@ public class QuorumTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Write_and_read_fail_at_their_deadline_when_two_replicas_hang()
     {
         await using var cluster = await LinkedCluster.StartAsync();

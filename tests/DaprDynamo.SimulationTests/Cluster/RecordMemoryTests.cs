@@ -11,7 +11,6 @@ using Xunit;
 namespace DaprDynamo.SimulationTests.Cluster;
 
 /// <summary>Small requests for keys that hold large values stay within the memory budgets of each node.</summary>
-[Trait("Tier", "Second")]
 public class RecordMemoryTests
 {
     private const int ValueSizeBytes = 50_000;
@@ -49,6 +48,7 @@ public class RecordMemoryTests
 
     [Theory]
     [MemberData(nameof(KindsAndNodes))]
+    [Trait("Tier", "Second")]
     public async Task Memory_use_of_concurrent_batches_is_bounded(string kind, int nodes)
     {
         var meter = new LoadedRecordMeter();
@@ -71,6 +71,7 @@ public class RecordMemoryTests
 
     [Theory]
     [MemberData(nameof(KindsAndNodes))]
+    [Trait("Tier", "Second")]
     public async Task Memory_use_of_concurrent_single_operations_is_bounded(string kind, int nodes)
     {
         var meter = new LoadedRecordMeter();
@@ -88,6 +89,7 @@ public class RecordMemoryTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Rejected_writes_return_only_the_ETag_once_the_response_size_limit_is_reached()
     {
         await using var cluster = await StartAsync(nodes: 1, new LoadedRecordMeter());
@@ -118,6 +120,7 @@ public class RecordMemoryTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Exhausted_memory_budget_rejects_a_large_write_but_serves_a_small_read()
     {
         var meter = new LoadedRecordMeter();
@@ -140,6 +143,7 @@ public class RecordMemoryTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Large_overwrites_that_have_timed_out_hold_their_memory_until_the_disk_responds()
     {
         var meter = new LoadedRecordMeter();
@@ -165,6 +169,7 @@ public class RecordMemoryTests
     [Theory]
     [InlineData("overwrite")]
     [InlineData("put")]
+    [Trait("Tier", "Second")]
     public async Task Replica_that_lags_behind_the_quorum_loads_only_what_its_budget_allows(string kind)
     {
         var lagging = new LoadedRecordMeter();
@@ -206,6 +211,7 @@ public class RecordMemoryTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Replica_returns_a_size_only_to_a_sender_that_states_a_limit()
     {
         await using var cluster = await StartAsync(nodes: 3, new LoadedRecordMeter());
@@ -227,6 +233,7 @@ public class RecordMemoryTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Read_succeeds_if_replicas_of_an_older_release_ignore_the_limit()
     {
         await using var cluster = await StartAsync(nodes: 5, new LoadedRecordMeter());

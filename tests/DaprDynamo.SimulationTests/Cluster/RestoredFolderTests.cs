@@ -11,7 +11,6 @@ using Xunit;
 namespace DaprDynamo.SimulationTests.Cluster;
 
 /// <summary>Restarts a node on a real data folder that an operator has restored from an older backup.</summary>
-[Trait("Tier", "Second")]
 public sealed class RestoredFolderTests : IDisposable
 {
     private const string NodeId = "node-3";

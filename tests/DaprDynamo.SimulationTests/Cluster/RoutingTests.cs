@@ -5,7 +5,6 @@ using Xunit;
 
 namespace DaprDynamo.SimulationTests.Cluster;
 
-[Trait("Tier", "Second")]
 public class RoutingTests
 {
     [Fact]
@@ -20,6 +19,7 @@ public class RoutingTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Write_is_forwarded_to_the_next_replica_when_one_is_down()
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -29,6 +29,7 @@ public class RoutingTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Write_with_unknown_outcome_is_not_forwarded_again()
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -41,6 +42,7 @@ public class RoutingTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Forwarded_operation_is_not_forwarded_again()
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -56,6 +58,7 @@ public class RoutingTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Duplicate_forwarded_write_is_executed_once()
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -90,6 +93,7 @@ public class RoutingTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Read_avoids_a_replica_that_recently_failed()
     {
         await using var cluster = await LinkedCluster.StartAsync();

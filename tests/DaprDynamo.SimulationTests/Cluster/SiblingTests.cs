@@ -5,10 +5,10 @@ using Xunit;
 
 namespace DaprDynamo.SimulationTests.Cluster;
 
-[Trait("Tier", "Second")]
 public class SiblingTests
 {
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Puts_with_the_same_causal_context_at_two_coordinators_become_siblings()
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -28,6 +28,7 @@ public class SiblingTests
     [Theory]
     [InlineData(0)]
     [InlineData(4)]
+    [Trait("Tier", "Second")]
     public async Task Causal_context_returned_by_a_write_does_not_cover_concurrent_writes(int coordinator)
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -41,6 +42,7 @@ public class SiblingTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Write_retried_on_another_coordinator_yields_one_value()
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -92,6 +94,7 @@ public class SiblingTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Delete_keeps_the_siblings_that_its_causal_context_does_not_cover()
     {
         await using var cluster = await LinkedCluster.StartAsync();
@@ -120,6 +123,7 @@ public class SiblingTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Blind_write_creates_a_sibling_even_if_the_coordinator_lost_its_disk()
     {
         await using var cluster = await LinkedCluster.StartAsync();

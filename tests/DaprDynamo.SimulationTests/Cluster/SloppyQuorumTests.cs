@@ -5,7 +5,6 @@ using Xunit;
 
 namespace DaprDynamo.SimulationTests.Cluster;
 
-[Trait("Tier", "Second")]
 public class SloppyQuorumTests
 {
     private static readonly StorageNodeOptions Sloppy = LinkedCluster.Strict with { SloppyQuorum = true };
@@ -49,6 +48,7 @@ public class SloppyQuorumTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Key_with_all_replicas_down_is_not_reported_as_missing()
     {
         await using var cluster = await LinkedCluster.StartAsync(nodes: 6, options: Sloppy);
@@ -69,6 +69,7 @@ public class SloppyQuorumTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Forwarded_write_fails_as_soon_as_its_coordinator_is_suspected()
     {
         await using var cluster = await LinkedCluster.StartAsync(options: Sloppy with { HeartbeatTimeoutMs = 100 });

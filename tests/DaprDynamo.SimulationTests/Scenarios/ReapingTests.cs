@@ -36,6 +36,7 @@ public class ReapingTests
     [InlineData(true, true, 0)]
     [InlineData(true, false, 300)]
     [InlineData(false, true, 300)]
+    [Trait("Tier", "Second")]
     public void Deleted_keys_skip_the_default_grace_period_while_any_member_lacks_space(bool isLowOnSpace, bool isAllowed, int left)
     {
         using var scenario = Scenario.Start(new StorageNodeOptions { ReapsEarlyForSpace = isAllowed }, nodes: 3);
@@ -49,6 +50,7 @@ public class ReapingTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public void Each_member_is_asked_only_once_whether_a_tombstone_may_be_reaped()
     {
         // As with the default settings, anti-entropy runs several times within the grace period, so reaping need not wait for it.

@@ -62,6 +62,7 @@ public class SplitMembershipTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public void Replaced_member_stays_removed_even_if_it_rejoined_during_a_network_partition()
     {
         using var split = new SplitCluster();

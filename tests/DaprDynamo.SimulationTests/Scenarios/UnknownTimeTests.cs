@@ -14,7 +14,6 @@ namespace DaprDynamo.SimulationTests.Scenarios;
 /// A node that does not know the cluster time cannot tell whether a value with a TTL has expired, so it must report the value neither as
 /// present nor as absent.
 /// </summary>
-[Trait("Tier", "Second")]
 public class UnknownTimeTests
 {
     private static readonly StorageNodeOptions Engine = new();
@@ -103,6 +102,7 @@ public class UnknownTimeTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public void Node_still_knows_the_cluster_time_after_most_members_fail()
     {
         using var scenario = Scenario.Start(Engine);

@@ -113,6 +113,7 @@ public class ZoneTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "Second")]
     public void Absent_member_keeps_its_new_zone_after_the_carrier_loses_its_disk(bool isCarrierRemoved)
     {
         using var scenario = StartWithConfiguredZones();

@@ -89,6 +89,7 @@ public sealed class ContentionTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public void Writer_of_large_values_gets_its_turns_among_small_ones()
     {
         var large = new string('x', Engine.Capacity.MaxSmallRecordSizeBytes + 1);
@@ -105,6 +106,7 @@ public sealed class ContentionTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public void Node_that_does_not_know_the_cluster_time_starves_no_transaction()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);

@@ -117,6 +117,7 @@ public sealed class SeveralNodesTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Token_sent_over_https_is_not_sent_to_members_over_http()
     {
         var nodes = new ScriptedNodes { AddressOf = static id => $"http://{id}.open" };
@@ -128,6 +129,7 @@ public sealed class SeveralNodesTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Client_uses_configured_nodes_when_discovery_is_unavailable()
     {
         var nodes = new ScriptedNodes { SupportsDiscovery = false };

@@ -59,6 +59,7 @@ public sealed class PackingTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Read_during_saves_returns_for_each_key_a_value_that_it_had_meanwhile()
     {
         var packer = new WorkflowPacker(headLimitBytes: 20);

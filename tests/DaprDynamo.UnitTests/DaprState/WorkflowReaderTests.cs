@@ -176,6 +176,7 @@ public sealed class WorkflowReaderTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Row_of_a_long_history_reads_few_events_and_a_refresh_only_the_new_ones()
     {
         const int Width = 20_000;

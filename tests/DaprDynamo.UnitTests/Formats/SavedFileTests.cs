@@ -139,6 +139,7 @@ public sealed class SavedFileTests
     [Theory]
     [InlineData("utf-8", "windows-1252")]
     [InlineData("windows-1252", "utf-8")]
+    [Trait("Tier", "Second")]
     public async Task Change_of_encoding_far_into_a_file_is_reported_with_its_line(string first, string second)
     {
         var filler = string.Concat(Enumerable.Range(2, 40_000).Select(id => $"{id},Ann\r\n"));

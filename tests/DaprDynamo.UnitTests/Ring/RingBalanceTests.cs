@@ -4,7 +4,6 @@ using Xunit.Abstractions;
 
 namespace DaprDynamo.UnitTests.Ring;
 
-[Trait("Tier", "Second")]
 public class RingBalanceTests(ITestOutputHelper output)
 {
     private const double MaxBalance = 1.10;
@@ -14,6 +13,7 @@ public class RingBalanceTests(ITestOutputHelper output)
     [Theory]
     [InlineData(1024, 64)]
     [InlineData(256, 12)]
+    [Trait("Tier", "Second")]
     public void Joins_keep_the_balance_and_move_little_data(int partitions, int maxMembers)
     {
         var space = new PartitionSpace(partitions);
@@ -41,6 +41,7 @@ public class RingBalanceTests(ITestOutputHelper output)
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [Trait("Tier", "Second")]
     public void Ring_stays_balanced_and_moves_little_data_when_members_leave(int seed)
     {
         var space = new PartitionSpace(1024);
@@ -74,6 +75,7 @@ public class RingBalanceTests(ITestOutputHelper output)
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [Trait("Tier", "Second")]
     public void Ring_stays_balanced_when_members_both_join_and_leave(int seed)
     {
         var space = new PartitionSpace(1024);
@@ -103,6 +105,7 @@ public class RingBalanceTests(ITestOutputHelper output)
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [Trait("Tier", "Second")]
     public void Rebalance_restores_the_balance_after_members_fail(int seed)
     {
         var space = new PartitionSpace(1024);
@@ -133,6 +136,7 @@ public class RingBalanceTests(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public void Every_partition_has_one_replica_in_each_of_three_equally_sized_zones()
     {
         var space = new PartitionSpace(1024);

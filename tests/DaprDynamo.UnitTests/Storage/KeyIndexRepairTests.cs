@@ -180,6 +180,7 @@ public sealed class KeyIndexRepairTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Writes_that_bypassed_a_corrupt_index_are_listed_after_a_crash()
     {
         await FillAsync();

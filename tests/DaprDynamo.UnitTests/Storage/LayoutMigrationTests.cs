@@ -142,6 +142,7 @@ public sealed class LayoutMigrationTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Corrupt_rows_neither_block_the_migration_nor_become_valid()
     {
         await CreateAsync(5, store => Task.WhenAll(Numbered("k/", 100).Select(key =>

@@ -73,6 +73,7 @@ public sealed class ReadCostTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Listing_does_not_read_tombstones()
     {
         Needs.Linux("it reads the I/O counters of a thread");

@@ -92,6 +92,7 @@ public sealed class OpenApiContractTests(ContractNodes nodes) : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Watch_events_match_the_OpenAPI_schema()
     {
         await using var cluster = await TestCluster.StartAsync(1);

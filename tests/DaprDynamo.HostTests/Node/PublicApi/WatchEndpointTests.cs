@@ -11,7 +11,6 @@ using Xunit;
 namespace DaprDynamo.HostTests.Node.PublicApi;
 
 /// <summary>Tests the format of watch streams, and how a node rejects and ends streams and long polls.</summary>
-[Trait("Tier", "Second")]
 public sealed class WatchEndpointTests
 {
     private const string ReleasedPortal = WatchResponse.BrowserRequestHeaders + "\nX-Correlation-Id: 1";
@@ -88,6 +87,7 @@ public sealed class WatchEndpointTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Stopping_node_ends_streams_and_long_polls()
     {
         await using var node = await StartAsync();
@@ -96,6 +96,7 @@ public sealed class WatchEndpointTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Node_that_has_left_ends_streams_and_long_polls()
     {
         await using var cluster = await TestCluster.StartAsync(4);
@@ -109,6 +110,7 @@ public sealed class WatchEndpointTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Node_that_cannot_reach_its_peers_ends_streams_and_long_polls()
     {
         await using var cluster = await TestCluster.StartAsync(3);

@@ -6,7 +6,6 @@ using Xunit;
 
 namespace DaprDynamo.HostTests.Node.Telemetry;
 
-[Trait("Tier", "Second")]
 public sealed class NodeMetricsTests
 {
     [Fact]
@@ -29,6 +28,7 @@ public sealed class NodeMetricsTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Metrics_show_keys_disk_use_and_readiness()
     {
         using var folder = new TempFolder();

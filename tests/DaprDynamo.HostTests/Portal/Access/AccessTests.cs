@@ -62,6 +62,7 @@ public sealed class AccessTests(SharedHosts hosts) : IClassFixture<SharedHosts>
     [InlineData("GET", "evil.example", null, HttpStatusCode.Forbidden)]
     [InlineData("PUT", null, "http://evil.example", HttpStatusCode.Forbidden)]
     [InlineData("GET", null, "http://evil.example", HttpStatusCode.OK)]
+    [Trait("Tier", "Second")]
     public async Task Portal_without_a_token_rejects_unknown_hosts_and_cross_origin_writes(
         string method, string? host, string? origin, HttpStatusCode expected)
     {
@@ -97,6 +98,7 @@ public sealed class AccessTests(SharedHosts hosts) : IClassFixture<SharedHosts>
         Assert.Equal(expected, await SendAsync(HttpMethod.Get, token, WithTokens));
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Read_only_portal_rejects_writes()
     {
         Assert.Equal(HttpStatusCode.Forbidden, await SendAsync(HttpMethod.Put, "operators-secret", [.. WithTokens, "--read-only"]));
@@ -238,6 +240,7 @@ public sealed class AccessTests(SharedHosts hosts) : IClassFixture<SharedHosts>
     [Theory]
     [InlineData("/v1/cart%2Fada", "delete key cart/ada")]
     [InlineData("/v1?prefix=cart%2F", "delete keys matching ?prefix=cart/")]
+    [Trait("Tier", "Second")]
     public async Task Changes_through_the_API_are_audited(string target, string what)
     {
         await using var portal = await PortalUnderTest.StartAsync(WithTokens);

@@ -10,12 +10,12 @@ namespace DaprDynamo.HostTests.Portal.Access;
 /// endpoint, list it under the callers that may use it. Each endpoint checks finer permissions itself; <see cref="OptionAccessTests"/>
 /// and <c>RightsTableTests</c> cover those of the key API's options.
 /// </summary>
-[Trait("Tier", "Second")]
 public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassFixture<TestIdentityProvider>
 {
     private static readonly (string, string) CrossOriginHeader = ("Origin", "http://127.0.0.1:1");
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Each_endpoint_of_a_portal_with_tokens_admits_only_the_expected_callers()
     {
         var port = LoopbackPorts.FindFreeRange(1);
@@ -69,6 +69,7 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Each_endpoint_of_a_portal_with_single_sign_on_admits_only_the_expected_roles()
     {
         var port = LoopbackPorts.FindFreeRange(1);
@@ -116,6 +117,7 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Each_endpoint_of_a_portal_without_tokens_admits_only_the_expected_callers()
     {
         var port = LoopbackPorts.FindFreeRange(1);
@@ -195,6 +197,7 @@ public sealed class EndpointAccessTests(TestIdentityProvider provider) : IClassF
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Node_without_tokens_allows_each_kind_of_caller_only_the_expected_endpoints()
     {
         await using var node = await TestNode.StartAsync();

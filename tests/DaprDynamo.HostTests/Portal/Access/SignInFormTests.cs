@@ -4,12 +4,12 @@ using Xunit;
 namespace DaprDynamo.HostTests.Portal.Access;
 
 /// <summary>Tests the sign-in form: its redirect to the requested page, its antiforgery check and the throttling of guesses.</summary>
-[Trait("Tier", "Second")]
 public sealed class SignInFormTests
 {
     private static readonly string[] WithTokens = ["--Portal:Token=operators-secret", "--Portal:ViewerToken=viewers-secret"];
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Sign_in_returns_to_the_requested_page()
     {
         await using var portal = await PortalUnderTest.StartAsync(WithTokens);
@@ -41,6 +41,7 @@ public sealed class SignInFormTests
     [Theory]
     [InlineData("%2Fkeys%3Fkey%3D%D0%BA%D0%BB%D1%8E%D1%87", "/keys?key=%D0%BA%D0%BB%D1%8E%D1%87")]
     [InlineData("%2Fk%0D%0AX-Header%3A%20x", "/k%0D%0AX-Header:%20x")]
+    [Trait("Tier", "Second")]
     public async Task Sign_in_redirect_escapes_non_ASCII_and_control_characters(string sent, string expected)
     {
         await using var portal = await PortalUnderTest.StartAsync(WithTokens);
@@ -50,6 +51,7 @@ public sealed class SignInFormTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Failed_sign_ins_do_not_lock_out_a_valid_token()
     {
         await using var portal = await PortalUnderTest.StartAsync(WithTokens);

@@ -102,6 +102,7 @@ public sealed class TokenReloadTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Discovery_request_of_a_client_is_not_a_wrong_guess()
     {
         var portal = await StartPortalAsync("--Portal:Token=operator");

@@ -10,10 +10,10 @@ using Xunit;
 namespace DaprDynamo.HostTests.Portal.Hubs;
 
 /// <summary>Tests the cluster hub with the .NET SignalR client.</summary>
-[Trait("Tier", "Second")]
 public sealed class HubClientTests
 {
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Client_watching_traces_receives_each_request()
     {
         await using var cluster = await TestCluster.StartAsync(1);
@@ -35,6 +35,7 @@ public sealed class HubClientTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Client_receives_every_key_of_a_batch_and_the_read_of_an_open_long_poll()
     {
         const int batchSize = 150;

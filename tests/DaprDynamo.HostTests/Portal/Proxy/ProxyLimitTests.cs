@@ -11,10 +11,10 @@ using Xunit;
 
 namespace DaprDynamo.HostTests.Portal.Proxy;
 
-[Trait("Tier", "Second")]
 public sealed class ProxyLimitTests
 {
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Request_over_the_rate_limit_gets_429_with_Retry_After()
     {
         await using var node = await ScriptedNode.StartAsync(static context => context.Response.WriteAsync("{}"));
@@ -71,6 +71,7 @@ public sealed class ProxyLimitTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Stalled_response_is_aborted_after_the_proxy_timeout()
     {
         await using var node = await ScriptedNode.StartAsync(static async context =>
@@ -85,6 +86,7 @@ public sealed class ProxyLimitTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Siblings_that_can_never_fit_in_memory_get_413_instead_of_503()
     {
         await using var node = await ScriptedNode.StartAsync(static context => context.Response.WriteAsync("{}"));

@@ -18,7 +18,6 @@ using Xunit;
 namespace DaprDynamo.HostTests.Portal.Proxy;
 
 /// <summary>Tests watch streams and long polls through the portal's proxy.</summary>
-[Trait("Tier", "Second")]
 public sealed class WatchProxyTests
 {
     [Fact]
@@ -35,6 +34,7 @@ public sealed class WatchProxyTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task EventSource_fails_over_from_a_node_that_rejects_it()
     {
         await using var cluster = await TestCluster.StartAsync(3);
@@ -50,6 +50,7 @@ public sealed class WatchProxyTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Rate_limited_EventSource_gets_an_event_instead_of_429()
     {
         await using var node = await ScriptedNode.StartAsync(static context => ScriptedNode.WritePositionAsync(context, "p1"));
@@ -69,6 +70,7 @@ public sealed class WatchProxyTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Tier", "Second")]
     public async Task Watch_resumes_on_another_node_after_the_first_node_closes_the_stream(bool isAborted)
     {
         var hasOpened = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -157,6 +159,7 @@ public sealed class WatchProxyTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Watcher_that_does_not_read_does_not_block_shutdown()
     {
         await using var node = await ScriptedNode.StartAsync(static async context =>
@@ -174,6 +177,7 @@ public sealed class WatchProxyTests
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Request_duration_metric_excludes_streams_long_polls_and_WebSockets()
     {
         await using var node = await ScriptedNode.StartAsync(static context => context.Response.WriteAsync("{}"));

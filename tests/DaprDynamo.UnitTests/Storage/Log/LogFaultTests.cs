@@ -10,7 +10,6 @@ using static DaprDynamo.TestKit.Storage.StoreSamples;
 namespace DaprDynamo.UnitTests.Storage.Log;
 
 /// <summary>Tests the write-ahead log when the disk fails its writes or syncs, or when the database is locked against a flush.</summary>
-[Trait("Tier", "Second")]
 public sealed class LogFaultTests : IDisposable
 {
     private static readonly CancellationToken None = CancellationToken.None;
@@ -68,6 +67,7 @@ public sealed class LogFaultTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Crash_recovery_does_not_replay_a_rejected_write_over_a_later_write()
     {
         await using var store = Open();
@@ -129,6 +129,7 @@ public sealed class LogFaultTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Locked_database_blocks_writes_only_when_both_write_ahead_logs_are_full()
     {
         await using var store = Open();
@@ -154,6 +155,7 @@ public sealed class LogFaultTests : IDisposable
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task First_write_fails_while_the_database_is_locked_and_succeeds_afterwards()
     {
         await using var store = Open();

@@ -112,6 +112,7 @@ public sealed class KeySizesTests : PortalTestContext
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Folder_without_a_size_links_to_its_own_measurement()
     {
         var page = Open("keys?sizes=1");

@@ -66,6 +66,7 @@ public sealed class KeyTimerTests : PortalTestContext
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task List_rereads_at_most_once_a_second_however_many_events_arrive()
     {
         await RenderIdleListAsync();
@@ -84,6 +85,7 @@ public sealed class KeyTimerTests : PortalTestContext
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Count_of_a_closed_folder_follows_a_new_key()
     {
         _keys.All[0] = FakeKeySet.Of("cart/1");
@@ -99,6 +101,7 @@ public sealed class KeyTimerTests : PortalTestContext
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Offer_to_restore_closes_by_itself()
     {
         var dialogs = Render<MudDialogProvider>();

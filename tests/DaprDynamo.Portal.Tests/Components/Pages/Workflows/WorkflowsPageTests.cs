@@ -53,6 +53,7 @@ public sealed class WorkflowsPageTests : PortalTestContext
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task List_follows_changes_and_recovers_from_a_failed_read()
     {
         var workflow = new TestWorkflow("a", events: Schedule(0));
@@ -70,6 +71,7 @@ public sealed class WorkflowsPageTests : PortalTestContext
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Scan_shows_progress_and_can_be_stopped_and_continued()
     {
         // A watch that opens with the page can report its gap just after the scan has begun, which would repeat the counted reads.
@@ -108,6 +110,7 @@ public sealed class WorkflowsPageTests : PortalTestContext
     }
 
     [Fact]
+    [Trait("Tier", "Second")]
     public async Task Instance_with_markup_in_its_texts_appears_when_it_starts_and_stays_live()
     {
         const string Markup = "<img src=x>||a/../b&id=#";
