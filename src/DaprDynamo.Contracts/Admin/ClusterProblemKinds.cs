@@ -102,7 +102,7 @@ public static class ClusterProblemKinds
     /// <remarks>The loss of a zone may do more harm than intended. The problem's own text names the setting to change.</remarks>
     public const string ZoneSettings = "zone-settings";
 
-    /// <summary>The last backup that was reported to any member is too old.</summary>
+    /// <summary>The last backup that was reported to any member is too old. It is not reported before the first backup.</summary>
     /// <remarks>
     /// A restore would lose all later writes. Read the output of the scheduled or continuous backup. The limit is
     /// <c>Dynamo:MaxBackupAgeHours</c>.

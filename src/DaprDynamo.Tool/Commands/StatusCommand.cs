@@ -163,6 +163,7 @@ internal static class StatusCommand
 
             yield return $"  Impact: {problem.Impact}";
             yield return $"  Remedy: {problem.Remedy}";
+            yield return $"  Kind: {problem.Kind}";
         }
     }
 

@@ -102,7 +102,6 @@ public sealed partial class StatusCommandTests
     }
 
     [Fact]
-    [Trait("Tier", "Second")]
     public async Task Nodes_add_up_their_failed_and_rejected_requests()
     {
         await using var cluster = await TestCluster.StartAsync(3, new Dictionary<string, string?> { ["Dynamo:ApiToken"] = new('a', 32) });
@@ -116,6 +115,7 @@ public sealed partial class StatusCommandTests
 
         await tool.WaitForProblemAsync("requests-rejected");
         Assert.Equal("Warning", (await tool.WaitForProblemAsync("requests-failing")).GetProperty("severity").GetString());
+        Assert.Contains("requests-failing", (await tool.RunAsync("status")).Output, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -48,9 +48,15 @@ public class ProblemsPageTests
 
         ## {ClusterAssessment.UnreachableKind}
 
-        No node responds. If the nodes run, correct the addresses or the token of the tool, the portal or Prometheus.
+        No node responds. If the nodes run, correct the addresses that the tool, the portal or Prometheus uses, or the
+        token of the portal or Prometheus.
 
         {ReferencesOf(ClusterAssessment.UnreachableKind)}
+
+        ## {HealthReport.UncheckedKind}
+
+        A member may be working, but `daprdynamo status` could not read its problems. Check that `--address` names a node and not a load
+        balancer, and that all nodes have the same `Dynamo:ClusterToken`.
 
         {string.Concat(All.Select(Describe)).TrimEnd()}
 

@@ -24,7 +24,7 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
         var slow = RenderNode("node-2").Find(".diagnosis").TextContent;
         var healthy = RenderNode("node-1").Find(".diagnosis").TextContent;
 
-        Assert.Contains("An fsync takes 80 ms", slow, StringComparison.Ordinal);
+        Assert.All(["An fsync takes 80 ms", "slow-disk"], text => Assert.Contains(text, slow, StringComparison.Ordinal));
         Assert.All(
             ["None found", "node-2 (Slow disk)"],
             text => Assert.Contains(text, healthy, StringComparison.Ordinal));

@@ -199,6 +199,7 @@ public sealed class OverviewPageTests : PortalTestContext
         Assert.Equal(3, shown.Count);
         Assert.InRange(shown.Sum(line => line.TextContent.Split(' ', StringSplitOptions.RemoveEmptyEntries).Length), 10, 35);
         Assert.NotEmpty(reason.QuerySelectorAll("details code"));
+        Assert.Contains(reason.QuerySelector("details samp")?.TextContent, ClusterProblemKinds.All);
         Assert.All(
             reason.QuerySelectorAll("code"), code => Assert.Equal(code.TextContent, code.ParentElement!.GetAttribute("data-copies-text")));
     }
