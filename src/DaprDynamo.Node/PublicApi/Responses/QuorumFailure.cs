@@ -68,7 +68,8 @@ internal sealed class QuorumFailure(
         _ when result.Effect == OperationEffect.None && operation.IsLinearizable => " Nothing was changed; try again shortly.",
         _ when result.Effect == OperationEffect.None => " Nothing was changed.",
         WriteKey { IdempotencyIdentity.IsIdempotent: true } =>
-            " The write may still take effect. Retry it with the same 'Idempotency-Key' to get its outcome.",
+            " The write may still take effect. Retry it with the same 'Idempotency-Key' to get its outcome, "
+            + "or read the key before you write again.",
         { IsLinearizable: true } => " The write may still take effect. Read the key with '?consistency=strong' before you write again.",
         _ => " The write may still take effect.",
     };
