@@ -17,8 +17,6 @@ public sealed class OperatorWrites(DaprDynamoClient client)
     private const string ClockReason = "it has an explicit clock";
     private const string QuorumReason = "it has an explicit quorum";
 
-    // Only a node before 0.5.0 rejects this parameter, which the operator has not written.
-
     // A key whose transaction has lost its coordinator stays locked for about as long as one request waits.
     private const int MaxProbes = 2;
 

@@ -48,7 +48,8 @@ public sealed class ClusterView
 
     /// <summary>
     /// The records of the members that have a ring change in progress. There is at most one, unless changes started on both sides of a
-    /// network partition, or a forced removal is unblocking a change that needs members that are down.
+    /// network partition, a leader crashed before it announced its change, or a forced removal is unblocking a change that needs members
+    /// that are down.
     /// </summary>
     public ImmutableArray<MemberRecord> ChangingMembers { get; }
 
