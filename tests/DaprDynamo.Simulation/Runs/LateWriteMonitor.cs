@@ -44,7 +44,8 @@ internal sealed class LateWriteMonitor(Simulator simulator, SimulatedCluster clu
 
     private void OnResponse(string nodeId, PeerRequest request, PeerResponse response)
     {
-        if (request is PullRecords pull && response is RecordsPulled { IsLastPage: true }
+        // Skip a source that may lack records, as the new owner does. Without enough others, that owner does not vote, and copies again.
+        if (request is PullRecords pull && response is RecordsPulled { IsLastPage: true, MayLackRecords: false }
             && cluster.View.Ring.IsBeingAcquiredBy(pull.SenderId, pull.Partition))
         {
             _copiedAt.TryAdd((pull.RingEpoch, pull.Partition, nodeId), simulator.Now);
