@@ -87,7 +87,7 @@ internal sealed class SimulatedOperator(Simulator simulator, SimulatedCluster cl
             // enough: a node that was isolated together with the member may not know of the removal yet, and so still sees it as ready.
             return IsReady(node)
                 && cluster.Nodes.All(
-                    other => other.Engine?.Membership.Current.Members.GetValueOrDefault(node.NodeId) is { State: MemberState.Ready });
+                    other => other.RecordOf(node) is { State: MemberState.Ready });
         });
     }
 
@@ -247,7 +247,7 @@ internal sealed class SimulatedOperator(Simulator simulator, SimulatedCluster cl
         {
             var leaver = attempt.Leaver;
             var isDue = leaver.IsUp
-                && (waitsForCopying ? RecordOf(leaver)?.State == MemberState.Leaving : leaver.Engine!.Admin.IsLeaveRequested);
+                && (waitsForCopying ? OwnRecordOf(leaver)?.State == MemberState.Leaving : leaver.Engine!.Admin.IsLeaveRequested);
             if (isDue && random.Chance(0.6))
             {
                 RunOn(leaver, node => _ = CancelLeaveAsync(attempt));
@@ -262,7 +262,7 @@ internal sealed class SimulatedOperator(Simulator simulator, SimulatedCluster cl
     private async Task CancelLeaveAsync(LeaveAttempt attempt)
     {
         var leaver = attempt.Leaver;
-        var wasCopying = RecordOf(leaver)?.State == MemberState.Leaving;
+        var wasCopying = OwnRecordOf(leaver)?.State == MemberState.Leaving;
         attempt.CancellingProcess = leaver.Process;
         Approval result;
         try
@@ -308,9 +308,9 @@ internal sealed class SimulatedOperator(Simulator simulator, SimulatedCluster cl
         node.Engine?.NotServingReason?.Contains("with an empty data directory", StringComparison.Ordinal) == true;
 
     private static bool IsReady(SimulatedNode node) =>
-        node.IsUp && RecordOf(node) is { State: MemberState.Ready, RingChangePhase: ChangePhase.None };
+        node.IsUp && OwnRecordOf(node) is { State: MemberState.Ready, RingChangePhase: ChangePhase.None };
 
-    private static MemberRecord? RecordOf(SimulatedNode node) => node.Engine?.Membership.Current.Members.GetValueOrDefault(node.NodeId);
+    private static MemberRecord? OwnRecordOf(SimulatedNode node) => node.RecordOf(node);
 
     private void RunOn(SimulatedNode node, Action<SimulatedNode> what)
     {

@@ -90,6 +90,9 @@ internal sealed class SimulatedNode(
 
     internal bool IsUp => Engine is not null;
 
+    /// <summary>Returns a member's record in this node's view; null if this node is down or does not know the member.</summary>
+    internal MemberRecord? RecordOf(SimulatedNode member) => Engine?.Membership.Current.Members.GetValueOrDefault(member.NodeId);
+
     internal void Start()
     {
         CancelScheduledStart();

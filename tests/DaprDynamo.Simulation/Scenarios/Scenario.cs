@@ -184,7 +184,7 @@ internal sealed class Scenario : IDisposable
         return release;
 
         bool SeesSwitch(SimulatedNode node) =>
-            node.Engine?.Membership.Current.Members.GetValueOrDefault(leader.NodeId) is { RingChangePhase: ChangePhase.Switched };
+            node.RecordOf(leader) is { RingChangePhase: ChangePhase.Switched };
     }
 
     /// <summary>Starts the monitor that seeded runs use to count the copies of each write.</summary>

@@ -6,10 +6,7 @@ namespace DaprDynamo.SimulationTests.Scenarios;
 /// <summary>Reads how far a member has come, as one node sees it. The result is null if that node is down or does not know it.</summary>
 internal static class MemberProgress
 {
-    internal static MemberState? StateOf(SimulatedNode node, SimulatedNode at) => RecordOf(node, at)?.State;
+    internal static MemberState? StateOf(SimulatedNode node, SimulatedNode at) => at.RecordOf(node)?.State;
 
-    internal static ChangePhase? PhaseOf(SimulatedNode node, SimulatedNode at) => RecordOf(node, at)?.RingChangePhase;
-
-    private static MemberRecord? RecordOf(SimulatedNode node, SimulatedNode at) =>
-        at.Engine?.Membership.Current.Members.GetValueOrDefault(node.NodeId);
+    internal static ChangePhase? PhaseOf(SimulatedNode node, SimulatedNode at) => at.RecordOf(node)?.RingChangePhase;
 }
