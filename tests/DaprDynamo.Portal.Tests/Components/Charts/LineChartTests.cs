@@ -22,7 +22,7 @@ public sealed class LineChartTests : PortalTestContext
     public void Chart_can_be_shown_as_a_table()
     {
         var chart = RenderChart([new("get", [1, 2]), new("put", [null, 4])]);
-        chart.Find("button[title='Show as table']").Click();
+        chart.Click("button[title='Show as table']");
         Assert.Equal(["2/s", "4/s", "1/s", "–"], chart.FindAll("td.numeric").Select(cell => cell.TextContent));
         Assert.Empty(chart.FindAll(".plot"));
     }
@@ -30,7 +30,7 @@ public sealed class LineChartTests : PortalTestContext
     [Fact]
     public void Chart_can_be_downloaded_as_CSV()
     {
-        RenderChart([new("get", [1, 2])]).Find("button[title='Download as CSV']").Click();
+        RenderChart([new("get", [1, 2])]).Click("button[title='Download as CSV']");
         var saved = Assert.Single(JSInterop.Invocations["daprDynamo.save"]);
         Assert.Equal("requests.csv", saved.Arguments[0]);
         Assert.StartsWith("time,get\r\n", (string)saved.Arguments[1]!, StringComparison.Ordinal);

@@ -1,8 +1,6 @@
 using Bunit;
 using DaprDynamo.Portal.Components.Layout;
 using DaprDynamo.TestKit.Snapshots;
-using Microsoft.AspNetCore.Components;
-using Microsoft.AspNetCore.Components.Web;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Components.Layout;
@@ -13,14 +11,14 @@ public sealed class SearchBoxTests : PortalTestContext
     public async Task Selection_survives_a_live_update_but_not_a_new_text()
     {
         var box = Render<SearchBox>();
-        await box.Find("input").InputAsync(new ChangeEventArgs { Value = "node-" });
-        await box.Find("input").KeyDownAsync(new KeyboardEventArgs { Key = "ArrowDown" });
+        await box.InputAsync("input", "node-");
+        await box.KeyDownAsync("input", "ArrowDown");
 
         Cluster.Update(_ => TestSnapshots.Of(4));
         box.WaitForElement("[href='cluster/node-4']");
 
         Assert.Equal("cluster/node-2", box.Find("[aria-selected=true]").GetAttribute("href"));
-        await box.Find("input").InputAsync(new ChangeEventArgs { Value = "node" });
+        await box.InputAsync("input", "node");
         Assert.Equal("search-result-0", box.Find("[aria-selected=true]").Id);
     }
 }

@@ -19,7 +19,7 @@ public sealed partial class BrowserInputTests : PortalTestContext
         var input = RenderInput("");
         string[] typed = ["a", "ab", "a", "", "c"];
 
-        Array.ForEach(typed, text => input.Find("input").Change(text));
+        Array.ForEach(typed, text => input.Change("input", text));
         Array.ForEach(typed, text => SetValue(input, text));
 
         Assert.Equal(typed, _reported);
@@ -31,11 +31,11 @@ public sealed partial class BrowserInputTests : PortalTestContext
     public void Value_changed_by_the_server_replaces_the_text_that_the_browser_last_sent()
     {
         var input = RenderInput("");
-        input.Find("input").Change("a");
+        input.Change("input", "a");
         SetValue(input, "a");
 
         SetValue(input, "");
-        input.Find("input").Change("");
+        input.Change("input", "");
 
         Assert.Equal(["a -> "], Replacements);
         Assert.Equal(["a"], _reported);
@@ -46,7 +46,7 @@ public sealed partial class BrowserInputTests : PortalTestContext
     {
         var input = RenderInput("", text => text.TrimEnd('0'));
 
-        input.Find("input").Change("1.50");
+        input.Change("input", "1.50");
         SetValue(input, "1.5");
 
         Assert.Empty(Replacements);

@@ -78,7 +78,7 @@ public sealed class ApiPageTests : PortalTestContext
         Services.GetRequiredService<NavigationManager>().NavigateTo("api?in=dapr");
         var page = Render<ApiPage>();
         Assert.Contains("/v1.0/invoke/node-1/method/v1/demo/hello", page.Markup, StringComparison.Ordinal);
-        page.FindAll("[role=tab]")[1].Click();
+        page.Click("[role=tab]", index: 1);
         Assert.EndsWith("/api?in=csharp", Services.GetRequiredService<NavigationManager>().Uri, StringComparison.Ordinal);
     }
 

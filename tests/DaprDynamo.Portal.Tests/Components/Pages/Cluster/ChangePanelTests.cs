@@ -22,7 +22,7 @@ public sealed class ChangePanelTests : ClusterPageTestContext
         panel.WaitForAssertion(
             () =>
             Assert.Contains("Every key will have 2 replicas instead of the configured 3.", panel.Markup, StringComparison.Ordinal));
-        await ClickAsync(panel, "Decommission node-3");
+        panel.Press("Decommission node-3");
         AssertShows(panel, "node-3 is waiting to leave.");
         Assert.Equal(["operator: decommission node-3: started"], await ReadAuditAsync());
 
@@ -43,17 +43,17 @@ public sealed class ChangePanelTests : ClusterPageTestContext
     [Theory]
     [InlineData(RingChangeKind.Leave, "node-3", "Decommission node-3", "POST /admin/leave?force=true")]
     [InlineData(RingChangeKind.Rebalance, "", "Rebalance", "POST /admin/rebalance?force=true")]
-    public async Task Change_whose_data_will_not_fit_must_be_forced(RingChangeKind kind, string nodeId, string button, string expected)
+    public void Change_whose_data_will_not_fit_must_be_forced(RingChangeKind kind, string nodeId, string button, string expected)
     {
         var plan = TestPlans.WithNodes(2, moved: 5, unavoidable: 5) with { SpaceWarning = "node-1 is too small." };
         Nodes.Respond = request =>
             Task.FromResult(request.Method == HttpMethod.Get ? FakeNodes.Json(plan) : FakeNodes.Json(new ChangeResponse("Started.")));
         var panel = RenderPanel(new RingChange(kind, nodeId));
         AssertShows(panel, plan.SpaceWarning);
-        Assert.True(Button(panel, button).HasAttribute("disabled"));
+        Assert.True(panel.FindButton(button).HasAttribute("disabled"));
 
-        await panel.InvokeAsync(() => panel.Find("input[type=checkbox]").Change(true));
-        await ClickAsync(panel, button);
+        panel.Change("input[type=checkbox]", true);
+        panel.Press(button);
 
         panel.WaitForAssertion(() => Assert.Contains(expected, Nodes.Requests));
     }
@@ -65,7 +65,7 @@ public sealed class ChangePanelTests : ClusterPageTestContext
             cluster => cluster.With("node-3", member => member with { State = MemberState.Leaving, Phase = ChangePhase.Copying }));
         var panel = RenderPanel(MemberView.Of(Cluster.Current).Single(view => view.Member.NodeId == "node-3").CancellableLeave!);
 
-        await ClickAsync(panel, "Cancel the leave");
+        panel.Press("Cancel the leave");
 
         panel.WaitForAssertion(() => Assert.EndsWith("/cluster", Navigation.Uri, StringComparison.Ordinal));
         Assert.Equal(["POST /admin/leave/cancel"], Nodes.Requests);
@@ -73,7 +73,7 @@ public sealed class ChangePanelTests : ClusterPageTestContext
     }
 
     [Fact]
-    public async Task Node_that_dies_after_the_panel_has_opened_can_be_chosen()
+    public void Node_that_dies_after_the_panel_has_opened_can_be_chosen()
     {
         var panel = RenderPanel(new RingChange(RingChangeKind.Remove, ""));
         Assert.Empty(panel.FindAll("button[type=submit]"));
@@ -84,7 +84,7 @@ public sealed class ChangePanelTests : ClusterPageTestContext
         // Another failure must not change the selection that the user has seen.
         Cluster.Update(cluster => cluster.With("node-3", node => node with { Feed = FeedState.Lost }));
         panel.WaitForState(() => panel.FindComponent<ChangeNodePicker>().Instance.Cluster.Nodes["node-3"].Feed == FeedState.Lost);
-        await panel.InvokeAsync(() => panel.Find("form").Submit());
+        panel.Submit();
 
         Assert.EndsWith(new RingChange(RingChangeKind.Remove, "node-2").Href, Navigation.Uri, StringComparison.Ordinal);
     }
@@ -92,7 +92,7 @@ public sealed class ChangePanelTests : ClusterPageTestContext
     [Theory]
     [InlineData(null, "node-5")]
     [InlineData("mine", "mine")]
-    public async Task Suggested_name_follows_the_cluster_unless_the_user_has_typed_one(string? typed, string expected)
+    public void Suggested_name_follows_the_cluster_unless_the_user_has_typed_one(string? typed, string expected)
     {
         RingChange? submitted = null;
         var picker = Render<ChangeNodePicker>(with => with
@@ -101,11 +101,11 @@ public sealed class ChangePanelTests : ClusterPageTestContext
             .Add(it => it.OnSubmit, change => submitted = change));
         if (typed is not null)
         {
-            await picker.InvokeAsync(() => picker.Find("input[type=text]").Change(typed));
+            picker.Change("input[type=text]", typed);
         }
 
         picker.Render(with => with.Add(it => it.Cluster, TestSnapshots.Of(4)));
-        await picker.InvokeAsync(() => picker.Find("form").Submit());
+        picker.Submit();
 
         Assert.Equal(expected, submitted?.NodeId);
     }
@@ -115,11 +115,10 @@ public sealed class ChangePanelTests : ClusterPageTestContext
     {
         Cluster.Update(cluster => cluster.With("node-2", node => node with { Feed = FeedState.Lost }));
         var panel = RenderPanel(new RingChange(RingChangeKind.Remove, "node-2"));
-        panel.WaitForElement("input[type=text]");
-        await panel.InvokeAsync(() => panel.Find("input[type=text]").Change("node-3"));
-        Assert.True(Button(panel, "Remove node-2").HasAttribute("disabled"));
-        await panel.InvokeAsync(() => panel.Find("input[type=text]").Change("node-2"));
-        await ClickAsync(panel, "Remove node-2");
+        panel.Change("input[type=text]", "node-3");
+        Assert.True(panel.FindButton("Remove node-2").HasAttribute("disabled"));
+        panel.Change("input[type=text]", "node-2");
+        panel.Press("Remove node-2");
         AssertShows(panel, "node-2 is about to be removed.");
         Assert.Contains("POST /admin/members/node-2/remove", Nodes.Requests);
         Assert.Equal(["operator: remove node-2: started"], await ReadAuditAsync());
@@ -130,12 +129,11 @@ public sealed class ChangePanelTests : ClusterPageTestContext
     {
         Cluster.Update(cluster => cluster.With("node-2", node => node with { Feed = FeedState.Lost }));
         var panel = RenderPanel(new RingChange(RingChangeKind.Replace, "node-2", ReplacementId: "node-4"));
-        panel.WaitForElement("input[type=text]");
-        await panel.InvokeAsync(() => panel.Find("input[type=text]").Change("node-2"));
-        await ClickAsync(panel, "Show the command");
+        panel.Change("input[type=text]", "node-2");
+        panel.Press("Show the command");
         AssertShows(panel, "--Dynamo:Replaces=node-2");
         Assert.All(Nodes.Requests, sent => Assert.StartsWith("GET ", sent, StringComparison.Ordinal));
-        await ClickAsync(panel, "Cancel");
+        panel.Press("Cancel");
         panel.WaitForState(() => Tracker.Current.Unfinished.Count == 0);
         Assert.Equal(["operator: replace node-2 with node-4: cancelled before it started"], await ReadAuditAsync());
         Assert.EndsWith("/cluster", Navigation.Uri, StringComparison.Ordinal);
@@ -151,7 +149,7 @@ public sealed class ChangePanelTests : ClusterPageTestContext
         var panel = RenderPanel(join!);
 
         Assert.All(["majority", "daprdynamo recover"], text => AssertShows(panel, text));
-        await ClickAsync(panel, "Cancel");
+        panel.Press("Cancel");
         panel.WaitForAssertion(() => Assert.EndsWith("/cluster", Navigation.Uri, StringComparison.Ordinal));
         Assert.Equal(["POST /admin/leave"], Nodes.Requests);
         Assert.Equal(["operator: replace node-3 with node-4: cancelled before it started"], await ReadAuditAsync());
@@ -162,8 +160,7 @@ public sealed class ChangePanelTests : ClusterPageTestContext
     {
         Starter = new FakeStarter();
         var panel = RenderPanel(new RingChange(RingChangeKind.Join, "node-4"));
-        panel.WaitForAssertion(() => Button(panel, "Start node-4"));
-        await ClickAsync(panel, "Start node-4");
+        panel.Press("Start node-4");
         panel.WaitForAssertion(() => Assert.EndsWith("?change=join&node=node-5", Navigation.Uri, StringComparison.Ordinal));
         Assert.Equal(["operator: add node-5: started"], await ReadAuditAsync());
     }
@@ -192,9 +189,9 @@ public sealed class ChangePanelTests : ClusterPageTestContext
     public async Task Server_rejects_a_ring_change_from_a_read_only_user()
     {
         var panel = RenderPanel(new RingChange(RingChangeKind.Leave, "node-3"));
-        panel.WaitForAssertion(() => Button(panel, "Decommission node-3"));
+        panel.WaitForAssertion(() => panel.FindButton("Decommission node-3"));
         User.MayChange = false;
-        await ClickAsync(panel, "Decommission node-3");
+        panel.Press("Decommission node-3");
         AssertShows(panel, "You have read-only access.");
         Assert.DoesNotContain(Nodes.Requests, sent => sent.StartsWith("POST", StringComparison.Ordinal));
         Assert.Equal(["operator: decommission node-3: rejected: You have read-only access."], await ReadAuditAsync());
@@ -205,11 +202,4 @@ public sealed class ChangePanelTests : ClusterPageTestContext
 
     private static void AssertShows(IRenderedComponent<ChangePanel> panel, string text) =>
         panel.WaitForAssertion(() => Assert.Contains(text, panel.Find("section").TextContent, StringComparison.Ordinal));
-
-    /// <summary>Finds and clicks a button in one dispatcher call, so that the panel cannot re-render between the two steps.</summary>
-    private static Task ClickAsync(IRenderedComponent<ChangePanel> panel, string text) =>
-        panel.InvokeAsync(() => Button(panel, text).Click());
-
-    private static AngleSharp.Dom.IElement Button(IRenderedComponent<ChangePanel> panel, string text) =>
-        panel.FindAll("button").Single(button => button.TextContent.Trim() == text);
 }

@@ -23,10 +23,10 @@ public sealed class LostRecordsPanelTests : ClusterPageTestContext
         panel.WaitForAssertion(() =>
             Assert.Equal(["keys?key=a%2F1", "keys?key=b%26c"], panel.FindAll("li a").Select(link => link.GetAttribute("href"))));
 
-        await panel.InvokeAsync(() => panel.Find("form").SubmitAsync());
+        await panel.SubmitAsync();
         Assert.Empty(await ReadAuditAsync());
-        await panel.InvokeAsync(() => panel.Find("input[type=checkbox]").Change(true));
-        await panel.InvokeAsync(() => panel.Find("form").SubmitAsync());
+        panel.Change("input[type=checkbox]", true);
+        await panel.SubmitAsync();
 
         Assert.Single(Nodes.Requests, sent => sent == "POST /admin/lost-records/acknowledge?total=7");
         Assert.Equal(["operator: acknowledge 2 lost records of node-2: done"], await ReadAuditAsync());

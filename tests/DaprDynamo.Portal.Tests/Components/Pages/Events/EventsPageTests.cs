@@ -28,7 +28,7 @@ public sealed class EventsPageTests : PortalTestContext
         page.WaitForAssertion(() => Assert.Contains("1 new", page.Find(".count").TextContent, StringComparison.Ordinal));
         Assert.Single(page.FindAll(".event"));
 
-        await page.Find(".count button").ClickAsync();
+        await page.ClickAsync(".count button");
         Assert.Equal(["node-7", "node-6"], page.FindAll(".event .node-name").Select(node => node.TextContent));
         Assert.Equal("cluster/node-7", page.Find(".event .node-name").GetAttribute("href"));
     }
@@ -69,7 +69,7 @@ public sealed class EventsPageTests : PortalTestContext
         var india = BrowserZone.Of([new(0, 330)]);
         var page = Render<EventsPage>(parameters => parameters.AddCascadingValue(india));
         page.WaitForAssertion(() => Assert.Equal(200, page.FindAll(".event").Count));
-        await page.Find(".older button").ClickAsync();
+        await page.ClickAsync(".older button");
         Assert.Equal(india.Format(_start, "MMM d, HH:mm:ss"), page.FindAll(".event time")[200].TextContent);
     }
 

@@ -19,10 +19,10 @@ public sealed class DaprStateTests : KeyPaneTestContext
 
         Assert.Empty(pane.FindAll(".binary"));
         Assert.Equal(["\"items\"", "\"total\""], pane.FindAll(".json-name").Select(name => name.TextContent));
-        Press(pane, "Edit");
-        Change(pane, "textarea", pane.Find("textarea").GetAttribute("value")!.Replace("tea", "milk", StringComparison.Ordinal));
-        Press(pane, "Review and save");
-        Press(pane, "Save");
+        pane.Press("Edit");
+        pane.Change("textarea", pane.Find("textarea").GetAttribute("value")!.Replace("tea", "milk", StringComparison.Ordinal));
+        pane.Press("Review and save");
+        pane.Press("Save");
         pane.WaitForAssertion(() => Assert.Equal("""PUT "t1" {"value":{"items":["milk"],"total":1.50}}""", LastWrite));
     }
 
@@ -39,7 +39,7 @@ public sealed class DaprStateTests : KeyPaneTestContext
         var pane = RenderPane();
 
         Assert.Single(pane.FindAll(".binary"));
-        Press(pane, "Edit");
+        pane.Press("Edit");
         Assert.Equal(Values, pane.Find("textarea").GetAttribute("value"));
     }
 

@@ -32,21 +32,21 @@ public sealed class KeyActionsTests : PortalTestContext
         var snackbars = Render<MudSnackbarProvider>();
         var read = new Versioned<JsonElement>([JsonElement.Parse("1")], "clock", null) { ETag = "\"tag\"" };
         var actions = Render<KeyActions>(parameters => parameters.Add(it => it.Key, "a").Add(it => it.Current, read));
-        actions.Find("[aria-label=Delete]").Click();
-        dialogs.WaitForElement("[data-dismisses] ~ button").Click();
-        var restore = snackbars.WaitForElement(".mud-snackbar-action-button");
+        actions.Click("[aria-label=Delete]");
+        dialogs.Click("[data-dismisses] ~ button");
+        snackbars.WaitForElement(".mud-snackbar-action-button");
 
         User.MayChange = false;
-        restore.Click();
-        var retry = snackbars.WaitForElement(".mud-alert-filled-error .mud-snackbar-action-button");
+        snackbars.Click(".mud-snackbar-action-button");
+        snackbars.WaitForElement(".mud-alert-filled-error .mud-snackbar-action-button");
         User.MayChange = true;
-        retry.Click();
+        snackbars.Click(".mud-alert-filled-error .mud-snackbar-action-button");
 
         snackbars.WaitForAssertion(() => Assert.Equal(["""/v1/a {"value":1}"""], _written));
     }
 
     [Fact]
-    public async Task Each_of_two_deleted_keys_can_be_restored()
+    public void Each_of_two_deleted_keys_can_be_restored()
     {
         Render<MudPopoverProvider>();
         var dialogs = Render<MudDialogProvider>();
@@ -59,9 +59,9 @@ public sealed class KeyActionsTests : PortalTestContext
         Delete(2);
         foreach (var key in new[] { "a", "b" })
         {
-            await snackbars.InvokeAsync(() => snackbars.FindAll(".mud-snackbar")
+            snackbars.Click(() => snackbars.FindAll(".mud-snackbar")
                 .Single(bar => bar.TextContent.Contains($"Deleted {key}", StringComparison.Ordinal))
-                .QuerySelectorAll("button").Single(button => button.TextContent.Trim() == "Restore").Click());
+                .QuerySelectorAll("button").Single(button => button.TextContent.Trim() == "Restore"));
         }
 
         snackbars.WaitForAssertion(() => Assert.Equal(["""/v1/a {"value":1}""", """/v1/b {"value":2}"""], _written.Order()));
@@ -72,8 +72,8 @@ public sealed class KeyActionsTests : PortalTestContext
 
         void Delete(int count)
         {
-            actions.FindAll("button").Single(button => button.TextContent.Trim() == "Delete").Click();
-            dialogs.WaitForAssertion(() => dialogs.FindAll("button").Single(button => button.TextContent.Trim() == "Delete").Click());
+            actions.Press("Delete");
+            dialogs.Press("Delete");
             snackbars.WaitForAssertion(
                 () => Assert.Equal(count, snackbars.FindAll("button").Count(button => button.TextContent.Trim() == "Restore")));
         }

@@ -26,7 +26,7 @@ public sealed class KeyDialogTests : PortalTestContext
     public async Task Dialog_without_input_closes_without_asking()
     {
         await ShowAsync<CreateKeyDialog>([]);
-        _dialogs.Find("[data-dismisses]").Click();
+        _dialogs.Click("[data-dismisses]");
         _dialogs.WaitForAssertion(() => Assert.Empty(_dialogs.FindAll(".portal-dialog")));
     }
 
@@ -35,13 +35,13 @@ public sealed class KeyDialogTests : PortalTestContext
     {
         var navigation = Services.GetRequiredService<NavigationManager>();
         await ShowAsync<CreateKeyDialog>([]);
-        _dialogs.Find("input[type=text]").Change("typed");
+        _dialogs.Change("input[type=text]", "typed");
 
         await _dialogs.InvokeAsync(() => navigation.NavigateTo("traces"));
 
-        var discard = _dialogs.WaitForElement(".dialog-question ~ button:last-child");
+        _dialogs.WaitForElement(".dialog-question ~ button:last-child");
         Assert.Equal(navigation.BaseUri, navigation.Uri);
-        discard.Click();
+        _dialogs.Click(".dialog-question ~ button:last-child");
         await Poll.UntilAsync(() => navigation.Uri.EndsWith("/traces", StringComparison.Ordinal), () => navigation.Uri);
     }
 
@@ -51,7 +51,7 @@ public sealed class KeyDialogTests : PortalTestContext
         await ShowAsync(new DialogParameters<PortalDialog> { { it => it.HasInput, true }, { it => it.IsBusy, true } });
         await _dialogs.InvokeAsync(() => Services.GetRequiredService<NavigationManager>().NavigateTo("traces"));
 
-        _dialogs.WaitForElement(".dialog-question ~ [data-dismisses]").Click();
+        _dialogs.Click(".dialog-question ~ [data-dismisses]");
 
         _dialogs.WaitForAssertion(() => Assert.Empty(_dialogs.FindAll(".dialog-question")));
         Assert.Single(_dialogs.FindAll(".portal-dialog"));
@@ -96,9 +96,9 @@ public sealed class KeyDialogTests : PortalTestContext
             return FakeNodes.RespondToRename(request);
         };
         await (isRename ? ShowAsync(new DialogParameters<RenameKeyDialog> { { it => it.Key, "old" } }) : ShowAsync<CreateKeyDialog>([]));
-        await _dialogs.InvokeAsync(() => _dialogs.Find(".key-field input").Change("sent"));
+        _dialogs.Change(".key-field input", "sent");
 
-        await _dialogs.InvokeAsync(() => _dialogs.Find("form").Submit());
+        _dialogs.Submit();
 
         _dialogs.WaitForElement(".key-field input[readonly]");
         Assert.Empty(_dialogs.FindAll("input:not([readonly]):not([disabled]), textarea:not([readonly])"));
@@ -110,7 +110,7 @@ public sealed class KeyDialogTests : PortalTestContext
         }
 
         // The browser reports text that was typed before the fields became read-only.
-        await _dialogs.InvokeAsync(() => _dialogs.Find(".key-field input").Change("sent later"));
+        _dialogs.Change(".key-field input", "sent later");
         gate.SetResult();
         var notice = _dialogs.WaitForElement("[role=alert]");
         Assert.Contains("without what you typed afterwards", notice.TextContent, StringComparison.Ordinal);
@@ -129,15 +129,15 @@ public sealed class KeyDialogTests : PortalTestContext
         var navigation = Services.GetRequiredService<NavigationManager>();
         var read = new Versioned<JsonElement>([JsonElement.Parse("1")], "c", null);
         var actions = Render<KeyActions>(parameters => parameters.Add(it => it.Key, "old").Add(it => it.Current, read));
-        actions.WaitForElement("[aria-label=Rename]").Click();
-        _dialogs.WaitForElement(".key-field input").Change("sent");
-        await _dialogs.InvokeAsync(() => _dialogs.Find("form").Submit());
-        _dialogs.WaitForElement(".key-field input[readonly]").Change("sent later");
+        actions.Click("[aria-label=Rename]");
+        _dialogs.Change(".key-field input", "sent");
+        _dialogs.Submit();
+        _dialogs.Change(".key-field input[readonly]", "sent later");
         gate.SetResult();
         _dialogs.WaitForElement("[role=alert]");
 
-        await _dialogs.InvokeAsync(() => _dialogs.Find("[data-dismisses]").Click());
-        _dialogs.WaitForElement(".dialog-question ~ button:last-child").Click();
+        _dialogs.Click("[data-dismisses]");
+        _dialogs.Click(".dialog-question ~ button:last-child");
 
         await Poll.UntilAsync(() => navigation.Uri.EndsWith("?key=sent", StringComparison.Ordinal), () => navigation.Uri);
     }

@@ -134,7 +134,7 @@ public sealed class KeyListTests : PortalTestContext
     {
         var list = RenderList(KeyQuery.All, "/", "user/1");
         Assert.Equal(["cart/", "user/", "user/1"], Names(list));
-        list.Find("[data-row='cart/']").Click();
+        list.Click("[data-row='cart/']");
         list.WaitForAssertion(() => Assert.Equal(["cart/", "cart/1", "cart/2", "user/", "user/1"], Names(list)));
     }
 
@@ -169,7 +169,7 @@ public sealed class KeyListTests : PortalTestContext
         list.WaitForAssertion(
             () => Assert.Contains("No node is reachable.", list.Find("[role=alert]").TextContent, StringComparison.Ordinal));
         Cluster.Update(_ => TestSnapshots.Of(3));
-        list.FindAll("button").Single(button => button.TextContent.Trim() == "Try again").Click();
+        list.Press("Try again");
         list.WaitForAssertion(() => Assert.Equal(3, Names(list).Count()));
     }
 

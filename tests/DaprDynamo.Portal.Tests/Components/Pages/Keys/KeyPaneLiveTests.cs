@@ -90,7 +90,7 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
         IsReadable = false;
         await WriteAsAnotherClientAsync("7");
 
-        Press(pane, "Refresh");
+        pane.Press("Refresh");
 
         pane.WaitForElement(".error-state");
         Assert.Empty(pane.FindAll(".watch-notice"));
@@ -101,16 +101,16 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
     public async Task Review_holds_still_and_cannot_be_saved_when_another_client_writes()
     {
         var pane = RenderPane();
-        Press(pane, "Edit");
-        Change(pane, "textarea", "[3]");
-        Press(pane, "Review and save");
+        pane.Press("Edit");
+        pane.Change("textarea", "[3]");
+        pane.Press("Review and save");
         var review = pane.WaitForElement(".diff").TextContent;
 
         await WriteAsAnotherClientAsync("7");
 
         WaitForText(pane, "[role=alert]", "wrote a newer value");
         Assert.Equal(review, pane.Find(".diff").TextContent);
-        Assert.True(Button(pane, "Save").HasAttribute("disabled"));
+        Assert.True(pane.FindButton("Save").HasAttribute("disabled"));
     }
 
     [Fact]
@@ -119,14 +119,14 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
     {
         Values = "1,2";
         var pane = RenderPane();
-        Change(pane, ".option:nth-of-type(2) input", "on");
+        pane.Change(".option:nth-of-type(2) input", "on");
 
         await WriteAsAnotherClientAsync("1,2,3");
 
         WaitForText(pane, ".lead", "out of date");
         Assert.Equal(["Keep value 1", "Keep value 2"], pane.FindAll(".sibling button[disabled]").Select(keep => keep.TextContent.Trim()));
         Assert.Equal("2", pane.Find(".json").TextContent.Trim());
-        Press(pane, "Show current values");
+        pane.Press("Show current values");
         WaitForText(pane, ".siblings", "Keep value 3");
     }
 
@@ -135,7 +135,7 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
     public async Task Typing_that_overlaps_a_newer_write_does_not_hide_the_warning()
     {
         var pane = RenderPane();
-        Press(pane, "Edit");
+        pane.Press("Edit");
         pane.WaitForElement("textarea");
         var view = pane.FindComponent<KeyValue>().Instance;
         var renderedDraft = view.Draft!;
@@ -145,7 +145,7 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
         // The editor raises this event if text arrives after the pane has read the write, but before it has rendered.
         await pane.InvokeAsync(() => view.OnDraft.InvokeAsync(renderedDraft with { Text = "[3]" }));
 
-        Assert.True(Button(pane, "Review and save").HasAttribute("disabled"));
+        Assert.True(pane.FindButton("Review and save").HasAttribute("disabled"));
     }
 
     [Fact]
@@ -186,9 +186,9 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
     {
         ExpiresAt = DateTimeOffset.UtcNow.AddHours(1);
         var pane = RenderPane();
-        Press(pane, "Edit");
-        Change(pane, "textarea", "[3]");
-        Press(pane, "Review and save");
+        pane.Press("Edit");
+        pane.Change("textarea", "[3]");
+        pane.Press("Review and save");
         WaitForText(pane, ".expiry-review", "unchanged");
 
         ExpiresAt = null;

@@ -94,19 +94,9 @@ public abstract class KeyPaneTestContext : PortalTestContext
 
     private protected static void Save(IRenderedComponent<KeyPane> pane, string text)
     {
-        Press(pane, "Edit");
-        Change(pane, "textarea", text);
-        Press(pane, "Review and save");
-        Press(pane, "Save");
+        pane.Press("Edit");
+        pane.Change("textarea", text);
+        pane.Press("Review and save");
+        pane.Press("Save");
     }
-
-    private protected static AngleSharp.Dom.IElement Button(IRenderedComponent<KeyPane> pane, string text) =>
-        pane.FindAll("button").Single(button => button.TextContent.Trim() == text);
-
-    // Finds the element and raises the event in one step, because a live update may render in between.
-    private protected static void Press(IRenderedComponent<KeyPane> pane, string text) =>
-        pane.WaitForAssertion(() => Button(pane, text).Click());
-
-    private protected static void Change(IRenderedComponent<KeyPane> pane, string selector, string value) =>
-        pane.WaitForAssertion(() => pane.Find(selector).Change(value));
 }

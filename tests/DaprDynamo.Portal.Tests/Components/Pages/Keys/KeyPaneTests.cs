@@ -54,11 +54,11 @@ public sealed class KeyPaneTests : KeyPaneTestContext
     public void Saving_an_edited_value_keeps_the_unedited_JSON_byte_for_byte()
     {
         var pane = RenderPane();
-        Press(pane, "Edit");
+        pane.Press("Edit");
         var text = pane.Find("textarea").GetAttribute("value")!;
-        Change(pane, "textarea", text.Replace("1.0", "1.00", StringComparison.Ordinal));
-        Press(pane, "Review and save");
-        Press(pane, "Save");
+        pane.Change("textarea", text.Replace("1.0", "1.00", StringComparison.Ordinal));
+        pane.Press("Review and save");
+        pane.Press("Save");
         pane.WaitForAssertion(() => Assert.Equal("""PUT "t1" {"value":{"a":"\u0416ж😀","b":1.00}}""", LastWrite));
     }
 
@@ -79,15 +79,15 @@ public sealed class KeyPaneTests : KeyPaneTestContext
     public async Task Editor_warns_of_a_newer_write_by_another_client()
     {
         var pane = RenderPane();
-        Press(pane, "Edit");
-        Change(pane, "textarea", "[3]");
+        pane.Press("Edit");
+        pane.Change("textarea", "[3]");
         Values = "7";
         await Watches.SendAsync(WatchEventNames.Updated, "cart");
         pane.WaitForAssertion(
             () => Assert.Contains("wrote a newer value", pane.Find("[role=alert]").TextContent, StringComparison.Ordinal));
-        Assert.True(Button(pane, "Review and save").HasAttribute("disabled"));
-        Press(pane, "Keep my changes");
-        Press(pane, "Review and save");
+        Assert.True(pane.FindButton("Review and save").HasAttribute("disabled"));
+        pane.Press("Keep my changes");
+        pane.Press("Review and save");
         Assert.Contains("7", pane.Find("[data-kind=Removed]").TextContent, StringComparison.Ordinal);
     }
 
@@ -111,7 +111,7 @@ public sealed class KeyPaneTests : KeyPaneTestContext
 
         pane.WaitForAssertion(() => Assert.Contains("wrote a newer value", pane.Markup, StringComparison.Ordinal));
 
-        Assert.True(Button(pane, "Save").HasAttribute("disabled"));
+        Assert.True(pane.FindButton("Save").HasAttribute("disabled"));
     }
 
     [Theory]
@@ -128,7 +128,7 @@ public sealed class KeyPaneTests : KeyPaneTestContext
         }
         else
         {
-            Press(pane, "Save result");
+            pane.Press("Save result");
         }
 
         await Poll.UntilAsync(() => LastWrite.Contains("t1", StringComparison.Ordinal), () => $"Last write: {LastWrite}");
@@ -139,7 +139,7 @@ public sealed class KeyPaneTests : KeyPaneTestContext
         pane.WaitForAssertion(() => Assert.Contains(expectedAlert, pane.Find("[role=alert]").TextContent, StringComparison.Ordinal));
         if (values == "1")
         {
-            Press(pane, "Back to the editor");
+            pane.Press("Back to the editor");
         }
 
         var editor = pane.WaitForElement("textarea");
@@ -152,8 +152,8 @@ public sealed class KeyPaneTests : KeyPaneTestContext
     {
         Values = """{"n":1,"x":0},{"n":2,"x":0}""";
         var pane = RenderPane();
-        Change(pane, ".option:nth-of-type(2) input", "on");
-        Press(pane, "Save result");
+        pane.Change(".option:nth-of-type(2) input", "on");
+        pane.Press("Save result");
         pane.WaitForAssertion(() => Assert.Equal("""PUT "t1" {"value":{"n":2,"x":0}}""", LastWrite));
     }
 
@@ -169,14 +169,14 @@ public sealed class KeyPaneTests : KeyPaneTestContext
         var pane = RenderPane();
         if (field is null)
         {
-            Press(pane, "Save result");
+            pane.Press("Save result");
         }
         else
         {
-            Press(pane, "Edit");
-            Change(pane, field, input!);
-            Press(pane, "Review and save");
-            Press(pane, "Save");
+            pane.Press("Edit");
+            pane.Change(field, input!);
+            pane.Press("Review and save");
+            pane.Press("Save");
         }
 
         await Poll.UntilAsync(
@@ -189,7 +189,7 @@ public sealed class KeyPaneTests : KeyPaneTestContext
     {
         var pane = RenderPane();
         Save(pane, "[2]");
-        pane.WaitForAssertion(() => Assert.True(Button(pane, "Back to the editor").HasAttribute("disabled")));
+        pane.WaitForAssertion(() => Assert.True(pane.FindButton("Back to the editor").HasAttribute("disabled")));
     }
 
     [Fact]
@@ -199,10 +199,10 @@ public sealed class KeyPaneTests : KeyPaneTestContext
         var respond = Nodes.Respond;
         Nodes.Respond = request => request.Method == HttpMethod.Post ? WriteResponse.Task : respond(request);
         var pane = RenderPane(waitForValue: false);
-        Press(pane, "Add a value");
-        Change(pane, "textarea", "[2]");
+        pane.Press("Add a value");
+        pane.Change("textarea", "[2]");
 
-        Press(pane, "Create");
+        pane.Press("Create");
 
         pane.WaitForElement("textarea[readonly]");
         Assert.Empty(pane.FindAll(".editor input:not([readonly]):not([disabled])"));
@@ -215,15 +215,15 @@ public sealed class KeyPaneTests : KeyPaneTestContext
     {
         var dialogs = Render<MudDialogProvider>();
         var pane = RenderPane();
-        Press(pane, "Edit");
-        Change(pane, "textarea", "[3]");
+        pane.Press("Edit");
+        pane.Change("textarea", "[3]");
 
-        Press(pane, "Cancel");
+        pane.Press("Cancel");
 
-        var discard = dialogs.WaitForElement("[data-dismisses] ~ button");
+        dialogs.WaitForElement("[data-dismisses] ~ button");
         Assert.Single(pane.FindAll("textarea"));
-        Assert.True(Button(pane, "Delete").HasAttribute("disabled"));
-        discard.Click();
+        Assert.True(pane.FindButton("Delete").HasAttribute("disabled"));
+        dialogs.Click("[data-dismisses] ~ button");
         pane.WaitForElement(".json");
     }
 

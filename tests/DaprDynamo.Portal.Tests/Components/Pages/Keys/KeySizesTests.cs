@@ -51,8 +51,8 @@ public sealed class KeySizesTests : PortalTestContext
         var page = Open("keys?sizes=1");
 
         AssertRows(page, ".largest-folders", "user: 3 30 B 75 %", "log/ 1 10 B 25 %");
-        page.WaitForAssertion(() => page.Find("button[data-row='log/']").Click());
-        page.WaitForAssertion(() => page.Find("button[data-row='user:']").Click());
+        page.Click("button[data-row='log/']");
+        page.Click("button[data-row='user:']");
         AssertRows(page, ".key-list", "log/ 1 10 B", "11:20 10 B", "user: 3 30 B", "1: 2 20 B", "2: 1 10 B");
     }
 
@@ -63,12 +63,12 @@ public sealed class KeySizesTests : PortalTestContext
         page.WaitForElement("[data-row='media/']");
         Assert.DoesNotContain(Nodes.Requests, request => request.Contains("sizes", StringComparison.Ordinal));
 
-        Click(page, "Sizes");
+        page.Press("Sizes");
 
         AssertRows(page, ".key-list", "cart|| 2 20 B", "media/ 2 2 KiB", "visits 10 B");
         AssertRows(page, ".largest-folders", "media/ 2 2 KiB 99 %", "cart|| 2 20 B <1 %", "Other keys 1 10 B <1 %");
         Assert.Equal("media/a/1", page.Find(".largest-keys a").TextContent);
-        page.Find("button[data-row='media/']").Click();
+        page.Click("button[data-row='media/']");
         AssertRows(page, ".key-list", "cart|| 2 20 B", "media/ 2 2 KiB", "a/ 1 2 KiB", "b 10 B", "visits 10 B");
     }
 
@@ -88,12 +88,12 @@ public sealed class KeySizesTests : PortalTestContext
         var page = Open("keys?sizes=1");
         AssertStatus(page, "Measuring: 2 KiB in 3 keys so far");
 
-        Click(page, "Cancel");
+        page.Press("Cancel");
 
         AssertStatus(page, "Incomplete: 2 KiB in 3 keys");
         AssertRows(page, ".key-list", "cart|| 2 20 B", "media/ 1+ 2 KiB+", "visits 10 B");
         _respondToLaterPages = null;
-        Click(page, "Continue measuring");
+        page.Press("Continue measuring");
         AssertStatus(page, "2 KiB in 5 keys");
     }
 
@@ -106,7 +106,7 @@ public sealed class KeySizesTests : PortalTestContext
         Assert.Contains(problem.detail, page.WaitForElement(".error-state").TextContent, StringComparison.Ordinal);
 
         _respondToLaterPages = null;
-        Click(page, "Try again");
+        page.Press("Try again");
 
         AssertStatus(page, "2 KiB in 5 keys");
     }
@@ -123,9 +123,6 @@ public sealed class KeySizesTests : PortalTestContext
 
         Assert.EndsWith("keys?sizes=1&prefix=mail%2F", page.WaitForElement("td.numeric a").GetAttribute("href"), StringComparison.Ordinal);
     }
-
-    private static void Click(IRenderedComponent<KeysPage> page, string label) =>
-        page.WaitForAssertion(() => page.FindAll("button").Single(button => button.TextContent.Trim() == label).Click());
 
     private static void AssertStatus(IRenderedComponent<KeysPage> page, string text) =>
         page.WaitForAssertion(() => Assert.Equal(text, page.Find(".usage-status [role=status]").TextContent));

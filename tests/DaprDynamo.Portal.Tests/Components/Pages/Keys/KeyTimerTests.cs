@@ -108,8 +108,8 @@ public sealed class KeyTimerTests : PortalTestContext
         var snackbars = Render<MudSnackbarProvider>();
         var read = new Versioned<JsonElement>([JsonElement.Parse("1")], "clock", null) { ETag = "\"tag\"" };
         var actions = Render<KeyActions>(parameters => parameters.Add(it => it.Key, "lock").Add(it => it.Current, read));
-        actions.Find("[aria-label=Delete]").Click();
-        dialogs.WaitForElement("[data-dismisses] ~ button").Click();
+        actions.Click("[aria-label=Delete]");
+        dialogs.Click("[data-dismisses] ~ button");
         snackbars.WaitForElement(".mud-snackbar-action-button");
         var offeredAt = _time.GetUtcNow();
 

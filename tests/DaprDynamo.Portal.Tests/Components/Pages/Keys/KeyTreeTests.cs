@@ -38,7 +38,7 @@ public sealed class KeyTreeTests : PortalTestContext
 
         foreach (var folder in new[] { "shop||", "shop||Order||", "shop||Order||2||" })
         {
-            list.WaitForAssertion(() => list.Find($"button[data-row='{folder}']").Click());
+            list.Click($"button[data-row='{folder}']");
         }
 
         AssertRows(list, "cart|| shop|| shop||Order|| shop||Order||1|| shop||Order||2|| shop||Order||2||state shop||settings");
@@ -79,7 +79,7 @@ public sealed class KeyTreeTests : PortalTestContext
         var list = RenderLiveTree();
         AssertCounts(list, "1 key", "3 keys");
 
-        list.WaitForAssertion(() => list.Find("button[data-row='shop||']").Click());
+        list.Click("button[data-row='shop||']");
 
         AssertCounts(list, "1 key", "3 keys", "2 keys");
     }
@@ -92,7 +92,7 @@ public sealed class KeyTreeTests : PortalTestContext
         var list = RenderLiveTree();
         AssertCounts(list, "1 key", "1,000+ keys");
 
-        list.WaitForAssertion(() => list.Find("button[data-row='shop||']").Click());
+        list.Click("button[data-row='shop||']");
 
         AssertCounts(list, "1 key", "1,201 keys");
     }

@@ -54,10 +54,10 @@ public sealed class OwnerWarningTests : PortalTestContext
         var actions = Render<KeyActions>(parameters => parameters.Add(it => it.Key, key).Add(it => it.Current, Read(json)));
         foreach (var action in new[] { "Delete", "Rename" })
         {
-            actions.Find($"[aria-label={action}]").Click();
+            actions.Click($"[aria-label={action}]");
             _dialogs.WaitForElement(".portal-dialog");
             Assert.Equal(owner, OwnersIn(_dialogs));
-            _dialogs.Find("[data-dismisses]").Click();
+            _dialogs.Click("[data-dismisses]");
             _dialogs.WaitForAssertion(() => Assert.Empty(_dialogs.FindAll(".portal-dialog")));
         }
     }
@@ -72,8 +72,8 @@ public sealed class OwnerWarningTests : PortalTestContext
         await ShowAsync(new DialogParameters<RenameKeyDialog> { { it => it.Key, "plain" } });
         Assert.Equal("", OwnersIn(_dialogs));
 
-        _dialogs.FindAll(".key-field input")[0].Change(key);
-        _dialogs.FindAll(".key-field input")[1].Change(key);
+        _dialogs.Change(".key-field input", key, index: 0);
+        _dialogs.Change(".key-field input", key, index: 1);
 
         _dialogs.WaitForAssertion(() => Assert.Equal($"{owner} {owner}", OwnersIn(_dialogs)));
     }

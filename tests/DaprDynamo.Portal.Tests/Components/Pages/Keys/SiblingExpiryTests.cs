@@ -55,7 +55,7 @@ public sealed class SiblingExpiryTests : KeyPaneTestContext
         Assert.Equal("never expires", pane.Find(".result .muted").TextContent);
         _expiries = [Early.AddYears(1), null];
 
-        Press(pane, button);
+        pane.Press(button);
 
         await Poll.UntilAsync(() => !_writes.IsEmpty, () => $"Nothing was written. Requests: {string.Join(", ", Nodes.Requests)}");
         Assert.Equal([write], _writes);
@@ -85,8 +85,8 @@ public sealed class SiblingExpiryTests : KeyPaneTestContext
         var pane = RenderPane();
         Assert.EndsWith("never expires.", pane.Find(".shared-expiry").TextContent.Trim(), StringComparison.Ordinal);
 
-        Press(pane, "Delete");
-        dialogs.WaitForElement("[data-dismisses] ~ button").Click();
+        pane.Press("Delete");
+        dialogs.Click("[data-dismisses] ~ button");
 
         snackbars.WaitForAssertion(() => Assert.Contains("restored values will never expire", snackbars.Markup, StringComparison.Ordinal));
     }

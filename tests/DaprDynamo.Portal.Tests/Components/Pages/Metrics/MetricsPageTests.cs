@@ -126,7 +126,7 @@ public sealed class MetricsPageTests : PortalTestContext
     [InlineData("2026-10-25T00:30:00", "from=2026-10-24T22%3A30%3A00Z&to=2026-10-25T01%3A30%3A00Z", null)]
     [InlineData("2026-10-25T05:00:00", "/", "The start must be before the end.")]
     [InlineData("", "/", "Enter two complete times that exist in your time zone.")]
-    public async Task Custom_range_is_entered_in_the_browser_zone(string from, string urlEnd, string? error)
+    public void Custom_range_is_entered_in_the_browser_zone(string from, string urlEnd, string? error)
     {
         // The end is the second 02:30 of the night in which the clocks go back, and must stay so.
         var change = new DateTimeOffset(2026, 10, 25, 1, 0, 0, TimeSpan.Zero);
@@ -136,7 +136,7 @@ public sealed class MetricsPageTests : PortalTestContext
         Assert.Equal(
             ["2026-10-24T22:00:00", "2026-10-25T02:30:00"], picker.FindComponents<TextField>().Select(field => field.Instance.Text));
 
-        await picker.Find("input").ChangeAsync(new() { Value = from });
+        picker.Change("input", from);
         Assert.EndsWith(urlEnd, Services.GetRequiredService<NavigationManager>().Uri, StringComparison.Ordinal);
         Assert.Equal(error, picker.FindAll("[role=alert]").SingleOrDefault()?.TextContent.Trim());
     }

@@ -48,7 +48,7 @@ public sealed class MetricsViewTests : PortalTestContext
         Assert.Equal(123_604, view.Charts.ErrorsBySource.SelectMany(line => line.Values).Sum());
 
         Assert.StartsWith("429", table.Find(".legend li").TextContent.Trim(), StringComparison.Ordinal);
-        table.FindAll(".mud-toggle-item")[1].Click();
+        table.Click(".mud-toggle-item", index: 1);
         Assert.StartsWith("node-1", table.Find(".legend li").TextContent.Trim(), StringComparison.Ordinal);
     }
 

@@ -60,11 +60,11 @@ public sealed class DemoTests : PortalTestContext
     public async Task Stopped_node_can_be_started_again()
     {
         var bar = Render<DemoBar>();
-        await ClickAsync(bar, "Stop a node");
+        await bar.PressAsync("Stop a node");
         Assert.Equal(["node-3"], _local.Stopped);
-        await ClickAsync(bar, "Restart node-3");
+        await bar.PressAsync("Restart node-3");
         Assert.Empty(_local.Stopped);
-        await ClickAsync(bar, "Add a node");
+        await bar.PressAsync("Add a node");
         Assert.Equal(
             ["operator: add node-4: started", "operator: restart node-3: done", "operator: stop node-3: done"], await ReadAuditAsync());
     }
@@ -74,16 +74,13 @@ public sealed class DemoTests : PortalTestContext
     {
         var bar = Render<DemoBar>();
         User.MayChange = false;
-        await ClickAsync(bar, "Stop a node");
+        await bar.PressAsync("Stop a node");
         Assert.Empty(_local.Stopped);
     }
 
     private static Task<HttpResponseMessage> RespondWithSuccess(HttpRequestMessage request) => Task.FromResult(FakeNodes.Json(
         new { message = "done", clock = "c", value = new[] { 1 } },
         request.Method == HttpMethod.Post ? HttpStatusCode.Created : HttpStatusCode.OK));
-
-    private static Task ClickAsync(IRenderedComponent<DemoBar> bar, string label) =>
-        bar.FindAll("button").Single(button => button.TextContent.Trim() == label).ClickAsync();
 
     /// <summary>A fake local cluster that records which nodes are stopped.</summary>
     private sealed class FakeLocalCluster : INodeStarter, INodeSwitch

@@ -69,7 +69,7 @@ public sealed class OverviewPageTests : PortalTestContext
         Assert.Contains("&to=", page.FindAll("a.tile")[1].GetAttribute("href"), StringComparison.Ordinal);
         Assert.Contains("The health in the header stays live", page.Find(".past-notice").TextContent, StringComparison.Ordinal);
 
-        page.FindAll("button").Single(button => button.TextContent.Trim() == "Back to now").Click();
+        page.Press("Back to now");
         page.WaitForAssertion(() => Assert.Equal(3, page.FindAll("g.node").Count));
         Assert.Equal("Good", page.Find(".safety").GetAttribute("data-tone"));
         Assert.Single(page.FindAll(".events li"));
@@ -90,7 +90,7 @@ public sealed class OverviewPageTests : PortalTestContext
         AddPastSnapshot(new PortalSnapshot { Cluster = TestSnapshots.Of(3) }, failedAt.AddSeconds(-1));
         Events.Add("node-1", new HealthEvent("node-3", IsSuspect: true) { At = failedAt });
         var page = Open("");
-        page.Find("[aria-label='Previous node event']").Click();
+        page.Click("[aria-label='Previous node event']");
         var expectedQuery = $"at={Uri.EscapeDataString(TimeTravel.FormatForUrl(failedAt.AddSeconds(3)))}";
         page.WaitForAssertion(() =>
             Assert.EndsWith(expectedQuery, Services.GetRequiredService<NavigationManager>().Uri, StringComparison.Ordinal));
@@ -101,11 +101,11 @@ public sealed class OverviewPageTests : PortalTestContext
     {
         Cluster.Update(cluster => cluster.WithProblems());
         var page = Open("");
-        await page.FindAll(".nodes tbody tr")[1].FocusInAsync(new());
+        await page.FocusInAsync(".nodes tbody tr", index: 1);
         Assert.Equal("16 partitions would have 2 copies", page.Find(".readout .preview p").TextContent);
         Assert.Equal("Safe to stop", page.Find(".readout .state-mark").TextContent.Trim());
         Assert.Single(page.FindAll("path.under-replicated"));
-        await page.FindAll(".nodes tbody tr")[1].FocusOutAsync(new());
+        await page.FocusOutAsync(".nodes tbody tr", index: 1);
         Assert.Empty(page.FindAll("path.under-replicated"));
     }
 

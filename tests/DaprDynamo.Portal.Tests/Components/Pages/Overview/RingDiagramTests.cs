@@ -3,7 +3,6 @@ using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Portal.Components.Pages.Overview;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.TestKit.Snapshots;
-using Microsoft.AspNetCore.Components.Web;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Overview;
@@ -106,10 +105,10 @@ public sealed class RingDiagramTests : PortalTestContext
     [InlineData("ArrowLeft", -1)]
     [InlineData("PageUp", 2)]
     [InlineData("PageDown", -2)]
-    public void Arrow_keys_move_between_partitions(string key, int steps)
+    public async Task Arrow_keys_move_between_partitions(string key, int steps)
     {
         var view = RingView.Of(TestSnapshots.Of(3, 32))!;
-        RenderDiagram(view, new RingFocus(7)).Find("[role=slider]").KeyDown(new KeyboardEventArgs { Key = key });
+        await RenderDiagram(view, new RingFocus(7)).KeyDownAsync("[role=slider]", key);
         Assert.Equal([new RingFocus(view.Layout.PartitionAtOffset(7, steps))], _selections);
     }
 
@@ -120,12 +119,12 @@ public sealed class RingDiagramTests : PortalTestContext
             RenderDiagram(RingView.Of(TestSnapshots.Of(3))!, new RingFocus(1)).Find("[role=slider]").GetAttribute("aria-valuetext"));
 
     [Fact]
-    public void Node_is_selected_and_deselected_by_click_or_key()
+    public async Task Node_is_selected_and_deselected_by_click_or_key()
     {
         var view = RingView.Of(TestSnapshots.Of(3))!;
-        RenderDiagram(view).Find("[data-node=node-2]").Click();
-        RenderDiagram(view).Find("[data-node=node-2]").KeyDown(new KeyboardEventArgs { Key = "Enter" });
-        RenderDiagram(view, new RingFocus(null, "node-2")).Find("[data-node=node-2]").Click();
+        RenderDiagram(view).Click("[data-node=node-2]");
+        await RenderDiagram(view).KeyDownAsync("[data-node=node-2]", "Enter");
+        RenderDiagram(view, new RingFocus(null, "node-2")).Click("[data-node=node-2]");
         Assert.Equal([new RingFocus(null, "node-2"), new RingFocus(null, "node-2"), RingFocus.None], _selections);
     }
 

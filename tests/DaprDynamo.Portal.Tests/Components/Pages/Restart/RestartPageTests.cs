@@ -43,8 +43,8 @@ public sealed class RestartPageTests : PortalTestContext
     public async Task Operator_is_guided_through_each_node_and_every_step_is_audited()
     {
         var page = Render<RestartPage>();
-        await page.InvokeAsync(() => page.FindAll("input[type=checkbox]")[2].Change(false));
-        await ClickAsync(page, "Start rolling restart");
+        page.Change("input[type=checkbox]", false, index: 2);
+        await page.PressAsync("Start rolling restart");
         _stop = Safe with { Verdict = SafetyVerdict.Unsafe, Reasons = ["node-3 is not responding."] };
         await StepAndExpectAsync(page, "Do not stop node-1 yet", "node-3 is not responding.");
         Assert.Empty(page.FindAll("pre"));
@@ -52,7 +52,7 @@ public sealed class RestartPageTests : PortalTestContext
 
         _stop = Safe;
         await StepAndExpectAsync(page, "You can restart node-1 now", "systemctl restart daprdynamo");
-        await ClickAsync(page, "Kubernetes");
+        await page.PressAsync("Kubernetes");
         Expect(page, "kubectl delete pod node-1");
         _processRunId = null;
         await StepAndExpectAsync(page, "Waiting for node-1 to start");
@@ -60,7 +60,7 @@ public sealed class RestartPageTests : PortalTestContext
         await StepAndExpectAsync(page, "1 of 2 nodes restarted");
         await StepAndExpectAsync(Render<RestartPage>(), "You can restart node-2 now");
         Expect(page, "Skip node-2");
-        await ClickAsync(page, "Skip node-2");
+        await page.PressAsync("Skip node-2");
 
         Expect(page, "Done: 1 of 2 nodes restarted");
         Assert.Equal(
@@ -80,7 +80,7 @@ public sealed class RestartPageTests : PortalTestContext
         var page = Render<RestartPage>();
         await StepAndExpectAsync(page, "Do not stop node-1 yet");
 
-        await ClickAsync(page, "Accept the risk");
+        await page.PressAsync("Accept the risk");
 
         await StepAndExpectAsync(page, "You can restart node-1 now", "An operator has accepted this risk: Too few nodes would remain.");
         Assert.Contains("operator: accept the risk of stopping node-1: done", await ReadAuditAsync());
@@ -248,9 +248,6 @@ public sealed class RestartPageTests : PortalTestContext
         Assert.Equal("kubectl delete pod store-1-0", commands.Single(command => command.Platform == "kubernetes").Text);
         Assert.Equal("dapr stop --app-id store-1", commands.Single(command => command.Platform == "dapr").Text);
     }
-
-    private static Task ClickAsync(IRenderedComponent<RestartPage> page, string text) =>
-        page.InvokeAsync(() => page.FindAll("button").Single(button => button.TextContent.Trim() == text).ClickAsync(new()));
 
     private static void Expect(IRenderedComponent<RestartPage> page, params string[] texts) => page.WaitForAssertion(
         () => Assert.All(texts, text => Assert.Contains(text, page.Find(".restart").TextContent, StringComparison.Ordinal)));

@@ -52,7 +52,7 @@ public sealed class StoredTracesTests : PortalTestContext
         var page = RenderList("failures=1&sort=slowest");
 
         page.WaitForAssertion(() => Assert.Equal("900 ms", page.Find(".trace-row .took").TextContent));
-        await page.Find(".count .load").ClickAsync();
+        await page.ClickAsync(".count .load");
         page.WaitForAssertion(() => Assert.Equal("521 requests", page.Find(".count").TextContent.Trim()));
     }
 

@@ -42,9 +42,9 @@ public sealed class TracePageTests()
             Rows(page));
         Assert.Contains("quorum, 7 ms", page.Find("thead").TextContent, StringComparison.Ordinal);
 
-        await page.FindAll(".what")[4].ClickAsync();
+        await page.ClickAsync(".what", index: 4);
         Assert.Contains("after 5 ms", page.Find(".more").TextContent, StringComparison.Ordinal);
-        await page.Find(".fold").ClickAsync();
+        await page.ClickAsync(".fold");
         Assert.Equal(["received by node-9 10 ms", "forwarded to node-1 unreachable 1 ms", "forwarded to node-2 8 ms"], Rows(page));
     }
 
@@ -142,7 +142,7 @@ public sealed class TracePageTests()
             "node-1", [TestRequests.Put(2, TestRequests.Call("node-3", RequestCallKind.Write, 0, 1000, RequestCallOutcome.NoAnswer))]);
         var page = RenderPage(TestRequests.TraceId);
         Assert.Contains("cut off at the right edge", page.Find(".legend").TextContent, StringComparison.Ordinal);
-        await page.FindAll(".zoom button")[1].ClickAsync();
+        await page.ClickAsync(".zoom button", index: 1);
         Assert.DoesNotContain("cut off at the right edge", page.Find(".legend").TextContent, StringComparison.Ordinal);
     }
 
@@ -158,7 +158,7 @@ public sealed class TracePageTests()
         Assert.StartsWith("10 ms: 1 of 10 operations failed", page.Find(".verdict span").TextContent, StringComparison.Ordinal);
         Assert.Equal(["received by node-1 10 ms", "put a 2 ms", "put b 2 ms", "put c Overloaded 2 ms"], Rows(page));
         Assert.Contains("7 of 10 operations", page.Find(".omitted").TextContent, StringComparison.Ordinal);
-        await page.Find(".fold").ClickAsync();
+        await page.ClickAsync(".fold");
         Assert.Equal("accept on node-2 1 ms", Rows(page).Last());
     }
 

@@ -51,7 +51,7 @@ public sealed class TracesPageTests : PortalTestContext
         _navigation.NavigateTo(row.QuerySelector("a")!.GetAttribute("href")!);
         Assert.StartsWith("12 ms: the quorum of 2 was not reached", page.Find(".pane h2").TextContent, StringComparison.Ordinal);
         Assert.Equal("true", page.Find(".trace-row a").GetAttribute("aria-current"));
-        page.Find("[data-closes-pane]").Click();
+        page.Click("[data-closes-pane]");
         page.WaitForAssertion(() => Assert.Empty(page.FindAll(".pane")));
         Assert.EndsWith("/traces", _navigation.Uri, StringComparison.Ordinal);
     }
@@ -66,7 +66,7 @@ public sealed class TracesPageTests : PortalTestContext
             () => Assert.Contains("This trace is no longer available", page.Find(".pane").TextContent, StringComparison.Ordinal));
         _navigation.NavigateTo(page.Find(".trace-row a").GetAttribute("href")!);
         Assert.True(page.Find("[title='Previous request']").HasAttribute("disabled"));
-        page.Find("[title='Next request']").Click();
+        page.Click("[title='Next request']");
         Assert.Equal("one", page.Find(".pane .key-text").TextContent);
         Assert.True(page.Find("[title='Next request']").HasAttribute("disabled"));
     }
@@ -79,7 +79,7 @@ public sealed class TracesPageTests : PortalTestContext
         var page = Render<TracesPage>();
         Assert.Equal(["other"], Keys(page));
 
-        Preset(page, "Failed or rejected").Click();
+        page.Click(() => Preset(page, "Failed or rejected"));
         Assert.EndsWith("/traces?key=OTHER&failures=1", _navigation.Uri, StringComparison.Ordinal);
         Assert.Equal("true", Preset(page, "Failed or rejected").GetAttribute("aria-pressed"));
         Assert.Contains("No request matches the filters", EmptyStateText(page), StringComparison.Ordinal);
@@ -98,7 +98,7 @@ public sealed class TracesPageTests : PortalTestContext
         AddTraces(RequestWithKey("second", 2));
         page.WaitForAssertion(() => Assert.Contains("1 new", page.Find(".count").TextContent, StringComparison.Ordinal));
         Assert.Equal(["first"], Keys(page));
-        await page.Find(".count button:not(.load)").ClickAsync();
+        await page.ClickAsync(".count button:not(.load)");
         Assert.Equal(["second", "first"], Keys(page));
 
         await list.SetReadingAsync(isReading: false);

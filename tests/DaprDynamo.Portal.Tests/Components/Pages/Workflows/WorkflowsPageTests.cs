@@ -86,12 +86,12 @@ public sealed class WorkflowsPageTests : PortalTestContext
         var page = Open<WorkflowsPage>("workflows?status=failed");
         page.WaitForAssertion(() =>
             Assert.Contains("0 found among 50 instances", page.Find(".count").TextContent, StringComparison.Ordinal));
-        Press(page, "Stop");
+        page.Press("Stop");
         page.WaitForAssertion(() => Assert.Empty(page.FindAll(".progress")));
         gate.SetResult();
         Assert.Equal(5 * WorkflowScanner.InstancesPerStep, State.ReadCount);
 
-        Press(page, "Continue");
+        page.Press("Continue");
         page.WaitForAssertion(() => Assert.Equal(["299 FAILED"], RowsOf(page)));
         Assert.Equal(5 * 200, State.ReadCount);
     }
@@ -102,7 +102,7 @@ public sealed class WorkflowsPageTests : PortalTestContext
         RecordedWorkflows.Load(RecordedWorkflows.DotNet).AddTo(State);
         var page = Open<WorkflowPage>(WorkflowUrls.Of(RecordedWorkflows.IdOf("dotnet-failed")));
 
-        page.WaitForAssertion(() => page.FindAll(".span:has([data-failed])")[0].Click());
+        page.Click(".span:has([data-failed])");
 
         page.WaitForAssertion(() => Assert.Equal("The card was declined.", page.Find(".step .failure p").TextContent));
         Assert.Equal(WorkflowUrls.Of(RecordedWorkflows.IdOf("dotnet-failed-pack")), page.Find(".child a").GetAttribute("href"));
@@ -137,7 +137,7 @@ public sealed class WorkflowsPageTests : PortalTestContext
         var page = Open<WorkflowPage>(WorkflowUrls.Of(workflow.Id));
 
         page.WaitForAssertion(() => Assert.Equal(StepTimeline.WindowSize, page.FindAll(".span").Count));
-        Press(page, "Failed or waiting");
+        page.Press("Failed or waiting");
 
         page.WaitForAssertion(() => Assert.Equal("Task7", Assert.Single(page.FindAll(".span b")).TextContent));
     }
@@ -168,10 +168,6 @@ public sealed class WorkflowsPageTests : PortalTestContext
         .. page.FindAll("tbody tr")
             .Select(row => $"{row.QuerySelector(".id")!.TextContent} {row.QuerySelector(".status")!.TextContent.ToUpperInvariant()}"),
     ];
-
-    private static void Press<T>(IRenderedComponent<T> page, string text)
-        where T : IComponent =>
-        page.WaitForAssertion(() => page.FindAll("button").Single(button => button.TextContent.Trim() == text).Click());
 
     private IRenderedComponent<T> Open<T>(string url)
         where T : IComponent
