@@ -17,6 +17,9 @@ internal sealed class QuorumFailure(
     OperationResult result, bool needsMajority, IReadOnlyList<string> replicaIds, Func<string, bool> isReplica,
     Func<string, bool> isReachable)
 {
+    // An ordinary read can miss a write that is still pending.
+    private const string StrongReadAdvice = "the key with '?consistency=strong' before you write again.";
+
     private readonly int _responded = result.Responders.Count(isReplica);
 
     // Read once, so that the message and the counts agree even if a peer's health changes in between.
@@ -68,9 +71,8 @@ internal sealed class QuorumFailure(
         _ when result.Effect == OperationEffect.None && operation.IsLinearizable => " Nothing was changed; try again shortly.",
         _ when result.Effect == OperationEffect.None => " Nothing was changed.",
         WriteKey { IdempotencyIdentity.IsIdempotent: true } =>
-            " The write may still take effect. Retry it with the same 'Idempotency-Key' to get its outcome, "
-            + "or read the key before you write again.",
-        { IsLinearizable: true } => " The write may still take effect. Read the key with '?consistency=strong' before you write again.",
+            $" The write may still take effect. Retry it with the same 'Idempotency-Key' to get its outcome, or read {StrongReadAdvice}",
+        { IsLinearizable: true } => $" The write may still take effect. Read {StrongReadAdvice}",
         _ => " The write may still take effect.",
     };
 }

@@ -46,7 +46,7 @@ public class QuorumFailureTests
     [Theory]
     [InlineData(true, 0, "Nothing was changed; try again shortly.")]
     [InlineData(false, 0, "Read the key with '?consistency=strong' before you write again.")]
-    [InlineData(false, 1, "Retry it with the same 'Idempotency-Key' to get its outcome, or read the key before you write again.")]
+    [InlineData(false, 1, "'Idempotency-Key' to get its outcome, or read the key with '?consistency=strong' before you write again.")]
     public void Error_detail_of_a_failed_conditional_write_explains_how_to_recover(bool hasChangedNothing, ulong requestId, string expected)
     {
         var write = WriteKey.Linearizable(
