@@ -20,6 +20,7 @@ internal sealed record BugSearch(InjectedBug Bug, string Checker)
         new(InjectedBug.DropsHintsOnRestart, nameof(NoAcknowledgedWriteIsLost)),
         new(InjectedBug.RemovesNewerHints, nameof(HintDeletionMonitor)),
         new(InjectedBug.HandsHintsToOldOwnersOnly, nameof(NoAcknowledgedWriteIsLost)),
+        new(InjectedBug.WritesToOldOwnersOnly, nameof(LateWriteMonitor)),
         new(InjectedBug.CountsItsDiskTwice, nameof(CopyCountMonitor)),
         new(InjectedBug.ConfirmsTombstonesUnseen, nameof(DeletedDataStaysDeleted)),
         new(InjectedBug.ReapsTombstonesAtOnce, nameof(DeletedDataStaysDeleted)),

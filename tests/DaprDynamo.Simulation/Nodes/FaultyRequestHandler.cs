@@ -32,6 +32,8 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
                 await node.HandleAsync(hint with { ReceiverClockReading = await NowAsync(deadline) }, deadline, cancellationToken),
             (InjectedBug.HandsHintsToOldOwnersOnly, MergeReplica { Cause: MergeCause.Handoff } merge) when !IsServing(merge.Key) =>
                 ReplicaMerged.Instance,
+            (InjectedBug.WritesToOldOwnersOnly, MergeReplica { Cause: MergeCause.Write } merge) when !IsServing(merge.Key) =>
+                ReplicaMerged.Instance,
             (InjectedBug.AgreesToEveryChange, PrepareChange) => new ChangePrepared(null),
             (InjectedBug.TakesStaleEpochs, _) when request.RingEpoch < node.Membership.Current.RingEpoch =>
                 await node.HandleAsync(request with { RingEpoch = node.Membership.Current.RingEpoch }, deadline, cancellationToken),

@@ -40,6 +40,9 @@ internal static class BugWorkloads
         InjectedBug.HandsHintsToOldOwnersOnly =>
             Baseline(seed).WithWriteWorkload(everyMs: 20, keys: 30)
                 .WithSloppyQuorum(OneCopy).WithMessageLoss(0.15).WithSlowTransfers().With(OperatorAction.Leave),
+        InjectedBug.WritesToOldOwnersOnly =>
+            Baseline(seed).WithWriteWorkload(everyMs: 20, keys: 30).WithSlowTransfers().With(OperatorAction.Leave) with
+            { Quorum = OneCopy },
         InjectedBug.CountsItsDiskTwice =>
             Baseline(seed).WithWriteWorkload(everyMs: 20, keys: 20).WithSloppyQuorum().WithMessageLoss(0.25).With(OperatorAction.Join),
         InjectedBug.ConfirmsTombstonesUnseen =>

@@ -42,6 +42,9 @@ internal enum InjectedBug
     /// <summary>During a ring change, hints are delivered only to a key's old owners and not to its new ones.</summary>
     HandsHintsToOldOwnersOnly,
 
+    /// <summary>During a ring change, a write is sent only to a key's old owners and not to its new ones.</summary>
+    WritesToOldOwnersOnly,
+
     /// <summary>A replica also acts as the fallback for another replica, so its disk counts twice towards the quorum.</summary>
     CountsItsDiskTwice,
 
