@@ -105,6 +105,15 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
 
     private protected FakeUser User { get; }
 
+    /// <summary>Navigates on the renderer's dispatcher. From another thread, a busy dispatcher would only queue the navigation.</summary>
+    private protected void NavigateTo(string url)
+    {
+        var navigation = Services.GetRequiredService<NavigationManager>();
+#pragma warning disable RS0030 // This method replaces the banned one.
+        Renderer.Dispatcher.InvokeAsync(() => navigation.NavigateTo(url)).GetAwaiter().GetResult();
+#pragma warning restore RS0030
+    }
+
     /// <summary>Stores a snapshot in the history as the state at a past time. It counts as current for two minutes at most.</summary>
     private protected void AddPastSnapshot(PortalSnapshot snapshot, DateTimeOffset at) =>
         Services.GetRequiredService<PortalHistory>().SaveSnapshotAsync(snapshot, at).GetAwaiter().GetResult();
@@ -115,8 +124,15 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
 
     Task IAsyncLifetime.InitializeAsync() => Task.CompletedTask;
 
-    // Dispose asynchronously, because some MudBlazor services support only asynchronous disposal.
-    async Task IAsyncLifetime.DisposeAsync() => await DisposeAsync();
+    async Task IAsyncLifetime.DisposeAsync()
+    {
+        // If a handler throws after its first await, bUnit reports that only to a later wait, which a test may not have.
+        var unhandled = Renderer.UnhandledException.IsCompleted ? await Renderer.UnhandledException : null;
+
+        // Dispose asynchronously, because some MudBlazor services support only asynchronous disposal.
+        await DisposeAsync();
+        Assert.Null(unhandled);
+    }
 
     protected override void Dispose(bool disposing)
     {

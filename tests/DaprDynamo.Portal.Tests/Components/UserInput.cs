@@ -2,12 +2,13 @@ using AngleSharp.Dom;
 using Bunit;
 using Microsoft.AspNetCore.Components;
 using Microsoft.AspNetCore.Components.Web;
+using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Components;
 
 /// <summary>
-/// Raises a user's events. Each method waits for its element, then finds it and raises the event in one step on the renderer's dispatcher,
-/// because a render between the two can replace the handler. The asynchronous methods also wait until the handler has finished.
+/// Raises a user's events. Each method waits until its element is enabled. It then finds it and raises the event in one step on the
+/// renderer's dispatcher, because a render between the two can replace the handler. The asynchronous methods also wait for the handler.
 /// </summary>
 #pragma warning disable RS0030 // This class replaces the banned methods.
 internal static class UserInput
@@ -49,15 +50,22 @@ internal static class UserInput
 
         private void Raise(Func<IElement> find, Action<IElement> raise)
         {
-            component.WaitForAssertion(() => find());
-            component.InvokeAsync(() => raise(find())).GetAwaiter().GetResult();
+            component.WaitForAssertion(() => Enabled(find()));
+            component.InvokeAsync(() => raise(Enabled(find()))).GetAwaiter().GetResult();
         }
 
         private Task RaiseAsync(Func<IElement> find, Func<IElement, Task> raise)
         {
-            component.WaitForAssertion(() => find());
-            return component.InvokeAsync(() => raise(find()));
+            component.WaitForAssertion(() => Enabled(find()));
+            return component.InvokeAsync(() => raise(Enabled(find())));
         }
+    }
+
+    // bUnit runs the handler of a disabled element, which a browser never does.
+    private static IElement Enabled(IElement element)
+    {
+        Assert.False(element.HasAttribute("disabled"), $"The element is disabled: {element.OuterHtml}");
+        return element;
     }
 }
 #pragma warning restore RS0030

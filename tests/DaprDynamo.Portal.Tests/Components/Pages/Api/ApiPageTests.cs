@@ -75,7 +75,7 @@ public sealed class ApiPageTests : PortalTestContext
     [Fact]
     public void Selected_language_is_stored_in_the_URL()
     {
-        Services.GetRequiredService<NavigationManager>().NavigateTo("api?in=dapr");
+        NavigateTo("api?in=dapr");
         var page = Render<ApiPage>();
         Assert.Contains("/v1.0/invoke/node-1/method/v1/demo/hello", page.Markup, StringComparison.Ordinal);
         page.Click("[role=tab]", index: 1);
@@ -85,7 +85,7 @@ public sealed class ApiPageTests : PortalTestContext
     private string RenderStateStoreTab(PortalOptions options)
     {
         _options.Value = options;
-        Services.GetRequiredService<NavigationManager>().NavigateTo("api?in=state-store");
+        NavigateTo("api?in=state-store");
         return Render<ApiPage>().Find(".api").TextContent;
     }
 }

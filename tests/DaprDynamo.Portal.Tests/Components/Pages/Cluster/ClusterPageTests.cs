@@ -16,7 +16,7 @@ public sealed class ClusterPageTests : ClusterPageTestContext
     [Fact]
     public void Viewers_see_no_cluster_actions()
     {
-        Navigation.NavigateTo("cluster?change=leave&node=node-3");
+        NavigateTo("cluster?change=leave&node=node-3");
         Assert.Contains("Add a node", Render<ClusterPage>().Markup, StringComparison.Ordinal);
         User.MayChange = false;
         var page = Render<ClusterPage>();

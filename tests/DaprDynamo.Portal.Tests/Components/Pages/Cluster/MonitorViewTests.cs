@@ -1,7 +1,5 @@
 using Bunit;
 using DaprDynamo.Portal.Components.Pages.Cluster;
-using Microsoft.AspNetCore.Components;
-using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;
@@ -15,7 +13,7 @@ public sealed class MonitorViewTests : ClusterPageTestContext
     {
         User.MayChange = false;
         User.MayViewKeys = mayViewKeys;
-        Services.GetRequiredService<NavigationManager>().NavigateTo("cluster?tab=audit");
+        NavigateTo("cluster?tab=audit");
 
         Assert.Equal(mayViewKeys, Render<ClusterPage>().HasComponent<AuditList>());
     }

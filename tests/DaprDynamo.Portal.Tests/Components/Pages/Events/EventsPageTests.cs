@@ -4,8 +4,6 @@ using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.Portal.Components.Pages.Events;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.TestKit.Snapshots;
-using Microsoft.AspNetCore.Components;
-using Microsoft.Extensions.DependencyInjection;
 using MudBlazor;
 using Xunit;
 
@@ -37,7 +35,7 @@ public sealed class EventsPageTests : PortalTestContext
     public void URL_filter_without_matches_offers_a_link_to_all_events()
     {
         AddMemberEvent("node-6");
-        Services.GetRequiredService<NavigationManager>().NavigateTo("/events?node=node-1&severity=problem");
+        NavigateTo("/events?node=node-1&severity=problem");
         var page = Render<EventsPage>();
         page.WaitForElement(".empty-state");
         Assert.Empty(page.FindAll(".event"));
@@ -52,7 +50,7 @@ public sealed class EventsPageTests : PortalTestContext
     {
         AddMemberEvent("node-6");
         AddMemberEvent("node-7");
-        Services.GetRequiredService<NavigationManager>().NavigateTo($"/events?search={Uri.EscapeDataString(search)}");
+        NavigateTo($"/events?search={Uri.EscapeDataString(search)}");
         var page = Render<EventsPage>();
         page.WaitForState(() => page.FindAll(".event, .empty-state").Count > 0);
         Assert.Equal(expected, string.Join(' ', page.FindAll(".event .node-name").Select(node => node.TextContent)));

@@ -37,7 +37,7 @@ public sealed class KeyDialogTests : PortalTestContext
         await ShowAsync<CreateKeyDialog>([]);
         _dialogs.Change("input[type=text]", "typed");
 
-        await _dialogs.InvokeAsync(() => navigation.NavigateTo("traces"));
+        NavigateTo("traces");
 
         _dialogs.WaitForElement(".dialog-question ~ button:last-child");
         Assert.Equal(navigation.BaseUri, navigation.Uri);
@@ -49,7 +49,7 @@ public sealed class KeyDialogTests : PortalTestContext
     public async Task User_can_stay_in_a_busy_dialog_after_starting_to_leave_the_page()
     {
         await ShowAsync(new DialogParameters<PortalDialog> { { it => it.HasInput, true }, { it => it.IsBusy, true } });
-        await _dialogs.InvokeAsync(() => Services.GetRequiredService<NavigationManager>().NavigateTo("traces"));
+        NavigateTo("traces");
 
         _dialogs.Click(".dialog-question ~ [data-dismisses]");
 

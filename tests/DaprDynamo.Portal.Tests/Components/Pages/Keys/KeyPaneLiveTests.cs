@@ -8,7 +8,6 @@ using DaprDynamo.Portal.Keys;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Keys;
 using DaprDynamo.TestKit.Traces;
-using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
 using MudBlazor;
 using Xunit;
@@ -69,7 +68,7 @@ public sealed class KeyPaneLiveTests : KeyPaneTestContext
             { RequestUri.AbsolutePath: "/admin/keys" } => Task.FromResult(new FakeKeySet("cart").Respond(request)),
             _ => respond(request),
         };
-        Services.GetRequiredService<NavigationManager>().NavigateTo("keys?key=cart");
+        NavigateTo("keys?key=cart");
 
         var page = Render<KeysPage>();
 

@@ -5,8 +5,6 @@ using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Portal.Components.Pages.Keys;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Keys;
-using Microsoft.AspNetCore.Components;
-using Microsoft.Extensions.DependencyInjection;
 using MudBlazor;
 using Xunit;
 
@@ -136,7 +134,7 @@ public sealed class KeySizesTests : PortalTestContext
 
     private IRenderedComponent<KeysPage> Open(string url)
     {
-        Services.GetRequiredService<NavigationManager>().NavigateTo(url);
+        NavigateTo(url);
         return Render<KeysPage>();
     }
 }

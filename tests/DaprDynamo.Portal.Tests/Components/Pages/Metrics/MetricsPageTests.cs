@@ -21,7 +21,7 @@ public sealed class MetricsPageTests : PortalTestContext
     {
         var emptyState = Render<MetricsPage>().WaitForElement(".empty-state");
         Assert.Contains("No metrics yet", emptyState.TextContent, StringComparison.Ordinal);
-        Services.GetRequiredService<NavigationManager>().NavigateTo("charts?node=node-9");
+        NavigateTo("charts?node=node-9");
         var page = Render<MetricsPage>();
         page.WaitForElement(".empty-state");
         Assert.Contains("No metrics for node-9 yet", page.Markup, StringComparison.Ordinal);
@@ -39,7 +39,7 @@ public sealed class MetricsPageTests : PortalTestContext
             Activity.Add(nodeId, TestStats.Of(120, 2, (1, 150), (64, 10)), now.AddSeconds(-2));
         }
 
-        Services.GetRequiredService<NavigationManager>().NavigateTo("charts?node=node-2&verb=get&tab=totals");
+        NavigateTo("charts?node=node-2&verb=get&tab=totals");
         var page = Render<MetricsPage>();
         page.WaitForElement(".tiles");
         var tiles = page.FindAll(".tiles dd").Select(tile => tile.FirstChild!.TextContent.Trim()).ToList();

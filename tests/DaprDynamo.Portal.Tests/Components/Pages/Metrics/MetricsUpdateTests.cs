@@ -3,7 +3,6 @@ using DaprDynamo.Portal.Components.Pages.Metrics;
 using DaprDynamo.Portal.History;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.TestKit.Snapshots;
-using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 using MudBlazor;
@@ -161,7 +160,7 @@ public sealed class MetricsUpdateTests : PortalTestContext
     private IRenderedComponent<MetricsPage> Open(string url)
     {
         Render<MudPopoverProvider>();
-        Services.GetRequiredService<NavigationManager>().NavigateTo(url);
+        NavigateTo(url);
         var page = Render<MetricsPage>();
         page.WaitForElement(".tiles");
         return page;

@@ -44,7 +44,7 @@ public sealed class OverviewPageTests : PortalTestContext
             ? slow.Task
             : Task.FromResult(PlacementResponse(5));
         var page = Open("?key=first");
-        Services.GetRequiredService<NavigationManager>().NavigateTo("?key=second");
+        NavigateTo("?key=second");
         page.Render();
         page.WaitForAssertion(() => Assert.Equal("Partition 5", page.Find(".readout h2").TextContent));
         slow.SetResult(PlacementResponse(9));
@@ -248,7 +248,7 @@ public sealed class OverviewPageTests : PortalTestContext
 
     private IRenderedComponent<OverviewPage> Open(string query)
     {
-        Services.GetRequiredService<NavigationManager>().NavigateTo(query);
+        NavigateTo(query);
         return Render<OverviewPage>();
     }
 }

@@ -5,7 +5,6 @@ using DaprDynamo.Portal.History;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Tests.Live;
 using DaprDynamo.TestKit.Traces;
-using Microsoft.AspNetCore.Components;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using MudBlazor;
@@ -97,7 +96,7 @@ public sealed class StoredTracesTests : PortalTestContext
     private IRenderedComponent<TracesPage> RenderList(string query)
     {
         Render<MudPopoverProvider>();
-        Services.GetRequiredService<NavigationManager>().NavigateTo($"/traces?{query}");
+        NavigateTo($"/traces?{query}");
         return Render<TracesPage>();
     }
 }

@@ -48,7 +48,7 @@ public sealed class TracesPageTests : PortalTestContext
             Assert.Contains(expected, row.TextContent, StringComparison.Ordinal);
         }
 
-        _navigation.NavigateTo(row.QuerySelector("a")!.GetAttribute("href")!);
+        NavigateTo(row.QuerySelector("a")!.GetAttribute("href")!);
         Assert.StartsWith("12 ms: the quorum of 2 was not reached", page.Find(".pane h2").TextContent, StringComparison.Ordinal);
         Assert.Equal("true", page.Find(".trace-row a").GetAttribute("aria-current"));
         page.Click("[data-closes-pane]");
@@ -60,11 +60,11 @@ public sealed class TracesPageTests : PortalTestContext
     public void Next_and_previous_buttons_skip_traces_that_do_not_match_the_filter()
     {
         AddTraces(RequestWithKey("one", 1), RequestWithKey("other", 2), RequestWithKey("one more", 3));
-        _navigation.NavigateTo($"/traces?key=one&trace={"one".GetHashCode(StringComparison.Ordinal):x}");
+        NavigateTo($"/traces?key=one&trace={"one".GetHashCode(StringComparison.Ordinal):x}");
         var page = Render<TracesPage>();
         page.WaitForAssertion(
             () => Assert.Contains("This trace is no longer available", page.Find(".pane").TextContent, StringComparison.Ordinal));
-        _navigation.NavigateTo(page.Find(".trace-row a").GetAttribute("href")!);
+        NavigateTo(page.Find(".trace-row a").GetAttribute("href")!);
         Assert.True(page.Find("[title='Previous request']").HasAttribute("disabled"));
         page.Click("[title='Next request']");
         Assert.Equal("one", page.Find(".pane .key-text").TextContent);
@@ -75,7 +75,7 @@ public sealed class TracesPageTests : PortalTestContext
     public void Filter_is_stored_in_the_URL()
     {
         AddTraces(RequestWithKey("other", 1), RequestWithKey("Cart/7", 2));
-        _navigation.NavigateTo("/traces?key=OTHER");
+        NavigateTo("/traces?key=OTHER");
         var page = Render<TracesPage>();
         Assert.Equal(["other"], Keys(page));
 
@@ -84,7 +84,7 @@ public sealed class TracesPageTests : PortalTestContext
         Assert.Equal("true", Preset(page, "Failed or rejected").GetAttribute("aria-pressed"));
         Assert.Contains("No request matches the filters", EmptyStateText(page), StringComparison.Ordinal);
 
-        _navigation.NavigateTo(page.Find(".empty-state a").GetAttribute("href")!);
+        NavigateTo(page.Find(".empty-state a").GetAttribute("href")!);
         Assert.Equal(["Cart/7", "other"], Keys(page));
     }
 
@@ -143,7 +143,7 @@ public sealed class TracesPageTests : PortalTestContext
             WholeRequests.Of("get", 401) with { Caller = "billing" },
             WholeRequests.Of("list", 504),
             WholeRequests.Batch());
-        _navigation.NavigateTo($"/traces?{query}");
+        NavigateTo($"/traces?{query}");
 
         var rows = Render<TracesPage>().FindAll(".trace-row");
 

@@ -172,7 +172,7 @@ public sealed class WorkflowsPageTests : PortalTestContext
     private IRenderedComponent<T> Open<T>(string url)
         where T : IComponent
     {
-        Services.GetRequiredService<NavigationManager>().NavigateTo(url);
+        NavigateTo(url);
         return Render<T>();
     }
 
