@@ -86,7 +86,7 @@ public sealed class DaprDynamoRequestException(string message, HttpStatusCode st
 /// <summary>The token is missing or wrong.</summary>
 public sealed class DaprDynamoUnauthorizedException(string message) : DaprDynamoException(message, HttpStatusCode.Unauthorized);
 
-/// <summary>Too few replicas responded in time. A write may still take effect, so read the key before you write again.</summary>
+/// <summary>Too few replicas responded in time. A write may still take effect, even after a read that does not show it.</summary>
 public sealed class QuorumNotReachedException(string message, int needed, int answered, int replicas)
     : DaprDynamoException(message, HttpStatusCode.GatewayTimeout)
 {

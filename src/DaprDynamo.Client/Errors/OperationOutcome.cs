@@ -4,7 +4,7 @@ namespace DaprDynamo.Client;
 public enum OperationOutcome
 {
     /// <summary>
-    /// The operation may have taken effect, in whole or in part, or may still take effect. Read the key before writing again.
+    /// The operation may have taken effect, in whole or in part, or may still take effect, even after a read that does not show it.
     /// </summary>
     Unknown,
 

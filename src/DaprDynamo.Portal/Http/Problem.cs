@@ -73,12 +73,12 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
     internal static Problem WriteResponseLost { get; } = new(
         502,
         ProblemTypes.OutcomeUnknown,
-        "The connection to the node was lost. The write may have taken effect: read the key before you try again.");
+        "The connection to the node was lost. The write may have taken effect, or may still do so.");
 
     internal static Problem WriteTimedOut { get; } = new(
         504,
         ProblemTypes.OutcomeUnknown,
-        "The node did not respond in time. The write may have taken effect: read the key before you try again.");
+        "The node did not respond in time. The write may have taken effect, or may still do so.");
 
     internal static Problem NoSuchPath { get; } = new(404, ProblemTypes.NoSuchPath, NoSuchPathDetail);
 

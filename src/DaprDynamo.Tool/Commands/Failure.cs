@@ -9,6 +9,8 @@ namespace DaprDynamo.Tool.Commands;
 /// <param name="ExitCode">One of <see cref="ExitCodes"/>.</param>
 internal sealed record Failure(string? Message, int ExitCode)
 {
+    private const string LateChangeWarning = "The outcome is unknown: the change may still take effect, even after later commands.";
+
     /// <summary>Maps an exception to a message and an exit code. Returns null for an unexpected exception, which indicates a bug.</summary>
     /// <param name="exception">The exception that the command threw.</param>
     /// <param name="isMutating">Whether the command writes. If so, a lost response means that the outcome is unknown.</param>
@@ -16,7 +18,7 @@ internal sealed record Failure(string? Message, int ExitCode)
     {
         ToolException known => new(known.Message, known.ExitCode),
         DaprDynamoException { Outcome: OperationOutcome.Unknown } unknown when isMutating && IsFromRequest(unknown) =>
-            new(unknown.Message, ExitCodes.OutcomeUnknown),
+            new($"{unknown.Message.TrimEnd('.')}. {LateChangeWarning}", ExitCodes.OutcomeUnknown),
         DaprDynamoUnauthorizedException => new(
             "The token is missing or wrong. Pass --api-token to read or write keys, or --cluster-token to manage nodes. "
             + $"A token saved with 'config set' is used only if every address is a saved one. The server says: {exception.Message}",

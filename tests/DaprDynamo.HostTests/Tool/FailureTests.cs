@@ -30,6 +30,16 @@ public sealed class FailureTests
     }
 
     [Fact]
+    public async Task Write_without_a_response_warns_that_it_may_still_take_effect()
+    {
+        var client = Client(() => throw new HttpRequestException(HttpRequestError.ResponseEnded));
+
+        var error = await Assert.ThrowsAnyAsync<DaprDynamoException>(() => client.OverwriteAsync("cart", 1));
+
+        Assert.Contains("may still take effect", Failure.FromException(error, isMutating: true)!.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Refused_connection_exits_with_unavailable()
     {
         var client = Client(() => throw new HttpRequestException(HttpRequestError.ConnectionError));

@@ -17,8 +17,8 @@ internal sealed class QuorumFailure(
     OperationResult result, bool needsMajority, IReadOnlyList<string> replicaIds, Func<string, bool> isReplica,
     Func<string, bool> isReachable)
 {
-    // An ordinary read can miss a write that is still pending.
-    private const string StrongReadAdvice = "the key with '?consistency=strong' before you write again.";
+    // Not even a strong read settles the outcome: a paused proposer may not have proposed the write yet.
+    private const string LateWriteWarning = " The write may still take effect, even after a read that does not show it.";
 
     private readonly int _responded = result.Responders.Count(isReplica);
 
@@ -71,8 +71,8 @@ internal sealed class QuorumFailure(
         _ when result.Effect == OperationEffect.None && operation.IsLinearizable => " Nothing was changed; try again shortly.",
         _ when result.Effect == OperationEffect.None => " Nothing was changed.",
         WriteKey { IdempotencyIdentity.IsIdempotent: true } =>
-            $" The write may still take effect. Retry it with the same 'Idempotency-Key' to get its outcome, or read {StrongReadAdvice}",
-        { IsLinearizable: true } => $" The write may still take effect. Read {StrongReadAdvice}",
+            $"{LateWriteWarning} A retry with the same 'Idempotency-Key' gets its outcome.",
+        { IsLinearizable: true } => $"{LateWriteWarning} To retry writes safely, send an 'Idempotency-Key' with each.",
         _ => " The write may still take effect.",
     };
 }

@@ -45,8 +45,8 @@ public class QuorumFailureTests
 
     [Theory]
     [InlineData(true, 0, "Nothing was changed; try again shortly.")]
-    [InlineData(false, 0, "Read the key with '?consistency=strong' before you write again.")]
-    [InlineData(false, 1, "'Idempotency-Key' to get its outcome, or read the key with '?consistency=strong' before you write again.")]
+    [InlineData(false, 0, "even after a read that does not show it. To retry writes safely, send an 'Idempotency-Key' with each.")]
+    [InlineData(false, 1, "even after a read that does not show it. A retry with the same 'Idempotency-Key' gets its outcome.")]
     public void Error_detail_of_a_failed_conditional_write_explains_how_to_recover(bool hasChangedNothing, ulong requestId, string expected)
     {
         var write = WriteKey.Linearizable(
