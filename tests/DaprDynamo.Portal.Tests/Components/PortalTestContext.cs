@@ -105,14 +105,13 @@ public abstract class PortalTestContext : BunitContext, IAsyncLifetime
 
     private protected FakeUser User { get; }
 
+    private protected NavigationManager Navigation => Services.GetRequiredService<NavigationManager>();
+
     /// <summary>Navigates on the renderer's dispatcher. From another thread, a busy dispatcher would only queue the navigation.</summary>
-    private protected void NavigateTo(string url)
-    {
-        var navigation = Services.GetRequiredService<NavigationManager>();
+    private protected void NavigateTo(string url) =>
 #pragma warning disable RS0030 // This method replaces the banned one.
-        Renderer.Dispatcher.InvokeAsync(() => navigation.NavigateTo(url)).GetAwaiter().GetResult();
+        Renderer.Dispatcher.InvokeAsync(() => Navigation.NavigateTo(url)).GetAwaiter().GetResult();
 #pragma warning restore RS0030
-    }
 
     /// <summary>Stores a snapshot in the history as the state at a past time. It counts as current for two minutes at most.</summary>
     private protected void AddPastSnapshot(PortalSnapshot snapshot, DateTimeOffset at) =>

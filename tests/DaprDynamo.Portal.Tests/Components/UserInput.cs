@@ -50,8 +50,12 @@ internal static class UserInput
 
         private void Raise(Func<IElement> find, Action<IElement> raise)
         {
-            component.WaitForAssertion(() => Enabled(find()));
-            component.InvokeAsync(() => raise(Enabled(find()))).GetAwaiter().GetResult();
+            var raised = component.RaiseAsync(find, element =>
+            {
+                raise(element);
+                return Task.CompletedTask;
+            });
+            raised.GetAwaiter().GetResult();
         }
 
         private Task RaiseAsync(Func<IElement> find, Func<IElement, Task> raise)

@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using Bunit;
 using DaprDynamo.Portal.Components.Pages.Api;
 using DaprDynamo.Portal.Configuration;
-using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
@@ -79,7 +78,7 @@ public sealed class ApiPageTests : PortalTestContext
         var page = Render<ApiPage>();
         Assert.Contains("/v1.0/invoke/node-1/method/v1/demo/hello", page.Markup, StringComparison.Ordinal);
         page.Click("[role=tab]", index: 1);
-        Assert.EndsWith("/api?in=csharp", Services.GetRequiredService<NavigationManager>().Uri, StringComparison.Ordinal);
+        Assert.EndsWith("/api?in=csharp", Navigation.Uri, StringComparison.Ordinal);
     }
 
     private string RenderStateStoreTab(PortalOptions options)

@@ -1,5 +1,4 @@
 using DaprDynamo.Portal.Components.Pages.Cluster;
-using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace DaprDynamo.Portal.Tests.Components.Pages.Cluster;
@@ -16,6 +15,4 @@ public abstract class ClusterPageTestContext : PortalTestContext
     }
 
     private protected RingChangeTracker Tracker => Services.GetRequiredService<RingChangeTracker>();
-
-    private protected NavigationManager Navigation => Services.GetRequiredService<NavigationManager>();
 }

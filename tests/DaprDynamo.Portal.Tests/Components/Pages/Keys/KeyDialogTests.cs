@@ -33,16 +33,15 @@ public sealed class KeyDialogTests : PortalTestContext
     [Fact]
     public async Task Leaving_the_page_with_typed_input_waits_until_the_user_discards_it()
     {
-        var navigation = Services.GetRequiredService<NavigationManager>();
         await ShowAsync<CreateKeyDialog>([]);
         _dialogs.Change("input[type=text]", "typed");
 
         NavigateTo("traces");
 
         _dialogs.WaitForElement(".dialog-question ~ button:last-child");
-        Assert.Equal(navigation.BaseUri, navigation.Uri);
+        Assert.Equal(Navigation.BaseUri, Navigation.Uri);
         _dialogs.Click(".dialog-question ~ button:last-child");
-        await Poll.UntilAsync(() => navigation.Uri.EndsWith("/traces", StringComparison.Ordinal), () => navigation.Uri);
+        await Poll.UntilAsync(() => Navigation.Uri.EndsWith("/traces", StringComparison.Ordinal), () => Navigation.Uri);
     }
 
     [Fact]
@@ -126,7 +125,6 @@ public sealed class KeyDialogTests : PortalTestContext
             await gate.Task;
             return FakeNodes.RespondToRename(request);
         };
-        var navigation = Services.GetRequiredService<NavigationManager>();
         var read = new Versioned<JsonElement>([JsonElement.Parse("1")], "c", null);
         var actions = Render<KeyActions>(parameters => parameters.Add(it => it.Key, "old").Add(it => it.Current, read));
         actions.Click("[aria-label=Rename]");
@@ -139,7 +137,7 @@ public sealed class KeyDialogTests : PortalTestContext
         _dialogs.Click("[data-dismisses]");
         _dialogs.Click(".dialog-question ~ button:last-child");
 
-        await Poll.UntilAsync(() => navigation.Uri.EndsWith("?key=sent", StringComparison.Ordinal), () => navigation.Uri);
+        await Poll.UntilAsync(() => Navigation.Uri.EndsWith("?key=sent", StringComparison.Ordinal), () => Navigation.Uri);
     }
 
     private async Task ShowAsync<T>(DialogParameters<T> parameters)

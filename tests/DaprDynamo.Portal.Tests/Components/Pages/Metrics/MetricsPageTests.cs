@@ -5,7 +5,6 @@ using DaprDynamo.Portal.Components.Pages.Metrics;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.TestKit.Snapshots;
-using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
 using MudBlazor;
 using Xunit;
@@ -137,7 +136,7 @@ public sealed class MetricsPageTests : PortalTestContext
             ["2026-10-24T22:00:00", "2026-10-25T02:30:00"], picker.FindComponents<TextField>().Select(field => field.Instance.Text));
 
         picker.Change("input", from);
-        Assert.EndsWith(urlEnd, Services.GetRequiredService<NavigationManager>().Uri, StringComparison.Ordinal);
+        Assert.EndsWith(urlEnd, Navigation.Uri, StringComparison.Ordinal);
         Assert.Equal(error, picker.FindAll("[role=alert]").SingleOrDefault()?.TextContent.Trim());
     }
 }

@@ -6,7 +6,6 @@ using DaprDynamo.Portal.Components.Pages.Overview;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
 using DaprDynamo.TestKit.Snapshots;
-using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
 using MudBlazor;
 using Xunit;
@@ -93,7 +92,7 @@ public sealed class OverviewPageTests : PortalTestContext
         page.Click("[aria-label='Previous node event']");
         var expectedQuery = $"at={Uri.EscapeDataString(TimeTravel.FormatForUrl(failedAt.AddSeconds(3)))}";
         page.WaitForAssertion(() =>
-            Assert.EndsWith(expectedQuery, Services.GetRequiredService<NavigationManager>().Uri, StringComparison.Ordinal));
+            Assert.EndsWith(expectedQuery, Navigation.Uri, StringComparison.Ordinal));
     }
 
     [Fact]

@@ -4,7 +4,6 @@ using DaprDynamo.Portal.Components.Pages.Traces;
 using DaprDynamo.Portal.Components.Shared;
 using DaprDynamo.Portal.Tests.Live;
 using DaprDynamo.TestKit.Traces;
-using Microsoft.AspNetCore.Components;
 using Microsoft.Extensions.DependencyInjection;
 using MudBlazor;
 using Xunit;
@@ -13,13 +12,7 @@ namespace DaprDynamo.Portal.Tests.Components.Pages.Traces;
 
 public sealed class TracesPageTests : PortalTestContext
 {
-    private readonly NavigationManager _navigation;
-
-    public TracesPageTests()
-    {
-        _navigation = Services.GetRequiredService<NavigationManager>();
-        Render<MudPopoverProvider>();
-    }
+    public TracesPageTests() => Render<MudPopoverProvider>();
 
     [Fact]
     public void Empty_page_shows_an_example_request()
@@ -53,7 +46,7 @@ public sealed class TracesPageTests : PortalTestContext
         Assert.Equal("true", page.Find(".trace-row a").GetAttribute("aria-current"));
         page.Click("[data-closes-pane]");
         page.WaitForAssertion(() => Assert.Empty(page.FindAll(".pane")));
-        Assert.EndsWith("/traces", _navigation.Uri, StringComparison.Ordinal);
+        Assert.EndsWith("/traces", Navigation.Uri, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -80,7 +73,7 @@ public sealed class TracesPageTests : PortalTestContext
         Assert.Equal(["other"], Keys(page));
 
         page.Click(() => Preset(page, "Failed or rejected"));
-        Assert.EndsWith("/traces?key=OTHER&failures=1", _navigation.Uri, StringComparison.Ordinal);
+        Assert.EndsWith("/traces?key=OTHER&failures=1", Navigation.Uri, StringComparison.Ordinal);
         Assert.Equal("true", Preset(page, "Failed or rejected").GetAttribute("aria-pressed"));
         Assert.Contains("No request matches the filters", EmptyStateText(page), StringComparison.Ordinal);
 

@@ -106,7 +106,7 @@ public sealed class WorkflowsPageTests : PortalTestContext
 
         page.WaitForAssertion(() => Assert.Equal("The card was declined.", page.Find(".step .failure p").TextContent));
         Assert.Equal(WorkflowUrls.Of(RecordedWorkflows.IdOf("dotnet-failed-pack")), page.Find(".child a").GetAttribute("href"));
-        Assert.Contains("&step=", Services.GetRequiredService<NavigationManager>().Uri, StringComparison.Ordinal);
+        Assert.Contains("&step=", Navigation.Uri, StringComparison.Ordinal);
     }
 
     [Fact]
