@@ -59,10 +59,7 @@ public sealed partial class DaprDynamoClient
     /// <param name="options">The direction, limit, position and consistency; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the listing.</param>
     /// <exception cref="ArgumentException">A bound is empty, the bounds are inverted, or the limit is below 1.</exception>
-    /// <exception cref="DaprDynamoException">
-    /// A request failed. With a bound or in reverse, the problem type is <see cref="ProblemTypes.NotSupportedYet"/> until the upgrade to
-    /// release 0.7.0 is final.
-    /// </exception>
+    /// <exception cref="DaprDynamoException">A request failed.</exception>
     public IAsyncEnumerable<string> ListRangeAsync(
         KeyRange range, ListOptions? options = null, CancellationToken cancellationToken = default) =>
         new RangeReader(_keyConnection, range, options).ReadKeysAsync(cancellationToken);
@@ -83,10 +80,7 @@ public sealed partial class DaprDynamoClient
     /// <param name="options">The direction, limit, position and consistency; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the listing.</param>
     /// <exception cref="ArgumentException">A bound is empty, the bounds are inverted, or the limit is below 1.</exception>
-    /// <exception cref="DaprDynamoException">
-    /// A request failed. With a bound or in reverse, the problem type is <see cref="ProblemTypes.NotSupportedYet"/> until the upgrade to
-    /// release 0.7.0 is final.
-    /// </exception>
+    /// <exception cref="DaprDynamoException">A request failed.</exception>
     public IAsyncEnumerable<KeyValuePair<string, Versioned<T>>> ListRangeAsync<T>(
         KeyRange range, ListOptions? options = null, CancellationToken cancellationToken = default) =>
         new RangeReader(_keyConnection, range, options).ReadValuesAsync<T>(Json, cancellationToken);
@@ -98,10 +92,7 @@ public sealed partial class DaprDynamoClient
     /// <param name="options">The direction, limit, position and consistency; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the listing.</param>
     /// <exception cref="ArgumentException">A bound is empty, the bounds are inverted, or the limit is below 1.</exception>
-    /// <exception cref="DaprDynamoException">
-    /// A request failed. With a bound or in reverse, the problem type is <see cref="ProblemTypes.NotSupportedYet"/> until the upgrade to
-    /// release 0.7.0 is final.
-    /// </exception>
+    /// <exception cref="DaprDynamoException">A request failed.</exception>
     public Task<RangePage<string>> ListRangePageAsync(
         KeyRange range, ListOptions? options = null, CancellationToken cancellationToken = default) =>
         new RangeReader(_keyConnection, range, options).ReadKeyPageAsync(cancellationToken);
@@ -114,10 +105,7 @@ public sealed partial class DaprDynamoClient
     /// <param name="options">The direction, limit, position and consistency; null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the listing.</param>
     /// <exception cref="ArgumentException">A bound is empty, the bounds are inverted, or the limit is below 1.</exception>
-    /// <exception cref="DaprDynamoException">
-    /// A request failed. With a bound or in reverse, the problem type is <see cref="ProblemTypes.NotSupportedYet"/> until the upgrade to
-    /// release 0.7.0 is final.
-    /// </exception>
+    /// <exception cref="DaprDynamoException">A request failed.</exception>
     public Task<RangePage<KeyValuePair<string, Versioned<T>>>> ListRangePageAsync<T>(
         KeyRange range, ListOptions? options = null, CancellationToken cancellationToken = default) =>
         new RangeReader(_keyConnection, range, options).ReadValuePageAsync<T>(Json, cancellationToken);
@@ -139,9 +127,7 @@ public sealed partial class DaprDynamoClient
     /// <param name="after">The entry after which the list starts; empty to start with the first entry.</param>
     /// <param name="cancellationToken">Cancels the enumeration.</param>
     /// <exception cref="ArgumentException"><paramref name="delimiter"/> is null or empty.</exception>
-    /// <exception cref="DaprDynamoException">
-    /// A request failed. The problem type is <see cref="ProblemTypes.NotSupportedYet"/> if it reached a node of a release before 0.4.0.
-    /// </exception>
+    /// <exception cref="DaprDynamoException">A request failed.</exception>
     public IAsyncEnumerable<FolderEntry> ListFolderAsync(
         string prefix, string delimiter, string after = "", CancellationToken cancellationToken = default)
     {
@@ -154,7 +140,7 @@ public sealed partial class DaprDynamoClient
 
     /// <summary>
     /// Reads one page of keys with their values and each value's expiry. Use it to copy data. To show pages to a user, use
-    /// <see cref="ListRangePageAsync{T}"/>. Nodes before release 0.3.0 report the latest expiry of a key's values for each of them.
+    /// <see cref="ListRangePageAsync{T}"/>.
     /// </summary>
     /// <param name="prefix">The prefix of the keys; empty for all keys.</param>
     /// <param name="after">The <see cref="KeyEntryPage{T}.Next"/> of the previous page; empty for the first page.</param>
@@ -216,9 +202,7 @@ public sealed partial class DaprDynamoClient
     /// <returns>The number of keys that were deleted or, in a dry run, counted.</returns>
     /// <exception cref="ArgumentException">The range has no prefix or no bound, or its bounds are empty or inverted.</exception>
     /// <exception cref="DaprDynamoRequestException">A bound does not begin with the prefix.</exception>
-    /// <exception cref="DaprDynamoException">
-    /// A request failed. The problem type is <see cref="ProblemTypes.NotSupportedYet"/> until the upgrade to release 0.7.0 is final.
-    /// </exception>
+    /// <exception cref="DaprDynamoException">A request failed.</exception>
     public Task<long> DeleteRangeAsync(KeyRange range, bool isDryRun = false, CancellationToken cancellationToken = default)
     {
         KeyRange.Validate(range);

@@ -33,8 +33,8 @@ public sealed partial class DaprDynamoClient
     /// <exception cref="ArgumentException"><paramref name="name"/> is not a valid key.</exception>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is out of range.</exception>
     /// <exception cref="DaprDynamoException">
-    /// The key holds a value that is not a lock, a node runs a release before 0.2.0, or the store rejects the request, for example because
-    /// of a wrong token. An outage causes no exception: the client logs it and retries.
+    /// The key holds a value that is not a lock, or the store rejects the request, for example because of a wrong token.
+    /// An outage causes no exception: the client logs it and retries.
     /// </exception>
     public Task<LockLease> AcquireLockAsync(string name, TimeSpan ttl, CancellationToken cancellationToken = default)
     {
@@ -56,7 +56,7 @@ public sealed partial class DaprDynamoClient
     /// <exception cref="ArgumentException"><paramref name="name"/> is not a valid key.</exception>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="ttl"/> is out of range.</exception>
     /// <exception cref="DaprDynamoException">
-    /// The store is unavailable or rejects the request, the key holds a value that is not a lock, or a node runs a release before 0.2.0.
+    /// The store is unavailable or rejects the request, or the key holds a value that is not a lock.
     /// After this exception, the caller does not hold the lock, and can safely try again.
     /// </exception>
     public Task<LockLease?> TryAcquireLockAsync(string name, TimeSpan ttl, CancellationToken cancellationToken = default)

@@ -27,8 +27,7 @@ public sealed partial class DaprDynamoClient
     /// </returns>
     /// <exception cref="ArgumentException">The key, the path or an option is invalid.</exception>
     /// <exception cref="DaprDynamoException">
-    /// The request failed; see <see cref="DaprDynamoException.Outcome"/>. The problem type is <see cref="ProblemTypes.NotSupportedYet"/>
-    /// until the cluster's upgrade to release 0.6.0 is final.
+    /// The request failed; see <see cref="DaprDynamoException.Outcome"/>.
     /// </exception>
     public async Task<PatchResult> IncrementAsync(
         string key,
@@ -54,8 +53,7 @@ public sealed partial class DaprDynamoClient
     /// <returns>Whether the patch was applied, with the results of its increments, or why nothing was changed.</returns>
     /// <exception cref="ArgumentException">The key or an option is invalid.</exception>
     /// <exception cref="DaprDynamoException">
-    /// The patch is malformed, or the request failed; see <see cref="DaprDynamoException.Outcome"/>. The problem type is
-    /// <see cref="ProblemTypes.NotSupportedYet"/> until the cluster's upgrade to release 0.6.0 is final.
+    /// The patch is malformed, or the request failed; see <see cref="DaprDynamoException.Outcome"/>.
     /// </exception>
     public async Task<PatchResult> PatchAsync(
         string key, KeyPatch patch, PatchOptions? options = null, CancellationToken cancellationToken = default)

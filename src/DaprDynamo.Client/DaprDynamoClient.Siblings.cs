@@ -10,12 +10,11 @@ public sealed partial class DaprDynamoClient
 {
     /// <summary>
     /// Creates a key with several values (siblings) in one atomic write, unless the key already has a value. Like <c>TryCreateAsync</c>,
-    /// the write is linearizable and is retried safely. Every node must run release 0.3.0 or later.
+    /// the write is linearizable and is retried safely.
     /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="siblings">
-    /// From 1 to 1,024 values, up to 25 MiB in all. Each can have 4 MiB, or 1 MiB with nodes before release 0.5.0. Expiries work as in
-    /// <see cref="ValueExpiry.At"/>.
+    /// From 1 to 1,024 values, up to 25 MiB in all. Each can have 4 MiB. Expiries work as in <see cref="ValueExpiry.At"/>.
     /// </param>
     /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
     public async Task<CreateResult<T>> TryCreateSiblingsAsync<T>(
@@ -31,12 +30,11 @@ public sealed partial class DaprDynamoClient
 
     /// <summary>
     /// Replaces all of a key's values with several values (siblings) in one atomic write, or creates the key. Like <c>OverwriteAsync</c>,
-    /// the write is linearizable and is retried safely. Every node must run release 0.3.0 or later.
+    /// the write is linearizable and is retried safely.
     /// </summary>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="siblings">
-    /// From 1 to 1,024 values, up to 25 MiB in all. Each can have 4 MiB, or 1 MiB with nodes before release 0.5.0. Expiries work as in
-    /// <see cref="ValueExpiry.At"/>.
+    /// From 1 to 1,024 values, up to 25 MiB in all. Each can have 4 MiB. Expiries work as in <see cref="ValueExpiry.At"/>.
     /// </param>
     /// <param name="cancellationToken">Cancels the request. The write may still take effect.</param>
     public async Task<Versioned<T>> OverwriteSiblingsAsync<T>(

@@ -23,7 +23,7 @@ public sealed partial class DaprDynamoClient
     /// <param name="cancellationToken">Cancels the request. The transaction may still take effect.</param>
     /// <returns>Whether the transaction has committed, or which operation's condition was not met.</returns>
     /// <exception cref="DaprDynamoException">
-    /// The transaction failed, is invalid or too large, or a node runs a release before 0.4.0. <see cref="DaprDynamoException.Outcome"/>
+    /// The transaction failed, or is invalid or too large. <see cref="DaprDynamoException.Outcome"/>
     /// indicates whether it may have taken effect.
     /// </exception>
     public Task<TransactionResult> TransactAsync(KeyTransaction transaction, CancellationToken cancellationToken = default)

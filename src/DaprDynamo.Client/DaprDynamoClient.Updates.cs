@@ -13,9 +13,7 @@ public sealed partial class DaprDynamoClient
     /// Concurrent updates of one key through this client, or through the clients of one registration, take turns instead of conflicting.
     /// If a response is lost, the client retries the write with the same idempotency key. The cluster deduplicates retries within its
     /// idempotency window (ten minutes by default), so the update is not applied twice. Calling this method again starts a new update.
-    /// Unlike <c>MergeAsync</c>, this method needs a majority of the key's replicas. Release 0.1.0 has no compare-and-swap. While
-    /// any node runs that release, this method falls back to <c>MergeAsync</c> and logs a warning. A merge is not deduplicated. To
-    /// turn off the fallback, set <see cref="DaprDynamoClientOptions.UpdateMode"/>.
+    /// Unlike <c>MergeAsync</c>, this method needs a majority of the key's replicas.
     /// </remarks>
     /// <param name="key">The key, 1 to 1,024 bytes of UTF-8.</param>
     /// <param name="resolve">
@@ -84,8 +82,8 @@ public sealed partial class DaprDynamoClient
         int maxTries = KeyUpdate.DefaultMaxTries,
         int? quorum = null,
         CancellationToken cancellationToken = default) =>
-        Telemetry.ObserveAsync(
-            "Update", key, () => RunUpdateAsync<T>(_updateMode, new(key, resolve, expiry, maxTries, quorum, Values), cancellationToken));
+        Telemetry.ObserveAsync("Update", key, () =>
+            new AtomicUpdate<T>(_keyConnection, new(key, resolve, expiry, maxTries, quorum, Values), _time).RunAsync(cancellationToken));
 
     /// <summary>
     /// Updates a key without needing a majority of its replicas. This method reads the key, calls <paramref name="merge"/>, and writes the
@@ -169,24 +167,7 @@ public sealed partial class DaprDynamoClient
         CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(merge);
-        return Telemetry.ObserveAsync(
-            "Merge", key, () => RunUpdateAsync<T>(UpdateMode.Merge, new(key, merge, expiry, maxTries, quorum, Values), cancellationToken));
-    }
-
-    private async Task<Versioned<T>> RunUpdateAsync<T>(UpdateMode mode, KeyUpdate<T> update, CancellationToken cancellationToken)
-    {
-        update.ThrowIfInvalid();
-        if (mode != UpdateMode.Merge)
-        {
-            var atomic = new AtomicUpdate<T>(_keyConnection, update, _time, mayFallBack: mode == UpdateMode.PreferAtomic);
-            if (await atomic.RunAsync(cancellationToken).ConfigureAwait(false) is { } written)
-            {
-                return written;
-            }
-
-            _keyConnection.Log.WarnUpdateFellBackToMerge();
-        }
-
-        return await new MergeUpdate<T>(_keyConnection, update, _time).RunAsync(cancellationToken).ConfigureAwait(false);
+        return Telemetry.ObserveAsync("Merge", key, () =>
+            new MergeUpdate<T>(_keyConnection, new(key, merge, expiry, maxTries, quorum, Values), _time).RunAsync(cancellationToken));
     }
 }

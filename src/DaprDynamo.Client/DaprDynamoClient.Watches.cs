@@ -18,8 +18,7 @@ public sealed partial class DaprDynamoClient
     /// </summary>
     /// <remarks>
     /// The watch delivers each key's newest state, or throws <see cref="ChangesForgottenException"/>. An event can be repeated, and quick
-    /// changes to one key can be combined into one event. While any node runs release 0.2.0, changes can be missed after a network
-    /// partition.
+    /// changes to one key can be combined into one event.
     /// </remarks>
     /// <example>
     /// Get the position before you list the keys, so that the watch covers changes made during the listing:
@@ -123,8 +122,8 @@ public sealed partial class DaprDynamoClient
                 _keyConnection.Log.WarnRetryingWatch(failure);
             }
 
-            // Back off if the long poll returned in less than half of its wait. A node of release 0.1.0 ignores the wait and responds
-            // immediately, which would otherwise cause a busy loop.
+            // Back off if the long poll returned in less than half of its wait. A failure, or a proxy that responds
+            // immediately, would otherwise cause a busy loop.
             tries = _time.GetElapsedTime(sentAt).TotalSeconds < LongPollWaitSeconds / 2.0 ? tries + 1 : 0;
             if (tries > 0)
             {

@@ -16,7 +16,7 @@ namespace DaprDynamo.Client;
 /// <c>IncrementAsync</c>, <c>PatchAsync</c>, <c>UpdateAsync</c>, <c>TryCreateAsync</c>, <c>TryReplaceAsync</c>,
 /// <see cref="TryDeleteAsync"/>, <c>OverwriteAsync</c> and <c>TransactAsync</c> are linearizable, and need a majority of the key's
 /// replicas. While that majority is healthy, <c>RenewAsync</c>, <c>DeleteAllAsync</c> and <see cref="DeleteAsync"/> without a clock are
-/// ordered with them, from release 0.7.0 of the nodes. For locks, use <c>AcquireLockAsync</c>.
+/// ordered with them. For locks, use <c>AcquireLockAsync</c>.
 /// </para>
 /// <para>
 /// The unconditional writes <c>CreateAsync</c>, <c>PutAsync</c> and <c>MergeAsync</c> are faster and can use fallbacks. If one of them runs
@@ -27,8 +27,7 @@ namespace DaprDynamo.Client;
 /// If you set <see cref="DaprDynamoClientOptions.Nodes"/>, the client sends each request to a replica of the key, and tries another node if
 /// that replica fails. The client retries a linearizable write until the outcome is known or the timeout elapses. Each retry carries the
 /// same idempotency key. The cluster deduplicates retries within its idempotency window (ten minutes by default), so the write is not
-/// applied twice. While any node runs release 0.2.0, the window does not apply, and the cluster recognizes retries of at most 1,000 writes
-/// per key. The client retries an unconditional write only if it is sure that the earlier attempt was not applied.
+/// applied twice. The client retries an unconditional write only if it is sure that the earlier attempt was not applied.
 /// </para>
 /// <para>
 /// Any request can throw a <see cref="DaprDynamoException"/>, most often <see cref="QuorumNotReachedException"/>,
@@ -45,7 +44,6 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
     private readonly KeyConnection _keyConnection;
     private readonly WatchReader _watchReader;
     private readonly TimeProvider _time;
-    private readonly UpdateMode _updateMode;
 
     /// <summary>Creates a client.</summary>
     /// <param name="http">
@@ -87,7 +85,6 @@ public sealed partial class DaprDynamoClient : IDaprDynamoClient
         _time = time;
         _keyConnection = new(http, options, cluster, _time);
         ReadablePrefix = cluster.ReadablePrefix;
-        _updateMode = options.UpdateMode;
         _watchReader = new(_keyConnection, options, _time);
         Json = options.Json ?? ApiJson.Options;
     }

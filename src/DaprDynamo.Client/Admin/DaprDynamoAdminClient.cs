@@ -22,7 +22,6 @@ namespace DaprDynamo.Client;
 public sealed class DaprDynamoAdminClient : IDisposable
 {
     private const string ReflectionWarning = "The admin client deserializes responses with reflection.";
-    private const string MembersPath = "/admin/members";
 
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
 
@@ -31,7 +30,6 @@ public sealed class DaprDynamoAdminClient : IDisposable
 
     private readonly HttpClient _http;
     private readonly TimeSpan _timeout;
-    private readonly ClusterGuard _clusterGuard = new(MembersPath, TimeProvider.System);
 
     /// <summary>Creates a client.</summary>
     /// <param name="handler">The HTTP handler that sends the requests. Disposing the client also disposes the handler.</param>
@@ -57,14 +55,13 @@ public sealed class DaprDynamoAdminClient : IDisposable
 
     /// <summary>Gets a node's view of the cluster's members.</summary>
     public Task<MembersResponse> ReadMembersAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
-        GetAsync<MembersResponse>(node, MembersPath, cancellationToken);
+        GetAsync<MembersResponse>(node, "/admin/members", cancellationToken);
 
     /// <summary>
     /// Checks whether it is safe to stop a node now, and whether it is safe to erase its disk. The check takes up to three seconds.
     /// </summary>
     /// <param name="node">The node to check. The result does not say whether other nodes can be stopped.</param>
     /// <param name="cancellationToken">Cancels the request.</param>
-    /// <exception cref="DaprDynamoRequestException">The node runs a release before 0.3.0, which responds with 404.</exception>
     public Task<OkToStopResponse> CheckOkToStopAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
         GetAsync<OkToStopResponse>(node, "/admin/ok-to-stop", cancellationToken);
 
@@ -73,7 +70,6 @@ public sealed class DaprDynamoAdminClient : IDisposable
     /// </summary>
     /// <param name="node">The node to check. The result does not say whether other nodes can be stopped.</param>
     /// <param name="cancellationToken">Cancels the request.</param>
-    /// <exception cref="DaprDynamoRequestException">The node runs a release before 0.3.0, which responds with 404.</exception>
     public async Task<SafetyResponse> CheckStopOnlyAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
         (await GetAsync<OkToStopResponse>(node, "/admin/ok-to-stop?check=stop", cancellationToken).ConfigureAwait(false)).Stop;
 
@@ -82,20 +78,18 @@ public sealed class DaprDynamoAdminClient : IDisposable
         GetAsync<StatsResponse>(node, "/admin/stats", cancellationToken);
 
     /// <summary>Gets the problems of all members through one node, which waits up to three seconds for the others.</summary>
-    /// <exception cref="DaprDynamoRequestException">The node runs a release before 0.5.0, which responds with 404.</exception>
     public Task<ProblemsResponse> ReadProblemsAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
         GetAsync<ProblemsResponse>(node, "/admin/problems", cancellationToken);
 
     /// <summary>Gets the measurements that explain why a node is slow, such as its recent pauses and its disk's latency.</summary>
-    /// <exception cref="DaprDynamoRequestException">The node runs a release before 0.3.0, which responds with 404.</exception>
     public Task<DiagnosticsResponse> ReadDiagnosticsAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
         GetAsync<DiagnosticsResponse>(node, "/admin/diagnostics", cancellationToken);
 
-    /// <summary>Lists the tokens that a node accepts, without their values, and when each was last used. Needs release 0.4.0.</summary>
+    /// <summary>Lists the tokens that a node accepts, without their values, and when each was last used.</summary>
     public Task<TokensResponse> ReadTokensAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
         GetAsync<TokensResponse>(node, "/admin/tokens", cancellationToken);
 
-    /// <summary>Reads a node's lost records: those that were corrupt, and that no replica could restore. Needs release 0.4.0.</summary>
+    /// <summary>Reads a node's lost records: those that were corrupt, and that no replica could restore.</summary>
     public Task<LostRecordsResponse> ReadLostRecordsAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
         GetAsync<LostRecordsResponse>(node, "/admin/lost-records", cancellationToken);
 
@@ -121,13 +115,9 @@ public sealed class DaprDynamoAdminClient : IDisposable
         GetAsync<KeysResponse>(node, KeysPath(prefix, after, limit), cancellationToken);
 
     /// <summary>Gets one page of the cluster's keys in descending order, like <see cref="ReadKeysAsync"/>.</summary>
-    internal async Task<KeysResponse> ReadKeysInReverseAsync(
-        NodeAddress node, string prefix, string after, int limit, CancellationToken cancellationToken)
-    {
-        var page = await GetAsync<KeysResponse>(node, $"{KeysPath(prefix, after, limit)}&reverse=true", cancellationToken)
-            .ConfigureAwait(false);
-        return page.IsReversed ? page : throw ExceptionFactory.NotSupportedYet(ExceptionFactory.NoRangesDetail);
-    }
+    internal Task<KeysResponse> ReadKeysInReverseAsync(
+        NodeAddress node, string prefix, string after, int limit, CancellationToken cancellationToken) =>
+        GetAsync<KeysResponse>(node, $"{KeysPath(prefix, after, limit)}&reverse=true", cancellationToken);
 
     /// <summary>Previews a ring change, such as a join or a leave, without applying it.</summary>
     /// <param name="node">The node that receives the request.</param>
@@ -151,9 +141,7 @@ public sealed class DaprDynamoAdminClient : IDisposable
         PostAsync(node, $"/admin/leave{ForceQuery(force)}", cancellationToken);
 
     /// <summary>Cancels a node's leave while it waits or copies. The node remains a member.</summary>
-    /// <exception cref="DaprDynamoRequestException">
-    /// The node is not leaving, or its data is already copied (409); or it runs a release before 0.7.0 (404).
-    /// </exception>
+    /// <exception cref="DaprDynamoRequestException">The node is not leaving, or its data is already copied (409).</exception>
     public Task<ChangeResponse> CancelLeaveAsync(NodeAddress node, CancellationToken cancellationToken = default) =>
         PostAsync(node, "/admin/leave/cancel", cancellationToken);
 
@@ -190,7 +178,7 @@ public sealed class DaprDynamoAdminClient : IDisposable
 
     /// <summary>
     /// Like <see cref="ReadEventsAsync"/>, but a request event describes a whole HTTP request, such as a listing, a batch or a rejected
-    /// request. Nodes before 0.3.0 return one event per key operation instead. The two methods have separate sequence numbers.
+    /// request. The two methods have separate sequence numbers.
     /// </summary>
     /// <inheritdoc cref="ReadEventsAsync" path="/param"/>
     public Task<TelemetryResponse> ReadEventsByRequestAsync(
@@ -250,7 +238,7 @@ public sealed class DaprDynamoAdminClient : IDisposable
             {
                 Content = method == HttpMethod.Get ? null : NodeRequests.EmptyBody(),
             };
-            using var response = await _clusterGuard.SendAsync(node, request, SendUnbufferedAsync, limit.Token).ConfigureAwait(false);
+            using var response = await ClusterGuard.SendAsync(node, request, SendUnbufferedAsync, limit.Token).ConfigureAwait(false);
             if (!response.IsSuccessStatusCode)
             {
                 var body = ErrorBody.Parse(await response.Content.ReadAsByteArrayAsync(limit.Token).ConfigureAwait(false));

@@ -78,14 +78,9 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
     /// <summary>Splits the operations into chunks that each fit into one request.</summary>
     private static IEnumerable<IReadOnlyList<PendingOperation>> SplitIntoChunks(IReadOnlyList<PendingOperation> all)
     {
-        foreach (var alone in all.Where(static pending => pending.IsSentAsBatchOfOne))
-        {
-            yield return [alone];
-        }
-
         var chunk = new List<PendingOperation>();
         var sizeBytes = EnvelopeSizeBytes;
-        foreach (var pending in all.Where(static pending => !pending.IsSentAsBatchOfOne))
+        foreach (var pending in all)
         {
             var isFull = chunk.Count == KeyApi.MaxBatchOperations || sizeBytes + pending.MaxSizeBytes > KeyApi.MaxBatchSizeBytes;
             if (isFull && chunk.Count > 0)
@@ -115,15 +110,6 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
         if (result.IsOmittedFromBatch)
         {
             round.OperationsToResend.Add(pending);
-        }
-        else if (pending is { Request: { IdempotencyKey: not null, IsPatch: false }, IsSentAsBatchOfOne: false } && result.IsBadRequest)
-        {
-            // The node rejected an operation that has its own idempotency key, as release 0.2.0 always does. Resend the operation as a
-            // batch of one, with the idempotency key in the HTTP header. If the 400 had another cause, the next attempt reports it.
-            round.OperationsToResend.Add(new PendingOperation(pending.Operation, pending.Request, isSentAlone: true)
-            {
-                FailureWithUnknownOutcome = pending.FailureWithUnknownOutcome ?? (isUnknown ? result.ToException() : null),
-            });
         }
         else if (isUnknown && pending.Request is { IsLinearizableWrite: true, SkipsReceipt: false } && round.MayRetry)
         {
@@ -220,12 +206,11 @@ internal sealed class BatchSender(KeyConnection store, JsonSerializerOptions jso
         IReadOnlyList<PendingOperation> chunk, CancellationToken cancellationToken)
     {
         var skipsReceipt = chunk.Any(static pending => pending.Request.SkipsReceipt);
-        var idempotencyKey = chunk is [{ IsSentAsBatchOfOne: true } alone] ? alone.Request.IdempotencyKey : _idempotencyKey;
         var request = new KeyRequest(HttpMethod.Post, Key: "", Quorum: null)
         {
             MultiKeyPathAndQuery = KeyApi.Path,
             Batch = new KeyBatchRequest { Operations = [.. chunk.Select(static pending => pending.Body)] },
-            IdempotencyKey = skipsReceipt ? null : idempotencyKey,
+            IdempotencyKey = skipsReceipt ? null : _idempotencyKey,
             SkipsReceipt = skipsReceipt,
             IsReadOnlyDespiteMethod = chunk.All(static pending => pending.Request.IsReadOnly),
             Limit = Limit,

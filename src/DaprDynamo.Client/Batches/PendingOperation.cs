@@ -10,12 +10,11 @@ internal sealed class PendingOperation
     // The bytes that are added to the measured size of an operation's JSON, to cover the name of the value property and the commas.
     private const int JsonOverheadSizeBytes = 16;
 
-    internal PendingOperation(BatchOperation operation, KeyRequest request, bool isSentAlone = false)
+    internal PendingOperation(BatchOperation operation, KeyRequest request)
     {
         Operation = operation;
         Request = request;
-        IsSentAsBatchOfOne = isSentAlone;
-        Body = (isSentAlone ? request with { IdempotencyKey = null } : request).ToBatchOperation();
+        Body = request.ToBatchOperation();
 
         // Serialize the operation without its value and add the value's length afterwards, so that measuring does not copy the value.
         var envelope = request.Value.Utf8.IsEmpty ? Body : Body with { Value = default, JsonPatch = default, MergePatch = default };
@@ -32,12 +31,6 @@ internal sealed class PendingOperation
 
     /// <summary>An upper bound for the bytes that the operation adds to the batch's body.</summary>
     internal int MaxSizeBytes { get; }
-
-    /// <summary>
-    /// Whether the operation is sent as a batch of one, with its idempotency key in the HTTP header. Nodes of release 0.2.0 do not accept
-    /// an idempotency key inside an operation.
-    /// </summary>
-    internal bool IsSentAsBatchOfOne { get; }
 
     /// <summary>The failure of an earlier attempt that may have been applied; null if there was no such attempt.</summary>
     internal DaprDynamoException? FailureWithUnknownOutcome { get; set; }

@@ -20,10 +20,8 @@ internal sealed class KeyRingRepository(DaprDynamoClient client, string storeKey
 {
     private const int MaxTries = 100;
 
-    // The errors on which a strong read falls back to an eventually consistent read. A strong read needs a majority of the key's replicas,
-    // and fails while any node runs release 0.1.0.
-    private static readonly string[] ProblemTypesThatAllowFallback =
-        [ProblemTypes.NoMajority, ProblemTypes.QuorumNotReached, ProblemTypes.NotSupportedYet, ProblemTypes.UnknownPrecondition];
+    // The errors on which a strong read falls back to an eventually consistent read. A strong read needs a majority of the key's replicas.
+    private static readonly string[] ProblemTypesThatAllowFallback = [ProblemTypes.NoMajority, ProblemTypes.QuorumNotReached];
 
     // The read quorums to try, in order, if the strong read of the data-protection keys fails: first the cluster's default (null), then a
     // single node, because two of three nodes may be down.
@@ -69,7 +67,7 @@ internal sealed class KeyRingRepository(DaprDynamoClient client, string storeKey
         }
     }
 
-    private KeyRequest StrongReadRequest => KeyRequest.Read(storeKey, ReadConsistency.Strong, quorum: null).WithHeaderRejectedByOldNodes();
+    private KeyRequest StrongReadRequest => KeyRequest.Read(storeKey, ReadConsistency.Strong, quorum: null);
 
     private async Task<IReadOnlyList<string>> ReadWithFallbackAsync()
     {

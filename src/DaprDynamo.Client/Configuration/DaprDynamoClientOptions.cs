@@ -77,12 +77,6 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
     /// </remarks>
     public bool CombineRequests { get; set; }
 
-    /// <summary>
-    /// Selects whether <c>UpdateAsync</c> uses compare-and-swap or merges siblings. The default is
-    /// <see cref="UpdateMode.PreferAtomic"/>.
-    /// </summary>
-    public UpdateMode UpdateMode { get; set; }
-
     /// <summary>Whether the nodes are called by their app IDs, through a sidecar.</summary>
     internal bool UsesDapr => DaprAppId is not null || (Nodes.Count > 0 && NodeNames.IsAppId(Nodes[0]));
 
@@ -148,12 +142,6 @@ public sealed record DaprDynamoClientOptions : IValidatableObject
         foreach (var text in Nodes.Where(static text => NodeNames.Parse(text) is null))
         {
             yield return new ValidationResult($"'{text}' is neither an http or https URL nor a Dapr app ID.", [nameof(Nodes)]);
-        }
-
-        if (!Enum.IsDefined(UpdateMode))
-        {
-            yield return new ValidationResult(
-                $"'{UpdateMode}' is not an update mode. Use PreferAtomic, Atomic or Merge.", [nameof(UpdateMode)]);
         }
 
         if (Nodes.Select(NodeNames.IsAppId).Distinct().Count() > 1)

@@ -39,8 +39,6 @@ internal sealed partial class ClientLog(ILogger logger, TimeProvider time)
     internal void WarnDiscoveryRejected(NodeAddress node, int status, string reason) =>
         LogRateLimited(nameof(WarnDiscoveryRejected), () => LogDiscoveryRefused(logger, node.Name, status, reason));
 
-    internal void WarnUpdateFellBackToMerge() => LogRateLimited(nameof(WarnUpdateFellBackToMerge), () => LogUpdateFellBack(logger));
-
     internal void WarnRetryingWatch(DaprDynamoException failure) =>
         LogRateLimited(nameof(WarnRetryingWatch), () => LogWatchRetries(logger, failure.Message));
 
@@ -66,11 +64,6 @@ internal sealed partial class ClientLog(ILogger logger, TimeProvider time)
         "GET /nodes at {Node} was rejected with status {Status}, so the client cannot discover other nodes for failover. "
         + "Check the token, and make sure that any proxy or Dapr access control policy allows /nodes. {Reason}")]
     private static partial void LogDiscoveryRefused(ILogger logger, string node, int status, string reason);
-
-    [LoggerMessage(2, LogLevel.Warning,
-        "A node runs an older release that does not support conditional writes, so UpdateAsync falls back to MergeAsync, "
-        + "which is not atomic. Upgrade all nodes. To make UpdateAsync fail instead, set UpdateMode to Atomic.")]
-    private static partial void LogUpdateFellBack(ILogger logger);
 
     [LoggerMessage(3, LogLevel.Warning, "Waiting for changes failed and is being retried: {Reason}")]
     private static partial void LogWatchRetries(ILogger logger, string reason);

@@ -20,7 +20,7 @@ internal sealed class ClientHealthCheck(DaprDynamoClient client) : IHealthCheck
         }
         catch (DaprDynamoException denied) when (denied.ProblemType == ProblemTypes.MissingRight)
         {
-            // The client may read nothing, or the node runs release 0.4.0, which names no readable prefix.
+            // The node has named no readable prefix, so the client may read nothing.
             return HealthCheckResult.Healthy($"A node accepts the token. To check the quorum too, let this client read the key '{Key}'.");
         }
         catch (DaprDynamoException failure)

@@ -31,7 +31,7 @@ public static class DaprDynamoHostExtensions
     /// </summary>
     /// <remarks>
     /// <para>
-    /// The settings <c>TimeoutMs</c>, <c>UpdateMode</c>, <c>BearerToken</c>, <c>ConfiguredNodesOnly</c>, <c>RecordKeys</c>,
+    /// The settings <c>TimeoutMs</c>, <c>BearerToken</c>, <c>ConfiguredNodesOnly</c>, <c>RecordKeys</c>,
     /// <c>CombineRequests</c>, <c>DisableHealthChecks</c>, <c>DisableTracing</c> and <c>DisableMetrics</c> are read from the
     /// configuration section <c>Aspire:DaprDynamo:Client:{connectionName}</c>. A setting that is missing there is read from
     /// <c>Aspire:DaprDynamo:Client</c>. Traces and metrics cover all of the application's clients, unless they are
@@ -97,12 +97,10 @@ public static class DaprDynamoHostExtensions
                         $"'{Section}:{nameof(options.TimeoutMs)}' is '{timeout}', not a number of milliseconds.");
             }
 
-            if (Setting(nameof(options.UpdateMode)) is { } text)
+            // Ignoring this would make updates need a majority, and only an outage would reveal that.
+            if (string.Equals(Setting("UpdateMode"), "Merge", StringComparison.OrdinalIgnoreCase))
             {
-                options.UpdateMode = Enum.TryParse<UpdateMode>(text, ignoreCase: true, out var mode)
-                    ? mode
-                    : throw new InvalidOperationException(
-                        $"'{Section}:{nameof(UpdateMode)}' is '{text}', not one of {string.Join(", ", Enum.GetNames<UpdateMode>())}.");
+                throw new InvalidOperationException($"'{Section}:UpdateMode' is not a setting. Remove it, and call MergeAsync to merge.");
             }
 
             options.ConfiguredNodesOnly = Flag(nameof(options.ConfiguredNodesOnly)) ?? options.ConfiguredNodesOnly;

@@ -30,7 +30,7 @@ internal enum VerdictKind
 /// </summary>
 /// <remarks>
 /// A status code alone proves little: an ingress or a service mesh also responds with 503, even after it has forwarded the request. The
-/// store's own errors are problem details whose type begins with <c>urn:daprdynamo:</c>, in every release.
+/// store's own errors are problem details whose type begins with <c>urn:daprdynamo:</c>.
 /// </remarks>
 /// <param name="Kind">How the attempt ended.</param>
 /// <param name="Outcome">Whether the attempt changed the store, if it was a write.</param>
@@ -67,11 +67,6 @@ internal readonly record struct Verdict(VerdictKind Kind, OperationOutcome Outco
             return new(VerdictKind.Result, OperationOutcome.NotApplied);
         }
 
-        if (ClusterGuard.IsAccessDeniedWithoutClusterId(response))
-        {
-            return new(VerdictKind.Rejected, OperationOutcome.NotApplied);
-        }
-
         return IsFromStore(response, body) ? OfProblem(response, body) : OfProxyOrSidecarResponse(status, body);
     }
 
@@ -102,8 +97,8 @@ internal readonly record struct Verdict(VerdictKind Kind, OperationOutcome Outco
         (HttpStatusCode.ServiceUnavailable, _) when body?.Problem is ProblemResponse { Count: > 0 } =>
             new(VerdictKind.Error, OperationOutcome.Unknown),
 
-        // Do not fail over: "not supported yet" means that some node of the cluster runs an older release. The next node may be that one,
-        // and would silently ignore parameters that it does not know, such as a TTL.
+        // Do not fail over, because the whole cluster lacks the feature until its upgrade is final. A node that has not been upgraded
+        // might silently ignore the parameter.
         (HttpStatusCode.ServiceUnavailable, ProblemTypes.NotSupportedYet) => new(VerdictKind.Error, OperationOutcome.NotApplied),
         (HttpStatusCode.ServiceUnavailable, _) when response.Headers.RetryAfter is not null =>
             new(VerdictKind.Rejected, OperationOutcome.NotApplied),

@@ -42,8 +42,8 @@ internal static class EntityTags
     }
 
     /// <summary>
-    /// Returns a response's ETag. The ETag in the body takes precedence, because a proxy can change or remove the header. Nodes before
-    /// release 0.3.0 send only the header.
+    /// Returns a response's ETag. The ETag in the body takes precedence, because a proxy can change or remove the header. A response
+    /// without a body has only the header.
     /// </summary>
     /// <returns>Null if the response has no ETag.</returns>
     internal static EntityTagHeaderValue? Of(HttpResponseMessage response, string? etagInBody)

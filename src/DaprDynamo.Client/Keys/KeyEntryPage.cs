@@ -6,10 +6,7 @@ namespace DaprDynamo.Client;
 /// <typeparam name="T">The type of the values.</typeparam>
 /// <param name="Entries">The keys and their values, in the order of the keys' UTF-8 bytes. A page can be short or empty.</param>
 /// <param name="Next">The key after which the next page starts; null if this is the last page.</param>
-/// <param name="Coverage">
-/// Which replicas were read. Null unless all replicas were requested, and also if the node runs a release before 0.3.0, which ignores that
-/// request.
-/// </param>
+/// <param name="Coverage">Which replicas were read. Null unless all replicas were requested.</param>
 public sealed record KeyEntryPage<T>(IReadOnlyList<KeyEntry<T>> Entries, string? Next, ReplicaCoverageResponse? Coverage);
 
 /// <summary>A key with all of its values.</summary>

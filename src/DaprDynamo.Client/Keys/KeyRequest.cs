@@ -199,13 +199,6 @@ internal sealed record KeyRequest(HttpMethod Method, string Key, int? Quorum)
     }
 
     /// <summary>
-    /// Returns a copy of this read with <c>If-Match: *</c>, to detect nodes of release 0.1.0. Those nodes would silently serve a strong
-    /// read with eventual consistency, but they reject this header with <see cref="ProblemTypes.UnknownPrecondition"/>. The header has no
-    /// effect at current nodes.
-    /// </summary>
-    internal KeyRequest WithHeaderRejectedByOldNodes() => this with { IfMatch = EntityTagHeaderValue.Any };
-
-    /// <summary>
     /// Returns the request to send in a retry. For a long poll, the time that has already elapsed is subtracted from the wait.
     /// </summary>
     internal KeyRequest WithRemainingLongPollWait(TimeSpan elapsed) =>

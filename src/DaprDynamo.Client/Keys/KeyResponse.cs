@@ -135,21 +135,10 @@ internal sealed class KeyResponse(HttpResponseMessage response, byte[] body, Err
 
     /// <summary>Returns the siblings that a successful write stored, with the version from this response.</summary>
     /// <exception cref="DaprDynamoException">The write failed.</exception>
-    internal Versioned<T> ToSiblingsWriteResult<T>(IReadOnlyList<SiblingValue<T>> siblings)
-    {
-        if (Status is HttpStatusCode.OK or HttpStatusCode.Created)
-        {
-            return ToVersioned<T>([.. siblings.Select(static sibling => sibling.Value)], State, Tag?.ToString());
-        }
-
-        var failure = ToException();
-        if (Status == HttpStatusCode.UnsupportedMediaType)
-        {
-            failure.SetMessage("The node runs a release before 0.3.0, which cannot write several siblings at once.");
-        }
-
-        throw failure;
-    }
+    internal Versioned<T> ToSiblingsWriteResult<T>(IReadOnlyList<SiblingValue<T>> siblings) =>
+        Status is HttpStatusCode.OK or HttpStatusCode.Created
+            ? ToVersioned<T>([.. siblings.Select(static sibling => sibling.Value)], State, Tag?.ToString())
+            : throw ToException();
 
     /// <summary>Returns the result of a patch that was applied or rejected.</summary>
     /// <exception cref="DaprDynamoException">The request failed.</exception>

@@ -37,31 +37,14 @@ internal sealed class PrefixOperations(KeyConnection store)
         return entry.Expiries?.Count == count ? entry.Expiries : Enumerable.Repeat(entry.ExpiresAt, count);
     }
 
-    /// <summary>
-    /// Reads one page of keys, each of which has its size in <see cref="KeyPageResponse{TKey}.Sizes"/>. A node of release 0.4.0 ignores the
-    /// request for sizes, so the page is then read again with its values.
-    /// </summary>
+    /// <summary>Reads one page of keys, each of which has its size in <see cref="KeyPageResponse{TKey}.Sizes"/>.</summary>
     internal async Task<KeyNamePageResponse> ReadSizePageAsync(string prefix, string after, int limit, CancellationToken cancellationToken)
     {
-        using var ofSizes = await SendAsync(KeyApi.SizesParameter).ConfigureAwait(false);
-        var page = ofSizes.ReadBody(ApiJson.Context.KeyNamePageResponse);
-        if (page.Sizes?.Count == page.Keys.Count)
-        {
-            return page;
-        }
-
-        using var ofValues = await SendAsync(KeyApi.ValuesParameter).ConfigureAwait(false);
-        var entries = ofValues.ReadBody(ApiJson.Context.KeyEntryPageResponse);
-        return page with
-        {
-            Keys = [.. entries.Keys.Select(static entry => entry.Key)],
-            Sizes = [.. entries.Keys.Select(static entry => entry.Value?.Sum(static value => (long)value.Utf8.Length) ?? 0)],
-            Next = entries.Next,
-        };
-
-        Task<KeyResponse> SendAsync(string flag) => store.SendIdempotentAsync(
-            CreateListRequest(new(prefix), after, (KeyApi.LimitParameter, limit.ToString(CultureInfo.InvariantCulture)), (flag, "true")),
-            cancellationToken);
+        var request = CreateListRequest(
+            new(prefix), after, (KeyApi.LimitParameter, limit.ToString(CultureInfo.InvariantCulture)), (KeyApi.SizesParameter, "true"));
+        using var response = await store.SendIdempotentAsync(request, cancellationToken).ConfigureAwait(false);
+        var page = response.ReadBody(ApiJson.Context.KeyNamePageResponse);
+        return page.Sizes?.Count == page.Keys.Count ? page : throw response.ToException();
     }
 
     /// <summary>Runs one round of a consistent backup. It is never hedged, because two pauses would refuse each other.</summary>

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Net;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
-using DaprDynamo.Client.Http;
 using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Client.Keys;
@@ -36,7 +35,7 @@ internal sealed class RangeReader
         cancellationToken);
 
     internal IAsyncEnumerable<FolderEntry> ReadFolderAsync(string delimiter, CancellationToken cancellationToken) =>
-        ReadAsync(NamesOf, _options.Limit, static (_, page) => FolderEntriesOf(page), delimiter, cancellationToken);
+        ReadAsync(NamesOf, _options.Limit, FolderEntriesOf, delimiter, cancellationToken);
 
     internal Task<RangePage<string>> ReadKeyPageAsync(CancellationToken cancellationToken) =>
         FillPageAsync(NamesOf, static (_, key) => key, static key => key, cancellationToken);
@@ -53,13 +52,10 @@ internal sealed class RangeReader
     private static KeyValuePair<string, Versioned<T>> ToPair<T>(KeyResponse response, KeyEntryResponse entry, JsonSerializerOptions json) =>
         KeyValuePair.Create(entry.Key, response.ReadEntry<T>(entry, json));
 
-    private static IEnumerable<FolderEntry> FolderEntriesOf(KeyPageResponse<string> page)
-    {
-        var folders = page.Prefixes ?? throw ExceptionFactory.NotSupportedYet("Listing folders needs nodes of release 0.4.0 or later.");
-        return page.Keys.Select(static key => new FolderEntry(key, IsFolder: false))
-            .Concat(folders.Select(static folder => new FolderEntry(folder, IsFolder: true)))
+    private static IEnumerable<FolderEntry> FolderEntriesOf(KeyResponse response, KeyPageResponse<string> page) =>
+        page.Keys.Select(static key => new FolderEntry(key, IsFolder: false))
+            .Concat((page.Prefixes ?? throw response.ToException()).Select(static folder => new FolderEntry(folder, IsFolder: true)))
             .OrderBy(static entry => entry.Name, KeyOrder.Instance);
-    }
 
     /// <summary>
     /// Reads one key more than the page has, so that a next page is offered only if it has a key. That key's value is not deserialized,
@@ -98,11 +94,6 @@ internal sealed class RangeReader
             var request = CreateRequest(next, Math.Min(remaining, pageSize), withValues, delimiter);
             using var response = await SendAsync(request, cancellationToken).ConfigureAwait(false);
             var page = parse(response);
-            if (page.Range is null && (_range.HasBounds || _options.IsReversed))
-            {
-                throw ExceptionFactory.NotSupportedYet(ExceptionFactory.NoRangesDetail);
-            }
-
             foreach (var item in itemsOf(response, page))
             {
                 remaining--;

@@ -30,7 +30,7 @@ public readonly record struct ValueExpiry
     /// <summary>
     /// The value expires at the given time, by the cluster's clock. If that time has just passed, the write succeeds and the value expires
     /// immediately. The write fails with <see cref="DaprDynamoRequestException"/> if the time passed more than ten minutes ago (the
-    /// cluster's idempotency window), if it is more than about ten years ahead, or if the node runs release 0.2.0.
+    /// cluster's idempotency window), or if it is more than about ten years ahead.
     /// </summary>
     /// <param name="time">The time, which is stored in whole milliseconds; null for <see cref="Never"/>.</param>
     public static ValueExpiry At(DateTimeOffset? time) =>

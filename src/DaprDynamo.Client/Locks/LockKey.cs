@@ -39,46 +39,32 @@ internal sealed class LockKey(KeyConnection store, string name, TimeSpan ttl, Ti
     /// <summary>Returns a lease period that starts now. Call it just before sending the request that creates or renews the lock.</summary>
     internal LeaseTerm StartLeaseTerm() => new(Now, ttl);
 
-    /// <summary>Reads the lock linearizably. This fails while any node runs release 0.1.0, where a create is not exclusive.</summary>
+    /// <summary>Reads the lock linearizably.</summary>
     /// <returns>Null if the lock is free.</returns>
     internal async Task<LockValue?> ReadAsync(CancellationToken cancellationToken)
     {
-        var read = KeyRequest.Read(name, ReadConsistency.Strong, quorum: null).WithHeaderRejectedByOldNodes();
+        var read = KeyRequest.Read(name, ReadConsistency.Strong, quorum: null);
         using var response = await SendAsync(read, cancellationToken).ConfigureAwait(false);
         return response.IsNotFound ? null : Parse(response);
     }
 
     /// <summary>Tries to acquire the lock by writing the owner ID, on condition that the key has no value.</summary>
-    /// <returns>Whether this request created the lock, and the lock's current value. The value is null if the request was rejected but the
-    /// lock is now free, which happens when a node of release 0.2.0 replays its rejection of an earlier attempt.</returns>
+    /// <returns>Whether this request created the lock, and the lock's current value. The value is null if the request was rejected, but
+    /// the response shows no holder.</returns>
     internal async Task<(bool IsCreated, LockValue? Value)> CreateAsync(string owner, CancellationToken cancellationToken)
     {
         var value = new RawJson(Encoding.UTF8.GetBytes($"\"{JsonEncodedText.Encode(owner)}\""));
         var create = KeyRequest.CreateIfAbsent(name, value, QuorumMeaningMajority, ValueExpiry.After(ttl));
         using var response = await SendAsync(create, cancellationToken).ConfigureAwait(false);
-        if (response.Status != HttpStatusCode.Created)
-        {
-            return (false, Parse(response));
-        }
-
-        if (response.Tag is { } tag)
-        {
-            return (true, new LockValue(owner, tag, ttl));
-        }
-
-        // Delete the lock that was just created: a node of release 0.1.0 has ignored the TTL, so the lock would never expire. The delete
-        // uses this write's vector clock, so it cannot remove another client's value.
-        var undo = KeyRequest.Delete(name, response.ToWriteResult(owner).Clock, quorum: null);
-        using var undone = await store.SendAtMostOnceAsync(undo, cancellationToken).ConfigureAwait(false);
-        undone.ToDeleteResult();
-        throw CreateLocksNotSupportedException(cause: null);
+        return response.Status == HttpStatusCode.Created
+            ? (true, new LockValue(owner, response.Tag ?? throw response.ToException(), ttl))
+            : (false, Parse(response));
     }
 
     /// <summary>Extends the lock's expiry if its key still has the given ETag.</summary>
     /// <returns>The new period in which the holder may rely on the lock; null if the lock is lost.</returns>
     internal async Task<LeaseTerm?> RenewAsync(EntityTagHeaderValue tag, CancellationToken cancellationToken)
     {
-        // Renew with a strong read, because on nodes of release 0.2.0, If-Match alone does not make a renewal linearizable.
         var renew = KeyRequest.Read(name, ReadConsistency.Strong, quorum: null) with { IfMatch = tag, TimeToLive = TimeToLive.Of(ttl) };
         var term = StartLeaseTerm();
         using var response = await SendAsync(renew, cancellationToken).ConfigureAwait(false);
@@ -110,14 +96,6 @@ internal sealed class LockKey(KeyConnection store, string name, TimeSpan ttl, Ti
         using var response = await store.SendAtMostOnceAsync(wait, cancellationToken).ConfigureAwait(false);
     }
 
-    private static DaprDynamoException CreateLocksNotSupportedException(DaprDynamoException? cause) =>
-        new("Locks need release 0.2.0 or later on every node. Upgrade all nodes.", cause?.Status, cause)
-        {
-            ProblemType = ProblemTypes.NotSupportedYet,
-            TraceId = cause?.TraceId,
-            Outcome = cause?.Outcome ?? OperationOutcome.NotApplied,
-        };
-
     /// <summary>Parses the lock's owner, ETag and remaining TTL from a response.</summary>
     /// <returns>Null if the response shows no value.</returns>
     /// <exception cref="DaprDynamoException">The key holds something other than a lock.</exception>
@@ -129,7 +107,7 @@ internal sealed class LockKey(KeyConnection store, string name, TimeSpan ttl, Ti
             return null;
         }
 
-        var tag = response.Tag ?? throw CreateLocksNotSupportedException(cause: null);
+        var tag = response.Tag ?? throw response.ToException();
         var owner = JsonElement.Parse(values[0].Utf8.Span, ApiJson.DocumentOptions);
         if (values.Count > 1 || owner.ValueKind != JsonValueKind.String)
         {
@@ -153,9 +131,7 @@ internal sealed class LockKey(KeyConnection store, string name, TimeSpan ttl, Ti
     /// </summary>
     private async Task<KeyResponse> SendAsync(KeyRequest request, CancellationToken cancellationToken)
     {
-        var response = await store.SendIdempotentAsync(
-            request with { ProblemTypesHandledByCaller = [ProblemTypes.NotSupportedYet] }, cancellationToken)
-            .ConfigureAwait(false);
+        var response = await store.SendIdempotentAsync(request, cancellationToken).ConfigureAwait(false);
         if (response.Verdict.Kind == VerdictKind.Result)
         {
             return response;
@@ -163,10 +139,7 @@ internal sealed class LockKey(KeyConnection store, string name, TimeSpan ttl, Ti
 
         using (response)
         {
-            var failure = response.ToException();
-            throw failure.ProblemType is ProblemTypes.NotSupportedYet or ProblemTypes.UnknownPrecondition
-                ? CreateLocksNotSupportedException(failure)
-                : failure;
+            throw response.ToException();
         }
     }
 }

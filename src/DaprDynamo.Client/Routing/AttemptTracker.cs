@@ -15,8 +15,6 @@ internal sealed class AttemptTracker(FailoverRequest request, int maxAttempts, T
 {
     private readonly List<Attempt> _inFlight = [];
     private SendResult? _lastResponse;
-    private SendResult? _lastAccessDeniedResult;
-    private int _accessDeniedCount;
     private Exception? _lastFailure;
     private bool _hasAttemptWithUnknownOutcome;
 
@@ -31,7 +29,7 @@ internal sealed class AttemptTracker(FailoverRequest request, int maxAttempts, T
     /// even while other attempts are in flight.
     /// </summary>
     internal bool IsRejectedAndSafeToRetry =>
-        BestResponse?.Verdict.Kind is VerdictKind.Rejected or VerdictKind.Error && request.Safety != RetrySafety.NotIdempotent;
+        _lastResponse?.Verdict.Kind is VerdictKind.Rejected or VerdictKind.Error && request.Safety != RetrySafety.NotIdempotent;
 
     /// <summary>
     /// Whether the most recently started attempt is still in flight. Older attempts in flight are already overdue, which is why a newer one
@@ -51,18 +49,10 @@ internal sealed class AttemptTracker(FailoverRequest request, int maxAttempts, T
 
     private bool MayHaveBeenApplied => _hasAttemptWithUnknownOutcome || _inFlight.Count > 0;
 
-    /// <summary>
-    /// The response to return to the caller; null if there is none. A 401 or 403 that does not echo the cluster ID may come from another
-    /// cluster's node, so it is chosen only if there is no other response and most attempts were denied. Otherwise an outage would look
-    /// like a wrong token, and the client would stop its watches and retries.
-    /// </summary>
-    private SendResult? BestResponse => _lastResponse ?? (_accessDeniedCount * 2 > StartedCount ? _lastAccessDeniedResult : null);
-
     public void Dispose()
     {
         _inFlight.ForEach(static attempt => attempt.Abandon());
         _lastResponse?.Response?.Dispose();
-        _lastAccessDeniedResult?.Response?.Dispose();
     }
 
     /// <summary>Sends the request to the next node, if <see cref="CanStartNext"/>.</summary>
@@ -103,12 +93,6 @@ internal sealed class AttemptTracker(FailoverRequest request, int maxAttempts, T
             _hasAttemptWithUnknownOutcome |= result.Verdict.Outcome == OperationOutcome.Unknown;
             _lastFailure = result.Failure;
         }
-        else if (ClusterGuard.IsAccessDeniedWithoutClusterId(result.Response))
-        {
-            _lastAccessDeniedResult?.Response?.Dispose();
-            _lastAccessDeniedResult = result;
-            _accessDeniedCount++;
-        }
         else
         {
             _hasAttemptWithUnknownOutcome |= _lastResponse?.Verdict.Outcome == OperationOutcome.Unknown;
@@ -122,14 +106,9 @@ internal sealed class AttemptTracker(FailoverRequest request, int maxAttempts, T
     /// <summary>Returns the combined result of all attempts. The caller becomes responsible for disposing its response.</summary>
     internal SendResult TakeFinalResult()
     {
-        if (BestResponse is not { } last || IsRejectionAfterUnknownOutcome(last.Verdict))
+        if (_lastResponse is not { } last || IsRejectionAfterUnknownOutcome(last.Verdict))
         {
             return new SendResult(MayHaveBeenApplied ? Verdict.ResponseLost : Verdict.NotDelivered, Failure: _lastFailure);
-        }
-
-        if (_lastResponse is null)
-        {
-            _lastAccessDeniedResult = null;
         }
 
         _lastResponse = null;

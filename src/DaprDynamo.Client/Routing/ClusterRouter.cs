@@ -18,7 +18,6 @@ internal sealed class ClusterRouter : INodeObserver
     private readonly DaprDynamoClientOptions _options;
     private readonly NodeHealthTracker _nodeHealth;
     private readonly NodeDiscovery _discovery;
-    private readonly ClusterGuard _guard;
 
     // Restores the members of an earlier run, once. Null if there are none, or if a node has responded.
     private volatile Lazy<Task>? _fallback;
@@ -41,8 +40,7 @@ internal sealed class ClusterRouter : INodeObserver
         UpdateQueue = new UpdateQueue(perNodeTimeout, time);
         StreamRouting = new StreamRouting(time);
         _nodeHealth = new NodeHealthTracker(options.ConfiguredNodes, time);
-        _guard = new ClusterGuard(KeyApi.NodesPath, time) { OnOtherCluster = ExcludeNodeOfOtherCluster };
-        _discovery = new NodeDiscovery(_nodeHealth, http, options, _guard, Log, time, () => OnMapChanged?.Invoke());
+        _discovery = new NodeDiscovery(_nodeHealth, http, options, Log, time, () => OnMapChanged?.Invoke());
     }
 
     /// <summary>The most recently discovered or restored members.</summary>
@@ -110,16 +108,19 @@ internal sealed class ClusterRouter : INodeObserver
 
     /// <summary>Sends a request to one node, and stops routing to that node if it belongs to another cluster.</summary>
     /// <exception cref="WrongClusterException">The node belongs to another cluster.</exception>
-    internal Task<HttpResponseMessage> SendAsync(
+    internal async Task<HttpResponseMessage> SendAsync(
         NodeAddress node, HttpRequestMessage request, ClusterGuard.Sender send, CancellationToken cancellationToken)
     {
         ClientTelemetry.RecordRequest(node);
-        return _guard.SendAsync(node, request, send, cancellationToken);
-    }
-
-    private void ExcludeNodeOfOtherCluster(NodeAddress node)
-    {
-        _nodeHealth.MarkAsInOtherCluster(node);
-        Log.WarnNodeOfOtherCluster(node);
+        try
+        {
+            return await ClusterGuard.SendAsync(node, request, send, cancellationToken).ConfigureAwait(false);
+        }
+        catch (WrongClusterException)
+        {
+            _nodeHealth.MarkAsInOtherCluster(node);
+            Log.WarnNodeOfOtherCluster(node);
+            throw;
+        }
     }
 }

@@ -136,7 +136,7 @@ internal sealed class Failover(TimeSpan nodeTimeout, TimeProvider time, INodeObs
 
     private void ReportAttemptResult(FailoverRequest request, Attempt attempt, SendResult result)
     {
-        if (result.Response is not { } response || ClusterGuard.IsAccessDeniedWithoutClusterId(response))
+        if (result.Response is not { } response)
         {
             observer?.OnFailure(attempt.Node);
             return;

@@ -13,7 +13,6 @@ namespace DaprDynamo.Client.Routing;
 /// <param name="nodes">Receives the results.</param>
 /// <param name="http">Returns the HTTP client for discovery and probes.</param>
 /// <param name="options">The configured addresses and the token.</param>
-/// <param name="guard">Learns from the probes which members check cluster IDs.</param>
 /// <param name="log">Logs rejected discovery requests and nodes of other clusters.</param>
 /// <param name="time">The clock of the probes' timeout.</param>
 /// <param name="onMapChanged">Is called after a new cluster map has been applied.</param>
@@ -21,7 +20,6 @@ internal sealed class NodeDiscovery(
     NodeHealthTracker nodes,
     Func<HttpClient> http,
     DaprDynamoClientOptions options,
-    ClusterGuard guard,
     ClientLog log,
     TimeProvider time,
     Action onMapChanged)
@@ -141,7 +139,7 @@ internal sealed class NodeDiscovery(
 
     /// <summary>
     /// Whether a request for <c>/nodes</c> was rejected with a 4xx status, for example by a token check, a proxy or a sidecar. "No such
-    /// path" does not count, because the portal and nodes of release 0.1.0 do not serve that path.
+    /// path" does not count, because the portal does not serve that path.
     /// </summary>
     private static bool IsDiscoveryBlocked(HttpStatusCode status, ErrorBody? error) =>
         status is >= HttpStatusCode.BadRequest and < HttpStatusCode.InternalServerError && error?.ProblemType != ProblemTypes.NoSuchPath;
@@ -163,7 +161,6 @@ internal sealed class NodeDiscovery(
             using var response = await client.SendAsync(request, limit.Token).ConfigureAwait(false);
             var body = await response.Content.ReadAsByteArrayAsync(limit.Token).ConfigureAwait(false);
             var error = response.IsSuccessStatusCode ? null : ErrorBody.Parse(body);
-            guard.RecordClusterIdEcho(node, response);
             if (ClusterGuard.IsWrongClusterRejection(response))
             {
                 return new Probe { IsReachable = true, IsInOtherCluster = true };

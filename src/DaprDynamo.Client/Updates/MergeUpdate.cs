@@ -6,8 +6,8 @@ using DaprDynamo.Contracts.PublicApi;
 namespace DaprDynamo.Client.Updates;
 
 /// <summary>
-/// A read-modify-write loop that needs no majority, and works with nodes of any release. It prefers conditional writes, because a put with
-/// a clock brings back what a concurrent delete has removed. Otherwise it writes with the clock, and merges the resulting siblings.
+/// A read-modify-write loop that needs no majority. It prefers conditional writes, because a put with a clock brings back what a
+/// concurrent delete has removed. Otherwise it writes with the clock, and merges the resulting siblings.
 /// </summary>
 /// <param name="store">The store.</param>
 /// <param name="update">The arguments.</param>
@@ -17,8 +17,7 @@ internal sealed class MergeUpdate<T>(KeyConnection store, KeyUpdate<T> update, T
     /// <summary>
     /// The failures of a conditional write that a put with a clock can survive. If both take effect, they leave two equal siblings.
     /// </summary>
-    private static readonly string[] ObstacleTypes =
-        [ProblemTypes.NoMajority, ProblemTypes.QuorumNotReached, ProblemTypes.NotSupportedYet, ProblemTypes.UnknownPrecondition];
+    private static readonly string[] ObstacleTypes = [ProblemTypes.NoMajority, ProblemTypes.QuorumNotReached];
 
     // Whether to write with a clock instead of a condition. True for a quorum of one, whose caller must not wait for a majority, and after
     // an obstacle, which further conditional writes would meet again.
@@ -27,8 +26,11 @@ internal sealed class MergeUpdate<T>(KeyConnection store, KeyUpdate<T> update, T
     /// <summary>
     /// Reads the key, writes the merged value, and repeats both steps while concurrent writes leave the key with several values.
     /// </summary>
-    internal Task<Versioned<T>> RunAsync(CancellationToken cancellationToken) =>
-        store.UpdateQueue.RunAsync(update.Key, () => MergeAsync(cancellationToken), cancellationToken);
+    internal async Task<Versioned<T>> RunAsync(CancellationToken cancellationToken)
+    {
+        update.ThrowIfInvalid();
+        return await store.UpdateQueue.RunAsync(update.Key, () => MergeAsync(cancellationToken), cancellationToken).ConfigureAwait(false);
+    }
 
     private async Task<Versioned<T>> MergeAsync(CancellationToken cancellationToken)
     {

@@ -119,14 +119,6 @@ internal sealed class WatchReader(KeyConnection store, DaprDynamoClientOptions o
             };
     }
 
-    // The parser skips an event without data, but nodes of release 0.2.0 send the position in such events. So each event gets an empty data
-    // line here, instead of the parser reading the response itself.
-    private static SseItem<string> ParseEvent(string fields)
-    {
-        using var bytes = new MemoryStream(Encoding.UTF8.GetBytes($"{fields}data:\n\n"));
-        return SseParser.Create(bytes).Enumerate().Single();
-    }
-
     /// <summary>Opens a stream.</summary>
     /// <returns>The response and its node; null after a transient failure, which is passed to <paramref name="onTransient"/>.</returns>
     private async Task<(HttpResponseMessage Response, NodeAddress Node)?> ConnectAsync(
@@ -181,6 +173,8 @@ internal sealed class WatchReader(KeyConnection store, DaprDynamoClientOptions o
 
         using var response = opened.Response;
         using var idleTimeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+
+        // Read lines, because the parser does not report a keep-alive that is only a comment, and the stream would then count as idle.
         using var lines =
             new StreamReader(await response.Content.ReadAsStreamAsync(idleTimeout.Token).ConfigureAwait(false), Encoding.UTF8);
         var fields = new StringBuilder();
@@ -192,7 +186,12 @@ internal sealed class WatchReader(KeyConnection store, DaprDynamoClientOptions o
                 continue;
             }
 
-            yield return ParseEvent(fields.ToString());
+            using var block = new MemoryStream(Encoding.UTF8.GetBytes($"{fields}\n"));
+            foreach (var received in SseParser.Create(block).Enumerate())
+            {
+                yield return received;
+            }
+
             fields.Clear();
         }
 

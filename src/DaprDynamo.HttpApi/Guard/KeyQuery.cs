@@ -41,15 +41,11 @@ public readonly record struct KeyQuery
 
     public QueryChoice Wait { get; private init; }
 
-    public bool HasDelimiter => Delimiter == QueryChoice.Chosen;
-
     internal short WaitSeconds { get; private init; }
 
     internal bool IsDryRun => DryRun == QueryChoice.Chosen;
 
     private QueryChoice DryRun { get; init; }
-
-    private QueryChoice Delimiter { get; init; }
 
     /// <summary>Reads the query of a request target.</summary>
     public static KeyQuery Of(string target)
@@ -96,7 +92,6 @@ public readonly record struct KeyQuery
             this with { StrongConsistency = Choose(StrongConsistency, parameter.DecodeValue().Span is KeyApi.StrongConsistency) },
         var name when Is(name, KeyApi.EncodingParameter) =>
             this with { Base64UrlEncoding = Choose(Base64UrlEncoding, parameter.DecodeValue().Span is KeyApi.Base64UrlEncoding) },
-        var name when Is(name, KeyApi.DelimiterParameter) => this with { Delimiter = Choose(Delimiter, !parameter.EncodedValue.IsEmpty) },
 
         // Nodes do not decode this value.
         var name when Is(name, KeyApi.DryRunParameter) => this with { DryRun = Choose(DryRun, parameter.EncodedValue.Span is "true") },

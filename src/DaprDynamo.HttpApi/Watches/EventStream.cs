@@ -20,7 +20,7 @@ public static class EventStream
     /// fail over.
     /// </summary>
     /// <remarks>
-    /// The .NET client of 0.2.0 sends the same <c>Accept</c> header as an <c>EventSource</c>, but not <c>Cache-Control: no-cache</c>.
+    /// Other clients, such as curl, may send the same <c>Accept</c> header, but not <c>Cache-Control: no-cache</c>.
     /// </remarks>
     public static bool IsFromEventSource(HttpRequest request) =>
         RequestDescription.Of(request).IsStream

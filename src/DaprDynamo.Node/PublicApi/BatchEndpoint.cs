@@ -39,13 +39,7 @@ internal sealed class BatchEndpoint(
 
     private async Task HandleBatchAsync(HttpContext context, BatchRequest request)
     {
-        var (parts, problem) = parser.Validate(request);
-        if (parts is null)
-        {
-            await problem!.WriteAsync(context);
-            return;
-        }
-
+        var parts = parser.Validate(request);
         List<ParsedOperation> parsed = [.. parts.Select(static part => part.Parsed).OfType<ParsedOperation>()];
         List<KeyOperation> operations = [.. parsed.Select(static each => each.Operation)];
         using var scope = admission.Begin(context);

@@ -95,8 +95,6 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
 
     internal static Problem Forbidden(string detail) => new(403, ProblemTypes.Forbidden, detail);
 
-    internal static Problem NotSupportedYet(string detail) => new(503, ProblemTypes.NotSupportedYet, detail);
-
     internal static Problem BadKey(string detail) => new(400, ProblemTypes.BadKey, detail);
 
     internal static Problem BadRequest(int status, string detail) => new(status, ProblemTypes.BadRequest, detail);

@@ -12,8 +12,6 @@ namespace DaprDynamo.Portal.Live;
 /// <param name="cluster">Provides the members' addresses and their cluster ID.</param>
 internal sealed class ClusterIdHandler(HttpMessageHandler inner, LiveCluster cluster) : DelegatingHandler(inner)
 {
-    private readonly ClusterGuard _guard = new(KeyApi.NodesPath, TimeProvider.System);
-
     /// <inheritdoc/>
     protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
@@ -28,7 +26,7 @@ internal sealed class ClusterIdHandler(HttpMessageHandler inner, LiveCluster clu
         }
 
         request.Headers.Remove(KeyApi.ClusterIdHeader);
-        return _guard.SendAsync(member, request, base.SendAsync, cancellationToken);
+        return ClusterGuard.SendAsync(member, request, base.SendAsync, cancellationToken);
     }
 
     private NodeAddress? MemberAt(Uri address) => cluster.Current.Nodes.Values

@@ -101,12 +101,6 @@ internal sealed class FailoverHandler(
             return Problem.BadKey(keyError).ToResponse();
         }
 
-        // An unsupported node would ignore the delimiter and return every key, and the portal's callers cannot choose the node.
-        if (target.Key is null && description.Query.HasDelimiter && UnsupportedNodes.Describe(cluster.Current) is { } unsupported)
-        {
-            return Problem.NotSupportedYet($"{unsupported}. Upgrade all nodes.").ToResponse();
-        }
-
         var forwarded = await ForwardedRequest.ReadAsync(request, description, cancellationToken);
         var nodes = KeyNodes.InPreferenceOrder(cluster.Current, target.Key, SeedNodes.Of(options, local));
         var startedAt = Stopwatch.GetTimestamp();

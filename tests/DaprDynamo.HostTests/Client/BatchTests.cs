@@ -125,17 +125,6 @@ public sealed class BatchTests(RunningStore store) : IClassFixture<RunningStore>
     }
 
     [Fact]
-    public async Task Only_one_of_identical_creates_succeeds_without_per_operation_idempotency_keys()
-    {
-        var batch = new KeyBatch();
-        var creates = Enumerable.Range(0, 3).Select(_ => batch.TryCreate("old node", 1)).ToList();
-
-        await store.Client(new WithoutOperationKeys()).BatchAsync(batch);
-
-        Assert.Single(creates, create => create.Result.Created);
-    }
-
-    [Fact]
     public async Task Empty_batch_sends_nothing_and_adding_an_invalid_operation_throws()
     {
         await store.Client(new Unreachable()).BatchAsync(new KeyBatch());
@@ -153,22 +142,6 @@ public sealed class BatchTests(RunningStore store) : IClassFixture<RunningStore>
         var failure = await Assert.ThrowsAsync<DaprDynamoUnavailableException>(() => store.Client(new Unreachable()).BatchAsync(batch));
 
         Assert.Same(failure, read.Failure);
-    }
-
-    /// <summary>Makes the node reject an operation's idempotency key as an unknown property, as release 0.2.0 does.</summary>
-    private sealed class WithoutOperationKeys() : DelegatingHandler(new SocketsHttpHandler())
-    {
-        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
-        {
-            if (request.Content is { } content)
-            {
-                var body =
-                    (await content.ReadAsStringAsync(cancellationToken)).Replace("idempotencyKey", "unknown", StringComparison.Ordinal);
-                request.Content = new StringContent(body, content.Headers.ContentType);
-            }
-
-            return await base.SendAsync(request, cancellationToken);
-        }
     }
 
     private sealed class Unreachable : HttpMessageHandler

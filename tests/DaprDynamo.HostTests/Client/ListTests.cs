@@ -55,16 +55,6 @@ public sealed class ListTests(RunningStore store) : IClassFixture<RunningStore>
     }
 
     [Fact]
-    public async Task ListFolder_throws_if_the_node_ignores_the_delimiter()
-    {
-        var client = store.Client(new ParameterHidingHandler("delimiter"));
-
-        var failure = await Assert.ThrowsAsync<DaprDynamoException>(async () => await client.ListFolderAsync("old/", "/").ToListAsync());
-
-        Assert.Equal(ProblemTypes.NotSupportedYet, failure.ProblemType);
-    }
-
-    [Fact]
     public async Task DeleteAll_with_an_empty_prefix_throws_an_argument_exception() =>
         await Assert.ThrowsAsync<ArgumentException>(() => store.Client().DeleteAllAsync(""));
 
@@ -124,31 +114,6 @@ public sealed class ListTests(RunningStore store) : IClassFixture<RunningStore>
     [InlineData("", "a", "z")]
     public async Task DeleteRange_rejects_a_missing_empty_or_inverted_bound(string prefix, string? start, string? end) =>
         await Assert.ThrowsAsync<ArgumentException>(() => store.Client().DeleteRangeAsync(new(prefix) { Start = start, End = end }));
-
-    [Theory]
-    [InlineData("start")]
-    [InlineData("end")]
-    [InlineData("reverse")]
-    public async Task Range_throws_if_the_node_ignores_its_parameter(string name)
-    {
-        var client = store.Client(new ParameterHidingHandler(name));
-        var range = new KeyRange("old/") { Start = name == "start" ? "old/1" : null, End = name == "end" ? "old/2" : null };
-
-        var failure = await Assert.ThrowsAsync<DaprDynamoException>(
-            () => client.ListRangePageAsync(range, new() { IsReversed = name == "reverse" }));
-
-        Assert.Equal(ProblemTypes.NotSupportedYet, failure.ProblemType);
-    }
-
-    /// <summary>Makes the node respond like one of a release to which a parameter is unknown.</summary>
-    private sealed class ParameterHidingHandler(string name) : DelegatingHandler(new HttpClientHandler())
-    {
-        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
-        {
-            request.RequestUri = new(request.RequestUri!.AbsoluteUri.Replace($"{name}=", "unknown=", StringComparison.Ordinal));
-            return base.SendAsync(request, cancellationToken);
-        }
-    }
 
     private sealed class FirstRequestFailingHandler() : DelegatingHandler(new HttpClientHandler())
     {

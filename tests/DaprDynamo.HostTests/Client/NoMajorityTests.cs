@@ -24,15 +24,15 @@ public sealed class NoMajorityTests(NoMajorityTests.OneOfThreeNodes cluster) : I
             () => cluster.Client().UpdateAsync<int>("counter", _ => 1, quorum: 1));
 
         Assert.Equal((ProblemTypes.NoMajority, OperationOutcome.NotApplied), (failure.ProblemType, failure.Outcome));
-        Assert.Matches("MergeAsync.*UpdateMode to Merge", failure.Message);
+        Assert.Contains("MergeAsync", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Updates_in_merge_mode_succeed_without_a_majority()
+    public async Task Merges_succeed_without_a_majority()
     {
         await cluster.Client().MergeAsync<string[]>("cart", _ => ["milk"], quorum: 1);
 
-        var cart = await cluster.Client(UpdateMode.Merge).UpdateAsync<string[]>("cart", carts => [.. carts[0], "tea"], quorum: 1);
+        var cart = await cluster.Client().MergeAsync<string[]>("cart", carts => [.. carts[0], "tea"], quorum: 1);
 
         Assert.Equal(["milk", "tea"], cart.Value);
     }
@@ -136,7 +136,7 @@ public sealed class NoMajorityTests(NoMajorityTests.OneOfThreeNodes cluster) : I
 
         public async Task DisposeAsync() => await _cluster!.DisposeAsync();
 
-        internal DaprDynamoClient Client(UpdateMode mode = UpdateMode.PreferAtomic, FakeLogger? logger = null) =>
-            new(_cluster!.Http, LongTimeouts.Client with { BaseAddress = _cluster[1].Address, UpdateMode = mode }, time: null, logger);
+        internal DaprDynamoClient Client(FakeLogger? logger = null) =>
+            new(_cluster!.Http, LongTimeouts.Client with { BaseAddress = _cluster[1].Address }, time: null, logger);
     }
 }

@@ -194,25 +194,6 @@ public sealed class PatchTests(RunningStore store) : IClassFixture<RunningStore>
         Assert.Equal((2L, 1L), (fresh.Result.GetInt64(), repeated.Result.GetInt64()));
     }
 
-    [Theory]
-    [InlineData(Form.Alone, 405, ProblemTypes.MethodNotAllowed, "The method is not allowed.")]
-    [InlineData(Form.Batch, 400, ProblemTypes.BadRequest, "Unknown property 'patch'.")]
-    [InlineData(Form.Transaction, 400, ProblemTypes.BadRequest, "Unknown property 'patch'.")]
-    public async Task Rejection_by_an_older_release_is_reported_as_not_supported_yet(Form form, int status, string type, string detail)
-    {
-        var problem = $$"""{"type":"{{type}}","status":{{status}},"detail":"{{detail}}"}""";
-        var client = store.Client(new InterceptingHandler((request, _) => Task.FromResult(new HttpResponseMessage
-        {
-            StatusCode = form == Form.Batch ? HttpStatusCode.OK : (HttpStatusCode)status,
-            Content = new StringContent(form == Form.Batch ? $$"""{"results":[{{problem}}]}""" : problem),
-            RequestMessage = request,
-        })));
-
-        var failure = await Assert.ThrowsAsync<DaprDynamoRequestException>(() => SendAsync(client, form, new KeyPatch().Increment("")));
-
-        Assert.Equal((ProblemTypes.NotSupportedYet, OperationOutcome.NotApplied), (failure.ProblemType, failure.Outcome));
-    }
-
     private DaprDynamoClient CreateClientThatLosesOneResponse(Func<Task> beforeRetry)
     {
         var requests = 0;

@@ -187,21 +187,4 @@ public sealed class TransactionTests(RunningStore store) : IClassFixture<Running
 
         Assert.Equal((ProblemTypes.TooLarge, OperationOutcome.NotApplied), (failure.ProblemType, failure.Outcome));
     }
-
-    [Theory]
-    [InlineData("'atomic' is not supported yet: each operation of a batch is carried out by itself.")]
-    [InlineData("'atomic' is not supported: the operations of a batch succeed or fail independently.")]
-    public async Task Rejection_by_an_older_release_is_reported_as_not_supported_yet(string detail)
-    {
-        var client = store.Client(new InterceptingHandler((_, _) => Task.FromResult(new HttpResponseMessage(HttpStatusCode.BadRequest)
-        {
-            Content = new StringContent($$"""{"type":"{{ProblemTypes.BadJson}}","status":400,"detail":"{{detail}}"}"""),
-        })));
-        var transaction = new KeyTransaction();
-        transaction.Delete("old/1");
-
-        var failure = await Assert.ThrowsAsync<DaprDynamoRequestException>(() => client.TransactAsync(transaction));
-
-        Assert.Equal((ProblemTypes.NotSupportedYet, OperationOutcome.NotApplied), (failure.ProblemType, failure.Outcome));
-    }
 }

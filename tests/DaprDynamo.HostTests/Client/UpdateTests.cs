@@ -27,26 +27,27 @@ public sealed class UpdateTests(RunningStore store) : IClassFixture<RunningStore
     }
 
     [Theory]
-    [InlineData(UpdateMode.PreferAtomic)]
-    [InlineData(UpdateMode.Merge)]
+    [InlineData(false)]
+    [InlineData(true)]
     [Trait("Tier", "Second")]
-    public async Task Concurrent_updates_through_one_registration_need_one_attempt_each(UpdateMode mode)
+    public async Task Concurrent_updates_through_one_registration_need_one_attempt_each(bool merges)
     {
         const int Callers = 64;
         var services = new ServiceCollection().AddLongConnectTimeout();
-        services.AddDaprDynamoClient(options =>
-            (options.BaseAddress, options.TimeoutMs, options.UpdateMode) = (store.Address, LongTimeouts.ClientTimeoutMs, mode));
+        services.AddDaprDynamoClient(options => (options.BaseAddress, options.TimeoutMs) = (store.Address, LongTimeouts.ClientTimeoutMs));
         await using var provider = services.BuildServiceProvider();
         var attempts = 0;
 
-        var results = await Task.WhenAll(Enumerable.Range(0, Callers).Select(_ =>
-            provider.GetRequiredService<IDaprDynamoClient>().UpdateAsync<int>($"queued {mode}", values =>
-            {
-                Interlocked.Increment(ref attempts);
-                return values.SingleOrDefault() + 1;
-            })));
+        var results = await Task.WhenAll(Enumerable.Range(0, Callers).Select(_ => provider.GetRequiredService<IDaprDynamoClient>())
+            .Select(client => merges ? client.MergeAsync<int>("queued merge", Increment) : client.UpdateAsync<int>("queued", Increment)));
 
         Assert.Equal((Callers, Callers), (attempts, results.Max(result => result.Value)));
+
+        int Increment(IReadOnlyList<int> values)
+        {
+            Interlocked.Increment(ref attempts);
+            return values.SingleOrDefault() + 1;
+        }
     }
 
     [Theory]

@@ -69,23 +69,4 @@ public sealed class ValueExpiryTests(RunningStore store) : IClassFixture<Running
     [Fact]
     public Task Create_cannot_keep_an_expiry() =>
         Assert.ThrowsAsync<ArgumentException>("expiry", () => _client.TryCreateAsync(_key, 1, ValueExpiry.Keep));
-
-    [Fact]
-    public async Task Rejection_by_release_020_names_the_release()
-    {
-        const string problem = """
-            {"type":"urn:daprdynamo:problem:bad-request","status":400,
-             "detail":"'ttl' must be a whole number of seconds, 1 to 315360000 (ten years); or 'keep' on PUT"}
-            """;
-        var client = store.Client(new InterceptingHandler((_, _) => Task.FromResult(
-            new HttpResponseMessage(HttpStatusCode.BadRequest)
-            {
-                Content = new StringContent(problem, Encoding.UTF8, "application/problem+json"),
-            })));
-
-        var failure = await Assert.ThrowsAsync<DaprDynamoRequestException>(() => client.OverwriteAsync(_key, 1, ValueExpiry.At(Tomorrow)));
-
-        Assert.Contains("release 0.2.0", failure.Message, StringComparison.Ordinal);
-        Assert.Equal(OperationOutcome.NotApplied, failure.Outcome);
-    }
 }

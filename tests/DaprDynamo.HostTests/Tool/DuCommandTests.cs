@@ -93,17 +93,15 @@ public sealed class DuCommandTests(RunningStore store) : IClassFixture<RunningSt
 
     [Fact]
     [Trait("Tier", "Second")]
-    public async Task Scan_has_the_same_result_at_a_node_that_ignores_the_request_for_sizes()
+    public async Task Scan_counts_the_keys_of_all_pages()
     {
         await CreateAsync([.. Enumerable.Range(0, KeyApi.MaxPageLimit + 5).Select(number => ($"a/{number}", 10))]);
         await store.Client().OverwriteSiblingsAsync<string>($"{_root}a/siblings", [new("é\"", null), new("data:;base64,AAAA", null)]);
-        using var olderNode = new SizesRemover();
-        UsageScan[] scans = [CreateScan(store.Client()), CreateScan(store.Client(olderNode))];
+        var scan = CreateScan(store.Client());
 
-        await Task.WhenAll(scans.Select(scan => scan.RunAsync(_ => { }, CancellationToken.None)));
+        await scan.RunAsync(_ => { }, CancellationToken.None);
 
-        Assert.Equal(1006, scans[1].CreateReport().KeyCount);
-        Assert.Equal(scans[0].CreateReport().Folders, scans[1].CreateReport().Folders);
+        Assert.Equal(1006, scan.CreateReport().KeyCount);
     }
 
     public void Dispose() => _tool.Dispose();
@@ -118,15 +116,6 @@ public sealed class DuCommandTests(RunningStore store) : IClassFixture<RunningSt
         {
             await Task.WhenAll(group.Select(
                 key => client.CreateAsync(_root + key.Name, JsonElement.Parse($"\"{new string('x', key.SizeBytes - 2)}\""))));
-        }
-    }
-
-    private sealed class SizesRemover() : DelegatingHandler(new SocketsHttpHandler())
-    {
-        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
-        {
-            request.RequestUri = new(request.RequestUri!.AbsoluteUri.Replace("&sizes=true", "", StringComparison.Ordinal));
-            return base.SendAsync(request, cancellationToken);
         }
     }
 }

@@ -57,26 +57,6 @@ public sealed class FailoverHandlerTests
     }
 
     [Theory]
-    [InlineData("?delimiter=/", "0.4.0", HttpStatusCode.ServiceUnavailable)]
-    [InlineData("?delimiter=/", "0.5.0", HttpStatusCode.OK)]
-    [InlineData("?delimiter=", "0.3.0", HttpStatusCode.OK)]
-    public async Task List_with_a_delimiter_is_rejected_if_a_node_is_too_old(string query, string version, HttpStatusCode expected)
-    {
-        var cluster = new LiveCluster();
-        cluster.Update(_ => TestSnapshots.Of(3).With("node-2", node => node with { Stats = TestStats.Of(1) with { Version = version } }));
-        using var http = CreateInvoker(new ScriptedHandler(Ok), Options, cluster);
-        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(FailoverHandler.PlaceholderBaseAddress, "/v1" + query));
-
-        using var response = await http.SendAsync(request, CancellationToken.None);
-
-        Assert.Equal(expected, response.StatusCode);
-        Assert.Contains(
-            response.IsSuccessStatusCode ? "{}" : ProblemTypes.NotSupportedYet,
-            await response.Content.ReadAsStringAsync(),
-            StringComparison.Ordinal);
-    }
-
-    [Theory]
     [InlineData("Idempotency-Key", 2)]
     [InlineData("X-Any", 1)]
     public async Task Patch_with_a_lost_response_fails_over_only_with_an_idempotency_key(string header, int attempts)

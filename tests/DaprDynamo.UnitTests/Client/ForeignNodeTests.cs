@@ -17,15 +17,13 @@ public sealed class ForeignNodeTests : IDisposable
     private readonly FakeLogger<DaprDynamoClient> _logger = new();
 
     [Theory]
-    [InlineData("http://n1", false, false)]
-    [InlineData("http://n1", true, true)]
-    [InlineData("http://n1", false, true)]
-    [InlineData("http://n1 http://n2", false, false)]
-    [InlineData("http://n2 http://n1", true, true)]
-    public async Task Client_never_returns_a_read_result_from_a_node_of_another_cluster(string configured, bool wasOld, bool isOld)
+    [InlineData("http://n1")]
+    [InlineData("http://n1 http://n2")]
+    [InlineData("http://n2 http://n1")]
+    public async Task Client_never_returns_a_read_result_from_a_node_of_another_cluster(string configured)
     {
-        var client = await ConnectAsync(configured, wasOld);
-        TakeOver("n2", isOld);
+        var client = await ConnectAsync(configured);
+        TakeOver("n2");
 
         for (var read = 0; read < 20; read++)
         {
@@ -36,51 +34,32 @@ public sealed class ForeignNodeTests : IDisposable
         Assert.Contains(_logger.Warnings(), message => message.Contains("n2/ belongs to another cluster", StringComparison.Ordinal));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Unconditional_write_is_sent_once_and_never_to_a_node_of_another_cluster(bool isOld)
+    [Fact]
+    public async Task Unconditional_write_is_sent_once_and_never_to_a_node_of_another_cluster()
     {
-        var client = await ConnectAsync("http://n1", isOld);
-        TakeOver("n2", isOld);
+        var client = await ConnectAsync("http://n1");
+        TakeOver("n2");
 
         Assert.True((await client.CreateAsync("cart", 1)).Created);
 
         Assert.NotEqual("n2 POST", Assert.Single(_nodes.Sent, sent => sent.EndsWith("POST", StringComparison.Ordinal)));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Client_fails_over_when_a_node_of_another_cluster_rejects_its_token(bool isOld)
+    [Fact]
+    public async Task Client_fails_over_when_a_node_of_another_cluster_rejects_its_token()
     {
-        var client = await ConnectAsync("http://n1", isOld);
-        TakeOver("n2", isOld);
+        var client = await ConnectAsync("http://n1");
+        TakeOver("n2");
         _nodes.OtherToken["n2"] = true;
 
         Assert.True((await client.CreateAsync("cart", 1)).Created);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Client_throws_unauthorized_if_most_nodes_of_an_older_release_reject_its_token(bool isOneDead)
-    {
-        var client = await ConnectAsync("http://n1", isOld: true);
-        _nodes.OtherToken["n1"] = _nodes.OtherToken["n2"] = _nodes.OtherToken["n3"] = true;
-        if (isOneDead)
-        {
-            _nodes.Dead["n3"] = true;
-        }
-
-        await Assert.ThrowsAsync<DaprDynamoUnauthorizedException>(() => client.GetAsync<int>("cart"));
-    }
-
     [Fact]
     public async Task Client_reports_an_outage_even_if_a_node_of_another_cluster_returns_401()
     {
-        var client = await ConnectAsync("http://n1", isOld: false);
-        TakeOver("n2", isOld: true);
+        var client = await ConnectAsync("http://n1");
+        TakeOver("n2");
         _nodes.OtherToken["n2"] = _nodes.Dead["n1"] = _nodes.Dead["n3"] = true;
 
         var failure = await Assert.ThrowsAsync<DaprDynamoUnavailableException>(() => client.CreateAsync("cart", 1));
@@ -97,21 +76,19 @@ public sealed class ForeignNodeTests : IDisposable
     [Fact]
     public async Task Client_reports_overload_even_if_a_node_of_another_cluster_returns_401()
     {
-        var client = await ConnectAsync("http://n1", isOld: false);
-        TakeOver("n2", isOld: true);
+        var client = await ConnectAsync("http://n1");
+        TakeOver("n2");
         _nodes.OtherToken["n2"] = true;
         _nodes.Responses["n1"] = _nodes.Responses["n3"] = () => ScriptedNodes.Rejection();
 
         await Assert.ThrowsAsync<DaprDynamoOverloadedException>(() => client.CreateAsync("cart", 1));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Node_of_another_cluster_gets_no_request_even_if_all_members_are_down(bool isOld)
+    [Fact]
+    public async Task Node_of_another_cluster_gets_no_request_even_if_all_members_are_down()
     {
-        var client = await ConnectAsync("http://n1", isOld);
-        TakeOver("n2", isOld);
+        var client = await ConnectAsync("http://n1");
+        TakeOver("n2");
         _nodes.Dead["n1"] = _nodes.Dead["n3"] = true;
         var before = _nodes.Sent.Count;
         var batch = new KeyBatch();
@@ -133,8 +110,8 @@ public sealed class ForeignNodeTests : IDisposable
     [Fact]
     public async Task Configured_address_that_another_cluster_has_taken_over_gets_no_write()
     {
-        var client = await ConnectAsync("http://n1 http://n4", isOld: false);
-        TakeOver("n4", isOld: false);
+        var client = await ConnectAsync("http://n1 http://n4");
+        TakeOver("n4");
         await Poll.UntilAsync(
             async () =>
             {
@@ -153,8 +130,8 @@ public sealed class ForeignNodeTests : IDisposable
     [Fact]
     public async Task Client_uses_an_address_again_once_it_no_longer_belongs_to_another_cluster()
     {
-        var client = await ConnectAsync("http://n1", isOld: false);
-        TakeOver("n2", isOld: false);
+        var client = await ConnectAsync("http://n1");
+        TakeOver("n2");
         await client.GetAsync<int>("cart");
 
         _nodes.ClusterIds.Clear();
@@ -163,12 +140,10 @@ public sealed class ForeignNodeTests : IDisposable
         await ReadUntilAsync(client, "n2 GET");
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Client_switches_to_a_cluster_that_was_recreated_at_its_configured_address(bool isOld)
+    [Fact]
+    public async Task Client_switches_to_a_cluster_that_was_recreated_at_its_configured_address()
     {
-        var client = await ConnectAsync("http://n1", isOld);
+        var client = await ConnectAsync("http://n1");
         _nodes.ClusterIds["n1"] = _nodes.ClusterIds["n2"] = _nodes.ClusterIds["n3"] = "recreated";
         _time.Skip(TimeSpan.FromSeconds(2));
 
@@ -180,13 +155,8 @@ public sealed class ForeignNodeTests : IDisposable
 
     public void Dispose() => _nodes.Dispose();
 
-    private async Task<DaprDynamoClient> ConnectAsync(string configured, bool isOld)
+    private async Task<DaprDynamoClient> ConnectAsync(string configured)
     {
-        if (isOld)
-        {
-            _nodes.Old["n1"] = _nodes.Old["n2"] = _nodes.Old["n3"] = true;
-        }
-
         var client = new DaprDynamoClient(new HttpClient(_nodes), new() { Nodes = configured.Split(' ') }, _time, _logger);
 
         // Wait for node discovery to finish: make n2 reject reads, and read until the client fails over to n3, which it can know only from
@@ -198,15 +168,10 @@ public sealed class ForeignNodeTests : IDisposable
         return client;
     }
 
-    private void TakeOver(string node, bool isOld)
+    private void TakeOver(string node)
     {
         _nodes.ClusterIds[node] = "another";
         _nodes.Responses[node] = () => ScriptedNodes.Problem((int)HttpStatusCode.NotFound, ProblemTypes.NotFound);
-        if (isOld)
-        {
-            _nodes.Old[node] = true;
-        }
-
         _time.Skip(TimeSpan.FromSeconds(2));
     }
 

@@ -88,19 +88,16 @@ public sealed class ReconfigurationTests
     }
 
     [Fact]
-    public void Update_mode_is_read_from_the_configuration()
+    public void Configuration_that_asks_updates_to_merge_is_rejected()
     {
-        Assert.Equal(UpdateMode.Merge, Read("merge"));
-        Assert.Throws<InvalidOperationException>(() => Read("marge"));
-        Assert.Throws<OptionsValidationException>(() => Read("7"));
+        var builder = Builder(("ConnectionStrings:one", "http://one"), ("Aspire:DaprDynamo:Client:UpdateMode", "merge"));
 
-        static UpdateMode Read(string mode)
+        Assert.Throws<InvalidOperationException>(() =>
         {
-            var builder = Builder(("ConnectionStrings:one", "http://one"), ("Aspire:DaprDynamo:Client:UpdateMode", mode));
             builder.AddDaprDynamoClient("one");
             using var provider = builder.Services.BuildServiceProvider();
-            return provider.GetRequiredService<IOptions<DaprDynamoClientOptions>>().Value.UpdateMode;
-        }
+            return provider.GetRequiredService<IOptions<DaprDynamoClientOptions>>().Value;
+        });
     }
 
     private static HostApplicationBuilder Builder(params (string Key, string? Value)[] settings)

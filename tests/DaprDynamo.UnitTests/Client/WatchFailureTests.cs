@@ -70,16 +70,16 @@ public sealed class WatchFailureTests
     }
 
     [Theory]
-    [InlineData(":\n\nid: p\n\n")] // Release 0.2.0.
     [InlineData("id: p\nevent: position\ndata: {}\n\n")]
-    [InlineData("\uFEFFid:p\r\n\r\n")]
-    public async Task Keep_alive_gives_the_position_with_or_without_data(string events) =>
+    [InlineData("\uFEFFid:p\r\nevent:position\r\ndata:{}\r\n\r\n")]
+    public async Task Keep_alive_gives_the_position(string events) =>
         Assert.Equal("p", await Client(new StubHandler(_ => Stream(events))).GetWatchPositionAsync().WithTimeoutAsync(() => "No ID."));
 
     [Fact]
     public async Task Watch_resumes_after_the_last_complete_event()
     {
-        var streams = new Queue<string>(["id: complete\n\nid: truncated\nevent: created\ndata: {\"key\":\"lost\"}\n", Events]);
+        var streams = new Queue<string>(
+            ["id: complete\nevent: position\ndata: {}\n\nid: truncated\nevent: created\ndata: {\"key\":\"lost\"}\n", Events]);
         string? resumedFrom = null;
         var client = Client(new StubHandler(request =>
         {

@@ -35,7 +35,7 @@ internal sealed class ClusterIdCheck(RequestDelegate next, RunningNode running)
             return WrongCluster.WriteAsync(context);
         }
 
-        // Echo the cluster ID to show that it was checked. An older release ignores the request header, and sends no echo.
+        // Echo the cluster ID, so that the client recognizes a member of its cluster even by an error.
         context.Response.Headers[KeyApi.ClusterIdHeader] = clusterId;
         return next(context);
     }

@@ -13,10 +13,6 @@ internal readonly record struct BatchPart(ParsedOperation? Parsed, Problem? Prob
 /// <summary>Parses a batch request, and validates each operation with the same rules as a single-key request.</summary>
 internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRules rules)
 {
-    private static readonly Problem NotIdempotent = Problem.BadRequest(
-        "A batch with both '?overwrite=true' and 'Idempotency-Key' must not contain unconditional writes. "
-        + "Set the JSON property 'overwrite' on each put instead. Nothing was changed.");
-
     /// <summary>Reads the query, headers and body of a batch or a transaction.</summary>
     /// <returns>Either the request, or the problem that makes it invalid as a whole.</returns>
     internal async Task<(BatchRequest? Request, Problem? Problem)> ReadAsync(HttpContext context)
@@ -78,22 +74,7 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
     }
 
     /// <summary>Validates the operations of a batch that is not atomic.</summary>
-    /// <returns>Either the operations, or the problem that makes the whole batch invalid.</returns>
-    internal (IReadOnlyList<BatchPart>? Parts, Problem? Problem) Validate(BatchRequest request)
-    {
-        var parts = ValidateOperations(request);
-
-        // Portals before 0.4.0 resend any request that has these two options, which would execute an unconditional write twice.
-        var mayBeResent = request.Defaults.OverwritesAllSiblings is true && request.IdempotencyKey.Count > 0;
-        return mayBeResent && parts.Any(IsUnconditionalWrite) ? (null, NotIdempotent) : (parts, null);
-    }
-
-    private static bool IsOptionOfPatch(string name) =>
-        KeyApiOptions.Find(name)?.Name is PatchApi.CreateParameter or KeyApiOptions.CreateIfMissing or PatchApi.InitialTimeToLiveParameter;
-
-    private static bool IsUnconditionalWrite(BatchPart part) => part.Parsed?.Operation is WriteKey { IsLinearizable: false };
-
-    private BatchPart[] ValidateOperations(BatchRequest request)
+    internal BatchPart[] Validate(BatchRequest request)
     {
         var items = request.Items;
         BatchPart[] parts = [.. items.Select(item => ValidateOperation(item, request))];
@@ -121,6 +102,9 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
 
         static ulong IdOf(BatchPart part) => (part.Parsed?.Operation as WriteKey)?.IdempotencyIdentity.Id ?? 0;
     }
+
+    private static bool IsOptionOfPatch(string name) =>
+        KeyApiOptions.Find(name)?.Name is PatchApi.CreateParameter or KeyApiOptions.CreateIfMissing or PatchApi.InitialTimeToLiveParameter;
 
     /// <summary>
     /// Validates one operation of a batch, and converts it for the engine. A write without its own idempotency key uses that of the batch.

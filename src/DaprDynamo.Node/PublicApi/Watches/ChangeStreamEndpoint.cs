@@ -36,16 +36,10 @@ internal sealed class ChangeStreamEndpoint(NodeOptions options, RunningNode runn
     /// Rejects a watch request with a problem. If the problem is temporary and the client is a browser's <c>EventSource</c>, it is sent as
     /// an event in a 200 response, so that the browser reconnects.
     /// </summary>
-    internal static Task RejectAsync(HttpContext context, Problem problem)
-    {
-        // Detect a request that the portal has forwarded, because the portal needs the real error status to fail over to another node. The
-        // portal of release 0.2.0 passes on a browser's headers unchanged, so it is recognized by the correlation ID header, which it adds
-        // and which a browser's EventSource cannot send.
-        var isFromPortal = context.Request.Headers.ContainsKey(CorrelationId.HeaderName);
-        return EventStream.IsTransientErrorStatus(problem.Status) && EventStream.IsFromEventSource(context.Request) && !isFromPortal
+    internal static Task RejectAsync(HttpContext context, Problem problem) =>
+        EventStream.IsTransientErrorStatus(problem.Status) && EventStream.IsFromEventSource(context.Request)
             ? EventStream.RejectWithErrorEventAsync(context, problem)
             : problem.WriteAsync(context);
-    }
 
     /// <summary>Streams until the client disconnects, changes may have been missed, or this node can no longer serve the watch.</summary>
     internal async Task StreamAsync(HttpContext context)

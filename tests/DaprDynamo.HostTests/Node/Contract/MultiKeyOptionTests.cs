@@ -63,23 +63,6 @@ public sealed class MultiKeyOptionTests(ContractNodes nodes)
     }
 
     [Theory]
-    [InlineData("put", 200, 200)]
-    [InlineData("create", 400, 404)]
-    public async Task Batch_that_an_older_portal_would_resend_must_be_idempotent(string verb, int batchStatus, int keyStatus)
-    {
-        using var request = new HttpRequestMessage(HttpMethod.Post, "/v1?overwrite=true")
-        {
-            Headers = { { "Idempotency-Key", "once" } },
-            Content = JsonContent.Create(JsonNode.Parse($$"""{"operations":[{"{{verb}}":"{{_prefix}}a","value":1}]}""")),
-        };
-
-        using var response = await nodes.Healthy.SendAsync(request);
-
-        Assert.Equal(batchStatus, (int)response.StatusCode);
-        Assert.Equal(keyStatus, (await nodes.Healthy.CallAsync($"GET /v1/{_prefix}a")).Status);
-    }
-
-    [Theory]
     [InlineData("ttl=1000")]
     [InlineData("ttl=keep")]
     public async Task Batch_ttl_fails_no_operation_that_it_does_not_apply_to(string query) =>

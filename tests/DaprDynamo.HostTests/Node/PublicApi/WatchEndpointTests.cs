@@ -13,8 +13,6 @@ namespace DaprDynamo.HostTests.Node.PublicApi;
 /// <summary>Tests the format of watch streams, and how a node rejects and ends streams and long polls.</summary>
 public sealed class WatchEndpointTests
 {
-    private const string ReleasedPortal = WatchResponse.BrowserRequestHeaders + "\nX-Correlation-Id: 1";
-
     [Fact]
     public async Task Stream_starts_with_a_position_event_from_which_a_client_resumes_without_loss()
     {
@@ -68,8 +66,7 @@ public sealed class WatchEndpointTests
         var notice = Assert.Single(await browser.ReadToEndAsync());
         Assert.Equal(("unavailable", type, "p1"), (notice.EventType, Text(notice.Data, "type"), notice.EventId));
         Assert.Equal(TimeSpan.FromSeconds(1), notice.ReconnectionInterval);
-        foreach (var headers in (string[])[WatchResponse.CurrentClientRequestHeaders, WatchResponse.ReleasedClientRequestHeaders,
-            ReleasedPortal])
+        foreach (var headers in (string[])[WatchResponse.CurrentClientRequestHeaders, WatchResponse.PlainClientRequestHeaders])
         {
             using var other = await WatchResponse.OpenAsync(node.Http, headers);
             AssertAsksForFailover(other.Message);

@@ -26,7 +26,7 @@ public sealed class WatchProxyTests
         await using var portal = await StartAsync($"http://127.0.0.1:{LoopbackPorts.FindFreeRange(1)}");
 
         await AssertEventSourceGetsRetryEventAsync(portal, ProblemTypes.Unreachable);
-        foreach (var headers in (string[])[WatchResponse.CurrentClientRequestHeaders, WatchResponse.ReleasedClientRequestHeaders])
+        foreach (var headers in (string[])[WatchResponse.CurrentClientRequestHeaders, WatchResponse.PlainClientRequestHeaders])
         {
             using var other = await WatchResponse.OpenAsync(portal.Http, headers);
             Assert.Equal(HttpStatusCode.ServiceUnavailable, other.Status);

@@ -75,9 +75,9 @@ internal sealed class FakeLockStore(TimeProvider time) : HttpMessageHandler
         var body = request.Content is null ? "" : await request.Content.ReadAsStringAsync(cancellationToken).ConfigureAwait(false);
         var changed = _changed.Task;
         _received.Enqueue(kind);
-        if (kind is LockRequest.Read or LockRequest.Renew && (query["consistency"] != "strong" || request.Headers.IfMatch.Count == 0))
+        if (kind is LockRequest.Read or LockRequest.Renew && query["consistency"] != "strong")
         {
-            throw new InvalidOperationException("Nodes of older releases would not execute this request linearizably.");
+            throw new InvalidOperationException("A lock must be read and renewed linearizably.");
         }
 
         if (Faults.TryGetValue(kind, out var fault))

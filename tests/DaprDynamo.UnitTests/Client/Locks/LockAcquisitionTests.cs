@@ -225,35 +225,6 @@ public sealed class LockAcquisitionTests : LockTest
         Assert.Equal(value, Store.Value);
     }
 
-    [Theory]
-    [InlineData(400, ProblemTypes.UnknownPrecondition)]
-    [InlineData(503, ProblemTypes.NotSupportedYet)]
-    public async Task Acquiring_a_lock_fails_without_writing_when_the_cluster_has_an_older_node(int status, string type)
-    {
-        Store.Faults[LockRequest.Read] = FakeLockStore.Respond(status, type);
-
-        var failure = await Assert.ThrowsAsync<DaprDynamoException>(AcquireAsync);
-
-        Assert.Equal(ProblemTypes.NotSupportedYet, failure.ProblemType);
-        Assert.Equal(0, Store.Count(LockRequest.Create));
-    }
-
-    [Fact]
-    public async Task Acquire_deletes_its_lock_and_throws_if_the_node_lacks_conditional_writes()
-    {
-        Store.Faults[LockRequest.Create] = (execute, _) =>
-        {
-            execute().Dispose();
-            Store.Faults[LockRequest.Read] = FakeLockStore.Respond(400, ProblemTypes.UnknownPrecondition);
-            return Task.FromResult(ScriptedNodes.CreateResponse(HttpStatusCode.Created, """{"clock":"c"}"""));
-        };
-
-        var failure = await Assert.ThrowsAsync<DaprDynamoException>(AcquireAsync);
-
-        Assert.Equal(ProblemTypes.NotSupportedYet, failure.ProblemType);
-        Assert.Null(Store.Value);
-    }
-
     [Fact]
     public async Task Wrong_token_or_disposed_HttpClient_is_not_retried()
     {

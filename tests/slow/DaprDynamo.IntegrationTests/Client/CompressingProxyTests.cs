@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text.Json.Nodes;
 using System.Xml.Linq;
 using DaprDynamo.Client;
 using DaprDynamo.Client.Caching;
@@ -20,7 +19,6 @@ public sealed class CompressingProxyTests(RunningStore store) : IClassFixture<Ru
     [Theory]
     [InlineData("weakened header")]
     [InlineData("removed header")]
-    [InlineData("weakened header, node of 0.2.0")]
     public async Task Conditional_operations_succeed_behind_nginx_with_gzip(string scenario)
     {
         var removesHeader = scenario == "removed header";
@@ -32,10 +30,8 @@ public sealed class CompressingProxyTests(RunningStore store) : IClassFixture<Ru
             }
             """);
         var address = new Uri($"http://127.0.0.1:{nginx.Port}");
-        var decompressing = new SocketsHttpHandler { AutomaticDecompression = DecompressionMethods.GZip };
-        using var http = new HttpClient(
-            scenario.EndsWith("0.2.0", StringComparison.Ordinal) ? new OldBodies(decompressing) : decompressing);
-        var client = new DaprDynamoClient(http, LongTimeouts.Client with { BaseAddress = address, UpdateMode = UpdateMode.Atomic });
+        using var http = new HttpClient(new SocketsHttpHandler { AutomaticDecompression = DecompressionMethods.GZip });
+        var client = new DaprDynamoClient(http, LongTimeouts.Client with { BaseAddress = address });
 
         await AssertUpdatesWorkAsync(client);
         await AssertLongPollWorksAsync(client);
@@ -49,7 +45,7 @@ public sealed class CompressingProxyTests(RunningStore store) : IClassFixture<Ru
     }
 
     [Fact]
-    public async Task Weak_ETag_from_an_older_client_matches_the_current_value()
+    public async Task Weak_ETag_matches_the_current_value()
     {
         var written = await store.Client().OverwriteAsync(_key, 1);
 
@@ -100,23 +96,5 @@ public sealed class CompressingProxyTests(RunningStore store) : IClassFixture<Ru
         keyRing.StoreElement(new XElement("first"), "name");
         keyRing.StoreElement(new XElement("second"), "name");
         Assert.Equal(2, keyRing.GetAllElements().Count);
-    }
-
-    /// <summary>Removes the ETag from response bodies, because release 0.2.0 sends it only as a header.</summary>
-    private sealed class OldBodies(HttpMessageHandler inner) : DelegatingHandler(inner)
-    {
-        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
-        {
-            var response = await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
-            var text = await response.Content.ReadAsStringAsync(cancellationToken).ConfigureAwait(false);
-            if (text.Length > 0)
-            {
-                var body = JsonNode.Parse(text)!.AsObject();
-                body.Remove("etag");
-                response.Content = new StringContent(body.ToJsonString(), response.Content.Headers.ContentType);
-            }
-
-            return response;
-        }
     }
 }

@@ -13,7 +13,6 @@ namespace DaprDynamo.IntegrationTests.Packages;
 public sealed class ClientPackageTests : IDisposable
 {
     private const string Program = """
-        using Dapr.Client;
         using DaprDynamo.Client;
         using Microsoft.AspNetCore.DataProtection;
         using Microsoft.Extensions.Caching.Distributed;
@@ -42,10 +41,6 @@ public sealed class ClientPackageTests : IDisposable
         var protector = provider.GetDataProtector("sessions");
         await cache.SetStringAsync("ann", protector.Protect("signed in"));
         Console.WriteLine($"session {protector.Unprotect(cache.GetString("ann")!)}");
-
-        // The client's documentation names this method, so programs call it without a reference of their own.
-        using var sidecar = DaprClient.CreateInvokeHttpClient("portal");
-        Console.WriteLine($"sidecar {sidecar.BaseAddress}");
 
         var sockets = (SocketsHttpHandler)primary!;
         Console.WriteLine($"connections {sockets.ConnectTimeout} {sockets.PooledConnectionLifetime}");
@@ -114,7 +109,7 @@ public sealed class ClientPackageTests : IDisposable
 
         string[] expected =
         [
-            "value tea", "change carts/ann", "session signed in", "sidecar http://portal/", "connections 00:00:02 00:02:00", "loggers 0",
+            "value tea", "change carts/ann", "session signed in", "connections 00:00:02 00:02:00", "loggers 0",
             $"versions {dotnet} {Version.Parse(httpVersion).Major}",
         ];
         Assert.Equal(expected, output.ReplaceLineEndings("\n").Split('\n'));

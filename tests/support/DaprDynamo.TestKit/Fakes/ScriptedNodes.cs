@@ -30,16 +30,13 @@ public sealed class ScriptedNodes : HttpMessageHandler
     /// <summary>The cluster ID of each node that belongs to another cluster than the default one.</summary>
     public ConcurrentDictionary<string, string> ClusterIds { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>The nodes that ignore the cluster ID in requests, as release 0.2.0 does.</summary>
-    public ConcurrentDictionary<string, bool> Old { get; } = new(StringComparer.Ordinal);
-
     /// <summary>The nodes that expect a different bearer token than the client's, and so respond to every request with 401.</summary>
     public ConcurrentDictionary<string, bool> OtherToken { get; } = new(StringComparer.Ordinal);
 
     /// <summary>Maps a node ID to the address that discovery advertises.</summary>
     public Func<string, string> AddressOf { get; init; } = static id => $"http://{id}";
 
-    /// <summary>Whether the nodes serve <c>GET /nodes</c>. Release 0.1.0 does not.</summary>
+    /// <summary>Whether the nodes serve <c>GET /nodes</c>. The portal does not.</summary>
     public bool SupportsDiscovery { get; init; } = true;
 
     /// <summary>The key requests so far, each as node and method, such as "n1 GET".</summary>
@@ -76,7 +73,7 @@ public sealed class ScriptedNodes : HttpMessageHandler
         }
 
         var clusterId = request.Headers.TryGetValues(KeyApi.ClusterIdHeader, out var named) ? named.Single() : null;
-        var isChecked = clusterId is not null && !Old.ContainsKey(node) && !Proxies.ContainsKey(node);
+        var isChecked = clusterId is not null && !Proxies.ContainsKey(node);
         if (isChecked && clusterId != ClusterIds.GetValueOrDefault(node, "one"))
         {
             return Problem(421, ProblemTypes.WrongCluster);

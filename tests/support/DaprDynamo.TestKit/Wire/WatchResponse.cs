@@ -15,8 +15,8 @@ public sealed class WatchResponse : IDisposable
     /// <summary>The request headers with which the current .NET client opens a watch.</summary>
     public const string CurrentClientRequestHeaders = "Accept: text/event-stream, application/problem+json";
 
-    /// <summary>The request headers with which the .NET client of release 0.2.0 opens a watch.</summary>
-    public const string ReleasedClientRequestHeaders = "Accept: text/event-stream";
+    /// <summary>The request headers with which a plain client, such as curl, opens a watch.</summary>
+    public const string PlainClientRequestHeaders = "Accept: text/event-stream";
 
     private readonly IAsyncEnumerator<SseItem<string>> _events;
 
