@@ -93,7 +93,7 @@ public sealed class KeyService
         ListKeysAsync(range, limit, effort, consistency: default, deadline, cancellationToken);
 
     /// <summary>Lists one page of the cluster's keys that have a value.</summary>
-    /// <param name="range">The keys and their order. The members must support it; see <see cref="ClusterView.CanList"/>.</param>
+    /// <param name="range">The keys and their order.</param>
     /// <param name="limit">The maximum number of keys, from 1 to <see cref="MaxKeysPerPage"/>.</param>
     /// <param name="effort">How thorough the scan is.</param>
     /// <param name="consistency">How many replicas must list each partition.</param>

@@ -72,11 +72,7 @@ public sealed class ReleaseCheck(MembershipOptions options, IReplicaTransport tr
                 $"{options.NodeId} has not changed its data, because it cannot ask a running member for its release. {rejection.Detail}");
         }
 
-        // The first build of 0.1.0 has no peer links, so it responds like another service.
-        var mayBeFirstBuild = oldMembers.Exists(static member => member.NewestSupportedFeature == Feature.None);
-        var isRunning = responses.Any(response =>
-            response is Pong { IsUpgraded: false } || (mayBeFirstBuild && response is PeerFailure { IsFromNonNodeService: true }));
-        return isRunning
+        return responses.Any(static response => response is Pong { IsUpgraded: false })
             ? Approval.Denied($"{options.NodeId} has not changed its data. {IncompatibleRelease.DescribeTooOld(oldMembers)}")
             : Approval.Granted;
     }

@@ -126,12 +126,6 @@ public sealed class ClusterView
     /// </summary>
     public bool AllMembersSupport(Feature feature) => Upgrade.CommonFeature >= feature;
 
-    /// <summary>Whether every member can execute an <see cref="KeyOperation.IsOrderedWrite">ordered write</see>.</summary>
-    internal bool SupportsOrderedWrites => AllMembersSupport(Feature.Release7);
-
-    /// <summary>Returns whether every member can list a range. An older one would skip its fields, and return the wrong keys.</summary>
-    public bool CanList(ScanRange range) => range.IsPlainPrefix || AllMembersSupport(Feature.Release7);
-
     /// <summary>Returns whether a member has reported that it uses this view's ring, and that no request of it uses an older one.</summary>
     /// <param name="status">Null if the member has not responded yet.</param>
     internal bool IsConfirmedBy(MemberStatus? status) => status?.OldestActiveEpoch >= RingEpoch && status.RingDigest == RingDigest;

@@ -15,12 +15,12 @@ internal static class IncompatibleRelease
 
     internal static string DescribeTooOld(IReadOnlyList<MemberRecord> members)
     {
-        var olderIds = members.Where(static member => member.NewestSupportedFeature < Feature.Release6Held)
+        var olderIds = members.Where(static member => member.NewestSupportedFeature < Feature.Release7Held)
             .Select(static member => member.NodeId).ToList();
         return olderIds.Count > 0
             ? $"This release can run only beside release {Previous}, but these members have an older one: "
-                + $"{string.Join(", ", olderIds)}. Either upgrade all nodes in steps, one release at a time (0.1.0 is commit 1b46091, "
-                + $"0.2.0 is 60a1892, 0.3.0 is 8ed23d1f, 0.4.0 is d17789a0, 0.5.0 is 00fee04c, and 0.6.0 is 2a4df280), {StopAll}"
+                + $"{string.Join(", ", olderIds)}. Either upgrade all nodes in steps, one release at a time "
+                + $"({UpgradeState.EarlierCommits}), {StopAll}"
             : $"The upgrade to release {Previous} is not final on these members: "
                 + $"{string.Join(", ", members.Select(static member => member.NodeId))}. Either run all members with {Previous} and "
                 + $"without Dynamo:HoldUpgrade until 'daprdynamo members' says that the cluster cannot go back, {StopAll}";

@@ -240,10 +240,8 @@ internal sealed class MemberTable : IMembership
             });
         }
 
-        // Another process may have served as this member while this one was cut off, so publish the address again. Members of the previous
-        // release accept both processes, which would then overwrite each other's address without end.
-        var hasLostAddress = OwnRecord is { IsInCluster: true, IsRemoved: false } own && own.Address != Address
-            && _current.AllMembersSupport(Feature.Release7Held);
+        // Another process may have served as this member while this one was cut off, so publish the address again.
+        var hasLostAddress = OwnRecord is { IsInCluster: true, IsRemoved: false } own && own.Address != Address;
         if ((!_hasPublishedSettings || hasLostAddress) && Recovery.State.HasCompletedCheck)
         {
             await PublishSettingsAsync();
@@ -354,7 +352,7 @@ internal sealed class MemberTable : IMembership
         _persistedSeedCheck = seedCheck;
     }
 
-    private bool HasFinalUpgrade(ClusterView view) => view.Members.GetValueOrDefault(SelfId)?.NewestSupportedFeature >= Feature.Release7;
+    private bool HasFinalUpgrade(ClusterView view) => view.Members.GetValueOrDefault(SelfId)?.NewestSupportedFeature >= Feature.Release8;
 
     /// <summary>
     /// Returns the lowest epoch that a changed view may have. The ring epoch must never decrease, and must increase whenever the ring

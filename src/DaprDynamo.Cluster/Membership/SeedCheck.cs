@@ -15,7 +15,7 @@ namespace DaprDynamo.Cluster.Membership;
 internal sealed record SeedCheck(
     bool HasCreatedCluster, ImmutableSortedSet<string> ConfirmedNames, ImmutableSortedSet<string> OlderClusterSeeds)
 {
-    // Release 0.6.0 stored one name in the same field, and only displays it, so it can read the joined list.
+    // The names share one stored field, in which release 0.6.0 stored a single name.
     private const string Separator = ", ";
 
     private static readonly ImmutableSortedSet<string> NoNames = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);

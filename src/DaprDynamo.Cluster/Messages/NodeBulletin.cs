@@ -11,7 +11,7 @@ public sealed record NodeBulletin(ReportedBackup? LastBackup, bool IsLowOnSpace,
     /// <summary>How full the volume of the node's data directory is; null if that is unknown.</summary>
     public int? DiskUsedPercent { get; init; }
 
-    /// <summary>The space of the node's store; null if that is unknown, as for a node of release 0.6.0.</summary>
+    /// <summary>The space of the node's store; null if that is unknown.</summary>
     public StoreSpace? Space { get; init; }
 }
 

@@ -39,7 +39,7 @@ public abstract record PeerRequest
     /// <summary>The sender's node ID. It comes from the link's handshake, not from the message.</summary>
     public string SenderId { get => _senderId; init => _senderId = value; }
 
-    /// <summary>Distinguishes processes with the same node ID. It comes from the handshake too; 0 before release 0.7.0.</summary>
+    /// <summary>Distinguishes processes with the same node ID. It comes from the handshake too; 0 if unknown.</summary>
     public ulong SenderProcessId { get => _senderProcessId; init => _senderProcessId = value; }
 
     /// <summary>The epoch of the sender's ring view. It increases with every step of a ring change.</summary>

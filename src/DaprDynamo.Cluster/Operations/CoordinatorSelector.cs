@@ -86,7 +86,7 @@ internal sealed class CoordinatorSelector(NodeContext node, FailureDetector dete
     /// other; see <see cref="OrderedWriteCoordinator"/>.
     /// </summary>
     private bool NeedsProposersNode(RunningOperation operation) =>
-        operation.Operation is WriteKey { KeepsExpiry: true } && operation.View.SupportsOrderedWrites && HasHealthyMajority(operation);
+        operation.Operation is WriteKey { KeepsExpiry: true } && HasHealthyMajority(operation);
 
     /// <summary>Whether this node's disk is so much slower than another replica's that the write should be forwarded.</summary>
     private bool HasSlowLocalDisk(RunningOperation operation)

@@ -29,7 +29,7 @@ internal sealed class OrderedWriteRouter(
 {
     internal async Task<AttemptResult> RouteAsync(RunningOperation requested, CancellationToken cancellationToken)
     {
-        if (!requested.View.SupportsOrderedWrites || HasOnlyWriteQuorum(requested))
+        if (HasOnlyWriteQuorum(requested))
         {
             return await writes.RouteAsync(requested, cancellationToken);
         }

@@ -17,7 +17,7 @@ public readonly record struct ScanRange(Key? Prefix = null, Key? After = null) :
     /// <summary>Whether the order is descending.</summary>
     public bool IsReversed { get; init; }
 
-    /// <summary>Whether the range has neither a bound nor a reversed order, which members before release 0.7.0 would ignore.</summary>
+    /// <summary>Whether the range has neither a bound nor a reversed order.</summary>
     public bool IsPlainPrefix => Start is null && End is null && !IsReversed;
 
     /// <summary>Compares keys in the order of the listing. Null is the position before the first key.</summary>

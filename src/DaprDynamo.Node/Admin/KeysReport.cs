@@ -19,11 +19,6 @@ internal sealed class KeysReport(RunningNode running, NodeOptions options, TimeP
     /// <exception cref="OperationCanceledException">The caller has disconnected.</exception>
     internal async Task<IResult> ReadAsync(ScanRange range, int limit, CancellationToken cancellationToken)
     {
-        if (!running.Membership.Current.CanList(range))
-        {
-            return new ProblemResult(Problem.NotSupportedYet);
-        }
-
         var deadline = Deadline.After(TimeSpan.FromMilliseconds(options.RequestTimeoutMs), time);
         var page = await running.Node.Keys.ListKeysAsync(range, limit, ScanEffort.Quick, deadline, cancellationToken);
         if (page.IsClusterTimeUnknown)

@@ -35,8 +35,8 @@ internal static class SqliteSchema
 
     // The version that the previous release reads. A database keeps it until the cluster's upgrade is final, so this release's changes to
     // the schema belong in FinalizeUpgrade.
-    private const long Version = 10;
-    private const long FinalVersion = 11;
+    private const long Version = 11;
+    private const long FinalVersion = 12;
     private const long VersionBeforeSummaries = 7;
     private const long VersionBeforeKeyIndex = 6;
     private const long VersionBeforeReceipts = 5;

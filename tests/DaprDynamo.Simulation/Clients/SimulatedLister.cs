@@ -38,8 +38,7 @@ internal sealed class SimulatedLister(Simulator simulator, SimulatedCluster clus
         Key?[] bounds = [NextBound(), NextBound()];
         var (start, end) = bounds[0] > bounds[1] && bounds[1] is not null ? (bounds[1], bounds[0]) : (bounds[0], bounds[1]);
         var prefix = random.Chance(0.1) ? Key.FromText("key-1") : null;
-        var range = new ScanRange(prefix) { Start = start, End = end, IsReversed = random.Chance(0.5) };
-        return cluster.View.CanList(range) ? range : default;
+        return new ScanRange(prefix) { Start = start, End = end, IsReversed = random.Chance(0.5) };
     }
 
     private Key? NextBound() => random.Chance(0.2) ? Key.FromText($"key-{random.Next(1, 20)}") : null;
@@ -96,7 +95,7 @@ internal sealed class SimulatedLister(Simulator simulator, SimulatedCluster clus
 
     private async Task ServeAsync(SimulatedNode node, ScanRange range, Action<KeyPage> answer)
     {
-        if (node.Engine is not { } engine || !engine.Membership.Current.CanList(range))
+        if (node.Engine is not { } engine)
         {
             return;
         }

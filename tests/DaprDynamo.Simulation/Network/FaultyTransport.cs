@@ -40,6 +40,11 @@ internal sealed class FaultyTransport(
             return await bundle.HandleEachAsync(part => SendAsync(target, part, deadline, cancellationToken));
         }
 
+        if (request is CoordinateOperation { Operation.IsOrderedWrite: true } forward && IsLeftUnordered(forward.Operation))
+        {
+            return await SendAsQuorumWriteAsync(forward, proposerId: target.NodeId, deadline, cancellationToken);
+        }
+
         // Inject the bug: report success without sending the request that stores or delivers a hint. The sender then counts a copy of the
         // write that does not exist.
         if ((bug == InjectedBug.CountsItsDiskTwice && request is StoreHint)
@@ -100,4 +105,26 @@ internal sealed class FaultyTransport(
 
     private static RecordsPulled WithEmptyRecords(RecordsPulled page) =>
         page with { Records = [.. page.Records.Select(pair => KeyValuePair.Create(pair.Key, DottedVersionVectorSet.Empty))] };
+
+    private bool IsLeftUnordered(KeyOperation operation) => operation is WriteKey
+        ? bug == InjectedBug.LeavesDeletesUnordered
+        : bug is InjectedBug.LeavesRenewalsUnordered or InjectedBug.RenewsWithoutConsensus;
+
+    /// <summary>Sends a delete or a renewal to another replica, because a proposer notices a quorum write of its own node.</summary>
+    private async Task<PeerResponse> SendAsQuorumWriteAsync(
+        CoordinateOperation forward, string proposerId, Deadline deadline, CancellationToken cancellationToken)
+    {
+        var known = view()!;
+        var replica = known.Members[
+            known.MemberIds.First(nodeId => nodeId != proposerId && nodeId != selfId && known.IsReplica(nodeId, forward.Operation.Key))];
+        var response = await transport.SendAsync(replica, Ping.Instance with { SenderId = selfId }, deadline, cancellationToken);
+        if (response is not Pong pong)
+        {
+            return response;
+        }
+
+        var write = forward.Operation with { IsLinearizable = false, IsOrderedWrite = false };
+        return await transport.SendAsync(
+            replica, forward with { Operation = write, ReceiverClockReading = pong.Clock }, deadline, cancellationToken);
+    }
 }

@@ -142,10 +142,8 @@ internal static class BugWorkloads
         InjectedBug.IgnoresUnconditionalDeletes =>
             Baseline(seed).WithLinearizableOperations(keys: 1, operations: 1_500).WithUnconditionalDeletes(),
         InjectedBug.ForgetsNewestReceipts => Baseline(seed).WithLinearizableOperations().WithIdempotentRetries().WithMessageLoss(0.2),
-        InjectedBug.RenewsDespiteMismatch => Baseline(seed).WithLinearizableOperations(operations: 400).WithLockContention(),
-
-        // Hold the upgrade, because afterwards the proposer orders even a renewal that is not linearizable.
-        InjectedBug.RenewsWithoutConsensus => Of(InjectedBug.RenewsDespiteMismatch, seed) with { InitialFeature = Feature.Release7Held },
+        InjectedBug.RenewsDespiteMismatch or InjectedBug.RenewsWithoutConsensus =>
+            Baseline(seed).WithLinearizableOperations(operations: 400).WithLockContention(),
         InjectedBug.LogsNoHintsOrRepairs => Baseline(seed).WithWriteWorkload(everyMs: 100, keys: 100).WithSloppyQuorum(OneCopy)
             .With(FaultKind.CutBothWays, everyMs: 2_000, maxForMs: 5_000).WithMirrors(MirrorGuarantee.NoGaps),
         InjectedBug.StallsAtRenewedKeys =>

@@ -252,9 +252,9 @@ internal enum InjectedBug
     /// <summary>A member does not tell a backup that a crash has erased its change log.</summary>
     HidesGapsFromBackups,
 
-    /// <summary>A delete without a clock is always a quorum write, as before the upgrade is final.</summary>
+    /// <summary>A forwarded delete without a clock bypasses the proposer, as a quorum write.</summary>
     LeavesDeletesUnordered,
 
-    /// <summary>A renewal is always a quorum write, as before the upgrade is final.</summary>
+    /// <summary>A forwarded renewal bypasses the proposer, as a quorum write.</summary>
     LeavesRenewalsUnordered,
 }

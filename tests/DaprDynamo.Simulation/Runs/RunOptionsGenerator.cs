@@ -39,7 +39,7 @@ internal static class RunOptionsGenerator
     /// <summary>Keeps some runs on the previous release's messages and stored formats.</summary>
     private static RunOptions MayHoldUpgrade(RunOptions run) =>
         new SeedStreams(run.Seed).Open("held upgrade").Chance(0.1)
-            ? run with { InitialFeature = Feature.Release7Held }
+            ? run with { InitialFeature = Feature.Release8Held }
             : run;
 
     /// <summary>Generates the options of a general run, which may have every optional feature.</summary>
@@ -75,8 +75,6 @@ internal static class RunOptionsGenerator
             BackupOptions.AddTo(ZoneChangeGenerator.AddTo(ProgressOptions.AddTo(MayCancelLeaves(FaultPairGenerator.Of(seed, chosen))))),
         (_, { } chosen) => FaultPairGenerator.Of(seed, chosen) with { Bug = bug },
         (InjectedBug.None, _) => Of(seed),
-        (InjectedBug.LeavesDeletesUnordered or InjectedBug.LeavesRenewalsUnordered, _) =>
-            BugWorkloads.Of(bug, seed) with { Bug = bug, InitialFeature = Feature.Release7Held },
         _ => BugWorkloads.Of(bug, seed) with { Bug = bug },
     };
 

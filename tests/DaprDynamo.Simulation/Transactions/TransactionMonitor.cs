@@ -42,8 +42,7 @@ internal sealed class TransactionMonitor(
         simulator, cluster, run, new SessionGenerator(options.SessionRequests, random),
         options with { Requests = options.SessionRequests, ThinkTimeMean = options.ThinkTimeMean / 2 }, random)
     {
-        // Until the upgrade is final, the nodes promise no order. The bugs that remove the order hold the upgrade too.
-        Calm = run.InitialFeature == Feature.Release7 || run.Bug != InjectedBug.None ? new(simulator, cluster, run) : null,
+        Calm = new(simulator, cluster, run),
     };
 
     internal List<TransactionClients> AllClients => [.. new[] { Clients, PatchClients, SessionClients }.Where(each => each.HasRequests)];

@@ -14,7 +14,7 @@ namespace DaprDynamo.SimulationTests.Cluster;
 /// <summary>Tests whether node "a" may open its data directory, given its saved member records and what "b" runs now.</summary>
 public class ReleaseCheckTests
 {
-    private const Feature Release5 = (Feature)12;
+    private const Feature Release6 = (Feature)15;
 
     private static readonly ClusterSettings Settings = new("test", new PartitionSpace(16), new QuorumSettings(3, 2, 2));
     private static readonly PeerFailure Down = new(PeerFailureKind.Unreachable, "Down.");
@@ -24,37 +24,30 @@ public class ReleaseCheckTests
     /// <param name="announced">The feature in the record that "b" has of itself; null if it is down.</param>
     /// <param name="isUpgraded">Whether "b" runs this release.</param>
     [Theory]
-    [InlineData(Release5, Release5, Release5, false, true)]
+    [InlineData(Release6, Release6, Release6, false, true)]
     [InlineData(Feature.None, Feature.None, Feature.None, false, true)]
-    [InlineData(Feature.Release6, Release5, Release5, false, true)]
-    [InlineData(Release5, Release5, null, false, false)]
-    [InlineData(Release5, Release5, Release5, true, false)]
-    [InlineData(Release5, Release5, Feature.Release6, false, false)]
-    [InlineData(Feature.Release6, Feature.Release6, Feature.Release6, false, false)]
-    [InlineData(Feature.Release7Staged, Release5, Release5, false, false)]
-    [InlineData(Feature.Release6Held, Feature.Release6Held, Feature.Release6Held, false, true)]
-    [InlineData(Feature.Release6Held, Feature.Release6Staged, Feature.Release6Staged, false, true)]
-    [InlineData(Feature.Release6Held, Feature.Release6Held, null, false, false)]
-    [InlineData(Feature.Release6Held, Feature.Release6Held, Feature.Release6Held, true, false)]
-    [InlineData(Feature.Release6Staged, Feature.Release6Staged, Feature.Release6, false, false)]
+    [InlineData(Feature.Release7, Release6, Release6, false, true)]
+    [InlineData(Release6, Release6, null, false, false)]
+    [InlineData(Release6, Release6, Release6, true, false)]
+    [InlineData(Release6, Release6, Feature.Release7, false, false)]
+    [InlineData(Feature.Release7, Feature.Release7, Feature.Release7, false, false)]
+    [InlineData(Feature.Release8Staged, Release6, Release6, false, false)]
+    [InlineData(Feature.Release7Held, Feature.Release7Held, Feature.Release7Held, false, true)]
+    [InlineData(Feature.Release7Held, Feature.Release7Staged, Feature.Release7Staged, false, true)]
+    [InlineData(Feature.Release7Held, Feature.Release7Held, null, false, false)]
+    [InlineData(Feature.Release7Held, Feature.Release7Held, Feature.Release7Held, true, false)]
+    [InlineData(Feature.Release7Staged, Feature.Release7Staged, Feature.Release7, false, false)]
     public async Task First_start_is_refused_only_beside_a_running_member_that_is_too_old(
         Feature own, Feature saved, Feature? announced, bool isUpgraded, bool isRefused) =>
         Assert.Equal(isRefused, await IsRefusedAsync(own, saved, announced, isUpgraded, Down));
 
-    [Theory]
-    [InlineData(Feature.None, true)]
-    [InlineData(Release5, false)]
-    public async Task Other_service_at_an_address_counts_as_a_member_only_if_it_may_be_the_first_build(Feature saved, bool isRefused) =>
-        Assert.Equal(
-            isRefused, await IsRefusedAsync(saved, saved, announced: null, isUpgraded: false, Down with { IsFromNonNodeService = true }));
-
     [Fact]
     public async Task First_start_is_refused_if_a_member_rejects_the_token_or_the_cluster_name() =>
-        Assert.True(await IsRefusedAsync(Release5, Release5, announced: null, isUpgraded: false, new(PeerFailureKind.Refused, "No.")));
+        Assert.True(await IsRefusedAsync(Release6, Release6, announced: null, isUpgraded: false, new(PeerFailureKind.Refused, "No.")));
 
     [Fact]
     public Task First_start_is_refused_with_another_node_ID() => Assert.ThrowsAsync<StoreMismatchException>(
-        () => IsRefusedAsync(Release5, Release5, announced: null, isUpgraded: false, Down, nodeId: "c"));
+        () => IsRefusedAsync(Release6, Release6, announced: null, isUpgraded: false, Down, nodeId: "c"));
 
     private static async Task<bool> IsRefusedAsync(
         Feature own, Feature saved, Feature? announced, bool isUpgraded, PeerFailure failure, string nodeId = "a")

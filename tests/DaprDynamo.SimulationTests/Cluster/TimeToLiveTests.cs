@@ -3,7 +3,6 @@ using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Cluster.Watches;
-using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
@@ -19,14 +18,14 @@ public class TimeToLiveTests
     [Fact]
     public void Renewal_names_the_fallback_that_served_its_read()
     {
-        // While the upgrade is held, a renewal is a quorum write, as it otherwise is only without a majority.
-        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 5, feature: Feature.Release7Held);
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 5);
         var walk = scenario.PreferenceList;
         var nowMs = walk[0].Engine!.ClusterTimeMs!.Value;
         var put = WriteKey.Put(Scenario.SomeKey, quorum: 3, "1"u8.ToArray(), VersionVector.Empty) with { ExpiresAtMs = nowMs + 60_000 };
         scenario.Execute(walk[0], put);
-        scenario.Cluster.Network.Conditions.Block(
-            (_, to, request) => request is ReadReplica && (to == walk[1].NodeId || to == walk[2].NodeId), isUnreachable: true);
+        walk[1].Crash();
+        walk[2].Crash();
+        scenario.Run(TimeSpan.FromSeconds(10));
 
         var renewed = scenario.Execute(walk[0], new ReadKey(Scenario.SomeKey, Quorum: null) { ExtendExpiryToMs = nowMs + 120_000 });
 

@@ -1,7 +1,8 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
-using DaprDynamo.Core.Membership;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Versioning;
+using DaprDynamo.Simulation.Nodes;
 using DaprDynamo.Simulation.Scenarios;
 using Xunit;
 using static DaprDynamo.SimulationTests.Paxos.StoredRegisters;
@@ -13,9 +14,7 @@ namespace DaprDynamo.SimulationTests.Paxos;
 /// </summary>
 public sealed class MissedRenewalTests : IDisposable
 {
-    // While the upgrade is held, a renewal bypasses the proposer, as it otherwise does only without a majority.
-    private readonly Scenario _scenario =
-        Scenario.Start(new StorageNodeOptions { SloppyQuorum = false }, nodes: 3, feature: Feature.Release7Held);
+    private readonly Scenario _scenario = Scenario.Start(new StorageNodeOptions { SloppyQuorum = false }, nodes: 3);
     private readonly OperationResult _first;
     private readonly long _renewedToMs;
 
@@ -26,7 +25,7 @@ public sealed class MissedRenewalTests : IDisposable
         _scenario.RunUntil(() => _scenario.Cluster.Nodes.All(static node => Scenario.StoredAt(node).IsLive), "the write is committed");
         _renewedToMs = _first.Versions.ExpiresAtMs + 60_000;
         _scenario.Cluster.Network.Conditions.Isolate(new HashSet<string> { leader.NodeId });
-        _scenario.Execute(_scenario.PreferenceList[1], new ReadKey(Scenario.SomeKey, null) { ExtendExpiryToMs = _renewedToMs });
+        RenewWithoutProposer(_scenario.PreferenceList[1], sender: _scenario.PreferenceList[2]);
         _scenario.Cluster.Network.Conditions.Isolate(null);
     }
 
@@ -49,4 +48,17 @@ public sealed class MissedRenewalTests : IDisposable
     public void Dispose() => _scenario.Dispose();
 
     private static WriteKey Write(Condition expected) => WriteKey.Linearizable(Scenario.SomeKey, null, "1"u8.ToArray(), expected);
+
+    /// <summary>Forwards the renewal as a quorum write, as a node does that sees no healthy majority.</summary>
+    private void RenewWithoutProposer(SimulatedNode coordinator, SimulatedNode sender)
+    {
+        var clock = Assert.IsType<Pong>(Send(Ping.Instance)).Clock;
+        var renewal = new ReadKey(Scenario.SomeKey, Quorum: null) { ExtendExpiryToMs = _renewedToMs };
+
+        Assert.IsType<OperationCoordinated>(Send(new CoordinateOperation(renewal, new OperationId(1, 1), clock)));
+        Assert.Equal(_renewedToMs, Scenario.StoredAt(sender).ExpiresAtMs);
+
+        PeerResponse Send(PeerRequest request) => _scenario.Invoke(coordinator, at => at.Engine!.HandleAsync(
+            request with { SenderId = sender.NodeId, RingEpoch = at.Engine.Membership.Current.RingEpoch }, Deadline.Never, default));
+    }
 }

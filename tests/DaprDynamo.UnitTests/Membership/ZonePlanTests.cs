@@ -300,12 +300,12 @@ public class ZonePlanTests(ITestOutputHelper output)
     }
 
     private static MemberRecord Newcomer(string nodeId, string zone) =>
-        MemberRecords.NewMemberRecord(nodeId, zone) with { NewestSupportedFeature = Feature.Release7 };
+        MemberRecords.NewMemberRecord(nodeId, zone) with { NewestSupportedFeature = Feature.Release8 };
 
     private static MemberRecords Unzoned(int members, int partitions = 256)
     {
         var ring = MemberRecords.Of(members, partitions);
-        ring.All.ToList().ForEach(record => ring.Put(record with { NewestSupportedFeature = Feature.Release7 }));
+        ring.All.ToList().ForEach(record => ring.Put(record with { NewestSupportedFeature = Feature.Release8 }));
         return ring;
     }
 

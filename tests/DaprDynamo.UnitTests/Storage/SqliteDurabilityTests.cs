@@ -142,16 +142,16 @@ public sealed class SqliteDurabilityTests : IDisposable
     public async Task Unknown_format_version_is_rejected()
     {
         await (await OpenAsync()).DisposeAsync();
-        _folder.Execute("PRAGMA user_version = 12");
+        _folder.Execute("PRAGMA user_version = 13");
         var error = await Assert.ThrowsAsync<StoreMismatchException>(() => OpenAsync());
-        Assert.Contains("has format 12", error.Message, StringComparison.Ordinal);
+        Assert.Contains("has format 13", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Store_keeps_the_format_of_the_previous_release_until_the_upgrade_is_final()
     {
         await (await OpenAsync()).DisposeAsync();
-        Assert.Equal(10, ReadFormat());
+        Assert.Equal(11, ReadFormat());
 
         await using (var store = await OpenAsync())
         {
@@ -163,16 +163,17 @@ public sealed class SqliteDurabilityTests : IDisposable
             Assert.Equal([1], await store.ReadMetadataAsync("item", CancellationToken.None));
         }
 
-        Assert.Equal(11, ReadFormat());
+        Assert.Equal(12, ReadFormat());
 
         // The last byte of user_version in SQLite's file header.
         byte ReadFormat() => File.ReadAllBytes(_folder.DatabasePath)[63];
     }
 
-    /// <summary>While their upgrades are held, release 0.5.0 keeps format 8, and release 0.6.0 keeps format 9.</summary>
+    /// <summary>While their upgrades are held, releases 0.5.0, 0.6.0 and 0.7.0 keep formats 8, 9 and 10.</summary>
     [Theory]
     [InlineData("8")]
     [InlineData("9")]
+    [InlineData("10")]
     public async Task Store_of_a_held_upgrade_opens_without_a_migration(string format)
     {
         await using (var store = await OpenAsync())
@@ -188,7 +189,7 @@ public sealed class SqliteDurabilityTests : IDisposable
             Assert.NotNull(await store.ReadAsync(Key("k"), None));
         }
 
-        Assert.Equal(10, File.ReadAllBytes(_folder.DatabasePath)[63]);
+        Assert.Equal(11, File.ReadAllBytes(_folder.DatabasePath)[63]);
     }
 
     [Fact]

@@ -39,9 +39,9 @@ internal sealed class ListPageReader(NodeOptions options, RunningNode running, T
     internal async Task<(ScannedPage? Page, Problem? Problem)> ReadAsync(
         ListRequest request, int limit, ScanEffort effort, Deadline deadline, CancellationToken cancellationToken)
     {
-        if (FindObstacle(request.Range) is { } obstacle)
+        if (running.Node.NotServingReason is { } reason)
         {
-            return (null, obstacle);
+            return (null, Problem.NotServing(reason));
         }
 
         Key[] delimiters = request.Delimiter is null ? [] : [request.Delimiter];
@@ -78,9 +78,9 @@ internal sealed class ListPageReader(NodeOptions options, RunningNode running, T
     internal async Task<(ScannedPage? Page, Problem? Problem)> ReadFromAllReplicasAsync(
         ListRequest request, Deadline deadline, CancellationToken cancellationToken)
     {
-        if (FindObstacle(request.Range) is { } obstacle)
+        if (running.Node.NotServingReason is { } reason)
         {
-            return (null, obstacle);
+            return (null, Problem.NotServing(reason));
         }
 
         var hints = await CountHintsAsync(deadline, cancellationToken);
@@ -105,16 +105,6 @@ internal sealed class ListPageReader(NodeOptions options, RunningNode running, T
         }
         while (next is not null && keys.Count < request.Limit && !IsHalfOfTimeoutUsed(deadline));
         return (new ScannedPage(keys, next, ChangesFrom: null, deadline) { Coverage = coverage }, null);
-    }
-
-    private Problem? FindObstacle(ScanRange range)
-    {
-        if (running.Node.NotServingReason is { } reason)
-        {
-            return Problem.NotServing(reason);
-        }
-
-        return running.Membership.Current.CanList(range) ? null : Problem.NotSupportedYet;
     }
 
     private Problem IncompletePageProblem(KeyPage page)
