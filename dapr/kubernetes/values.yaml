@@ -96,11 +96,10 @@ tokens:
   # Whether clients may read and write keys without sending the API token.
   anonymousClients: false
   # Whether the nodes and the portal also accept a token that grants only /metrics. It is the secret's key metrics-token, which an existing
-  # secret must then have. Requires images of release 0.3.0 or later.
+  # secret must then have.
   metrics: false
   # Whether to mount the secret as files instead of passing it as environment variables. Pods then pick up changes without a restart, and
-  # read these optional keys: Dynamo__Clients.json, clients.json, oidc-client-secret, and accepted-NAME for each token. Requires images of
-  # release 0.4.0 or later.
+  # read these optional keys: Dynamo__Clients.json, clients.json, oidc-client-secret, and accepted-NAME for each token.
   reload: false
 
 portal:
@@ -149,7 +148,7 @@ backup:
     # Server-side encryption: AES256, or aws:kms with an optional key. If empty, the bucket's setting applies.
     encryption: ""
     kmsKey: ""
-  # Whether to save the state of one moment, which pauses writes briefly. It does not apply to images before 0.5.0. A backup to S3 then
+  # Whether to save the state of one moment, which pauses writes briefly. A backup to S3 then
   # needs ephemeral storage of its own size, so with a limit on that, add "--consistent" to the arguments yourself.
   consistent: true
   # The number of backups to keep. The newest complete one always stays. If 0, the job never deletes a backup.

@@ -1,5 +1,5 @@
 {{/*
-"helm upgrade --reuse-values" does not add the defaults of a newer chart, so a value that chart 0.2.0 lacks may be nil.
+"helm upgrade --reuse-values" does not add the defaults of a newer chart, so a value that the installed chart lacks may be nil.
 Read such values as (.Values.serviceAccount).name, and repeat their default here.
 */}}
 
@@ -61,15 +61,6 @@ serviceAccountName: {{ . | quote }}
 
 {{- define "daprdynamo.tokens" -}}
 {{ .Values.tokens.existingSecret | default (printf "%s-tokens" (include "daprdynamo.fullname" .)) }}
-{{- end }}
-
-{{/* Not empty if Helm would delete the generated secret when it leaves the manifest. See tokens.yaml. */}}
-{{- define "daprdynamo.tokensAreInManifest" -}}
-{{- if not .Values.tokens.existingSecret }}
-{{- with lookup "v1" "Secret" .Release.Namespace (include "daprdynamo.tokens" .) }}
-{{- if ne (get (.metadata.annotations | default dict) "helm.sh/resource-policy") "keep" }}true{{ end }}
-{{- end }}
-{{- end }}
 {{- end }}
 
 {{/* The chart's and the user's settings as environment variables. The user may not override addresses, identity or tokens. */}}
@@ -198,15 +189,4 @@ dapr.io/config: {{ . | quote }}
 {{- $_ := mergeOverwrite $annotations $defaults (.root.Values.dapr.annotations | default dict) }}
 {{- end }}
 {{- mergeOverwrite $annotations (.users | default dict) | toYaml }}
-{{- end }}
-
-{{/*
-"true" if every scale-down needs a confirmation; otherwise empty. Scripts for an installation from before 0.7.0 pass none, so it opts in
-with its first one. The headless service records that, because it outlives the StatefulSets.
-*/}}
-{{- define "daprdynamo.confirmsEveryScaleDown" -}}
-{{- $service := lookup "v1" "Service" .Release.Namespace (printf "%s-nodes" (include "daprdynamo.fullname" .)) }}
-{{- if or (not $service) .Values.nodes.confirmScaleDownTo (dig "metadata" "annotations" "daprdynamo/confirm-scale-down" "" $service) -}}
-true
-{{- end }}
 {{- end }}

@@ -95,10 +95,9 @@ spec:
 {{- /* Without pruning, a file on the volume is named after its job, which ends with its time in minutes since 1970. */}}
 {{- $isNamedAfterJob := and (empty $backup.keep) (not $backup.follow) }}
 {{- $arguments := list "backup" ($s3.url | default (ternary "/backups/$(JOB_NAME).backup" "/backups" $isNamedAfterJob)) }}
-{{- /* Leave the option out where it would fail the job: older tools reject it, and a pod that exceeds its storage limit is evicted. */}}
-{{- $isOlderTool := regexMatch "^v?0\\.[0-4]\\." (.Values.image.tag | default "" | toString) }}
+{{- /* Leave the option out where it would fail the job: a pod that exceeds its storage limit is evicted. */}}
 {{- $hasStorageLimit := and $s3.url (get (($backup.resources).limits | default dict) "ephemeral-storage") }}
-{{- if not (or (eq (toString $backup.consistent) "false") $isOlderTool $hasStorageLimit) }}
+{{- if not (or (eq (toString $backup.consistent) "false") $hasStorageLimit) }}
 {{- $arguments = append $arguments "--consistent" }}
 {{- end }}
 {{- with $backup.keep }}
@@ -110,18 +109,11 @@ spec:
 {{- with $s3.kmsKey }}
 {{- $arguments = append $arguments (printf "--s3-kms-key=%s" .) }}
 {{- end }}
-{{- $isToolBefore6 := regexMatch "^v?0\\.[0-5]\\." (.Values.image.tag | default "" | toString) }}
-{{- if and $s3.addressing $isToolBefore6 }}
-{{- fail "backup.s3.addressing requires an image of release 0.6.0 or later." }}
-{{- end }}
-{{- /* The service can lead to a dead or frozen node until its probes fail, so also name some pods. Older tools take one address. */}}
+{{- /* The service can lead to a dead or frozen node until its probes fail, so also name some pods. */}}
 {{- $addresses := list (printf "http://%s.%s.svc:5081" $name .Release.Namespace) }}
-{{- range $index := until (ternary 0 (min 3 .Values.nodes.count | int) $isToolBefore6) }}
+{{- range $index := until (min 3 .Values.nodes.count | int) }}
 {{- $pod := printf (ternary "%s-%d-0" "%s-%d" (eq $.Values.nodes.transport "Dapr")) $name $index }}
 {{- $addresses = append $addresses (printf "http://%s.%s-nodes.%s.svc:5081" $pod $name $.Release.Namespace) }}
-{{- end }}
-{{- if and $backup.follow (regexMatch "^v?0\\.[0-6]\\." (.Values.image.tag | default "" | toString)) }}
-{{- fail "backup.follow requires an image of release 0.7.0 or later." }}
 {{- end }}
 {{- $arguments = concat $arguments ($backup.arguments | default list) }}
 {{- $pod := dict "root" . "addresses" $addresses "selector" $selector }}

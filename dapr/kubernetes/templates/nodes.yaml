@@ -119,8 +119,7 @@ spec:
             {{- if $.Values.tokens.anonymousClients }}
             {{- $_ := set $settings "AllowAnonymous" true }}
             {{- end }}
-            {{- /* Nodes before 0.6.0 reject the setting. */}}
-            {{- if and (gt (int $.Values.nodes.count) 1) (not (regexMatch "^v?0\\.[1-5]\\." ($.Values.image.tag | default "" | toString))) }}
+            {{- if gt (int $.Values.nodes.count) 1 }}
             {{- $_ := set $settings "CreateCluster" "WithSeedMajority" }}
             {{- end }}
             {{- if $throughDapr }}

@@ -12,13 +12,11 @@ left, so the operator confirms it.
 {{- end }}
 
 {{- if and .Release.IsUpgrade (ne $confirmed $count) }}
-{{- /* An older installation may drop one node unconfirmed, as its manual described. That node keeps its volume. */}}
-{{- $ordinal := add $count (include "daprdynamo.confirmsEveryScaleDown" . | empty | ternary 1 0) }}
 {{- $replicas := int ((lookup "apps/v1" "StatefulSet" .Release.Namespace $name).spec).replicas }}
-{{- $isStopped := gt $replicas $ordinal }}
+{{- $isStopped := gt $replicas $count }}
 {{- if or (eq .Values.nodes.transport "Dapr") (not $replicas) }}
 {{- /* With Dapr, each node has its own StatefulSet. Enlarging the volumes deletes the StatefulSet, and keeps its pods. */}}
-{{- $node := printf "%s-%d" $name $ordinal }}
+{{- $node := printf "%s-%d" $name $count }}
 {{- $isStopped = or (lookup "apps/v1" "StatefulSet" .Release.Namespace $node) (lookup "v1" "Pod" .Release.Namespace $node) }}
 {{- end }}
 {{- if $isStopped }}

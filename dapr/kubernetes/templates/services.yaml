@@ -21,9 +21,6 @@ kind: Service
 metadata:
   name: {{ $name }}-nodes
   labels: {{- include "daprdynamo.labels" $labels | nindent 4 }}
-  {{- if include "daprdynamo.confirmsEveryScaleDown" . }}
-  annotations: {daprdynamo/confirm-scale-down: "true"}
-  {{- end }}
 spec:
   clusterIP: None
   # Nodes must find each other before they can become ready.

@@ -1,13 +1,15 @@
 {{- /*
 A rollback applies an old revision's manifest again, which would restore revoked tokens. So the secret is a hook, which a rollback does not
 run, and it is rendered only if a token is missing. Helm replaces a hook's resource, so the hook repeats all that the secret already has.
-
-Charts before 0.6.0 had the secret in the manifest. Helm deletes what leaves the manifest, unless the resource in the cluster has the policy
-"keep". So such a secret stays in the manifest for one more revision, which adds that policy.
 */}}
 {{- if not .Values.tokens.existingSecret }}
 {{- $name := include "daprdynamo.tokens" . }}
 {{- $existing := lookup "v1" "Secret" .Release.Namespace $name }}
+{{- /* Helm deletes a secret that an old revision has in its manifest, unless the secret in the cluster has the policy "keep". */}}
+{{- if and $existing (ne (get ($existing.metadata.annotations | default dict) "helm.sh/resource-policy") "keep") }}
+{{- $command := printf "kubectl annotate secret %s --namespace %s helm.sh/resource-policy=keep" $name .Release.Namespace }}
+{{- fail (printf "Helm could delete the tokens in the secret %s. Run '%s', and try again." $name $command) }}
+{{- end }}
 {{- $labels := include "daprdynamo.labels" (dict "root" . "component" "tokens") | fromYaml }}
 {{- $annotations := dict "helm.sh/resource-policy" "keep" }}
 {{- $data := $existing.data | default dict }}
@@ -19,18 +21,15 @@ Charts before 0.6.0 had the secret in the manifest. Helm deletes what leaves the
 {{- $isComplete = and $isComplete (not (and $isNeeded (empty (get $data $key)))) }}
 {{- $_ := set $tokens $key (get $data $key | default (randAlphaNum 40 | b64enc)) }}
 {{- end }}
-{{- $isInManifest := include "daprdynamo.tokensAreInManifest" . }}
-{{- if not $isInManifest }}
 {{- $_ := set $annotations "helm.sh/hook" "pre-install,pre-upgrade" }}
 {{- $_ = set $annotations "helm.sh/hook-delete-policy" "before-hook-creation" }}
-{{- /* Lets an earlier chart adopt the secret. */}}
+{{- /* Keeps the secret owned by this Helm release. */}}
 {{- $_ = set $annotations "meta.helm.sh/release-name" .Release.Name }}
 {{- $_ = set $annotations "meta.helm.sh/release-namespace" .Release.Namespace }}
 {{- $annotations = merge $annotations (($existing.metadata).annotations | default dict) }}
 {{- $labels = merge $labels (($existing.metadata).labels | default dict) }}
 {{- $tokens = merge $tokens $data }}
-{{- end }}
-{{- if or $isInManifest (not $isComplete) }}
+{{- if not $isComplete }}
 apiVersion: v1
 kind: Secret
 metadata:

@@ -26,7 +26,6 @@ internal sealed class BackupRounds(DaprDynamoClient client, string prefix)
     private static string DescribePermanent(DaprDynamoException failure) => failure.Status switch
     {
         HttpStatusCode.Forbidden => "The caller may not pause writes. That needs the right to write all keys of the backup.",
-        HttpStatusCode.NotFound or HttpStatusCode.MethodNotAllowed => "The nodes, and a portal before them, need release 0.5.0 or later.",
         _ => failure.Message,
     };
 }

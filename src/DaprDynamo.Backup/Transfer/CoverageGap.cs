@@ -9,7 +9,7 @@ namespace DaprDynamo.Backup.Transfer;
 internal sealed record CoverageGap(CoverageGapKind Kind, string Description)
 {
     /// <summary>Returns the gaps of a page that was requested from all replicas; empty if the page is complete.</summary>
-    /// <param name="coverage">What the node reported; null if it ignored the request to read all replicas.</param>
+    /// <param name="coverage">What the node reported; null if the request to read all replicas has not reached it.</param>
     /// <param name="isFirstPage">
     /// Whether this is the first page. Hints matter only there: once no node has any, all earlier writes are on their replicas, and later
     /// hints hold only writes that were made after the listing began.
@@ -18,7 +18,7 @@ internal sealed record CoverageGap(CoverageGapKind Kind, string Description)
     {
         if (coverage is null)
         {
-            return [new(CoverageGapKind.OlderRelease, "A node runs a release before 0.3.0, which cannot read every replica.")];
+            return [new(CoverageGapKind.UnknownCoverage, "The response does not say which replicas were read.")];
         }
 
         List<CoverageGap> gaps =
@@ -36,12 +36,6 @@ internal sealed record CoverageGap(CoverageGapKind Kind, string Description)
         if (coverage.LostRecords > 0)
         {
             gaps.Add(new(CoverageGapKind.LostRecords, DescribeLostRecords(coverage.LostRecords)));
-        }
-
-        if (isFirstPage)
-        {
-            gaps.AddRange(coverage.OutdatedNodes.Select(static nodeId =>
-                new CoverageGap(CoverageGapKind.OlderRelease, $"{nodeId} runs a release before 0.3.0, which cannot report its hints.")));
         }
 
         if (isFirstPage && coverage.PendingHints > 0)
@@ -78,6 +72,6 @@ internal enum CoverageGapKind
     /// <summary>Records were corrupt on every replica. An operator must acknowledge the loss, so waiting does not help.</summary>
     LostRecords,
 
-    /// <summary>A node must be upgraded, so waiting does not help.</summary>
-    OlderRelease,
+    /// <summary>A proxy, for example, has dropped the request to read all replicas, so waiting does not help.</summary>
+    UnknownCoverage,
 }

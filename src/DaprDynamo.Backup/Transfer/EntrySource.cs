@@ -29,7 +29,7 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
 
     /// <summary>
     /// The ID of the cluster that every page must come from. Unless it is set in advance, the first page sets it. It stays null for a
-    /// quorum reading, and before release 0.3.0.
+    /// quorum reading.
     /// </summary>
     public string? ClusterId { get; internal set; }
 
@@ -176,7 +176,7 @@ public sealed class EntrySource(IDaprDynamoClient client, SourceOptions options)
     {
         if (options.Scope == ReadScope.AllReplicas)
         {
-            return gaps.TrueForAll(static gap => gap.Kind is not (CoverageGapKind.OlderRelease or CoverageGapKind.LostRecords));
+            return gaps.TrueForAll(static gap => gap.Kind is not (CoverageGapKind.UnknownCoverage or CoverageGapKind.LostRecords));
         }
 
         var kinds = gaps.Select(static gap => gap.Kind).Where(static kind => kind != CoverageGapKind.LostRecords).ToHashSet();

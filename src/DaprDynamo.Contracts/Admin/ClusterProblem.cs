@@ -27,12 +27,12 @@ public sealed record ClusterProblem
     /// <summary>The steps that resolve the problem, as sentences, starting with the first. Commands are in single quotes.</summary>
     public required string Remedy { get; init; }
 
-    /// <summary>The <c>remedy</c> as separate steps; null if the node runs a release before 0.7.0.</summary>
-    public IReadOnlyList<RemedyStep>? Steps { get; init; }
+    /// <summary>The <c>remedy</c> as separate steps.</summary>
+    public IReadOnlyList<RemedyStep> Steps { get; init; } = [];
 
     /// <summary>
-    /// The condition in which this problem puts the node <c>nodeId</c>. Null if it does not affect that, or if the responding node runs a
-    /// release before 0.7.0. A member for which no problem has a condition is ready.
+    /// The condition in which this problem puts the node <c>nodeId</c>. Null if it does not affect that.
+    /// A member for which no problem has a condition is ready.
     /// </summary>
     public MemberCondition? Condition { get; init; }
 }

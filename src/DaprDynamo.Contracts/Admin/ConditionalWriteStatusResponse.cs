@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace DaprDynamo.Contracts.Admin;
 
 /// <summary>
@@ -5,11 +7,9 @@ namespace DaprDynamo.Contracts.Admin;
 /// </summary>
 public sealed record ConditionalWriteStatusResponse
 {
-    /// <summary>
-    /// The IDs of the members whose release lacks these operations. While there is one, all nodes reject the operations. Always empty since
-    /// release 0.5.0, whose nodes treat such a member as down.
-    /// </summary>
-    public required IReadOnlyList<string> UnsupportedMembers { get; init; }
+    /// <summary>Always empty. Readers of release 0.7.0 reject a response without it.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public IReadOnlyList<string> UnsupportedMembers { get; init; } = [];
 
     /// <summary>Whether the node knows the cluster time. If not, it cannot coordinate requests that involve a TTL.</summary>
     public required bool IsClusterTimeKnown { get; init; }

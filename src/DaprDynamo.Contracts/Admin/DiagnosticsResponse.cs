@@ -21,7 +21,7 @@ public sealed record DiagnosticsResponse
     /// <summary>The node's Dapr sidecar; null if the node does not reach its peers through Dapr.</summary>
     public SidecarDiagnostics? Sidecar { get; init; }
 
-    /// <summary>The node's background loops, ordered by name; null before release 0.6.0.</summary>
+    /// <summary>The node's background loops, ordered by name.</summary>
     public IReadOnlyList<LoopDiagnostics>? Loops { get; init; }
 
     /// <summary>The latest 20 distinct warnings and errors that the node has logged since it started, newest first.</summary>
@@ -50,7 +50,7 @@ public sealed record ProcessDiagnostics
 
     /// <summary>
     /// The share of time, 0 to 1, in which the machine's processors were busy with any process or taken by a hypervisor; null if the
-    /// operating system does not report it, or before release 0.4.0.
+    /// operating system does not report it.
     /// </summary>
     public double? HostCpuShare { get; init; }
 

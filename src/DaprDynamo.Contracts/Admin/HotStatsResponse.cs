@@ -8,7 +8,7 @@ namespace DaprDynamo.Contracts.Admin;
 public sealed record HotStatsResponse(double WindowSeconds, HotListResponse Keys, HotListResponse Prefixes, HotListResponse Callers)
 {
     /// <summary>
-    /// The most contended keys; null before release 0.5.0. A key counts when a condition on it fails, and when an operation queues with
+    /// The most contended keys. A key counts when a condition on it fails, and when an operation queues with
     /// others behind a transaction's lock on it. The list's total is the number of these events.
     /// </summary>
     public HotListResponse? Contended { get; init; }

@@ -18,7 +18,7 @@ public sealed record KeysResponse
     /// <summary>The partitions for which no replica responded. Their keys are missing from the page. Normally empty.</summary>
     public required IReadOnlyList<int> MissingPartitions { get; init; }
 
-    /// <summary>Whether the order is descending. Nodes before release 0.7.0 ignore <c>reverse=true</c>, and never report it.</summary>
+    /// <summary>Whether the order is descending.</summary>
     public bool IsReversed { get; init; }
 }
 

@@ -28,7 +28,7 @@ public sealed record MembersResponse
     /// <summary>Why the responding node does not serve clients; null if it serves them.</summary>
     public string? Trouble { get; init; }
 
-    /// <summary>Why the responding node is not ready; null if it is ready, or if it runs a release before 0.3.0.</summary>
+    /// <summary>Why the responding node is not ready; null if it is ready.</summary>
     public string? NotReadyReason { get; init; }
 
     /// <summary>
@@ -37,10 +37,10 @@ public sealed record MembersResponse
     /// </summary>
     public string? ChangeWaitsFor { get; init; }
 
-    /// <summary>The state of the cluster's upgrade; null if the node belongs to no cluster, or runs a release before 0.5.0.</summary>
+    /// <summary>The state of the cluster's upgrade; null if the node belongs to no cluster.</summary>
     public UpgradeResponse? Upgrade { get; init; }
 
-    /// <summary>Whether the cluster survives a zone; null if the node belongs to no cluster, or runs a release before 0.5.0.</summary>
+    /// <summary>Whether the cluster survives a zone; null if the node belongs to no cluster.</summary>
     public ZonesResponse? Zones { get; init; }
 
     /// <summary>Whether the node accepts the token of a named client (<c>Dynamo:Clients</c>). JSON omits it if false.</summary>
@@ -88,7 +88,7 @@ public sealed record MemberResponse
 
     /// <summary>
     /// Whether the member has joined, has copied its data from those other members that are running, and can serve requests. Null if the
-    /// member does not respond, or if the member or the responding node runs a release before 0.3.0.
+    /// member does not respond.
     /// </summary>
     public bool? IsReady { get; init; }
 
@@ -97,19 +97,18 @@ public sealed record MemberResponse
 
     /// <summary>
     /// How full the volume of the member's data directory is, from 0 to 100. Null if the member does not respond or stores its data in
-    /// memory, or if the member or the responding node runs a release before 0.6.0.
+    /// memory.
     /// </summary>
     public int? DiskUsedPercent { get; init; }
 
     /// <summary>
-    /// Why the member's join, or another ring change that it leads, is waiting. Null if no change is waiting, if the member does not
-    /// respond, or if the member or the responding node runs a release before 0.4.0.
+    /// Why the member's join, or another ring change that it leads, is waiting. Null if no change is waiting, or if the member does not
+    /// respond.
     /// </summary>
     public string? ChangeWaitsFor { get; init; }
 
     /// <summary>
-    /// Whether the member was asked to leave since it started, and that was not cancelled. Null unless the member is the responding node,
-    /// and runs release 0.7.0 or later.
+    /// Whether the member was asked to leave since it started, and that was not cancelled. Null unless the member is the responding node.
     /// </summary>
     public bool? IsLeaveRequested { get; init; }
 

@@ -46,7 +46,7 @@ public sealed record PlanResponse
     /// <summary>The number of members that would change their zone. That can happen without copying any replica.</summary>
     public int ZoneChanges { get; init; }
 
-    /// <summary>Whether the cluster would survive a zone after the change; null if the node runs a release before 0.5.0.</summary>
+    /// <summary>Whether the cluster would survive a zone after the change.</summary>
     public ZonesResponse? ZonesAfter { get; init; }
 
     /// <summary>
@@ -57,7 +57,7 @@ public sealed record PlanResponse
 
     /// <summary>
     /// The number of partitions that keep a replica, but may lose acknowledged writes if the member and all others that do not respond
-    /// never return. Null unless a member is removed or replaced, and if the node runs a release before 0.7.0.
+    /// never return. Null unless a member is removed or replaced.
     /// </summary>
     public int? PartitionsAtRisk { get; init; }
 
@@ -81,7 +81,7 @@ public sealed record ChangeResponse(string Message)
 {
     /// <summary>
     /// The number of partitions that keep a replica, but may lose acknowledged writes if the member and all others that do not respond
-    /// never return. Null unless a member is removed, and if the node runs a release before 0.7.0.
+    /// never return. Null unless a member is removed.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? PartitionsAtRisk { get; init; }

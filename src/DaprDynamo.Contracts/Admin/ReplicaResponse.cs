@@ -33,6 +33,6 @@ public sealed record ReplicaResponse
 public sealed record ReplicaRecordResponse(
     IReadOnlyList<JsonElement> Values, IReadOnlyList<string> Dots, string Context, string Digest, DateTimeOffset ChangedAt)
 {
-    /// <summary>For each value, when it expires, or null if it never does. The list is null if the node is older than 0.3.0.</summary>
+    /// <summary>For each value, when it expires, or null if it never does.</summary>
     public IReadOnlyList<DateTimeOffset?>? Expiries { get; init; }
 }

@@ -27,7 +27,7 @@ public sealed record RequestStatsResponse
     /// <summary>The number of streams and long polls that are open now.</summary>
     public long OpenWatches { get; init; }
 
-    /// <summary>The transactions, which the other properties count as <c>batch</c>; null before release 0.5.0.</summary>
+    /// <summary>The transactions, which the other properties count as <c>batch</c>.</summary>
     public TransactionStatsResponse? Transactions { get; init; }
 }
 

@@ -18,10 +18,10 @@ public sealed record StatsResponse
     /// <summary>Statistics of client operations, by verb: <c>get</c>, <c>create</c>, <c>put</c>, <c>delete</c> and <c>patch</c>.</summary>
     public required IReadOnlyDictionary<string, OperationStatsResponse> Operations { get; init; }
 
-    /// <summary>Statistics of all HTTP requests to the key API, by operation and status; null before release 0.3.0.</summary>
+    /// <summary>Statistics of all HTTP requests to the key API, by operation and status.</summary>
     public RequestStatsResponse? Requests { get; init; }
 
-    /// <summary>The most used keys, key prefixes and callers; null before release 0.3.0, and in the messages of the portal's hub.</summary>
+    /// <summary>The most used keys, key prefixes and callers; null in the messages of the portal's hub.</summary>
     public HotStatsResponse? Hot { get; init; }
 
     /// <summary>
@@ -33,7 +33,7 @@ public sealed record StatsResponse
     /// <summary>Statistics of the node's traffic with other nodes.</summary>
     public required ReplicationStatsResponse Replication { get; init; }
 
-    /// <summary>What keeps the node from serving conditional writes; null if it runs a release before 0.3.0.</summary>
+    /// <summary>What keeps the node from serving conditional writes.</summary>
     public ConditionalWriteStatusResponse? ConditionalWrites { get; init; }
 
     /// <summary>Statistics of the hints that the node holds for unreachable members.</summary>
@@ -46,19 +46,18 @@ public sealed record StatsResponse
     public required TombstoneStatsResponse Tombstones { get; init; }
 
     /// <summary>
-    /// When the last complete backup that was reported to any member began; null if there is none. It survives restarts. Before release
-    /// 0.5.0, a node knows only the backups that were reported to it.
+    /// When the last complete backup that was reported to any member began; null if there is none. It survives restarts.
     /// </summary>
     public DateTimeOffset? LastBackupAt { get; init; }
 
     /// <summary>
-    /// The problems that the node sees now; null if it runs a release before 0.5.0. Only a node knows its own disk and process, so the
+    /// The problems that the node sees now. Only a node knows its own disk and process, so the
     /// cluster is healthy only if no member reports a problem above the severity <c>Info</c>.
     /// </summary>
     public IReadOnlyList<ClusterProblem>? Problems { get; init; }
 
     /// <summary>
-    /// Whether the node can stop, according to the same heartbeats as <c>problems</c>; null if it runs a release before 0.7.0. It is for
+    /// Whether the node can stop, according to the same heartbeats as <c>problems</c>. It is for
     /// displays. Before stopping a node, ask <c>/admin/ok-to-stop</c>, which sends new heartbeats.
     /// </summary>
     public SafetyResponse? Stop { get; init; }

@@ -11,7 +11,7 @@ public sealed record TokensResponse
     /// <summary>One entry for each accepted value. No entry contains the value itself.</summary>
     public required IReadOnlyList<TokenUsage> Tokens { get; init; }
 
-    /// <summary>Why secret files, clients or an edit are not in effect; null from the portal, and from nodes before 0.5.0.</summary>
+    /// <summary>Why secret files, clients or an edit are not in effect; null from the portal.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Errors { get; init; }
 }

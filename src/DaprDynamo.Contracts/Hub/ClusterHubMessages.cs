@@ -12,7 +12,7 @@ namespace DaprDynamo.Contracts.Hub;
 /// <code>
 /// const hub = new signalR.HubConnectionBuilder().withUrl("http://localhost:5080/hubs/cluster").build();
 /// hub.on("TracesAdded", requests => requests.forEach(({ nodeId, request }) =>
-///     console.log(nodeId, request.verb, request.key, request.detailedStatus)));
+///     console.log(nodeId, request.verb, request.key, request.status)));
 /// await hub.start();
 /// await hub.invoke("Watch", "traces");
 /// </code>

@@ -2,7 +2,7 @@ namespace DaprDynamo.Contracts.PublicApi;
 
 /// <summary>
 /// The request header in which a client sends its version, so that a newer node can choose a response that the client can read. The header
-/// is optional, and clients before 0.3.0 do not send it.
+/// is optional.
 /// </summary>
 public static class ClientVersion
 {

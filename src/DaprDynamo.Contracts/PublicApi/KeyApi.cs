@@ -57,7 +57,7 @@ public static class KeyApi
     public const int MaxBatchSizeBytes = 4 * 1024 * 1024;
 
     /// <summary>
-    /// The content type of a <c>PUT</c> whose body is a <see cref="KeySiblingsRequest"/>. Releases before 0.3.0 reject it with status 415.
+    /// The content type of a <c>PUT</c> whose body is a <see cref="KeySiblingsRequest"/>.
     /// </summary>
     public const string SiblingsMediaType = "application/vnd.daprdynamo.siblings+json";
 
@@ -76,7 +76,6 @@ public static class KeyApi
 
     /// <summary>
     /// The request header that, with the value <see cref="ExtendedLimits"/>, lets a write store whatever a Dapr sidecar accepts by default.
-    /// Releases before 0.5.0 ignore the header.
     /// </summary>
     public const string LimitsHeader = "X-Dynamo-Limits";
 
@@ -168,20 +167,19 @@ public static class KeyApi
 
     /// <summary>
     /// The request header with the cluster time, in milliseconds since 1970, from which a conditional write, an overwrite or a transaction
-    /// is no longer proposed, and gets <see cref="ProblemTypes.TooLate"/>. Compute it from <see cref="ClusterTimeHeader"/>. Releases before
-    /// 0.5.0 ignore the header.
+    /// is no longer proposed, and gets <see cref="ProblemTypes.TooLate"/>. Compute it from <see cref="ClusterTimeHeader"/>.
     /// </summary>
     public const string NotAfterHeader = "X-Dynamo-Not-After";
 
     /// <summary>
     /// The request header with the longest time, in whole milliseconds, that a transaction may wait for its turn before it gets
-    /// <see cref="ProblemTypes.Overloaded"/>. It can only shorten the node's own limit. Releases before 0.7.0 ignore the header.
+    /// <see cref="ProblemTypes.Overloaded"/>. It can only shorten the node's own limit.
     /// </summary>
     public const string MaxWaitHeader = "X-Dynamo-Max-Wait-Ms";
 
     /// <summary>
     /// The response header with the cluster time in milliseconds since 1970, or <see cref="ClusterTimeUnknown"/>. A node sends it, on any
-    /// route, if the request has the same header with the value <see cref="ClusterTimeQuery"/>. Releases before 0.5.0 never send it.
+    /// route, if the request has the same header with the value <see cref="ClusterTimeQuery"/>.
     /// </summary>
     public const string ClusterTimeHeader = "X-Dynamo-Cluster-Time";
 
@@ -208,7 +206,7 @@ public static class KeyApi
 
     /// <summary>
     /// The response header of <see cref="NodesPath"/> with the name in <c>Dynamo:Clients</c> that the request's token belongs to, or
-    /// <see cref="ApiTokenClient"/>. It is absent if the node requires no token, or runs a release before 0.4.0.
+    /// <see cref="ApiTokenClient"/>. It is absent if the node requires no token.
     /// </summary>
     public const string ClientHeader = "X-Dynamo-Client";
 
@@ -221,7 +219,6 @@ public static class KeyApi
     /// <summary>
     /// The optional request header that names the intended cluster by its ID (<see cref="NodesResponse.Formation"/>), on any route. A node
     /// of that cluster repeats the header in its response. A node of another cluster responds with <see cref="ProblemTypes.WrongCluster"/>.
-    /// Releases before 0.3.0 ignore the header.
     /// </summary>
     public const string ClusterIdHeader = "X-Dynamo-Cluster-Id";
 
@@ -241,38 +238,32 @@ public static class KeyApi
     public const string ValuesParameter = "values";
 
     /// <summary>
-    /// The query parameter that, if <c>true</c>, makes a list with values read every replica instead of a quorum. Releases before 0.3.0
-    /// ignore it, so check <see cref="KeyPageResponse{TKey}.Coverage"/>.
+    /// The query parameter that, if <c>true</c>, makes a list with values read every replica instead of a quorum.
     /// </summary>
     public const string AllReplicasParameter = "allReplicas";
 
     /// <summary>
-    /// The query parameter that groups the keys of a list into folders, whose names end with this text. Releases before 0.4.0 ignore it, so
-    /// check <see cref="KeyPageResponse{TKey}.Prefixes"/>.
+    /// The query parameter that groups the keys of a list into folders, whose names end with this text.
     /// </summary>
     public const string DelimiterParameter = "delimiter";
 
     /// <summary>
-    /// The query parameter that, if <c>true</c>, adds the size of each key's values to a list. Releases before 0.5.0 ignore it, so check
-    /// <see cref="KeyPageResponse{TKey}.Sizes"/>.
+    /// The query parameter that, if <c>true</c>, adds the size of each key's values to a list.
     /// </summary>
     public const string SizesParameter = "sizes";
 
     /// <summary>
-    /// The query parameter with the lowest key to list or delete, which need not exist. Nodes before release 0.7.0 ignore it in a list, so
-    /// check <see cref="KeyPageResponse{TKey}.Range"/>.
+    /// The query parameter with the lowest key to list or delete, which need not exist.
     /// </summary>
     public const string StartParameter = "start";
 
     /// <summary>
-    /// The query parameter with the lowest key above those to list or delete, which need not exist. Nodes before release 0.7.0 ignore it in
-    /// a list, so check <see cref="KeyPageResponse{TKey}.Range"/>.
+    /// The query parameter with the lowest key above those to list or delete, which need not exist.
     /// </summary>
     public const string EndParameter = "end";
 
     /// <summary>
-    /// The query parameter that, if <c>true</c>, lists keys in descending order. Nodes before release 0.7.0 ignore it, so check
-    /// <see cref="KeyPageResponse{TKey}.Range"/>.
+    /// The query parameter that, if <c>true</c>, lists keys in descending order.
     /// </summary>
     public const string ReverseParameter = "reverse";
 

@@ -47,7 +47,6 @@ public sealed record SiblingRequest
 public sealed record KeyBatchRequest
 {
     /// <summary>True for a transaction: all operations take effect, or none.</summary>
-    /// <remarks>Releases before 0.4.0 reject true with status 400.</remarks>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Atomic { get; init; }
 

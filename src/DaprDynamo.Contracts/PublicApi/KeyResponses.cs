@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text.Json.Serialization;
 
 namespace DaprDynamo.Contracts.PublicApi;
@@ -20,7 +21,7 @@ public record KeyStateResponse
 
     /// <summary>
     /// The key's ETag, including the quotation marks. Unlike the header, it is not weakened by a compressing proxy. Absent if the key has
-    /// no value, or if a write left it with siblings. Nodes before release 0.3.0 send it only in lists and batches.
+    /// no value, or if a write left it with siblings.
     /// </summary>
     [JsonPropertyName("etag")]
     public string? ETag { get; init; }
@@ -49,8 +50,7 @@ public sealed record KeyEntryResponse : KeyStateResponse
     public required string Key { get; init; }
 
     /// <summary>
-    /// For each value, when it expires, or null if it never does. Absent if the key has only one value, or if no value expires. Nodes
-    /// before release 0.3.0 never send it.
+    /// For each value, when it expires, or null if it never does. Absent if the key has only one value, or if no value expires.
     /// </summary>
     public IReadOnlyList<DateTimeOffset?>? Expiries { get; init; }
 }
@@ -117,11 +117,9 @@ public sealed record ReplicaCoverageResponse
     /// <summary>The IDs of the members that did not respond, or could not serve their data. The page was built without them.</summary>
     public required IReadOnlyList<string> UnreadNodes { get; init; }
 
-    /// <summary>
-    /// The IDs of the members whose hints were not counted, because they run a release before 0.3.0. Always empty since release 0.5.0,
-    /// whose nodes report such a member in <c>unreadNodes</c>.
-    /// </summary>
-    public required IReadOnlyList<string> OutdatedNodes { get; init; }
+    /// <summary>Always empty. Readers of release 0.7.0 reject a response without it.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    public IReadOnlyList<string> OutdatedNodes { get; init; } = [];
 
     /// <summary>
     /// The number of writes, to any keys, that members held for other replicas (hints) just before the page was read. The page may lack
@@ -131,13 +129,13 @@ public sealed record ReplicaCoverageResponse
 
     /// <summary>
     /// The number of records, with any keys, that were corrupt and that no replica could restore. Their keys are missing as if deleted.
-    /// Each member counts its own until an operator acknowledges them. Nodes before release 0.4.0 report none.
+    /// Each member counts its own until an operator acknowledges them.
     /// </summary>
     public long LostRecords { get; init; }
 
     /// <summary>
     /// A count of the transactions that have written several keys, with any prefix, taken before the page was read. If it grows during a
-    /// listing, the listing may show only part of one. A restart lowers it, and nodes before release 0.5.0 count none.
+    /// listing, the listing may show only part of one. A restart lowers it.
     /// </summary>
     public long TransactionsBefore { get; init; }
 
@@ -155,7 +153,7 @@ public sealed record ReplicaCoverageResponse
 
     /// <summary>
     /// Whether other clients' requests were piling up at the node when it finished the page. A caller that can wait should do so before the
-    /// next page, or those requests may be rejected. Nodes before release 0.5.0 never report it.
+    /// next page, or those requests may be rejected.
     /// </summary>
     public bool IsNodeBusy { get; init; }
 }

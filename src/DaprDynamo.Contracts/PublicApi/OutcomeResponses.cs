@@ -28,7 +28,7 @@ public abstract record KeyOutcomeResponse : KeyStateResponse
     /// <summary>If the quorum was not reached: the number of replicas that the key has.</summary>
     public int? Replicas { get; init; }
 
-    /// <summary>If a read was denied: a prefix that the caller may read. Absent if there is none, and from nodes before 0.5.0.</summary>
+    /// <summary>If a read was denied: a prefix that the caller may read. Absent if there is none.</summary>
     public string? ReadablePrefix { get; init; }
 
     /// <summary>If a patch could not be applied: why, such as <c>test-failed</c> or <c>below-min</c>.</summary>

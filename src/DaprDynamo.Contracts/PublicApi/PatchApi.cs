@@ -1,6 +1,6 @@
 namespace DaprDynamo.Contracts.PublicApi;
 
-/// <summary>The names and limits of <c>PATCH /v1/{key}</c>, which needs release 0.6.0 on all nodes.</summary>
+/// <summary>The names and limits of <c>PATCH /v1/{key}</c>.</summary>
 public static class PatchApi
 {
     /// <summary>The content type of a JSON Patch (RFC 6902), which may also contain <c>increment</c> operations.</summary>

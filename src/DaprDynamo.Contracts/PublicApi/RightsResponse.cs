@@ -2,7 +2,7 @@ namespace DaprDynamo.Contracts.PublicApi;
 
 /// <summary>
 /// What the request's token may do: the response of <c>GET /rights</c>. Each list has key prefixes, and the empty prefix stands for all
-/// keys. Nodes before 0.5.0 respond with 404.
+/// keys.
 /// </summary>
 public sealed record RightsResponse
 {

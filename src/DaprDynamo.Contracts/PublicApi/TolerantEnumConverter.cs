@@ -49,5 +49,5 @@ public class TolerantEnumConverter<TEnum> : JsonConverter<TEnum>
     public override void WriteAsPropertyName(Utf8JsonWriter writer, TEnum value, JsonSerializerOptions options) =>
         writer.WritePropertyName(options.DictionaryKeyPolicy?.ConvertName(value.ToString()) ?? value.ToString());
 
-    internal static TEnum Parse(string? name) => name is not null && ByName.TryGetValue(name, out var value) ? value : Unknown;
+    private static TEnum Parse(string? name) => name is not null && ByName.TryGetValue(name, out var value) ? value : Unknown;
 }

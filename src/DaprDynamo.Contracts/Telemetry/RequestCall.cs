@@ -24,8 +24,7 @@ public sealed record RequestCall(
 {
     /// <summary>
     /// The Paxos phase of the call: <c>read</c>, <c>prepare</c>, <c>accept</c>, <c>commit</c> or <c>writeBack</c>. In a transaction, it is
-    /// <c>begin</c>, <c>intent</c>, <c>decide</c>, <c>apply</c>, <c>abort</c> or <c>observe</c>. Null for other calls, and from nodes
-    /// before 0.3.0.
+    /// <c>begin</c>, <c>intent</c>, <c>decide</c>, <c>apply</c>, <c>abort</c> or <c>observe</c>. Null for other calls.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Phase { get; init; }

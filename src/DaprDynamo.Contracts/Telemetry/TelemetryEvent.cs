@@ -1,7 +1,5 @@
-using System.ComponentModel;
 using System.Text.Json.Serialization;
 using DaprDynamo.Contracts.Admin;
-using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Contracts.Telemetry;
 
@@ -22,14 +20,8 @@ public abstract record TelemetryEvent
 }
 
 /// <summary>A request that the node coordinated or forwarded.</summary>
-public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
+public sealed record RequestEvent : TelemetryEvent
 {
-    private RequestStatus _status;
-
-    // The value of the JSON property "detailedStatus", which overrides the property "status". It is applied only when deserialization ends,
-    // because the two properties may arrive in either order.
-    private string? _receivedDetailedStatus;
-
     /// <summary>The W3C trace ID, shared by all nodes that handled the request; null if there is none.</summary>
     public string? TraceId { get; init; }
 
@@ -50,7 +42,7 @@ public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
     public bool IsTransaction { get; init; }
 
     /// <summary>
-    /// The keys of a transaction; null for any other request, without <c>requests=true</c>, and from nodes before 0.5.0. Unlike
+    /// The keys of a transaction; null for any other request, and without <c>requests=true</c>. Unlike
     /// <c>isTransaction</c>, it is also set if the transaction ran as a single write, or was not executed.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -60,18 +52,7 @@ public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
     public required string Key { get; init; }
 
     /// <summary>The result of the request.</summary>
-    /// <remarks>
-    /// In JSON, <c>detailedStatus</c> holds this value, and <c>status</c> holds the closest status that exists in release 0.1.0.
-    /// </remarks>
-    [JsonConverter(typeof(ReleasedStatusConverter))]
-    public required RequestStatus Status { get => _status; init => _status = value; }
-
-    /// <summary>
-    /// The name of <c>status</c>, for serialization. Nodes before 0.3.0 omit this property, and future releases may send new status
-    /// names.
-    /// </summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public string? DetailedStatus { get => _status.ToString(); init => _receivedDetailedStatus = value; }
+    public required RequestStatus Status { get; init; }
 
     /// <summary>Whether the request failed with a server error. Results such as "not found" are not failures.</summary>
     public required bool IsFailure { get; init; }
@@ -113,7 +94,7 @@ public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
     /// </summary>
     public bool HasCallsNoted { get; init; } = true;
 
-    /// <summary>Whether the node logged an event with <c>traceId</c>; null if unknown, as with nodes before 0.3.0.</summary>
+    /// <summary>Whether the node logged an event with <c>traceId</c>; null if unknown.</summary>
     public bool? IsLogged { get; init; }
 
     /// <summary>
@@ -173,14 +154,6 @@ public sealed record RequestEvent : TelemetryEvent, IJsonOnDeserialized
     /// <summary>The number of other linearizable operations on the key that shared this operation's Paxos rounds.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int BatchedWith { get; init; }
-
-    /// <inheritdoc/>
-    void IJsonOnDeserialized.OnDeserialized()
-    {
-        var detailed = TolerantEnumConverter<RequestStatus>.Parse(_receivedDetailedStatus);
-        _status = detailed == RequestStatus.Unknown ? _status : detailed;
-        _receivedDetailedStatus = null;
-    }
 }
 
 /// <summary>A member's state changed, for example during a join or a leave.</summary>

@@ -27,7 +27,7 @@ public sealed record TelemetryResponse
 
     /// <summary>
     /// The number of failed or rejected responses since the node started that were not traced, because they exceeded the rate limit. Null
-    /// without <c>requests=true</c>, and from nodes before 0.3.0.
+    /// without <c>requests=true</c>.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? UntracedErrors { get; init; }

@@ -73,8 +73,7 @@ public static class KeyApiDescription
             Description = """
                 A key that exists for the whole duration of the listing appears exactly once, even if nodes fail, join or leave. Keys that
                 are written or deleted concurrently may or may not appear. Keep requesting pages until `next` is null. Any page can be empty
-                or have fewer keys than `limit`. Nodes before release 0.7.0 ignore `start`, `end` and `reverse`, so check that the
-                response repeats them in `range`.
+                or have fewer keys than `limit`. The response repeats `start`, `end` and `reverse` in `range`.
 
                 With `Accept: text/event-stream`, the response is a stream of server-sent events (a watch). The event types are `created`,
                 `updated`, `deleted` and `expired`, and the data of each event is `{"key":"...","etag":"..."}`. To resume after a

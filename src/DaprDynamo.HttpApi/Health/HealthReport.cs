@@ -25,12 +25,11 @@ public sealed record HealthReport(string NodeId)
 
     internal bool IsDown => Obstacle?.Condition == MemberCondition.NotResponding;
 
-    public static HealthReport Of(string nodeId, IEnumerable<ClusterProblem> problems) =>
-        new(nodeId) { Problems = [.. problems.Select(ProblemFactory.Upgrade)] };
+    public static HealthReport Of(string nodeId, IEnumerable<ClusterProblem> problems) => new(nodeId) { Problems = [.. problems] };
 
     public static HealthReport Of(string nodeId, StatsResponse stats) => stats.Problems is { } problems
         ? Of(nodeId, problems) with { Stop = stats.Stop, IncompletePartitions = stats.ConditionalWrites?.IncompletePartitions ?? [] }
-        : Unchecked(nodeId, $"{nodeId} runs release {stats.Version}. The tool and the portal need 0.5.0 or later.", "Upgrade the node.");
+        : Unchecked(nodeId, $"The statistics of {nodeId} do not list its problems.", "Upgrade the node.");
 
     /// <summary>Describes a node that cannot be asked. Its unknown problems must not pass for health.</summary>
     public static HealthReport Unchecked(string nodeId, string detail, string remedy) => new(nodeId)

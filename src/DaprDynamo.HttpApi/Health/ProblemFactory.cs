@@ -1,10 +1,9 @@
-using System.Text.RegularExpressions;
 using DaprDynamo.Contracts.Admin;
 
 namespace DaprDynamo.HttpApi.Health;
 
-/// <summary>Creates problems, and gives those of releases before 0.7.0 the steps and conditions that they lack.</summary>
-public static partial class ProblemFactory
+/// <summary>Creates problems and their steps.</summary>
+public static class ProblemFactory
 {
     /// <summary>Creates a problem whose <see cref="ClusterProblem.Remedy"/> repeats its steps, for readers that know no steps.</summary>
     public static ClusterProblem Create(
@@ -31,34 +30,4 @@ public static partial class ProblemFactory
         problem with { Steps = steps, Remedy = Join(steps) };
 
     public static string Join(IEnumerable<RemedyStep> steps) => string.Join(' ', steps.Select(step => step.Text));
-
-    /// <summary>Splits the remedy of an earlier release into one step per sentence.</summary>
-    public static IReadOnlyList<RemedyStep> ParseOldRemedy(string? remedy) => string.IsNullOrWhiteSpace(remedy) ? [] :
-    [
-        .. SentenceGap().Split(remedy.Trim()).Select(
-            sentence => new RemedyStep(sentence) { Command = QuotedCommand().Match(sentence) is { Success: true } m ? m.Value : null }),
-    ];
-
-    /// <summary>Returns a problem of any release in the form of this one.</summary>
-    internal static ClusterProblem Upgrade(ClusterProblem problem) => problem.Steps is not null ? problem : problem with
-    {
-        Steps = ParseOldRemedy(problem.Remedy),
-        Condition = problem.Kind switch
-        {
-            ClusterProblemKinds.MemberDown => MemberCondition.NotResponding,
-            ClusterProblemKinds.DiskFaulty => MemberCondition.DiskFailing,
-            ClusterProblemKinds.DiskFull => MemberCondition.DiskFull,
-            ClusterProblemKinds.DiskNearlyFull => MemberCondition.DiskNearlyFull,
-            ClusterProblemKinds.IncompleteCopies => MemberCondition.CopyingMissingData,
-            ClusterProblemKinds.NotReady or ClusterProblemKinds.NotServing => MemberCondition.NotReady,
-            ClusterProblemKinds.NoQuorum or ClusterProblemKinds.RingChange => MemberCondition.Unknown,
-            _ => null,
-        },
-    };
-
-    [GeneratedRegex(@"(?<=\.) ")]
-    private static partial Regex SentenceGap();
-
-    [GeneratedRegex("(?<=')daprdynamo [^']*(?=')")]
-    private static partial Regex QuotedCommand();
 }

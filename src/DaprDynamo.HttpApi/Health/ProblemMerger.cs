@@ -119,7 +119,7 @@ internal static class ProblemMerger
     private static ClusterProblem Combine(ClusterProblem obstacle, ClusterProblem? ofPeer) => ofPeer is null
         ? obstacle
         : (obstacle with { Impact = ofPeer.Impact })
-            .WithSteps(ofPeer.Title == obstacle.Title ? ofPeer.Steps! : [.. obstacle.Steps!, .. ofPeer.Steps!.Skip(1)]);
+            .WithSteps(ofPeer.Title == obstacle.Title ? ofPeer.Steps : [.. obstacle.Steps, .. ofPeer.Steps.Skip(1)]);
 
     private static MergedProblem Merge(List<ClusterProblem> worstFirst)
     {
@@ -135,7 +135,7 @@ internal static class ProblemMerger
 
         // Collect the steps of several nodes, because their remedies differ in the steps that name a node.
         var steps = worstFirst.DistinctBy(problem => problem.NodeId).Take(isClusterWide ? 1 : MaxDetails)
-            .SelectMany(problem => problem.Steps!);
+            .SelectMany(problem => problem.Steps);
         return new(
             worst.Kind, worst.Severity, worst.Title, [.. nodeIds.Order(StringComparer.Ordinal)], detail, worst.Impact,
             [.. steps.Distinct()], worst.Condition);

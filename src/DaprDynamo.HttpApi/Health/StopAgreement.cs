@@ -26,9 +26,7 @@ internal static class StopAgreement
             _ when !hasQuorums => Create(SafetyVerdict.Unsafe, "Some partitions already have too few copies."),
             _ when handshakes.Contains(nodeId) =>
                 Create(SafetyVerdict.Unsafe, [$"{nodeId} could not reconnect after a restart.", .. handshakes[nodeId]]),
-            { Stop: null } =>
-                Create(SafetyVerdict.Unknown, "Nodes before release 0.7.0 report no verdict. Ask each with 'daprdynamo ok-to-stop'."),
-            { Stop: var own } when isAgreed || own.Verdict != SafetyVerdict.Safe => own,
+            { Stop: { } own } when isAgreed || own.Verdict != SafetyVerdict.Safe => own,
             _ => Create(SafetyVerdict.Unknown),
         });
     }

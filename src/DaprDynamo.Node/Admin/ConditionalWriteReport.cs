@@ -12,7 +12,6 @@ internal static class ConditionalWriteReport
         var selfId = running.Membership.SelfId;
         return new()
         {
-            UnsupportedMembers = [],
             IsClusterTimeKnown = running.Node.ClusterTimeMs is not null,
             IncompletePartitions =
             [

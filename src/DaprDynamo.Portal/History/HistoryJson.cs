@@ -6,6 +6,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using DaprDynamo.Contracts.Admin;
+using DaprDynamo.Portal.History.Upgrades;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Live.Health;
 
@@ -38,7 +39,7 @@ internal static class HistoryJson
     {
         NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
         Converters = { new JsonStringEnumConverter(), new LatencyDistributionConverter() },
-        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { SelectStoredProperties } },
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { SelectStoredProperties, OldEntries.AddConversions } },
     };
 
     internal static byte[] Encode<T>(T value)

@@ -45,7 +45,7 @@ public sealed record RequestTrace
     /// <summary>The name of the operation, such as <c>list</c>; the verb if the node does not report operations.</summary>
     public string Operation => IsTransaction ? KeyOperationNames.Transaction : Request.Operation ?? Request.Verb;
 
-    /// <summary>Whether the request is a transaction. The history of nodes before 0.5.0 lacks its keys, and has some as batches.</summary>
+    /// <summary>Whether the request is a transaction. Old entries of the history lack its keys, and have some as batches.</summary>
     public bool IsTransaction => Request.IsTransaction || Request.Transaction is not null;
 
     /// <summary>Whether the request is a transaction that a condition has rejected.</summary>

@@ -1,4 +1,3 @@
-using System.Net;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.HttpApi.Health;
@@ -52,23 +51,9 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
     }
 
     /// <summary>Cancels a member's leave.</summary>
-    /// <exception cref="ToolException">There is no such member, it cannot be reached, or its release cannot cancel a leave.</exception>
-    internal Task CancelLeaveAsync(string nodeId, CancellationToken cancellationToken)
-    {
-        return SendToMemberAsync(nodeId, CancelAsync, cancellationToken);
-
-        async Task CancelAsync(NodeAddress leaver)
-        {
-            try
-            {
-                await cluster.Admin.CancelLeaveAsync(leaver, cancellationToken);
-            }
-            catch (DaprDynamoException failure) when (failure.Status == HttpStatusCode.NotFound)
-            {
-                throw new ToolException($"{nodeId} needs release 0.7.0 to cancel a leave. Upgrade that node, and try again.");
-            }
-        }
-    }
+    /// <exception cref="ToolException">There is no such member, or it cannot be reached.</exception>
+    internal Task CancelLeaveAsync(string nodeId, CancellationToken cancellationToken) =>
+        SendToMemberAsync(nodeId, leaver => cluster.Admin.CancelLeaveAsync(leaver, cancellationToken), cancellationToken);
 
     /// <summary>A waiting command must fail, because the next step of its script erases the node.</summary>
     internal static ToolException CreateCancelledLeaveError(string nodeId) =>
@@ -81,8 +66,6 @@ internal sealed class MembershipChanger(ClusterClients cluster, Action<string> s
     {
         var members = await cluster.Admin.ReadMembersAsync(cluster.Node, cancellationToken);
         var member = GetMemberOrThrow(members, nodeId);
-
-        // Count here instead of using the plan's numbers, which a node of release 0.6.0 lacks.
         var risk = RemovalRisk.Of(members, await cluster.Admin.ReadRingAsync(cluster.Node, key: null, cancellationToken), member.NodeId);
         return (risk, await FindSpaceWarningAsync(nodeId, cancellationToken));
     }

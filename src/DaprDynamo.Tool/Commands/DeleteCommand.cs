@@ -91,10 +91,7 @@ internal static class DeleteCommand
         return isDeleted ? ExitCodes.Success : await ReportNoMatchAsync(run, key, match, "Nothing was deleted");
     }
 
-    /// <summary>
-    /// Reads the key, and returns the exit code that the delete would have. It never sends <c>DELETE ?dryRun=true</c>, because nodes up to
-    /// release 0.2.0 ignore that parameter and delete the key.
-    /// </summary>
+    /// <summary>Reads the key, and returns the exit code that the delete would have.</summary>
     private static async Task<int> PreviewAsync(Invocation run, ClusterClients cluster, string key, string? match, int? quorum)
     {
         var consistency = match is null ? ReadConsistency.Eventual : ReadConsistency.Strong;

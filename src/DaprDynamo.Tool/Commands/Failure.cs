@@ -34,8 +34,7 @@ internal sealed record Failure(string? Message, int ExitCode)
         DaprDynamoOverloadedException or QuorumNotReachedException or DaprDynamoUnavailableException =>
             new(exception.Message, ExitCodes.Unavailable),
         DaprDynamoRequestException { ProblemType: ProblemTypes.NoSuchPath } => new(
-            "The server does not support this command. Set --address to a node, not to the portal. "
-            + "For nodes of a release before 0.5.0, use the tool of that release.",
+            "The server does not support this command. Set --address to a node, not to the portal.",
             ExitCodes.BadArguments),
         DaprDynamoRequestException { Status: System.Net.HttpStatusCode.Conflict } conflict => new(conflict.Message, ExitCodes.Failed),
         DaprDynamoRequestException invalid => new(invalid.Message, ExitCodes.BadArguments),

@@ -42,14 +42,8 @@ internal static class MembersCommand
     private static Task WriteZoneStateAsync(TextWriter output, ZonesResponse? zones) =>
         zones is null ? Task.CompletedTask : output.WriteLineAsync(PlainText.EscapeControlCharacters(zones.Summary));
 
-    private static async Task WriteUpgradeStateAsync(TextWriter output, MembersResponse response)
-    {
-        if (response.Members.Count > 0)
-        {
-            await output.WriteLineAsync(PlainText.EscapeControlCharacters(
-                response.Upgrade?.Summary ?? "This node runs an earlier release. Ask an upgraded one if the cluster can go back."));
-        }
-    }
+    private static Task WriteUpgradeStateAsync(TextWriter output, MembersResponse response) =>
+        response.Upgrade is { } upgrade ? output.WriteLineAsync(PlainText.EscapeControlCharacters(upgrade.Summary)) : Task.CompletedTask;
 
     private static IEnumerable<string?> ListProblems(MembersResponse response) =>
     [

@@ -16,8 +16,8 @@ internal sealed record LocalNodeResponse
     /// <summary>Whether the node is a full member and has no ring change, such as a join or a rebalance, in progress.</summary>
     public bool IsReady { get; init; }
 
-    /// <summary>Whether the node was asked to leave, and that was not cancelled; null before release 0.7.0.</summary>
-    public bool? IsLeaveRequested { get; init; }
+    /// <summary>Whether the node was asked to leave, and that was not cancelled.</summary>
+    public bool IsLeaveRequested { get; init; }
 
     /// <summary>The node's zone (failure domain); null if it is not known yet.</summary>
     public string? Zone { get; init; }

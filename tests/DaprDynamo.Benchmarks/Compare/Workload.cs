@@ -54,7 +54,7 @@ internal enum Workload
     /// <summary>Like <see cref="Renewals"/>, but all clients use the same key.</summary>
     HotRenewals,
 
-    /// <summary>Increments of one key, with <c>--typed</c>. For etcd and releases before 0.6.0, they are compare-and-swap loops.</summary>
+    /// <summary>Increments of one key, with <c>--typed</c>. For etcd, they are compare-and-swap loops.</summary>
     Increments,
 
     /// <summary>Increments of different keys, with <c>--typed</c>.</summary>

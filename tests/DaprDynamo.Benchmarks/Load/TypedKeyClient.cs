@@ -1,5 +1,4 @@
 using DaprDynamo.Client;
-using DaprDynamo.Contracts.PublicApi;
 
 namespace DaprDynamo.Benchmarks.Load;
 
@@ -19,7 +18,6 @@ internal sealed class TypedKeyClient(DaprDynamoClient client, int number, int ke
     private string? _sharedTag;
     private int _next;
     private int _createdCount;
-    private bool _hasPatches = true;
 
     /// <summary>The client for increments. A shared one would queue its updates of a key, which separate processes cannot.</summary>
     public DaprDynamoClient? OwnClient { get; init; }
@@ -82,25 +80,7 @@ internal sealed class TypedKeyClient(DaprDynamoClient client, int number, int ke
         return 200;
     });
 
-    public Task<int> IncrementAsync() => TryAsync(async () =>
-    {
-        var own = OwnClient ?? client;
-        if (!_hasPatches)
-        {
-            await own.UpdateAsync<long>("counter", static values => values.SingleOrDefault() + 1, maxTries: int.MaxValue);
-            return 200;
-        }
-
-        try
-        {
-            return (await own.IncrementAsync("counter")).Applied ? 200 : 409;
-        }
-        catch (DaprDynamoException failure) when (failure.ProblemType == ProblemTypes.NotSupportedYet)
-        {
-            _hasPatches = false;
-            return await IncrementAsync();
-        }
-    });
+    public Task<int> IncrementAsync() => TryAsync(async () => (await (OwnClient ?? client).IncrementAsync("counter")).Applied ? 200 : 409);
 
     public Task<int> IncrementOwnKeyAsync() =>
         TryAsync(async () => (await client.IncrementAsync($"counter/{number}/{NextKey()}")).Applied ? 200 : 409);

@@ -4,7 +4,6 @@ using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 using DaprDynamo.Storage;
 using DaprDynamo.TestKit.Processes;
-using DaprDynamo.TestKit.Releases;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
 using static System.FormattableString;
@@ -50,7 +49,7 @@ internal static class GeneratedStore
         }
     }
 
-    /// <summary>Gives a stopped node the generated records. The node keeps its identity and its store's format.</summary>
+    /// <summary>Gives a stopped node the generated records. The node keeps its identity.</summary>
     public static void CopyTo(NodeProcess node, string folder)
     {
         var path = Path.Combine(node.DataDirectory, "store.db");
@@ -66,13 +65,5 @@ internal static class GeneratedStore
             UPDATE facts SET value = (SELECT value FROM own.facts WHERE name = 'generation') WHERE name = 'generation';
             """;
         command.ExecuteNonQuery();
-        command.CommandText = "PRAGMA own.user_version";
-        if (command.ExecuteScalar() is 7L)
-        {
-#pragma warning disable CA2100 // The statements are constants of the tests.
-            command.CommandText = "DETACH own;" + EarlierStoreFormats.RevertSql(7);
-#pragma warning restore CA2100
-            command.ExecuteNonQuery();
-        }
     }
 }

@@ -32,7 +32,7 @@ internal static class ScaleRun
             AllowMultipleArgumentsPerToken = true,
             DefaultValueFactory = _ => Enum.GetValues<ScalePhase>(),
         };
-        Option<string?> baseline = new("--baseline") { Description = "A folder with the node of 0.3.0, to be measured at the first size" };
+        Option<string?> baseline = new("--baseline") { Description = "A folder with another node build, to be measured at the first size" };
         Option<string?> cache = new("--cache") { Description = "A folder in which the generated stores are kept for later runs" };
         Option<string?> cgroup = new("--cgroup")
         {

@@ -95,10 +95,7 @@ internal sealed class ActorStore : IAsyncDisposable
         var servers = Own(new DynamoServers());
         await servers.StartAsync(count, _folder.Path, baselineFolder);
         _readProcessorTime = () => servers.ProcessorTime;
-
-        // Release 0.5.0 rejects the entry.
-        string[] layout = baselineFolder is null ? [Entry("workflowLayout", "packed")] : [];
-        return Component("state.daprdynamo", [Entry("nodes", $"{servers.Cluster.Nodes[0].Address}"), .. layout]);
+        return Component("state.daprdynamo", [Entry("nodes", $"{servers.Cluster.Nodes[0].Address}"), Entry("workflowLayout", "packed")]);
     }
 
     private async Task<string> StartPostgresAsync()

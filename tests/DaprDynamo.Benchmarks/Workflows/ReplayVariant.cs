@@ -39,8 +39,6 @@ internal sealed class ReplayVariant : IAsyncDisposable
         await Servers.StartAsync(nodes, _sockets.Path, baselineFolder);
         var addresses = string.Join(',', Servers.Cluster.Nodes.Select(static node => node.Address));
         var component = new ComponentMetadata { Entries = { ["nodes"] = addresses, ["actorStateStore"] = "true" } };
-
-        // Release 0.5.0 rejects the entry with any value.
         if (isPacked)
         {
             component.Entries["workflowLayout"] = "packed";

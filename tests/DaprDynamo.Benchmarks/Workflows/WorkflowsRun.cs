@@ -60,7 +60,7 @@ internal sealed class WorkflowsRun(WorkflowsOptions options)
             await StartVariantAsync("unpacked", isPacked: false, baselineFolder: null);
             if (options.Baseline is not null)
             {
-                await StartVariantAsync("baseline", isPacked: false, options.Baseline);
+                await StartVariantAsync("baseline", isPacked: true, options.Baseline);
             }
 
             await PrepareAsync();

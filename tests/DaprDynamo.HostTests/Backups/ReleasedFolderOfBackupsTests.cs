@@ -14,6 +14,8 @@ public sealed class ReleasedFolderOfBackupsTests
 {
     public static TheoryData<string> Versions => [.. Release.Since("0.4.0").Select(release => release.Version)];
 
+    public static TheoryData<string> VersionsWithChains => [.. Release.Since("0.7.0").Select(release => release.Version)];
+
     [Theory]
     [MemberData(nameof(Versions))]
     [Trait("Tier", "Second")]
@@ -40,6 +42,22 @@ public sealed class ReleasedFolderOfBackupsTests
         Assert.Equal(Enumerable.Range(0, 20), plain.Select(each => each.Value.Value).Order());
         Assert.Equal(["one", "other"], (await client.GetAsync<string>("siblings")).Siblings.Order(StringComparer.Ordinal));
         Assert.Equal($"{5:D100000}", (await client.GetAsync<string>("large/5")).Value);
+    }
+
+    [Theory]
+    [MemberData(nameof(VersionsWithChains))]
+    public async Task Chain_is_restored_with_its_increment(string version)
+    {
+        using var folder = new TempFolder();
+        folder.Unpack(Release.Of(version).PathOfFixture("chain.tar.gz"));
+        await using var cluster = await TestCluster.StartAsync(1);
+        using var tool = new ToolRun();
+
+        (await tool.RunAsync("restore", folder.Path, "--address", cluster[1].Address.ToString())).ShouldSucceed();
+
+        var client = new DaprDynamoClient(cluster.Http, LongTimeouts.Client with { BaseAddress = cluster[1].Address });
+        var restored = await client.ListAsync<string>("").Select(each => $"{each.Key}={each.Value.Value}").ToListAsync();
+        Assert.Equal(["chain/changed=new", "chain/created=new", "chain/kept=old"], restored);
     }
 
     [Theory]

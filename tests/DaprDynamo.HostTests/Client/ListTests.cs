@@ -1,6 +1,5 @@
 using System.Net;
 using DaprDynamo.Client;
-using DaprDynamo.Contracts.PublicApi;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Client;

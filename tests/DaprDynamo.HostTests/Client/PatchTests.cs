@@ -1,4 +1,3 @@
-using System.Net;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.TestKit.Fakes;

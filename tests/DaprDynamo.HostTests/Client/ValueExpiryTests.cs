@@ -1,7 +1,4 @@
-using System.Net;
-using System.Text;
 using DaprDynamo.Client;
-using DaprDynamo.TestKit.Fakes;
 using Xunit;
 
 namespace DaprDynamo.HostTests.Client;

@@ -3,7 +3,6 @@ using System.Net.Http.Json;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.HostTests.Client;
-using DaprDynamo.TestKit.Fakes;
 using DaprDynamo.TestKit.InProcess;
 using Xunit;
 

@@ -48,7 +48,29 @@ public sealed class HistoryJsonTests
 
         var written = JsonSerializer.SerializeToNode(value, type, HistoryJson.Options);
 
-        Assert.Empty(ValuesOf(JsonNode.Parse(json)).Except(ValuesOf(written)));
+        Assert.Empty(ValuesOf(WithExactStatuses(JsonNode.Parse(json))).Except(ValuesOf(written)));
+    }
+
+    [Fact]
+    public void Request_of_an_earlier_portal_has_its_exact_status()
+    {
+        const string stored = """{"Status":"AlreadyExists","DetailedStatus":"ConditionFailed"}""";
+
+        Assert.Equal(RequestStatus.ConditionFailed, JsonSerializer.Deserialize<RequestEvent>(stored, HistoryJson.Options)!.Status);
+    }
+
+    [Fact]
+    public void Problem_and_reason_of_an_earlier_portal_get_steps()
+    {
+        const string stored = $$"""{"Kind":"{{ClusterProblemKinds.MemberDown}}","Remedy":"Start it. Or run 'daprdynamo remove a'."}""";
+        RemedyStep[] steps = [new("Start it."), new("Or run 'daprdynamo remove a'.") { Command = "daprdynamo remove a" }];
+
+        var problem = JsonSerializer.Deserialize<ClusterProblem>(stored, HistoryJson.Options)!;
+        var reason = JsonSerializer.Deserialize<HealthReason>($$"""{"Remedy":"{{problem.Remedy}}"}""", HistoryJson.Options)!;
+
+        Assert.Equal(MemberCondition.NotResponding, problem.Condition);
+        Assert.Equal(steps, problem.Steps);
+        Assert.Equal(steps, reason.Steps);
     }
 
     [Fact]
@@ -103,6 +125,23 @@ public sealed class HistoryJsonTests
                 parts.OfType<Type>().ToList().ForEach(Visit);
             }
         }
+    }
+
+    /// <summary>Moves each request's exact status to where it is stored today, in place of the approximation.</summary>
+    internal static JsonNode? WithExactStatuses(JsonNode? stored)
+    {
+        if (stored is JsonObject request && request["DetailedStatus"] is { } exact)
+        {
+            request.Remove("DetailedStatus");
+            request["Status"] = exact;
+        }
+
+        foreach (var child in stored switch { JsonObject o => o.Select(each => each.Value), JsonArray items => items, _ => [] })
+        {
+            WithExactStatuses(child);
+        }
+
+        return stored;
     }
 
     internal static IEnumerable<string> ValuesOf(JsonNode? node) => node switch

@@ -47,7 +47,7 @@ public sealed class ReleasedHistoryTests
         Assert.Equal(version, snapshot!.Cluster.Nodes["node-1"].Stats!.Version);
         Assert.Equal(2, snapshot.Cluster.Ring!.Replicas);
         Assert.NotEmpty(snapshot.Events);
-        Assert.Contains(snapshot.Activity.Steps, step => step.Nodes.Count == 3);
+        Assert.Contains(snapshot.Activity.Steps, step => step.Nodes.Count(node => node.NodeId is "node-1" or "node-2" or "node-3") == 3);
         Assert.Contains(snapshot.Activity.UnknownIntervals, interval => interval.NodeId == "node-3");
         var incidents = await new IncidentArchive(history.Database).ReadAsync(start, [], CancellationToken.None);
         Assert.Equal(version != "0.3.0", incidents.Any(incident => incident.NodeIds.Contains("node-3")));
@@ -69,7 +69,8 @@ public sealed class ReleasedHistoryTests
         using var json = new ZLibStream(new MemoryStream(body), CompressionMode.Decompress);
         var stored = JsonNode.Parse(json);
         var rewritten = JsonSerializer.SerializeToNode(stored.Deserialize(type, HistoryJson.Options), type, HistoryJson.Options);
-        Assert.Empty(HistoryJsonTests.ValuesOf(stored).Except(HistoryJsonTests.ValuesOf(rewritten)));
+        var expected = HistoryJsonTests.WithExactStatuses(stored);
+        Assert.Empty(HistoryJsonTests.ValuesOf(expected).Except(HistoryJsonTests.ValuesOf(rewritten)));
     }
 
     private static Type TypeOf(EntryKind kind) => kind switch

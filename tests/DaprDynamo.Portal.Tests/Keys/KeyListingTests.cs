@@ -55,16 +55,6 @@ public sealed class KeyListingTests : IDisposable
     }
 
     [Fact]
-    public async Task Reversed_listing_fails_if_the_nodes_ignore_the_direction()
-    {
-        _handler.Respond = _ => Task.FromResult(_keys.Respond(new(HttpMethod.Get, "http://node-1/admin/keys?limit=500")));
-
-        await _listing.StartAsync(new KeyQuery { IsReversed = true });
-
-        Assert.Equal((ListingState.Failed, 0), (_listing.Current.State, Names.Count()));
-    }
-
-    [Fact]
     public async Task Search_finds_prefix_matches_first()
     {
         var scan = new TaskCompletionSource<HttpResponseMessage>(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -10,7 +10,6 @@ using DaprDynamo.Portal.Configuration;
 using DaprDynamo.Portal.Http;
 using DaprDynamo.Portal.Live;
 using DaprDynamo.Portal.Proxy;
-using DaprDynamo.TestKit.Snapshots;
 using DaprDynamo.TestKit.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;

@@ -1,4 +1,3 @@
-using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Quorum;
 using DaprDynamo.Simulation.Clients;
 using DaprDynamo.Simulation.Faults;

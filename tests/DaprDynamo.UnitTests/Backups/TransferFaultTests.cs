@@ -12,7 +12,7 @@ namespace DaprDynamo.UnitTests.Backups;
 public sealed class TransferFaultTests
 {
     private static readonly ReplicaCoverageResponse Complete =
-        new() { ClusterId = "first", UnreadNodes = [], OutdatedNodes = [], PendingHints = 0, HasUnreadPartitions = false };
+        new() { ClusterId = "first", UnreadNodes = [], PendingHints = 0, HasUnreadPartitions = false };
 
     private readonly SkippingClock _clock = new();
     private readonly FakeStore _store = new();
@@ -42,8 +42,7 @@ public sealed class TransferFaultTests
     }
 
     [Theory]
-    [InlineData("ignored", "A node runs a release before 0.3.0", false, false)]
-    [InlineData("outdated", "node-2 runs a release before 0.3.0", false, false)]
+    [InlineData("ignored", "The response does not say", false, false)]
     [InlineData("down", "node-2 could not be read. Some keys are missing", true, false)]
     [InlineData("lost", "The cluster has lost 2 corrupt records", false, false)]
     [InlineData("hints", "1 write has not reached every replica", true, true)]
@@ -51,7 +50,6 @@ public sealed class TransferFaultTests
     {
         _store.LastPage = Page("a", null, gap switch
         {
-            "outdated" => Complete with { OutdatedNodes = ["node-2"] },
             "down" => Complete with { UnreadNodes = ["node-2"], HasUnreadPartitions = true },
             "lost" => Complete with { LostRecords = 2 },
             "hints" => Complete with { PendingHints = 1 },

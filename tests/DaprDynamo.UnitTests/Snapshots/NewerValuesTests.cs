@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.Json.Serialization;
 using DaprDynamo.Client;
 using DaprDynamo.Contracts.Admin;
 using DaprDynamo.Contracts.PublicApi;
@@ -11,17 +10,9 @@ using Xunit;
 
 namespace DaprDynamo.UnitTests.Snapshots;
 
-/// <summary>
-/// Checks that the current contracts tolerate enum values added by later releases, and serialize their own values in a form that earlier
-/// releases can read.
-/// </summary>
-public partial class NewerValuesTests
+/// <summary>Checks that the current contracts tolerate enum values added by later releases.</summary>
+public class NewerValuesTests
 {
-    private static readonly JsonSerializerOptions Web = JsonSerializerOptions.Web;
-
-    private static readonly RequestEvent SomeRequest =
-        (RequestEvent)ContractSamples.Of(typeof(RequestEvent)).First() with { Calls = [], Answered = [], Rows = null };
-
     [Theory]
     [InlineData("\"SomethingNewer\"")]
     [InlineData("\"Read, Write\"")]
@@ -41,38 +32,6 @@ public partial class NewerValuesTests
         var counts = JsonSerializer.Deserialize<Dictionary<MemberState, MemberHealth>>("""{"ready":1}""");
 
         Assert.Equal("""{"Ready":"Suspect"}""", JsonSerializer.Serialize(counts));
-    }
-
-    [Theory]
-    [InlineData(RequestStatus.Created, "Created")]
-    [InlineData(RequestStatus.ConditionFailed, "AlreadyExists")]
-    [InlineData(RequestStatus.NotSupportedYet, "NotServing")]
-    [InlineData(RequestStatus.LeftOut, "Overloaded")]
-    public void Request_status_is_serialized_in_both_the_legacy_field_and_detailedStatus(RequestStatus status, string released)
-    {
-        var json = JsonSerializer.SerializeToNode(SomeRequest with { Status = status }, Web)!;
-
-        Assert.Equal((released, status.ToString()), ((string?)json["status"], (string?)json["detailedStatus"]));
-        Assert.Equal(status, json.Deserialize<RequestEvent>(Web)!.Status);
-        Assert.Equal(status, json.Deserialize(GeneratedJson.Default.RequestEvent)!.Status);
-    }
-
-    [Theory]
-    [InlineData("ConditionFailed", null, RequestStatus.ConditionFailed)]
-    [InlineData("AlreadyExists", "ConditionFailed", RequestStatus.ConditionFailed)]
-    [InlineData("Failed", "SomethingNewer", RequestStatus.Failed)]
-    public void Request_event_uses_the_status_property_when_detailedStatus_is_unrecognized(
-        string status, string? detailed, RequestStatus expected)
-    {
-        var json = JsonSerializer.SerializeToNode(SomeRequest, Web)!.AsObject();
-        json.Remove("status");
-        json["detailedStatus"] = detailed;
-        json["status"] = status;
-
-        var read = json.Deserialize<RequestEvent>(Web)!;
-
-        Assert.Equal(
-            SomeRequest with { Status = expected, Calls = read.Calls, Answered = read.Answered, Transaction = read.Transaction }, read);
     }
 
     [Fact]
@@ -107,8 +66,4 @@ public partial class NewerValuesTests
                 Content = new StringContent($$"""{"message":"{{request.Headers.GetValues(ClientVersion.HeaderName).Single()}}"}"""),
             });
     }
-
-    [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
-    [JsonSerializable(typeof(RequestEvent))]
-    private sealed partial class GeneratedJson : JsonSerializerContext;
 }

@@ -45,7 +45,6 @@ internal sealed class ReplicaCoverage(string clusterId, PendingHintCount hints)
     {
         ClusterId = clusterId,
         UnreadNodes = [.. _unreadNodeIds.Order(StringComparer.Ordinal)],
-        OutdatedNodes = [],
         PendingHints = hints.Count,
         LostRecords = _lostRecords,
         TransactionsBefore = hints.Transactions,

@@ -12,7 +12,6 @@ using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Problems;
 using DaprDynamo.Node.PublicApi.Requests;
 using DaprDynamo.Node.Telemetry;
-using DaprDynamo.ServiceDefaults;
 
 namespace DaprDynamo.Node.PublicApi.Watches;
 

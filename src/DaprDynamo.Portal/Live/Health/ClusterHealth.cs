@@ -31,7 +31,7 @@ public sealed record HealthReason(string Text, string Href)
     /// <summary>What the operator should do, as sentences; null if nothing is needed.</summary>
     public string? Remedy { get; init; }
 
-    /// <summary>The <see cref="Remedy"/> as steps; null in the history of earlier portals.</summary>
+    /// <summary>The <see cref="Remedy"/> as steps; null if there is none.</summary>
     public IReadOnlyList<RemedyStep>? Steps { get; init; }
 
     /// <summary>Whether the reason is part of an incident.</summary>

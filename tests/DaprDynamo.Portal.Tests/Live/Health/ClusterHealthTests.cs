@@ -80,24 +80,6 @@ public sealed class ClusterHealthTests
     }
 
     [Fact]
-    public void Reports_of_release_0_6_0_yield_conditions_and_steps_but_no_verdict()
-    {
-        var current = TestSnapshots.Of(8).WithDead("node-2").WithProblems();
-        var old = current.ReachableNodes.Aggregate(current, (all, reachable) => all.With(reachable.Name, node => node with
-        {
-            Stats = node.Stats! with
-            {
-                Problems = [.. node.Stats.Problems!.Select(problem => problem with { Steps = null, Condition = null })],
-                Stop = null,
-            },
-        }));
-
-        Assert.Equal(current.Assess().Conditions, old.Assess().Conditions);
-        Assert.Equal(Assert.Single(current.Assess().Problems).Steps, Assert.Single(old.Assess().Problems).Steps);
-        Assert.Equal([SafetyVerdict.Unknown], old.Assess().Stops.Values.Select(stop => stop.Verdict).Distinct());
-    }
-
-    [Fact]
     public void Health_is_unknown_until_every_node_has_responded()
     {
         var waiting = Three.With("node-2", node => node with { Feed = FeedState.Connecting });
@@ -165,7 +147,7 @@ public sealed class ClusterHealthTests
     [Fact]
     public void Kind_and_severity_of_a_later_release_are_shown_as_a_warning()
     {
-        ClusterProblem later = new() { Kind = "later", Severity = ProblemSeverity.Unknown, Title = "T", Impact = "I.", Remedy = "R." };
+        var later = ProblemFactory.Create("later", ProblemSeverity.Unknown, nodeId: null, "T", detail: null, "I.", [new("R.")]);
 
         var health = Evaluate(Report(Three.WithProblems(), "node-2", [later]))!;
 

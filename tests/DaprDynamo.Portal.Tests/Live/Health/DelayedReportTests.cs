@@ -11,7 +11,7 @@ namespace DaprDynamo.Portal.Tests.Live.Health;
 
 /// <summary>
 /// Lets a cluster pass through random faults, and gives the portal each node's report, and the member list, from another moment. Some
-/// reports are overdue, missing, or from release 0.6.0.
+/// reports are overdue or missing.
 /// </summary>
 public sealed class DelayedReportTests
 {
@@ -68,9 +68,7 @@ public sealed class DelayedReportTests
             .Where(problem => problem.Condition == assessment.ConditionOf(row.NodeId) && problem.Kind != ClusterProblemKinds.NoQuorum)
             .Select(problem => problem.Title).ToList();
 
-        // Release 0.6.0 has one kind of problem for both faults of a disk.
-        return titles.Count == 0 || titles.Exists(title => title.StartsWith(row.State, StringComparison.OrdinalIgnoreCase))
-            || (row.State == "disk failing" && titles.Contains("Disk stalled"));
+        return titles.Count == 0 || titles.Exists(title => title.StartsWith(row.State, StringComparison.OrdinalIgnoreCase));
     }
 
     /// <returns>The portal's snapshot, and the members that have a fault according to any part of it, except the member list.</returns>
@@ -91,7 +89,7 @@ public sealed class DelayedReportTests
         foreach (var nodeId in healthy.Nodes.Keys)
         {
             var moment = PickMoment();
-            var node = Degrade(reported[moment].Nodes[nodeId], random.NextDouble() < noise ? random.Next(4) : -1);
+            var node = Degrade(reported[moment].Nodes[nodeId], random.NextDouble() < noise ? random.Next(3) : -1);
             var members = moments[moment].Members!.Members;
             var isDead = members.Any(member => member.NodeId == nodeId && member.Health == MemberHealth.Suspect);
             node = isDead ? node with { Feed = FeedState.Lost } : node;
@@ -114,14 +112,6 @@ public sealed class DelayedReportTests
         0 => node with { IsStale = true },
         1 => node with { Feed = FeedState.Connecting, Stats = null },
         2 => node with { Feed = FeedState.Lost },
-        3 => node with
-        {
-            Stats = node.Stats! with
-            {
-                Problems = [.. node.Stats.Problems!.Select(problem => problem with { Steps = null, Condition = null })],
-                Stop = null,
-            },
-        },
         _ => node,
     };
 }

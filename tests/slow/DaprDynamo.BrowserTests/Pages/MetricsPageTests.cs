@@ -33,9 +33,9 @@ public sealed class MetricsPageTests(PortalFixture portal)
     public async Task Time_range_selected_by_button_or_drag_is_stored_in_the_URL()
     {
         await portal.CreateAsync($"metrics-{Guid.NewGuid():n}", 1);
-        await using var tab = await portal.OpenAsync("/charts?verb=create");
+        await using var tab = await portal.OpenAsync("/charts?operation=create");
         await tab.ClickToUrlAsync(
-            tab.Page.GetByRole(AriaRole.Button, new() { Name = "5 min", Exact = true }), @"/charts\?verb=create&range=5m");
+            tab.Page.GetByRole(AriaRole.Button, new() { Name = "5 min", Exact = true }), @"/charts\?operation=create&range=5m");
         await Assertions.Expect(tab.Page.GetByRole(AriaRole.Button, new() { Name = "5 min", Exact = true }))
             .ToHaveAttributeAsync("aria-pressed", "true");
 
@@ -47,11 +47,11 @@ public sealed class MetricsPageTests(PortalFixture portal)
         await tab.Page.Mouse.DownAsync();
         await tab.Page.Mouse.MoveAsync(box.X + (box.Width / 2), box.Y + 10);
         await tab.Page.Mouse.UpAsync();
-        await tab.ExpectUrlAsync(@"/charts\?verb=create&from=[0-9T%A:-]+Z&to=[0-9T%A:-]+Z");
+        await tab.ExpectUrlAsync(@"/charts\?operation=create&from=[0-9T%A:-]+Z&to=[0-9T%A:-]+Z");
         await Assertions.Expect(tab.Page.GetByLabel("From")).ToBeVisibleAsync();
 
         await tab.Page.GoBackAsync();
-        await tab.ExpectUrlAsync(@"/charts\?verb=create&range=5m");
+        await tab.ExpectUrlAsync(@"/charts\?operation=create&range=5m");
         tab.AssertNoErrors();
     }
 

@@ -102,7 +102,6 @@ public sealed class BackupCommandTests(RecordingNode node) : IClassFixture<Recor
             {
                 ClusterId = "fake",
                 UnreadNodes = [],
-                OutdatedNodes = [],
                 PendingHints = 0,
                 HasUnreadPartitions = false,
             },

@@ -105,7 +105,6 @@ public sealed class BackupJobTests(SeaweedServer s3) : IClassFixture<SeaweedServ
 
     [Theory]
     [InlineData("nodes.count=5", "0 1 2")]
-    [InlineData("image.tag=0.5.0", "")]
     [InlineData("nodes.transport=Dapr", "0-0 1-0 2-0")]
     public async Task Job_has_the_addresses_of_the_service_and_of_several_pods(string value, string podSuffixes)
     {
@@ -130,9 +129,7 @@ public sealed class BackupJobTests(SeaweedServer s3) : IClassFixture<SeaweedServ
 
     [Theory]
     [InlineData("backup.consistent=null", true)]
-    [InlineData("image.tag=0.10.0", true)]
     [InlineData("backup.consistent=false", false)]
-    [InlineData("image.tag=0.4.0", false)]
     [InlineData("backup.resources.limits.ephemeral-storage=1Gi", false)]
     public async Task Job_asks_for_a_consistent_backup_unless_that_could_fail_it(string value, bool isConsistent)
     {

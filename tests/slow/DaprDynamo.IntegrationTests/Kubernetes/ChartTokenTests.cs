@@ -27,27 +27,17 @@ public sealed class ChartTokenTests
 
     /// <summary>Helm deletes a resource that leaves the manifest, unless the resource in the cluster is marked.</summary>
     [Fact]
-    public async Task First_upgrade_from_a_manifest_with_the_secret_marks_and_completes_it()
+    public async Task Upgrade_is_refused_while_Helm_could_delete_the_secret()
     {
-        var existing = Existing(isKept: false);
+        await using var api = await KubernetesApi.StartAsync("RRR", Existing(isKept: false));
+        using var folder = new TempFolder();
+        var options = await KubernetesApi.CreateUpgradeOptionsAsync(api, folder);
 
-        var secret = Assert.Single(await UpgradeAsync(existing));
+        var (exitCode, output) = await RenderedChart.HelmAsync(
+            ["template", RenderedChart.Release, RenderedChart.Folder, "--namespace", RenderedChart.Namespace, "--no-hooks", .. options]);
 
-        Assert.Equal((null, "keep"), (AnnotationOf(secret, Hook), AnnotationOf(secret, Policy)));
-        Assert.NotEmpty(DataOf(secret)["metrics-token"]);
-        Assert.Equal(
-            DataOf(existing).Where(entry => entry.Key != "clients.json").ToDictionary(),
-            DataOf(secret).Where(entry => entry.Key != "metrics-token").ToDictionary());
-    }
-
-    [Fact]
-    public async Task First_upgrade_without_hooks_keeps_the_secret()
-    {
-        var existing = Existing(isKept: false);
-
-        var secret = Assert.Single(await UpgradeAsync(existing, "--no-hooks"));
-
-        Assert.Equal(("keep", DataOf(existing)["api-token"]), (AnnotationOf(secret, Policy), DataOf(secret)["api-token"]));
+        Assert.NotEqual(0, exitCode);
+        Assert.Contains($"{Policy}=keep", output, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -45,7 +45,7 @@ public sealed class ChartUpgradeTests
     }
 
     /// <summary>
-    /// Compares the chart's immutable fields with those of chart 0.2.0, because Kubernetes rejects an upgrade that changes one of them.
+    /// Compares the chart's immutable fields with the released ones, because Kubernetes rejects an upgrade that changes one of them.
     /// </summary>
     [Theory]
     [InlineData("Direct", Name, "")]
@@ -126,32 +126,6 @@ public sealed class ChartUpgradeTests
         Assert.True(confirmed.ExitCode == 0, confirmed.Output);
     }
 
-    [Theory]
-    [InlineData("RRRR", "Direct")]
-    [InlineData("RRRU", "Direct")]
-    [InlineData("RRRR", "Dapr")]
-    public async Task Older_installation_drops_one_node_unconfirmed_until_it_opts_in(string pods, string transport)
-    {
-        var older = JsonNode.Parse("""{ "apiVersion": "v1", "kind": "Service", "metadata": {} }""")!;
-        var upgraded = await RenderServiceAsync("nodes.count=4");
-        var optedIn = await RenderServiceAsync("nodes.count=4,nodes.confirmScaleDownTo=4");
-
-        Assert.True(await MayScaleAsync(3, upgraded));
-        Assert.False(await MayScaleAsync(2, upgraded));
-        Assert.False(await MayScaleAsync(3, optedIn));
-
-        async Task<bool> MayScaleAsync(int count, JsonNode service) =>
-            (await UpgradeAsync(pods, $"nodes.transport={transport},nodes.count={count}", service)).ExitCode == 0;
-
-        async Task<JsonNode> RenderServiceAsync(string values)
-        {
-            await using var api = await KubernetesApi.StartAsync(pods, service: older);
-            using var folder = new TempFolder();
-            var options = await KubernetesApi.CreateUpgradeOptionsAsync(api, folder);
-            return (await RenderedChart.RenderWithOptionsAsync([.. options, "--set", values])).One("Service", $"{Name}-nodes");
-        }
-    }
-
     [Fact]
     public async Task Values_of_the_README_add_the_CA_then_certificates_and_then_require_TLS()
     {
@@ -214,9 +188,9 @@ public sealed class ChartUpgradeTests
         Assert.Contains("add --set nodes.skipUpgradeCheckForRevision=1.", output, StringComparison.Ordinal);
     }
 
-    private static async Task<(int ExitCode, string Output)> UpgradeAsync(string pods, string value, JsonNode? service = null)
+    private static async Task<(int ExitCode, string Output)> UpgradeAsync(string pods, string value)
     {
-        await using var api = await KubernetesApi.StartAsync(pods, service: service);
+        await using var api = await KubernetesApi.StartAsync(pods);
         using var folder = new TempFolder();
         var options = await KubernetesApi.CreateUpgradeOptionsAsync(api, folder);
         return await RenderedChart.HelmAsync(

@@ -13,8 +13,7 @@ internal static class KubernetesApi
     /// <summary>Starts the server on a free port.</summary>
     /// <param name="pods">One letter for each ordinal: <c>R</c> ready, <c>U</c> unready, <c>T</c> terminating, <c>-</c> missing.</param>
     /// <param name="secret">The tokens' secret; null if it does not exist.</param>
-    /// <param name="service">The headless service; null if it does not exist.</param>
-    internal static async Task<WebApplication> StartAsync(string pods, JsonNode? secret = null, JsonNode? service = null)
+    internal static async Task<WebApplication> StartAsync(string pods, JsonNode? secret = null)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
@@ -34,9 +33,6 @@ internal static class KubernetesApi
         server.MapGet(
             $"/api/v1/namespaces/{RenderedChart.Namespace}/secrets/{RenderedChart.Release}-daprdynamo-tokens",
             () => secret is null ? Results.NotFound() : Results.Json(secret));
-        server.MapGet(
-            $"/api/v1/namespaces/{RenderedChart.Namespace}/services/{RenderedChart.Release}-daprdynamo-nodes",
-            () => service is null ? Results.NotFound() : Results.Json(service));
         var sets = $"/apis/apps/v1/namespaces/{RenderedChart.Namespace}/statefulsets/{RenderedChart.Release}-daprdynamo";
         server.MapGet(sets, () => SetOf(pods.Length));
         server.MapGet($"{sets}-{{ordinal:int}}", (int ordinal) => ordinal < pods.Length ? Results.Json(SetOf(1)) : Results.NotFound());

@@ -10,31 +10,21 @@ using Xunit;
 
 namespace DaprDynamo.IntegrationTests.Releases;
 
-/// <summary>
-/// Checks that a portal can monitor nodes of another release, and that its SignalR hub relays their events in a form that the oldest client
-/// can read.
-/// </summary>
+/// <summary>Checks that a portal can monitor nodes of another release.</summary>
 [Trait("Check", "Release")]
 public sealed class MixedPortalTests
 {
     // The character that terminates each message of SignalR's JSON protocol.
     private const char Separator = '\u001e';
 
-    private static readonly Release Oldest = Release.All[0];
-
-    [Theory]
-    [InlineData("0.1.0", RequestStatus.AlreadyExists)]
-    [InlineData("0.3.0", RequestStatus.ConditionFailed)]
-    [InlineData("0.4.0", RequestStatus.ConditionFailed)]
-    [InlineData("0.5.0", RequestStatus.ConditionFailed)]
-    [InlineData("0.6.0", RequestStatus.ConditionFailed)]
-    public async Task Released_portal_shows_request_traces_of_current_nodes(string version, RequestStatus expected)
+    [Fact]
+    public async Task Portal_of_the_previous_release_shows_request_traces_of_current_nodes()
     {
-        var portal = await ReleasedBuilds.PortalAsync(Release.Of(version));
+        var portal = await ReleasedBuilds.PortalAsync(Release.Previous);
 
         var trace = await TraceRejectedCreateAsync(NodeClusterOptions.CurrentNodeProgram, portal);
 
-        Assert.Equal(expected, StatusOf(trace));
+        Assert.Equal(nameof(RequestStatus.ConditionFailed), trace.GetProperty("request").GetProperty("detailedStatus").GetString());
     }
 
     [Fact]
@@ -42,10 +32,7 @@ public sealed class MixedPortalTests
     {
         var trace = await TraceRejectedCreateAsync(await ReleasedNode.GetAsync(Release.Previous), "DaprDynamo.Portal.dll");
 
-        Assert.Equal(RequestStatus.ConditionFailed, StatusOf(trace));
-        var oldType = ReleasedPackages.Of(Oldest).Contracts.GetType(typeof(TraceMessage).FullName!, throwOnError: true)!;
-        var oldTrace = trace.Deserialize(oldType, JsonSerializerOptions.Web)!;
-        Assert.Contains("Status = AlreadyExists", oldTrace.ToString(), StringComparison.Ordinal);
+        Assert.Equal("lock", trace.Deserialize<TraceMessage>(JsonSerializerOptions.Web)!.Request.Key);
     }
 
     private static RequestStatus StatusOf(JsonElement trace) => trace.Deserialize<TraceMessage>(JsonSerializerOptions.Web)!.Request.Status;

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Usage: pack.sh COMMIT [BUILDS]. Runs the programs of that commit, and stores the files that they write:
 # - the data folders of three nodes in COMMIT.tar.gz next to this script, for ReleasedFolderTests;
-# - in the test kit: the portal's history, the state store's settings, a folder of backups, and data folders with unfinished transactions.
+# - in the test kit: the portal's history, the state store's settings, folders of backups, and data folders with unfinished transactions.
 # BUILDS is a folder with existing builds of the commit: node, portal, state-store and tool. The script needs curl and sqlite3.
 set -euo pipefail
 commit=$(git rev-parse --short=7 "$1")
@@ -85,6 +85,19 @@ pack_backups() {
     "${tool[@]}"
     tar -C "$work/backups" -cf - . | gzip -9 >"$fixtures/backups.tar.gz"
 }
+pack_chain() {
+    mkdir "$work/chain"
+    for key in kept changed deleted; do call PUT "chain/$key?overwrite=true" '{"value":"old"}'; done
+    dotnet "$builds/tool/DaprDynamo.LocalCluster.dll" backup "$work/chain" --follow --prefix chain/ \
+        --address "http://127.0.0.1:$((port + 1))" >"$work/follower.log" 2>&1 &
+    until compgen -G "$work/chain/*.backup"; do kill -0 $!; sleep 0.2; done
+    for key in changed created; do call PUT "chain/$key?overwrite=true" '{"value":"new"}'; done
+    call DELETE chain/deleted
+    # The follower saves a last increment when it stops.
+    kill -TERM $!
+    wait $!
+    tar -C "$work/chain" -cf - . | gzip -9 >"$fixtures/chain.tar.gz"
+}
 transact() { # PREFIX COUNT
     local operations
     operations=$(for i in $(seq 0 $(($2 - 1))); do printf '{"create":"%s/%d","value":%d},' "$1" "$i" "$i"; done)
@@ -148,4 +161,12 @@ kill -9 "${nodes[node-1]}" "${nodes[node-2]}"
 tar -C "$data" --exclude='*-shm' -cf - . | gzip -9 >"$target"
 wait "${nodes[node-1]}" "${nodes[node-2]}" || true
 if since d17789a; then pack_transactions; fi
+
+# Continuous backups exist since 0.7.0.
+if since fde38ef; then
+    wait "${nodes[@]}" || true
+    data=$work/followed
+    start_all
+    pack_chain
+fi
 ls -l "$target"

@@ -2,16 +2,16 @@ using DaprDynamo.TestKit.Processes;
 
 namespace DaprDynamo.TestKit.Releases;
 
-/// <summary>A published release of DaprDynamo. Its programs, clients and stored data must keep working with the current version.</summary>
+/// <summary>A published release of DaprDynamo. What it stored must open in the current version.</summary>
 /// <param name="Version">The version of its packages.</param>
 /// <param name="Commit">The commit that it was built from.</param>
 public sealed record Release(string Version, string Commit)
 {
-    /// <summary>All releases with packages, oldest first.</summary>
+    /// <summary>All releases, oldest first.</summary>
     public static IReadOnlyList<Release> All { get; } =
     [
         new("0.1.0", "1b46091"), new("0.2.0", "60a1892"), new("0.3.0", "8ed23d1"), new("0.4.0", "d17789a"), new("0.5.0", "00fee04"),
-        new("0.6.0", "2a4df28"),
+        new("0.6.0", "2a4df28"), new("0.7.0", "fde38ef"),
     ];
 
     /// <summary>The only release whose nodes can run in one cluster with current ones.</summary>

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Security.Claims;
 using DaprDynamo.Client;
 using DaprDynamo.Portal.Access;
@@ -96,9 +95,8 @@ public sealed class RingChangeStarter(
         }
         catch (DaprDynamoException failure)
         {
-            var reason = failure.Status == HttpStatusCode.NotFound ? $"{nodeId} needs release 0.7.0 to cancel a leave." : failure.Message;
-            await audit.WriteAsync(user, description, $"rejected: {reason}");
-            throw new DaprDynamoException(reason);
+            await audit.WriteAsync(user, description, $"rejected: {failure.Message}");
+            throw;
         }
 
         await audit.WriteAsync(user, description, ChangeOutcome.Done.Describe());

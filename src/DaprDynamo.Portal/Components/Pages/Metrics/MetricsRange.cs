@@ -33,9 +33,6 @@ public sealed record MetricsRange(MetricsSpan Span, DateTimeOffset From = defaul
 {
     private const string TimeFormat = "yyyy-MM-dd'T'HH:mm:ss'Z'";
 
-    // Links from release 0.2.0 use this value for everything that the portal has recorded.
-    private const string AllQueryValue = "all";
-
     /// <summary>The ranges that end now. The default range has no value in the query string.</summary>
     public static IReadOnlyList<(MetricsSpan Span, string Label, string? QueryValue, TimeSpan Length)> Presets { get; } =
     [
@@ -64,7 +61,7 @@ public sealed record MetricsRange(MetricsSpan Span, DateTimeOffset From = defaul
         }
 
         var presets = Presets.Where(preset => preset.QueryValue == range).Select(preset => preset.Span);
-        return new(range == AllQueryValue ? MetricsSpan.Day : presets.FirstOrDefault(MetricsSpan.QuarterHour));
+        return new(presets.FirstOrDefault(MetricsSpan.QuarterHour));
     }
 
     /// <summary>Converts the range to query parameters. Unneeded parameters have null values.</summary>

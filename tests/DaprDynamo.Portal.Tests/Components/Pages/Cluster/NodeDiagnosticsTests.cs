@@ -165,7 +165,7 @@ public sealed class NodeDiagnosticsTests : ClusterPageTestContext
 
     private DiagnosticsPoller Poller => Services.GetRequiredService<DiagnosticsPoller>();
 
-    /// <summary>Polls fake nodes that return these reports. A node without diagnostics responds with 404, as an old release does.</summary>
+    /// <summary>Polls fake nodes that return these reports. A node without diagnostics responds with 404.</summary>
     private Task PollAsync(List<NodeReport> reports)
     {
         Nodes.Respond = request => Task.FromResult(

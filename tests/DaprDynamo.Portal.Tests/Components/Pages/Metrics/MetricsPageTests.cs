@@ -38,7 +38,7 @@ public sealed class MetricsPageTests : PortalTestContext
             Activity.Add(nodeId, TestStats.Of(120, 2, (1, 150), (64, 10)), now.AddSeconds(-2));
         }
 
-        NavigateTo("charts?node=node-2&verb=get&tab=totals");
+        NavigateTo("charts?node=node-2&operation=get&tab=totals");
         var page = Render<MetricsPage>();
         page.WaitForElement(".tiles");
         var tiles = page.FindAll(".tiles dd").Select(tile => tile.FirstChild!.TextContent.Trim()).ToList();

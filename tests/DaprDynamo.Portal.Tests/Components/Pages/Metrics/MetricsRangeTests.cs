@@ -10,7 +10,6 @@ public sealed class MetricsRangeTests
     [Theory]
     [InlineData(null, null, null, MetricsSpan.QuarterHour)]
     [InlineData("5m", null, null, MetricsSpan.FiveMinutes)]
-    [InlineData("all", "nonsense", "", MetricsSpan.Day)]
     [InlineData("1h", null, null, MetricsSpan.Hour)]
     [InlineData("nonsense", null, null, MetricsSpan.QuarterHour)]
     [InlineData(null, "2026-01-02T03:00:00Z", "2026-01-02T03:05:00Z", MetricsSpan.Custom)]

@@ -111,7 +111,7 @@ public sealed class MetricsUpdateTests : PortalTestContext
 
     [Theory]
     [InlineData("charts", "Who and what")]
-    [InlineData("charts?range=5m&node=node-1&verb=get", "Who and what")]
+    [InlineData("charts?range=5m&node=node-1&operation=get", "Who and what")]
     [InlineData("charts?tab=unknown", "Who and what")]
     [InlineData("charts?tab=replication", "Hints")]
     [InlineData("charts?tab=resources", "Key copies", "Store size")]

@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Runtime.Loader;
 using System.Text.Json;
 using DaprDynamo.Client.Admin;
 using DaprDynamo.Contracts.Hub;
@@ -6,47 +7,36 @@ using DaprDynamo.Contracts.Telemetry;
 using DaprDynamo.TestKit.Releases;
 using Xunit;
 
-namespace DaprDynamo.UnitTests.Snapshots;
+namespace DaprDynamo.IntegrationTests.Releases;
 
 /// <summary>
-/// Checks that released clients and portals can read every current response and hub message, and the reverse. If a test fails after a
-/// change to the contracts, leave existing properties and enums as they are, and put the new information into a new, optional property.
+/// Checks that the previous release's client, tool and portal can read every current response and hub message, and the reverse, as a
+/// rolling upgrade needs. If a test fails after a change to the contracts, make the new property optional, or keep sending the old one.
 /// </summary>
+[Trait("Check", "Release")]
 public class ReleasedContractTests
 {
     private static readonly Assembly Contracts = typeof(RequestEvent).Assembly;
 
-    public static TheoryData<string> Versions => [.. Release.All.Select(release => release.Version)];
-
-    [Theory]
-    [MemberData(nameof(Versions))]
-    [Trait("Tier", "Second")]
-    public void Released_client_can_deserialize_every_value_of_the_current_contracts(string version)
+    [Fact]
+    public async Task Released_client_can_deserialize_every_value_of_the_current_contracts()
     {
-        var released = ReleasedPackages.Of(Release.Of(version));
+        var (contracts, client) = await LoadPreviousReleaseAsync();
 
-        Assert.Empty(FindUnreadable(Contracts, released.Contracts, AdminOptionsOf(released.Client)));
+        Assert.Empty(FindUnreadable(Contracts, contracts, AdminOptionsOf(client)));
     }
 
-    [Theory]
-    [MemberData(nameof(Versions))]
-    [Trait("Tier", "Second")]
-    public void Current_client_can_deserialize_every_value_of_the_released_contracts(string version) =>
-        Assert.Empty(FindUnreadable(ReleasedPackages.Of(Release.Of(version)).Contracts, Contracts, AdminJson.Options));
-
     [Fact]
-    public void Compatibility_check_detects_a_new_status_that_release_0_1_0_cannot_read()
+    public async Task Current_client_can_deserialize_every_value_of_the_released_contracts() =>
+        Assert.Empty(FindUnreadable((await LoadPreviousReleaseAsync()).Contracts, Contracts, AdminJson.Options));
+
+    private static async Task<(Assembly Contracts, Assembly Client)> LoadPreviousReleaseAsync()
     {
-        var first = ReleasedPackages.Of(Release.Of("0.1.0"));
-        var second = ReleasedPackages.Of(Release.Of("0.2.0"));
+        var folder = Path.GetDirectoryName(await ReleasedBuilds.PortalAsync(Release.Previous))!;
+        var context = new AssemblyLoadContext(Release.Previous.Version);
+        return (Load("DaprDynamo.Contracts.dll"), Load("DaprDynamo.Client.dll"));
 
-        var unreadable = FindUnreadable(second.Contracts, first.Contracts, AdminOptionsOf(first.Client));
-
-        foreach (var type in (string[])[nameof(TelemetryResponse), nameof(TraceMessage)])
-        {
-            var ofType = unreadable.Where(error => error.StartsWith(type, StringComparison.Ordinal));
-            Assert.Contains(ofType, error => error.Contains("ConditionFailed", StringComparison.Ordinal));
-        }
+        Assembly Load(string name) => context.LoadFromAssemblyPath(Path.Combine(folder, name));
     }
 
     private static List<string> FindUnreadable(Assembly writer, Assembly reader, JsonSerializerOptions adminOptions)

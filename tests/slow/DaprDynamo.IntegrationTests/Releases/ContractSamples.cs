@@ -4,7 +4,7 @@ using System.Globalization;
 using System.Reflection;
 using System.Text.Json;
 
-namespace DaprDynamo.UnitTests.Snapshots;
+namespace DaprDynamo.IntegrationTests.Releases;
 
 /// <summary>
 /// Creates instances of any release's contract types by reflection, so that a new property or value needs no new test data.
