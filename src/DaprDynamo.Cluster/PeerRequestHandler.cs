@@ -14,10 +14,10 @@ using DaprDynamo.Cluster.Watches;
 namespace DaprDynamo.Cluster;
 
 /// <summary>
-/// Dispatches each peer request to the component that handles it, after <see cref="RingEpochGate"/> has accepted the sender's ring epoch.
+/// Dispatches each peer request to the component that handles it, after <see cref="RingGate"/> has accepted the sender's ring.
 /// </summary>
 internal sealed class PeerRequestHandler(
-    RingEpochGate gate,
+    RingGate gate,
     OperationRouter router,
     BundleResponder bundles,
     ReportExchange reports,
@@ -47,12 +47,12 @@ internal sealed class PeerRequestHandler(
         _ => HandleAsync(request, bundler: null, deadline, cancellationToken),
     };
 
-    /// <summary>Returns whether all requests are for the acceptor, have the same ring epoch, and need no memory reservation.</summary>
+    /// <summary>Returns whether all requests are for the acceptor, have the same ring, and need no memory reservation.</summary>
     private bool IsOneUnit(RequestBundle bundle)
     {
         foreach (var request in bundle.Requests)
         {
-            if (request is not IAcceptorRequest || request.RingEpoch != bundle.Requests[0].RingEpoch || NeedsReservation(request))
+            if (request is not IAcceptorRequest || request.Ring != bundle.Requests[0].Ring || NeedsReservation(request))
             {
                 return false;
             }

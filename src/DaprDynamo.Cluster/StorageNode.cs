@@ -110,7 +110,7 @@ public sealed class StorageNode : IPeerRequestHandler, IAsyncDisposable
         var pauses = new PauseResponder(node, writeGate, votes, local.Pending, local.Losses);
         Backups = new BackupService(node, replicas, new(node, replicas, peers.Detector, Watches.ChangeLogServer), writeGate, pauses);
 
-        var gate = new RingEpochGate(node.Members, ringEpochs);
+        var gate = new RingGate(node.Members, ringEpochs);
         _peerRequestHandler = new PeerRequestHandler(
             gate, router, new BundleResponder(node, replicas, memory), peers.Reports, localReplica, memory, acceptor, pauses,
             lister, hintCounter, Watches.ChangeLogServer, _gossip, sync, recovery.Watermarks, ring, maintenance, _health.Readiness,

@@ -76,8 +76,10 @@ internal sealed class ExchangeRound
         }
 
         _comparedAt ??= _node.Time.GetTimestamp();
+
+        // The peers compare the round's epoch with their own, so it must stand for the same ring there.
         var isConfirmed = _heartbeatsAtStart.All(start => _statuses.HasRespondedSince(start.Key, _comparedAt.Value)
-            && !_statuses.LatestOf(start.Key)!.HasUnsettledWrites && !MayHaveLostData(start));
+            && _view.IsRingOf(_statuses[start.Key]) && !_statuses.LatestOf(start.Key)!.HasUnsettledWrites && !MayHaveLostData(start));
         return isConfirmed ? ExchangeRoundState.Complete : ExchangeRoundState.InProgress;
     }
 

@@ -236,7 +236,7 @@ internal sealed class MemberGossip(
     /// <summary>
     /// Decides whether the node may serve clients. A view from before a restart may predate a ring change, so the node must first sync with
     /// a majority of the members, or reach the sync timeout. A new member must also sync with every responsive member, because
-    /// <see cref="RingEpochGate"/> rejects requests from unknown senders.
+    /// <see cref="RingGate"/> rejects requests from unknown senders.
     /// </summary>
     private async Task UpdateServingStateAsync()
     {

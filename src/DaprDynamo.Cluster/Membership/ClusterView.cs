@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
@@ -47,14 +48,20 @@ public sealed class ClusterView
     public ImmutableArray<string> MemberIds { get; }
 
     /// <summary>
-    /// The records of the members that have a ring change in progress. There is at most one, unless changes started on both sides of a
-    /// network partition, a leader crashed before it announced its change, or a forced removal is unblocking a change that needs members
-    /// that are down.
+    /// The records of the members that have a ring change in progress. There is at most one, unless a network partition or a crash has kept
+    /// a leader from announcing its change, or a forced removal is unblocking a change that needs members that are down. A change that was
+    /// not announced is missing here on the other members, so they can start and finish further ones.
     /// </summary>
     public ImmutableArray<MemberRecord> ChangingMembers { get; }
 
-    /// <summary>The ring epoch: a version number that increases with every step of a ring change.</summary>
+    /// <summary>
+    /// The ring epoch: a version number that increases with every step of a ring change. It tells one node's rings apart, but two nodes can
+    /// have the same epoch with different rings.
+    /// </summary>
     public ulong RingEpoch { get; }
+
+    /// <summary>The identity of the ring, which every request to a peer carries.</summary>
+    public RingStep RingStep => field ??= RingStep.Of([.. Members.Values], Ring);
 
     /// <summary>
     /// A hash of the versions of all member records in this view. Gossip compares it to detect that two nodes' views of the membership
@@ -63,7 +70,8 @@ public sealed class ClusterView
     public ulong MembershipDigest { get; }
 
     /// <summary>
-    /// A hash of the ring epoch and the rings. The epoch is a sum over all members, so two views can reach the same one by different steps.
+    /// A hash of the ring epoch and the rings, which heartbeats and backups carry. Views with the same hash route all requests alike. Only
+    /// <see cref="RingStep"/> also says by which steps they were reached.
     /// </summary>
     internal ulong RingDigest => _ringDigest.Value;
 
@@ -128,7 +136,11 @@ public sealed class ClusterView
 
     /// <summary>Returns whether a member has reported that it uses this view's ring, and that no request of it uses an older one.</summary>
     /// <param name="status">Null if the member has not responded yet.</param>
-    internal bool IsConfirmedBy(MemberStatus? status) => status?.OldestActiveEpoch >= RingEpoch && status.RingDigest == RingDigest;
+    internal bool IsConfirmedBy(MemberStatus? status) => IsRingOf(status) && status.OldestActiveEpoch >= RingEpoch;
+
+    /// <summary>Returns whether a member has reported this view's ring. Only then are the epochs in its status comparable.</summary>
+    /// <param name="status">Null if the member has not responded yet.</param>
+    internal bool IsRingOf([NotNullWhen(true)] MemberStatus? status) => status?.RingDigest == RingDigest;
 
     /// <summary>Returns whether both views route all reads and writes to the same members.</summary>
     internal bool HasSameRingAs(ClusterView other) => ReferenceEquals(Ring, other.Ring)

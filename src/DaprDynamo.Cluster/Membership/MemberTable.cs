@@ -356,14 +356,16 @@ internal sealed class MemberTable : IMembership
 
     /// <summary>
     /// Returns the lowest epoch that a changed view may have. The ring epoch must never decrease, and must increase whenever the ring
-    /// changes, because requests, fences and transfers detect a ring change by the epoch alone. The epoch is derived from counters of ring
+    /// changes, because this node's own loops and transfers detect a ring change by the epoch. The epoch is derived from counters of ring
     /// change steps in the membership entries. After a network partition or a restore, gossip may replace an entry with a version whose
     /// counter is lower.
     /// </summary>
     private ulong MinEpochOf(ClusterView view)
     {
         var isLater = view.RingEpoch > _current.RingEpoch || (view.RingEpoch == _current.RingEpoch && view.HasSameRingAs(_current));
-        return isLater ? _minEpoch : Math.Max(_minEpoch, _current.RingEpoch + 1);
+
+        // A node's first ring needs no step. One would make the members reject each other's requests until gossip has spread it.
+        return isLater || _current.Members.IsEmpty ? _minEpoch : Math.Max(_minEpoch, _current.RingEpoch + 1);
     }
 
     /// <summary>

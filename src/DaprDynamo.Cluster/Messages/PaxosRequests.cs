@@ -17,7 +17,7 @@ internal interface IAcceptorRequest
 /// </summary>
 /// <param name="Ballot">The ballot; <see cref="Core.Paxos.Ballot.None"/> to promise nothing.</param>
 internal sealed record PrepareRequest(Key Key, Ballot Ballot)
-    : PeerRequest(RequestPriority.Client, maxEpochLag: 1, readsStoredData: true), IAcceptorRequest
+    : PeerRequest(RequestPriority.Client, RingRequirement.AdjacentStep, readsStoredData: true), IAcceptorRequest
 {
     /// <summary>The IDs of the idempotent requests whose receipts the acceptor should return.</summary>
     public ImmutableArray<ulong> RequestIds { get; init; } = [];
@@ -37,7 +37,7 @@ internal sealed record PrepareRequest(Key Key, Ballot Ballot)
 /// <param name="ReceiverClockReading">A reading of the receiver's clock, by which the receiver detects a long-delayed request; see
 /// <see cref="ClockEcho"/>.</param>
 internal sealed record AcceptRequest(Key Key, Proposal Proposal, ProposalBasis? Basis, ClockEcho ReceiverClockReading)
-    : ExpiringRequest(maxEpochLag: 1, readsStoredData: true), IAcceptorRequest
+    : ExpiringRequest(RingRequirement.AdjacentStep, readsStoredData: true), IAcceptorRequest
 {
     /// <summary>The <see cref="PeerVote.PeerCount"/> of the receiver's vote; 0 if readers must not count it.</summary>
     public int PeerCount { get; init; }
@@ -56,7 +56,7 @@ internal sealed record AcceptRequest(Key Key, Proposal Proposal, ProposalBasis? 
 /// <param name="ReceiverClockReading">A timestamp on the receiver's clock, by which it rejects a request that is too old; see
 /// <see cref="ClockEcho"/>.</param>
 internal sealed record CommitRequest(Key Key, Proposal Proposal, ClockEcho ReceiverClockReading)
-    : ExpiringRequest(maxEpochLag: 1, readsStoredData: true), IAcceptorRequest;
+    : ExpiringRequest(RingRequirement.AdjacentStep, readsStoredData: true), IAcceptorRequest;
 
 /// <summary>
 /// Merges a record that was computed without a ballot, because the key has never had one. The acceptor always stores the record, but grants
@@ -64,14 +64,14 @@ internal sealed record CommitRequest(Key Key, Proposal Proposal, ClockEcho Recei
 /// </summary>
 /// <param name="ReceiverClockReading">See <see cref="ClockEcho"/>.</param>
 internal sealed record DirectWriteRequest(Key Key, DottedVersionVectorSet Versions, ClockEcho ReceiverClockReading)
-    : ExpiringRequest(maxEpochLag: 1, readsStoredData: true), IAcceptorRequest;
+    : ExpiringRequest(RingRequirement.AdjacentStep, readsStoredData: true), IAcceptorRequest;
 
 /// <summary>
 /// Like <see cref="CommitRequest"/>, for a replica that has accepted the proposal. If it has not, it rejects the request.
 /// </summary>
 /// <param name="ReceiverClockReading">See <see cref="ClockEcho"/>.</param>
 internal sealed record CommitByIdRequest(Key Key, ProposalId Id, ClockEcho ReceiverClockReading)
-    : ExpiringRequest(maxEpochLag: 1, readsStoredData: true), IAcceptorRequest;
+    : ExpiringRequest(RingRequirement.AdjacentStep, readsStoredData: true), IAcceptorRequest;
 
 /// <summary>
 /// Asks for one page of a partition's receipts. It is sent only to a member that has set <see cref="RecordsPulled.HasReceipts"/> in its
@@ -80,11 +80,11 @@ internal sealed record CommitByIdRequest(Key Key, ProposalId Id, ClockEcho Recei
 /// <param name="AfterPosition">The ring position of the previous page's last receipt; 0 for the first page.</param>
 /// <param name="AfterRequestId">The request ID of that receipt; 0 for the first page.</param>
 internal sealed record PullReceipts(int Partition, ulong AfterPosition, ulong AfterRequestId)
-    : PeerRequest(maxEpochLag: 0, readsStoredData: true);
+    : PeerRequest(ring: RingRequirement.SameStep, readsStoredData: true);
 
 /// <summary>
 /// Asks a replica to merge the Paxos state of a <see cref="KeyStates"/>, whose records it has already confirmed. The response is
 /// <see cref="ReplicaMerged"/>.
 /// </summary>
 /// <param name="States">The state. Its records are not sent.</param>
-internal sealed record PushPaxosState(KeyStates States) : PeerRequest(maxEpochLag: 0, readsStoredData: true);
+internal sealed record PushPaxosState(KeyStates States) : PeerRequest(ring: RingRequirement.SameStep, readsStoredData: true);

@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Messages.Wire;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -11,27 +12,23 @@ public abstract record PeerRequest
     // Decoding sets these on the request that it has just created, which saves a copy.
     private string _senderId = "";
     private ulong _senderProcessId;
-    private ulong _ringEpoch;
+    private RingStep _ring = RingStep.None;
     private string _traceParent = "";
     private int _maxRecordSizeBytes;
 
     /// <summary>Sets the properties that are fixed for each kind of request.</summary>
-    /// <param name="maxEpochLag">
-    /// How many ring epochs the sender may be behind. Only adjacent epochs are compatible, so requests on behalf of clients allow 1.
-    /// Background work allows 0, because it can wait for gossip. Requests that do not depend on the ring allow any number.
-    /// </param>
     /// <param name="readsStoredData">
     /// Whether the response reveals stored data. Such requests are rejected while the data directory may be a stale restore.
     /// </param>
     /// <param name="allowsNonMembers">Whether non-members may send the request.</param>
     private protected PeerRequest(
         RequestPriority priority = RequestPriority.Background,
-        uint maxEpochLag = uint.MaxValue,
+        RingRequirement ring = RingRequirement.None,
         bool readsStoredData = false,
         bool allowsNonMembers = false)
     {
         Priority = priority;
-        MaxRingEpochLag = maxEpochLag;
+        RingRequirement = ring;
         ReadsStoredData = readsStoredData;
         AllowsNonMembers = allowsNonMembers;
     }
@@ -42,8 +39,8 @@ public abstract record PeerRequest
     /// <summary>Distinguishes processes with the same node ID. It comes from the handshake too; 0 if unknown.</summary>
     public ulong SenderProcessId { get => _senderProcessId; init => _senderProcessId = value; }
 
-    /// <summary>The epoch of the sender's ring view. It increases with every step of a ring change.</summary>
-    public ulong RingEpoch { get => _ringEpoch; init => _ringEpoch = value; }
+    /// <summary>The ring on which the sender has based the request.</summary>
+    public RingStep Ring { get => _ring; init => _ring = value; }
 
     /// <summary>The W3C trace context of the client's request, for forwarded operations. Otherwise empty.</summary>
     public string TraceParent { get => _traceParent; init => _traceParent = value; }
@@ -60,7 +57,7 @@ public abstract record PeerRequest
     /// <summary>The request's priority.</summary>
     public RequestPriority Priority { get; }
 
-    internal uint MaxRingEpochLag { get; }
+    internal RingRequirement RingRequirement { get; }
 
     internal bool ReadsStoredData { get; }
 
@@ -143,7 +140,7 @@ public abstract record PeerRequest
                 PromisedBallotUpperBound = f.Number(2, m?.PromisedBallotUpperBound),
                 Cutoff = f.LengthDelimitedField(3, m?.Cutoff, ClockIntervalFields),
             });
-        var epoch = f.Number(12, m?.RingEpoch);
+        var epoch = f.Number(12, m?.Ring.Epoch);
         request ??= VariantField(ref f, 13, m as SyncMembers, (ref f, m) =>
                 new(
                     f.Text(1, m?.ClusterId),
@@ -236,9 +233,13 @@ public abstract record PeerRequest
         var maxRecordSizeBytes = f.Number(40, m?.MaxRecordSizeBytes);
         request ??= VariantField(ref f, 45, m as ClaimMember, ClaimMember.ClaimFields)
             ?? throw new InvalidDataException("Unknown request from a peer.");
+        var digest = f.Fixed64(46, m?.Ring.Digest);
+        var previousDigest = f.Fixed64(47, m?.Ring.PreviousDigest);
+        var endDigest = f.Fixed64(48, m?.Ring.EndDigest);
         if (m is null)
         {
-            (request._traceParent, request._ringEpoch, request._maxRecordSizeBytes) = (traceParent, epoch, maxRecordSizeBytes);
+            var ring = new RingStep(epoch, digest) { PreviousDigest = previousDigest, EndDigest = endDigest };
+            (request._traceParent, request._ring, request._maxRecordSizeBytes) = (traceParent, ring, maxRecordSizeBytes);
         }
 
         return m ?? request;

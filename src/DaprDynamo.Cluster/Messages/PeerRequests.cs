@@ -10,8 +10,8 @@ namespace DaprDynamo.Cluster.Messages;
 /// <summary>A request that expires. The receiver rejects it if its content is too old; see <see cref="ClockEcho"/>.</summary>
 public abstract record ExpiringRequest : PeerRequest
 {
-    private protected ExpiringRequest(uint maxEpochLag, bool readsStoredData = false)
-        : base(RequestPriority.Client, maxEpochLag, readsStoredData)
+    private protected ExpiringRequest(RingRequirement ring, bool readsStoredData = false)
+        : base(RequestPriority.Client, ring, readsStoredData)
     {
     }
 
@@ -23,7 +23,7 @@ public abstract record ExpiringRequest : PeerRequest
 }
 
 /// <summary>Reads the receiver's record of a key. A fallback node includes its hints.</summary>
-internal sealed record ReadReplica(Key Key) : PeerRequest(RequestPriority.Client, maxEpochLag: 1, readsStoredData: true)
+internal sealed record ReadReplica(Key Key) : PeerRequest(RequestPriority.Client, RingRequirement.AdjacentStep, readsStoredData: true)
 {
     /// <summary>Whether a record that the receiver may have lost is reported as corrupt. Otherwise it looks like a deleted one.</summary>
     public bool FailsIfLost { get; init; }
@@ -35,7 +35,7 @@ internal sealed record ReadReplica(Key Key) : PeerRequest(RequestPriority.Client
 /// <param name="ReceiverClockReading">A reading of the receiver's clock, by which the receiver detects a long-delayed message; see
 /// <see cref="ClockEcho"/>.</param>
 internal sealed record MergeReplica(Key Key, DottedVersionVectorSet Versions, MergeCause Cause, ClockEcho ReceiverClockReading)
-    : ExpiringRequest(maxEpochLag: Cause == MergeCause.Write ? 1U : 0);
+    : ExpiringRequest(Cause == MergeCause.Write ? RingRequirement.AdjacentStep : RingRequirement.SameStep);
 
 /// <summary>Stores a hint on a fallback node, which delivers it when the unreachable replica returns (Dynamo, section 4.6).</summary>
 /// <param name="OwnerId">The replica that cannot be reached.</param>
@@ -43,14 +43,14 @@ internal sealed record MergeReplica(Key Key, DottedVersionVectorSet Versions, Me
 /// <param name="ReceiverClockReading">An earlier reading of the receiver's clock, from which the receiver bounds the record's age; see
 /// <see cref="ClockEcho"/>.</param>
 internal sealed record StoreHint(string OwnerId, Key Key, DottedVersionVectorSet Versions, ClockEcho ReceiverClockReading)
-    : ExpiringRequest(maxEpochLag: 1);
+    : ExpiringRequest(RingRequirement.AdjacentStep);
 
 /// <summary>Forwards a client's operation to a replica of its key, which then coordinates it.</summary>
 /// <param name="Id">Identifies the request, so that a duplicate is not executed again.</param>
 /// <param name="ReceiverClockReading">An earlier reading of the receiver's clock, from which the receiver bounds the request's age; see
 /// <see cref="ClockEcho"/>.</param>
 public sealed record CoordinateOperation(KeyOperation Operation, OperationId Id, ClockEcho ReceiverClockReading)
-    : ExpiringRequest(maxEpochLag: uint.MaxValue);
+    : ExpiringRequest(RingRequirement.None);
 
 /// <summary>The unique ID of a forwarded operation.</summary>
 /// <param name="Session">The random ID that the sender's process chose at startup.</param>
@@ -88,7 +88,8 @@ internal sealed record CompareKeys(int Partition, ulong Leaves, Key? After, Key?
 /// Reaping, phase 1: asks the receiver whether each tombstone may be purged (<see cref="TombstoneVerdict"/>). The receiver also starts to
 /// reject all records that were read before the cutoff, so that the deleted values cannot return.
 /// </summary>
-internal sealed record ConfirmTombstones(ImmutableArray<Tombstone> Tombstones) : PeerRequest(maxEpochLag: 0, readsStoredData: true)
+internal sealed record ConfirmTombstones(ImmutableArray<Tombstone> Tombstones)
+    : PeerRequest(ring: RingRequirement.SameStep, readsStoredData: true)
 {
     /// <summary>The moment since which the keys must have been unchanged. Without it, the receiver reaps nothing.</summary>
     public ClockInterval? Cutoff { get; init; }
@@ -153,7 +154,7 @@ internal sealed record WithdrawChange : PeerRequest
 /// Asks the receiver to claim the tokens that, by its own calculation, balance the ring better. It holds only for the sender's ring, so
 /// that a duplicate cannot start a further step.
 /// </summary>
-internal sealed record BeginRebalance() : PeerRequest(maxEpochLag: 0)
+internal sealed record BeginRebalance() : PeerRequest(ring: RingRequirement.SameStep)
 {
     /// <summary>A shared instance, because the request has no fields of its own.</summary>
     public static readonly BeginRebalance Instance = new();
@@ -161,7 +162,7 @@ internal sealed record BeginRebalance() : PeerRequest(maxEpochLag: 0)
 
 /// <summary>Requests one page of the records of a partition that the sender is copying.</summary>
 /// <param name="After">The last key of the previous page; null for the first page.</param>
-internal sealed record PullRecords(int Partition, Key? After) : PeerRequest(maxEpochLag: 0, readsStoredData: true)
+internal sealed record PullRecords(int Partition, Key? After) : PeerRequest(ring: RingRequirement.SameStep, readsStoredData: true)
 {
     /// <summary>
     /// Whether the receiver should skip corrupt records, and mark its response as incomplete. If false, a corrupt record fails
@@ -174,7 +175,7 @@ internal sealed record PullRecords(int Partition, Key? After) : PeerRequest(maxE
 /// <param name="Range">The keys and their order.</param>
 /// <param name="Limit">The maximum number of keys, from 1 to 500.</param>
 internal sealed record ListKeys(ImmutableArray<int> Partitions, ScanRange Range, int Limit)
-    : PeerRequest(maxEpochLag: 1, readsStoredData: true);
+    : PeerRequest(ring: RingRequirement.AdjacentStep, readsStoredData: true);
 
 /// <summary>Asks how many hints the receiver stores.</summary>
 internal sealed record CountHints() : PeerRequest(readsStoredData: true);

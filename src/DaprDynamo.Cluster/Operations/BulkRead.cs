@@ -161,10 +161,10 @@ internal sealed class BulkRead(BulkReadServices services, ClusterView view, Batc
         ? new PrepareRequest(read.Key, Ballot.None)
         {
             SenderId = Node.SelfId,
-            RingEpoch = view.RingEpoch,
+            Ring = view.RingStep,
             MaxRecordSizeBytes = MaxRecordSizeBytes,
         }
-        : new ReadReplica(read.Key) { SenderId = Node.SelfId, RingEpoch = view.RingEpoch, MaxRecordSizeBytes = MaxRecordSizeBytes };
+        : new ReadReplica(read.Key) { SenderId = Node.SelfId, Ring = view.RingStep, MaxRecordSizeBytes = MaxRecordSizeBytes };
 
     private static DottedVersionVectorSet? FindRecordAtRest(PeerResponse? response) => response switch
     {

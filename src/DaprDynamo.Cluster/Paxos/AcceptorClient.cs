@@ -88,7 +88,7 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
     private PeerRequest Address(RoundContext context, PeerRequest request, string nodeId, ClockEcho echo, bool mayOmitProposal)
     {
         var isPeer = nodeId != node.SelfId;
-        var epoch = context.View.RingEpoch;
+        var ring = context.View.RingStep;
         var recordSizeBytes = isPeer ? context.RecordSizeBytes : 0;
         return request switch
         {
@@ -96,7 +96,7 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
             {
                 ReceiverClockReading = echo,
                 PeerCount = isPeer ? accept.PeerCount : 0,
-                RingEpoch = epoch,
+                Ring = ring,
                 MaxRecordSizeBytes = recordSizeBytes,
             },
 
@@ -104,15 +104,15 @@ internal sealed class AcceptorClient(NodeContext node, Acceptor acceptor, Replic
             CommitRequest { Proposal: not { NewRecord.IsEmpty: true, Role: null } } commit when isPeer && mayOmitProposal =>
                 new CommitByIdRequest(commit.Key, commit.Proposal.Id, echo)
                 {
-                    RingEpoch = epoch,
+                    Ring = ring,
 
                     // The replica loads the proposal from its register, so it needs memory for that too.
                     MaxRecordSizeBytes = SizeBytesOf(context, commit) is var sizeBytes
                         && sizeBytes > node.Options.Capacity.MaxSmallRecordSizeBytes ? sizeBytes : 0,
                 },
-            CommitRequest commit => commit with { ReceiverClockReading = echo, RingEpoch = epoch, MaxRecordSizeBytes = recordSizeBytes },
-            DirectWriteRequest write => write with { ReceiverClockReading = echo, RingEpoch = epoch, MaxRecordSizeBytes = recordSizeBytes },
-            _ => isPeer ? request with { RingEpoch = epoch, MaxRecordSizeBytes = context.ReadLimitBytes } : request,
+            CommitRequest commit => commit with { ReceiverClockReading = echo, Ring = ring, MaxRecordSizeBytes = recordSizeBytes },
+            DirectWriteRequest write => write with { ReceiverClockReading = echo, Ring = ring, MaxRecordSizeBytes = recordSizeBytes },
+            _ => isPeer ? request with { Ring = ring, MaxRecordSizeBytes = context.ReadLimitBytes } : request,
         };
     }
 }

@@ -53,15 +53,15 @@ internal sealed class AcceptorLane(string nodeId, CapacityLimits limits, TimePro
     /// <summary>Stops the deferred commits from waiting for other requests.</summary>
     internal void Expedite() => _isUrgent = !IsEmpty;
 
-    /// <summary>Removes the requests of the next message. They have one ring epoch, so that the acceptor checks it once.</summary>
+    /// <summary>Removes the requests of the next message. They have one ring, so that the acceptor checks it once.</summary>
     internal AcceptorCall[] TakeMessage()
     {
-        var epoch = _calls[0].Round.Context.View.RingEpoch;
+        var ring = _calls[0].Round.Context.View.RingStep;
         var count = 0;
         var sizeBytes = 0L;
         while (count < Math.Min(_calls.Count, 2 * limits.ConcurrentBatchOperations)
             && sizeBytes < limits.MaxRequestBundleSizeBytes
-            && _calls[count].Round.Context.View.RingEpoch == epoch)
+            && _calls[count].Round.Context.View.RingStep == ring)
         {
             sizeBytes += (_calls[count].Request as AcceptRequest)?.Proposal.SizeBytes ?? 0;
             count++;

@@ -1,3 +1,4 @@
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Ring;
 
@@ -18,18 +19,18 @@ internal sealed class IdleBallots(long maxSizeBytes)
     private Dictionary<Key, Entry> _newer = [];
     private Dictionary<Key, Entry> _older = [];
     private long _newerSizeBytes;
-    private ulong _ringEpoch;
+    private RingStep _ring = RingStep.None;
 
     /// <param name="leadership">A ballot that has committed a proposal, and so has no inherited receipts.</param>
     internal void Add(Key key, Leadership leadership)
     {
-        if (leadership.RingEpoch > _ringEpoch)
+        if (leadership.Ring != _ring && leadership.Ring.Epoch >= _ring.Epoch)
         {
             // Drop the ballots of the earlier ring, because promises hold only for the ring whose replicas gave them.
-            (_newer, _older, _newerSizeBytes, _ringEpoch) = ([], [], 0, leadership.RingEpoch);
+            (_newer, _older, _newerSizeBytes, _ring) = ([], [], 0, leadership.Ring);
         }
 
-        if (leadership.RingEpoch != _ringEpoch || SizeBytesOf(key) > maxSizeBytes / 2)
+        if (leadership.Ring != _ring || SizeBytesOf(key) > maxSizeBytes / 2)
         {
             return;
         }
@@ -51,7 +52,7 @@ internal sealed class IdleBallots(long maxSizeBytes)
         var isFound = isNewer || _older.Remove(key, out entry);
         _newerSizeBytes -= isNewer ? SizeBytesOf(key) : 0;
         return isFound
-            ? new(_ringEpoch, entry.Ballot, entry.PreparedAt) { MayLackReceipts = entry.MayLackReceipts, HasCommitted = true }
+            ? new(_ring, entry.Ballot, entry.PreparedAt) { MayLackReceipts = entry.MayLackReceipts, HasCommitted = true }
             : null;
     }
 

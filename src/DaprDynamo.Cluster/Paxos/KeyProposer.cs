@@ -215,7 +215,7 @@ internal sealed class KeyProposer
             State.MayHaveProposalInProgress || !(_commit.IsPending || _stage.Round is AcceptRound),
             "A proposal must count as in progress until its commit has ended.");
         Invariant.Require(
-            _batch is null || State.Leadership is null || State.Leadership.RingEpoch == _batch.View.RingEpoch,
+            _batch is null || State.Leadership is null || State.Leadership.Ring == _batch.View.RingStep,
             "A ballot must be used only on the ring whose replicas have promised it.");
     }
 
@@ -297,7 +297,7 @@ internal sealed class KeyProposer
         // In arrival order, the clients nearest to this node would win every race for a contended key.
         _host.Random.Shuffle(CollectionsMarshal.AsSpan(operations));
         _batch = new(Node, _host.AcquireView(), operations);
-        State.GiveUpBallotIfRingChanged(Batch.View.RingEpoch);
+        State.GiveUpBallotIfRingChanged(Batch.View.RingStep);
         if (State.Held is { HasValue: false } && Batch.Step is Resolve or Decide or WriteIntent)
         {
             // These steps may need the intent's value, which is not in memory. Drop the ballot, so that phase 1 reads the value from the
@@ -704,7 +704,7 @@ internal sealed class KeyProposer
         }
 
         var takeover = new Takeover(
-            new(Batch.View.RingEpoch, prepare.Ballot, Time.GetTimestamp())
+            new(Batch.View.RingStep, prepare.Ballot, Time.GetTimestamp())
             {
                 InheritedReceipts = KnownReceipts.SelectReceiptsNotOnMajority(joined, prepare),
                 MayLackReceipts = mayHaveReceipts,

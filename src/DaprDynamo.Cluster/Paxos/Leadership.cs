@@ -1,12 +1,13 @@
 using System.Collections.Immutable;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 
 namespace DaprDynamo.Cluster.Paxos;
 
 /// <summary>A ballot that a majority has promised. While it lasts, proposals skip phase 1.</summary>
-/// <param name="RingEpoch">The epoch of the ring whose replicas promised the ballot.</param>
+/// <param name="Ring">The ring whose replicas promised the ballot.</param>
 /// <param name="PreparedAt">The timestamp at which phase 1 completed.</param>
-internal sealed record Leadership(ulong RingEpoch, Ballot Ballot, long PreparedAt)
+internal sealed record Leadership(RingStep Ring, Ballot Ballot, long PreparedAt)
 {
     /// <summary>
     /// The receipts (outcomes of idempotent writes) of earlier proposers that phase 1 found on fewer than a majority. This node adds them

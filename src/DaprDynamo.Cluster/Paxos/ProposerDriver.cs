@@ -398,7 +398,7 @@ internal sealed class ProposerDriver : IProposerHost
         var message = requests is [var only] ? only : new RequestBundle(ImmutableCollectionsMarshal.AsImmutableArray(requests))
         {
             SenderId = Node.SelfId,
-            RingEpoch = calls[0].Round.Context.View.RingEpoch,
+            Ring = calls[0].Round.Context.View.RingStep,
         };
         _ = PostWhenAnsweredAsync(new(lane, calls), message, deadline);
     }

@@ -1,4 +1,5 @@
 using DaprDynamo.Core.Invariants;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Transactions;
 
@@ -60,9 +61,9 @@ internal sealed class ProposerState
     }
 
     /// <summary>Gives up the ballot if the ring has changed, because promises hold only for the ring whose replicas gave them.</summary>
-    internal void GiveUpBallotIfRingChanged(ulong ringEpoch)
+    internal void GiveUpBallotIfRingChanged(RingStep ring)
     {
-        if (Leadership?.RingEpoch != ringEpoch)
+        if (Leadership?.Ring != ring)
         {
             GiveUpBallot();
         }

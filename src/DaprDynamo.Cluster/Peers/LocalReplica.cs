@@ -1,6 +1,7 @@
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
 
@@ -27,7 +28,7 @@ internal sealed class LocalReplica(
         }
 
         var view = node.Members.Current;
-        if (RejectIfStillCopyingPartitions(view, read.RingEpoch, view.Settings.Space.PartitionOf(read.Key)) is { } rejection)
+        if (RejectIfStillCopyingPartitions(view, read.Ring, view.Settings.Space.PartitionOf(read.Key)) is { } rejection)
         {
             return Task.FromResult<PeerResponse>(rejection);
         }
@@ -43,7 +44,7 @@ internal sealed class LocalReplica(
         foreach (var partition in list.Partitions)
         {
             if (partition >= 0 && partition < view.Settings.Space.Count
-                && RejectIfStillCopyingPartitions(view, list.RingEpoch, partition) is { } rejection)
+                && RejectIfStillCopyingPartitions(view, list.Ring, partition) is { } rejection)
             {
                 return rejection;
             }
@@ -54,12 +55,12 @@ internal sealed class LocalReplica(
 
     /// <summary>
     /// Rejects a read of a partition that this node is still copying. Such a read can arrive if a ring change completed while this node was
-    /// offline: the sender then has a newer ring epoch, and already treats this node as an owner.
+    /// offline: the sender is then at the next step, and already treats this node as an owner.
     /// </summary>
     /// <returns>The rejection; null if the read may proceed.</returns>
-    private PeerFailure? RejectIfStillCopyingPartitions(ClusterView view, ulong epoch, int partition)
+    private PeerFailure? RejectIfStillCopyingPartitions(ClusterView view, RingStep senderRing, int partition)
     {
-        if (epoch <= view.RingEpoch || !view.Ring.IsChanging)
+        if (!view.Ring.IsChanging || senderRing.RelationTo(view.RingStep) != RingRelation.Next)
         {
             return null;
         }

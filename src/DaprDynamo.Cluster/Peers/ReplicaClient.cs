@@ -249,8 +249,8 @@ internal sealed class ReplicaClient(
             return new PeerFailure(PeerFailureKind.Unreachable, IncompatibleRelease.Describe(target)) { WasNeverSent = true };
         }
 
-        var isAddressed = request.SenderId == node.SelfId && request.RingEpoch == view.RingEpoch;
-        var sent = isAddressed ? request : request with { SenderId = node.SelfId, RingEpoch = view.RingEpoch };
+        var isAddressed = request.SenderId == node.SelfId && request.Ring == view.RingStep;
+        var sent = isAddressed ? request : request with { SenderId = node.SelfId, Ring = view.RingStep };
         var started = node.Time.GetTimestamp();
         PeerResponse response;
         if (bundler is not null)

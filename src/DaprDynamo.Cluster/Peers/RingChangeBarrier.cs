@@ -9,7 +9,7 @@ namespace DaprDynamo.Cluster.Peers;
 /// <summary>
 /// Decides whether enough members have confirmed a step of a ring change. Every responsive member must confirm it. Members that are down
 /// are skipped, provided that a majority remains or an operator has forced the change. Skipping is safe, because a replica stops
-/// acknowledging requests that use an older ring view before its data is copied (see <see cref="RingEpochGate"/>).
+/// acknowledging requests that use an older ring view before its data is copied (see <see cref="RingGate"/>).
 /// </summary>
 internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detector, PeerStatusTable statuses, RingEpochTracker epochs)
 {
@@ -34,7 +34,7 @@ internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detect
     /// </summary>
     internal Approval CheckOlderRequestsFinished(ClusterView view)
     {
-        if (epochs.OldestActiveEpoch < view.RingEpoch)
+        if (!epochs.IsDrainedFor(view))
         {
             return Approval.Denied($"{node.SelfId} is still serving requests that started before the ring change.");
         }
@@ -67,8 +67,9 @@ internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detect
     /// <inheritdoc cref="ClusterView.IsConfirmedBy"/>
     internal bool HasFinishedOlderRequests(string nodeId, ClusterView view) => view.IsConfirmedBy(statuses[nodeId]);
 
-    /// <summary>Whether a member has copied all partitions that it gains in the ring change with this epoch.</summary>
-    internal bool HasCopiedGainedPartitions(string nodeId, ulong epoch) => statuses[nodeId]?.LastTransferredRingEpoch == epoch;
+    /// <summary>Whether a member has copied all partitions that it gains in a view's ring change.</summary>
+    internal bool HasCopiedGainedPartitions(string nodeId, ClusterView view) =>
+        statuses[nodeId] is var status && view.IsRingOf(status) && status.LastTransferredRingEpoch == view.RingEpoch;
 
     /// <summary>
     /// Returns whether at least half of the members have persisted the view's ring. If so, every majority includes a member that still
@@ -78,8 +79,7 @@ internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detect
     internal bool IsRingPersistedByHalfOfMembers(ClusterView view)
     {
         var counted = MajorityVoters(view);
-        var persistedCount = counted.Count(nodeId =>
-            (nodeId == node.SelfId ? node.Members.PersistedEpoch : statuses[nodeId]?.PersistedEpoch) >= view.RingEpoch);
+        var persistedCount = counted.Count(nodeId => HasPersistedRing(nodeId, view));
         return persistedCount * 2 >= counted.Count;
     }
 
@@ -87,7 +87,7 @@ internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detect
     internal bool IsRingPersistedByPeer(ClusterView view)
     {
         var others = MembersThatMustConfirm(view).Where(nodeId => nodeId != node.SelfId).ToList();
-        return others.Count == 0 || others.Exists(nodeId => statuses[nodeId]?.PersistedEpoch >= view.RingEpoch);
+        return others.Count == 0 || others.Exists(nodeId => HasPersistedRing(nodeId, view));
     }
 
     /// <summary>Checks that every partition that must be copied has a current owner that is not down.</summary>
@@ -147,6 +147,11 @@ internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detect
         var hasWaitingReplacement = view.Members.Values.Any(record => record.State == MemberState.New && record.Replaces == nodeId);
         return MembersThatMustConfirm(view).Contains(nodeId) && !(isSuspect(nodeId) && (hasWaitingReplacement || IsRingChangeForced(view)));
     }
+
+    /// <summary>A peer's epoch alone proves nothing, because steps that it has not announced may have raised it.</summary>
+    private bool HasPersistedRing(string nodeId, ClusterView view) => nodeId == node.SelfId
+        ? node.Members.PersistedEpoch >= view.RingEpoch
+        : statuses[nodeId] is var status && view.IsRingOf(status) && status.PersistedEpoch >= view.RingEpoch;
 
     private static bool IsMemberReplaced(ClusterView view, string nodeId) =>
         view.Members.Values.Any(

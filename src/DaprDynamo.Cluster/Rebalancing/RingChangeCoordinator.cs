@@ -36,7 +36,7 @@ namespace DaprDynamo.Cluster.Rebalancing;
 /// <para>
 /// No write is lost, because there are only two cases. A write that used the view from before step 2 completed before the copying began, so
 /// a new owner copies it from the owner that it replaces. A write that used a later view needed a quorum of the new owners anyway. Drains
-/// skip a member that is down, provided that a majority confirms. If that member returns with an outdated view, <see cref="RingEpochGate"/>
+/// skip a member that is down, provided that a majority confirms. If that member returns with an outdated view, <see cref="RingGate"/>
 /// rejects its requests.
 /// </para>
 /// The phase and the copy progress (<see cref="RecoveryLedger"/>) are persisted, so a change resumes after a restart. If a member fails

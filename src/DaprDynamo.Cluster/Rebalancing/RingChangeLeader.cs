@@ -157,7 +157,7 @@ internal sealed class RingChangeLeader(
             .Select(nodeId => replicas.PingAsync(view, nodeId, CancellationToken.None)));
 
         bool HasConfirmed(string nodeId) => barrier.HasFinishedOlderRequests(nodeId, view)
-            && (!transferring.Contains(nodeId) || barrier.HasCopiedGainedPartitions(nodeId, view.RingEpoch));
+            && (!transferring.Contains(nodeId) || barrier.HasCopiedGainedPartitions(nodeId, view));
     }
 
     private async Task<Approval> ApproveNextPhaseAsync(ClusterView view, MemberRecord change, ImmutableArray<string> downOwners)
@@ -203,7 +203,7 @@ internal sealed class RingChangeLeader(
         bool HasCopied(string nodeId) =>
             nodeId == node.SelfId
                 ? transfer.LastTransferredRingEpoch == view.RingEpoch
-                : barrier.HasCopiedGainedPartitions(nodeId, view.RingEpoch);
+                : barrier.HasCopiedGainedPartitions(nodeId, view);
     }
 
     /// <summary>A copy waits even for a member that is being replaced or removed, which may hold the only copy of some writes.</summary>

@@ -87,7 +87,7 @@ internal sealed class RingChangeLeases(MemberTable table, FailureDetector detect
             return Approval.Denied($"A ring change for {other.NodeId} is already in progress.");
         }
 
-        if (request.RingEpoch != view.RingEpoch)
+        if (request.Ring.RelationTo(view.RingStep) != RingRelation.Same)
         {
             return Approval.Denied($"{table.SelfId} has a different version of the ring.");
         }

@@ -36,7 +36,7 @@ internal sealed class RingChangeProposer(
         }
 
         var request =
-            new PrepareChange(proposed, planned.Ring.NewRing.Digest, isForced) { SenderId = node.SelfId, RingEpoch = view.RingEpoch };
+            new PrepareChange(proposed, planned.Ring.NewRing.Digest, isForced) { SenderId = node.SelfId, Ring = view.RingStep };
         var ownVote = leases.Approve(request);
         if (ownVote.IsDenied)
         {

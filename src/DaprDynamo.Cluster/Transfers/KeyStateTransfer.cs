@@ -136,7 +136,7 @@ internal sealed class KeyStateTransfer(
         {
             var readAt = node.Time.GetTimestamp();
             var response = route.IsPush
-                ? await localSource.ReadAsync(request with { SenderId = node.SelfId, RingEpoch = view.RingEpoch }, stopping)
+                ? await localSource.ReadAsync(request with { SenderId = node.SelfId, Ring = view.RingStep }, stopping)
                 : await replicas.RequestAsync(view, route.PeerId, request, Deadline.After(PageTimeout, node.Time), stopping);
             if (response is not PeerFailure { Kind: PeerFailureKind.Overloaded }
                 || attempt > node.Options.Capacity.MaxTransferOverloadRetries)

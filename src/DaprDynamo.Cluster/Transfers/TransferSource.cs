@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Records;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Paxos;
 using DaprDynamo.Core.Recovery;
 using DaprDynamo.Core.Ring;
@@ -47,15 +48,19 @@ internal sealed class TransferSource(NodeContext node, RingEpochTracker epochs, 
                 "The node cannot send this partition, because it has not finished copying the partition from other nodes.");
         }
 
-        // This node's own operations bypass the fence, so wait until those that use a fenced ring epoch have finished.
+        // This node's own operations bypass the gate, so wait until those have finished that it would reject.
         var view = node.Members.Current;
-        var fenceEpoch = FenceEpochFor(view, request);
-        if (view.RingEpoch < request.RingEpoch || epochs.OldestActiveEpoch < fenceEpoch)
+        var needsFence = IsForRingChange(view, request);
+        if (request.Ring.RelationTo(view.RingStep) != RingRelation.Same || !epochs.IsDrainedFor(view, allowsPreviousStep: !needsFence))
         {
-            return new PeerFailure(PeerFailureKind.StaleView, $"{node.SelfId} still uses an older version of the ring.");
+            return new PeerFailure(PeerFailureKind.StaleView, $"{node.SelfId} still uses another version of the ring.");
         }
 
-        epochs.FenceEpochsBefore(fenceEpoch);
+        if (needsFence)
+        {
+            epochs.FencePreviousStep(view);
+        }
+
         var concurrentReads = Interlocked.Increment(ref _pagesBeingRead);
         if (concurrentReads > node.Options.MaxTransfers)
         {
@@ -71,7 +76,8 @@ internal sealed class TransferSource(NodeContext node, RingEpochTracker epochs, 
             }
 
             var page = await ReadPageAsync(request, cancellationToken);
-            if (view.Ring.IsChanging && node.Members.PersistedEpoch < fenceEpoch)
+            var oldestServedEpoch = needsFence ? view.RingEpoch : view.RingEpoch - 1;
+            if (view.Ring.IsChanging && node.Members.PersistedEpoch < oldestServedEpoch)
             {
                 // A restart would lose the fence together with the unsaved ring. Make the requester copy from the other replicas too.
                 page = page with { MayLackRecords = true };
@@ -86,14 +92,11 @@ internal sealed class TransferSource(NodeContext node, RingEpochTracker epochs, 
     }
 
     /// <summary>
-    /// Returns the oldest ring epoch in which this node may still vote after it has served a page. A copy for a ring change starts when
-    /// the live members have finished their older requests, so its fence fails none of them. Refills and repairs start at any time, and
-    /// must leave the previous epoch open.
+    /// Returns whether a page is copied for a ring change. That starts when the live members have finished their older requests, so its
+    /// fence fails none of them. Refills and repairs start at any time, and must leave the previous step open.
     /// </summary>
-    private ulong FenceEpochFor(ClusterView view, PullRecords request) =>
-        request.SenderId == node.SelfId || view.Ring.IsBeingAcquiredBy(request.SenderId, request.Partition)
-            ? request.RingEpoch
-            : Math.Max(request.RingEpoch, 1) - 1;
+    private bool IsForRingChange(ClusterView view, PullRecords request) =>
+        request.SenderId == node.SelfId || view.Ring.IsBeingAcquiredBy(request.SenderId, request.Partition);
 
     private async Task<bool> HasReceiptsAsync(int partition, CancellationToken cancellationToken)
     {

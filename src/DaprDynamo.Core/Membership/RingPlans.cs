@@ -107,20 +107,19 @@ public static class RingPlans
             _ => FinishRingChange(dead),
         };
         // Mark the member as removed. Also reset its count of ring change steps, which increased above if its own ring change had to be
-        // aborted or finished first. The ring's version (epoch) is derived from these counts, and must advance by only one here, so that a
-        // node that has not learned of the removal yet is at most one epoch behind.
+        // aborted or finished first. The removal is one step, so that a node that has not learned of it yet can be at the previous one.
         var removed =
             resolved with { Incarnation = dead.Incarnation + 1, RingChangeStepCount = dead.RingChangeStepCount, IsRemoved = true };
         return removed.State switch
         {
-            MemberState.New or MemberState.Pending =>
-                removed.WithNextRingChangeStep() with
-                {
-                    State =
-                    MemberState.Left,
-                    RingChangePhase = ChangePhase.None,
-                    TokensAfterRingChange = []
-                },
+            // A New member is outside the ring, so its removal is no step, and requests do not depend on who has learned of it.
+            MemberState.New => removed.WithNextVersion() with { State = MemberState.Left },
+            MemberState.Pending => removed.WithNextRingChangeStep() with
+            {
+                State = MemberState.Left,
+                RingChangePhase = ChangePhase.None,
+                TokensAfterRingChange = [],
+            },
             MemberState.Leaving => removed.WithNextRingChangeStep(),
             _ => Leave(space, replicas, [.. records.Where(record => record.NodeId != dead.NodeId), resolved], removed),
         };

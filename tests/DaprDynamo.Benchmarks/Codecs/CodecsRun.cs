@@ -45,7 +45,7 @@ internal static class CodecsRun
     {
         var echo = new ClockEcho(0x1234_5678_9abc_def0, 86_400_000);
         var request =
-            new MergeReplica(Key.FromText("cart/1234567"), CreateRecord(valueSizeBytes), MergeCause.Write, echo) { RingEpoch = 7 };
+            new MergeReplica(Key.FromText("cart/1234567"), CreateRecord(valueSizeBytes), MergeCause.Write, echo) { Ring = new(7, 0) };
         var bytes = request.Encode().ToArray();
         RequireEqual(bytes, ToGenerated(request).ToByteArray());
         var frame = new byte[bytes.Length];
@@ -104,7 +104,7 @@ internal static class CodecsRun
 
     private static RequestBundle FromGenerated(Bundle bundle) =>
         new([.. bundle.Requests.Select(
-            static request => new ReadReplica(Key.FromUtf8(request.Read.Key.Span)) { RingEpoch = request.Epoch })]);
+            static request => new ReadReplica(Key.FromUtf8(request.Read.Key.Span)) { Ring = new(request.Epoch, Digest: 0) })]);
 
     private static DottedVersionVectorSet CreateRecord(int valueSizeBytes) =>
         DottedVersionVectorSet.Empty.Write(VersionVector.Empty, new Actor(SenderId, 1, 1), new byte[valueSizeBytes], out _);
@@ -118,7 +118,7 @@ internal static class CodecsRun
             Cause = (int)request.Cause,
             Echo = new() { Session = request.ReceiverClockReading.Session, ClockMs = request.ReceiverClockReading.ClockMs },
         },
-        Epoch = request.RingEpoch,
+        Epoch = request.Ring.Epoch,
     };
 
     private static Response ToGenerated(ReplicaRead response) => new() { Record = EncodeRecord(response.Versions) };
@@ -130,7 +130,7 @@ internal static class CodecsRun
         return new(Key.FromUtf8(merge.Key.Span), DecodeRecord(merge.Record), (MergeCause)merge.Cause, echo)
         {
             SenderId = SenderId,
-            RingEpoch = request.Epoch,
+            Ring = new(request.Epoch, Digest: 0),
         };
     }
 

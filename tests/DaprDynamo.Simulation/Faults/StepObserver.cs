@@ -133,7 +133,7 @@ internal sealed class StepObserver(Simulator simulator, SimulatedCluster cluster
             return;
         }
 
-        var isFirstMessage = _seenPrepares.Add((prepare.SenderId, prepare.RingEpoch));
+        var isFirstMessage = _seenPrepares.Add((prepare.SenderId, prepare.Ring.Epoch));
         if (isFirstMessage && cluster.Find(prepare.SenderId) is { IsUp: true } leader)
         {
             ReportRingStep(ProtocolStep.RingPrepared, leader.NodeId, leader.Engine!.Membership.Current.With([prepare.Proposed]));

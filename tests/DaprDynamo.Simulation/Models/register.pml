@@ -14,7 +14,7 @@
  *
  * Each of these macros removes one rule of the engine, and makes the assertion fail:
  *   NO_FENCE            a replica still votes in the previous ring epoch after it was copied (RingEpochTracker)
- *   NO_RECHECK          a vote that passed the gate before the fence is acknowledged after it (RingEpochGate)
+ *   NO_RECHECK          a vote that passed the gate before the fence is acknowledged after it (RingGate)
  *   NO_REGISTER_HANDOFF a shrinking replica set hands over records only (LeaveHandoff)
  *   CANCELLED_COPY_KEPT a change skips the transfers that its cancelled attempt has done (TransferTask, LeaveHandoff)
  */
@@ -40,7 +40,7 @@
 #define IsQuorum(votes, e) (IsMajority(votes, OldSet(e)) && IsMajority(votes, NewSet(e)))
 #define Max(a, b) (a > b -> a : b)
 
-/* RingEpochGate. A node's own proposer bypasses it, and the skipped member's view may be arbitrarily old. */
+/* RingGate. A node's own proposer bypasses it, and the skipped member's view may be arbitrarily old. */
 #define IsFenced(n) (n != self && epoch < fence[n])
 #define IsAdmitted(n) (Has(OldSet(epoch) | NewSet(epoch), n) && !IsFenced(n) \
     && (n == self || n == SKIPPED || epoch + 1 >= confirmedEpoch))

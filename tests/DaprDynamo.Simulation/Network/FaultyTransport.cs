@@ -101,7 +101,7 @@ internal sealed class FaultyTransport(
     }
 
     private bool IsFirstSource(PullRecords pull, string nodeId) =>
-        _firstSources.TryAdd((pull.RingEpoch, pull.Partition), nodeId) || _firstSources[(pull.RingEpoch, pull.Partition)] == nodeId;
+        _firstSources.TryAdd((pull.Ring.Epoch, pull.Partition), nodeId) || _firstSources[(pull.Ring.Epoch, pull.Partition)] == nodeId;
 
     private static RecordsPulled WithEmptyRecords(RecordsPulled page) =>
         page with { Records = [.. page.Records.Select(pair => KeyValuePair.Create(pair.Key, DottedVersionVectorSet.Empty))] };

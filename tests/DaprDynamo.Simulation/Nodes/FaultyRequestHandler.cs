@@ -35,8 +35,8 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
             (InjectedBug.WritesToOldOwnersOnly, MergeReplica { Cause: MergeCause.Write } merge) when !IsServing(merge.Key) =>
                 ReplicaMerged.Instance,
             (InjectedBug.AgreesToEveryChange, PrepareChange) => new ChangePrepared(null),
-            (InjectedBug.TakesStaleEpochs, _) when request.RingEpoch < node.Membership.Current.RingEpoch =>
-                await node.HandleAsync(request with { RingEpoch = node.Membership.Current.RingEpoch }, deadline, cancellationToken),
+            (InjectedBug.TakesStaleEpochs, _) when request.Ring.Epoch < node.Membership.Current.RingEpoch =>
+                await node.HandleAsync(request with { Ring = node.Membership.Current.RingStep }, deadline, cancellationToken),
             (InjectedBug.OverlooksThatItsDiskIsOlder, SyncMembers sync) => await node.HandleAsync(
                 sync with
                 {
@@ -69,7 +69,7 @@ internal sealed class FaultyRequestHandler(StorageNode node, SimulatedDisk disk,
             (InjectedBug.ReadsMarkAfterRecord, ReadReplica) => await ReadMarkLaterAsync(request, deadline, cancellationToken),
             (InjectedBug.ClearsMarkWithoutValue, CommitByIdRequest commit) => await node.HandleAsync(
                 new CommitRequest(commit.Key, new(commit.Id, DottedVersionVectorSet.Empty, []), commit.ReceiverClockReading)
-                { RingEpoch = commit.RingEpoch },
+                { Ring = commit.Ring },
                 deadline,
                 cancellationToken),
             (InjectedBug.RespondsEarlyAboveMajority, CoordinateOperation { Operation: WriteKey { IsLinearizable: true } write } sent) =>

@@ -48,7 +48,7 @@ internal sealed class LateWriteMonitor(Simulator simulator, SimulatedCluster clu
         if (request is PullRecords pull && response is RecordsPulled { IsLastPage: true, MayLackRecords: false }
             && cluster.View.Ring.IsBeingAcquiredBy(pull.SenderId, pull.Partition))
         {
-            _copiedAt.TryAdd((pull.RingEpoch, pull.Partition, nodeId), simulator.Now);
+            _copiedAt.TryAdd((pull.Ring.Epoch, pull.Partition, nodeId), simulator.Now);
         }
     }
 

@@ -47,7 +47,7 @@ internal sealed class TransferMonitor(Simulator simulator, SimulatedCluster clus
             return;
         }
 
-        if (request is PullRecords pull && request.RingEpoch == view.RingEpoch && !_toCopy.ContainsKey((view.RingEpoch, pull.Partition))
+        if (request is PullRecords pull && request.Ring.Epoch == view.RingEpoch && !_toCopy.ContainsKey((view.RingEpoch, pull.Partition))
             && view.Ring.IsBeingAcquiredBy(request.SenderId, pull.Partition))
         {
             var losing =

@@ -174,6 +174,14 @@ internal sealed class Scenario : IDisposable
         return view.With([RingPlans.Leave(settings.Space, settings.Quorum.Replicas, [.. view.Members.Values], view.Members[node.NodeId])]);
     }
 
+    /// <summary>Returns the view that the next <see cref="Join"/> would start with, without starting it.</summary>
+    internal ClusterView PlanJoin()
+    {
+        var (view, settings) = (Cluster.View, Cluster.Settings);
+        var newcomer = new MemberRecord(Cluster.NextNodeId, new("http://new"), "default", MemberState.New, Incarnation: 1, Version: 0, []);
+        return view.With([RingPlans.Join(settings.Space, settings.Quorum.Replicas, [.. view.Members.Values], newcomer)]);
+    }
+
     /// <summary>Runs a node's join or leave until reads use the new owners, and withholds the confirmations that would finish it.</summary>
     /// <returns>An action that lets the ring change finish.</returns>
     internal Action HoldRingChangeAtSwitch(SimulatedNode leader)
@@ -200,9 +208,9 @@ internal sealed class Scenario : IDisposable
     internal RingChangeResult Remove(SimulatedNode at, string nodeId, bool isForced = false) =>
         Invoke(at, node => node.Engine!.Admin.RemoveAsync(nodeId, isForced));
 
-    /// <summary>Sends a node a request with the current ring epoch, as a peer would, and waits for the response.</summary>
+    /// <summary>Sends a node a request with the current ring, as a peer would, and waits for the response.</summary>
     internal PeerResponse Send(SimulatedNode to, PeerRequest request) => Invoke(to, node =>
-        node.Engine!.HandleAsync(request with { RingEpoch = Cluster.View.RingEpoch }, Deadline.Never, CancellationToken.None));
+        node.Engine!.HandleAsync(request with { Ring = Cluster.View.RingStep }, Deadline.Never, CancellationToken.None));
 
     /// <summary>Runs a function inside a node's process, and waits for its result.</summary>
     internal T Invoke<T>(SimulatedNode at, Func<SimulatedNode, Task<T>> ask)

@@ -217,7 +217,7 @@ public class RecordMemoryTests
         await using var cluster = await StartAsync(nodes: 3, new LoadedRecordMeter());
         var node = cluster["node-1"];
         var deadline = Deadline.After(TestTimeout.Max, TimeProvider.System);
-        var read = new ReadReplica(Keys[0]) { SenderId = "node-2", RingEpoch = node.Membership.Current.RingEpoch };
+        var read = new ReadReplica(Keys[0]) { SenderId = "node-2", Ring = node.Membership.Current.RingStep };
         var create = await cluster.CreateForwardRequestAsync("node-1", WriteKey.Create(Keys[0], null, Small), number: 1);
         var limitedCreate = create with { Id = new(77, 2), MaxRecordSizeBytes = ValueSizeBytes - 1 };
 

@@ -53,9 +53,10 @@ public class ConsensusEdgeTests
         using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 4);
         var (source, successor) = (scenario.PreferenceList[0], scenario.PreferenceList[3]);
         scenario.Cluster.Network.Conditions.Block((_, _, request) => request is PullRecords);
+        var before = scenario.Cluster.View.RingStep;
         scenario.Leave(source);
         scenario.RunUntil(() => source.Engine!.Membership.Current.Ring.IsChanging, "the leave has started");
-        var epoch = source.Engine!.Membership.Current.RingEpoch;
+        var copying = source.Engine!.Membership.Current.RingStep;
         Task<PeerResponse> SendAsync(PeerRequest request) => source.Engine.HandleAsync(request, Deadline.Never, CancellationToken.None);
         var pong = (Pong)scenario.Invoke(source, _ => SendAsync(Ping.Instance));
         var write = new MergeReplica(TheKey, ProposalOf(new(1, 1), "new").NewRecord, MergeCause.Write, pong.Clock);
@@ -63,7 +64,7 @@ public class ConsensusEdgeTests
 
         // The write is admitted first, but still waits for the disk when the page is read.
         var responses = scenario.Invoke(
-            source, _ => Task.WhenAll(SendAsync(write with { RingEpoch = epoch - 1 }), SendAsync(pull with { RingEpoch = epoch })));
+            source, _ => Task.WhenAll(SendAsync(write with { Ring = before }), SendAsync(pull with { Ring = copying })));
 
         Assert.Empty(Assert.IsType<RecordsPulled>(responses[1]).Records);
         Assert.Equal(PeerFailureKind.StaleView, Assert.IsType<PeerFailure>(responses[0]).Kind);
@@ -74,7 +75,7 @@ public class ConsensusEdgeTests
     {
         using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 4);
         var (leaver, source) = (scenario.PreferenceList[0], scenario.PreferenceList[1]);
-        var prepare = new PrepareRequest(TheKey, new(9, 1)) { RingEpoch = scenario.Cluster.View.RingEpoch };
+        var prepare = new PrepareRequest(TheKey, new(9, 1)) { Ring = scenario.Cluster.View.RingStep };
         scenario.Cluster.Network.Conditions.Block((_, _, request) => request is PullRecords);
         scenario.Leave(leaver);
         scenario.RunUntil(() => source.Engine!.Membership.Current.Ring.IsChanging, "the leave has started");
@@ -84,7 +85,7 @@ public class ConsensusEdgeTests
 
         var response = scenario.Invoke(source, node => node.Engine!.HandleAsync(prepare, Deadline.Never, CancellationToken.None));
 
-        Assert.Equal(prepare.RingEpoch + 1, source.Engine!.Membership.Current.RingEpoch);
+        Assert.Equal(RingRelation.Previous, prepare.Ring.RelationTo(source.Engine!.Membership.Current.RingStep));
         Assert.Equal(PeerFailureKind.StaleView, Assert.IsType<PeerFailure>(response).Kind);
     }
 

@@ -81,7 +81,7 @@ public class BlockedJoinTests
         Send(scenario, new SyncMembers(ClusterId: "given", Versions: [], Records: [RecordOf("node-8", MemberState.New)]));
 
         var joining = RecordOf("node-9", MemberState.Pending);
-        var response = Send(scenario, new PrepareChange(joining, "", IsForced: false) { RingEpoch = scenario.Cluster.View.RingEpoch });
+        var response = Send(scenario, new PrepareChange(joining, "", IsForced: false) { Ring = scenario.Cluster.View.RingStep });
 
         Assert.Contains("node-8 must join first", Assert.IsType<ChangePrepared>(response).Reason, StringComparison.Ordinal);
     }

@@ -128,7 +128,7 @@ public class IncompleteCopyTests
 
         scenario.Run(TimeSpan.FromSeconds(3));
         var (owner, lost) = incomplete.First(copy => !IsOwned(copy));
-        var pull = new PullRecords(lost, After: null) { RingEpoch = scenario.Cluster.View.RingEpoch };
+        var pull = new PullRecords(lost, After: null) { Ring = scenario.Cluster.View.RingStep };
         var response = scenario.Invoke(owner, node => node.Engine!.HandleAsync(pull, Deadline.Never, CancellationToken.None));
         Assert.True(Assert.IsType<RecordsPulled>(response).MayLackRecords);
 

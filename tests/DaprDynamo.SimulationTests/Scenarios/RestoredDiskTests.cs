@@ -119,7 +119,7 @@ public class RestoredDiskTests
             scenario.Run(TimeSpan.FromMilliseconds(5));
             if (node.IsUp)
             {
-                var read = new ReadReplica(Scenario.SomeKey) { SenderId = peer.NodeId, RingEpoch = scenario.Cluster.View.RingEpoch };
+                var read = new ReadReplica(Scenario.SomeKey) { SenderId = peer.NodeId, Ring = scenario.Cluster.View.RingStep };
                 var answer = scenario.Invoke(
                     node,
                     asked =>

@@ -16,25 +16,20 @@ public class RingConfirmationTests
     {
         using var scenario = Scenario.Start(new StorageNodeOptions { DownAfterMs = 60_000 }, nodes: 3);
         var (member, conditions) = (scenario.Cluster.Nodes[0], scenario.Cluster.Network.Conditions);
-
-        // A node that finds an initial ring, whose epoch is 0, counts that as a step of its own.
-        var (joiner, other) = (scenario.Join(), scenario.Join());
-        var releaseOther = conditions.Block((from, to, request) =>
-            (from == other.NodeId && (request is PrepareChange || to == joiner.NodeId)) || (from == joiner.NodeId && to == other.NodeId));
-        var announceOther = conditions.Block((from, _, request) => from == other.NodeId && request is SyncMembers);
+        var joiner = scenario.Join();
         var releaseGossip = conditions.Block((from, to, request) =>
             request is SyncMembers && (from == joiner.NodeId || to == joiner.NodeId)
             && PhaseOf(joiner, at: joiner) == ChangePhase.Copying);
         scenario.RunUntil(() => PhaseOf(joiner, at: joiner) == ChangePhase.Copying, "the join has begun, but is unknown to the members");
 
-        announceOther();
+        var departed = new MemberRecord("gone", new("http://gone"), "default", MemberState.Left, Incarnation: 1, Version: 0, Tokens: []);
+        scenario.Send(member, new SyncMembers(member.Engine!.ClusterId!, [], [departed.WithNextRingChangeStep()]));
         scenario.RunUntil(() => EpochOf(member) == EpochOf(joiner), "the epochs are equal");
         scenario.Run(TimeSpan.FromSeconds(3));
 
         Assert.Equal(ChangePhase.Copying, PhaseOf(joiner, at: joiner));
         releaseGossip();
-        releaseOther();
-        scenario.RunUntil(() => member.Engine!.Membership.Current.ReadPlacement.Members.Length == 5, "both nodes have joined");
+        scenario.RunUntil(() => member.Engine!.Membership.Current.ReadPlacement.Members.Length == 4, "the node has joined");
     }
 
     [Fact]

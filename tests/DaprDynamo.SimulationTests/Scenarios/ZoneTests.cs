@@ -32,7 +32,7 @@ public class ZoneTests
     public void Request_for_a_rebalancing_step_is_rejected_once_the_ring_has_changed()
     {
         using var scenario = Scenario.Start(Engine, nodes: 3);
-        var duplicate = BeginRebalance.Instance with { RingEpoch = scenario.Cluster.View.RingEpoch };
+        var duplicate = BeginRebalance.Instance with { Ring = scenario.Cluster.View.RingStep };
         scenario.Join();
         scenario.RunUntil(() => scenario.Cluster.IsRingStable, "the node has joined");
 

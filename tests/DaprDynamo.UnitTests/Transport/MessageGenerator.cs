@@ -52,7 +52,11 @@ internal sealed class MessageGenerator(ulong seed)
         return
         [
             .. all.Select(
-                request => request with { RingEpoch = Number(), TraceParent = request is CoordinateOperation ? TraceParent : "" }),
+                request => request with
+                {
+                    Ring = new(Number(), Digest: 0),
+                    TraceParent = request is CoordinateOperation ? TraceParent : "",
+                }),
         ];
     }
 
@@ -143,7 +147,8 @@ internal sealed class MessageGenerator(ulong seed)
             HighestDroppedBallotNumber = Number(),
         }),
         new ReceiptsPulled(ListOf(() => KeyValuePair.Create(Number(), Receipt())), Flag()),
-        new RequestBundle([new ReadReplica(Key()) { RingEpoch = Number() }, new MergeReplica(Key(), Record(), MergeCause.Write, Echo())]),
+        new RequestBundle(
+            [new ReadReplica(Key()) { Ring = new(Number(), Digest: 0) }, new MergeReplica(Key(), Record(), MergeCause.Write, Echo())]),
         new ResponseBundle([new ReplicaRead(Record()), ReplicaMerged.Instance], ListOf(Small)),
         new ReadChanges(Number(), Small() - 1L, Maybe(Key()), Small()),
         new ChangesRead(Number(), Small(), Value()) { WasLogTruncated = Flag(), HasMore = Flag(), UptimeMs = Small() },

@@ -107,7 +107,7 @@ public class PeerMessageTests
         });
         using var client = server.Client();
 
-        sent = sent with { SenderId = PeerServer.ClientId, RingEpoch = 12 };
+        sent = sent with { SenderId = PeerServer.ClientId, Ring = new(12, ulong.MaxValue) { PreviousDigest = 3, EndDigest = 5 } };
         await client.SendAsync(PeerServer.Member, sent, PeerServer.InSeconds(10), CancellationToken.None);
 
         Assert.Equal(Comparable(sent), Comparable(received!));
@@ -197,7 +197,7 @@ public class PeerMessageTests
         ListKeys list => $"list {string.Join(' ', list.Partitions)} {list.Range} {list.Limit}",
         PrepareChange prepare => $"prepare {Comparable([prepare.Proposed])} {prepare.PredictedDigest} {prepare.IsForced}",
         _ => request.ToString(),
-    } + $" of {request.SenderId} at {request.RingEpoch}";
+    } + $" of {request.SenderId} at {request.Ring}";
 
     private static string Comparable(IEnumerable<MemberRecord> records) =>
         string.Join(' ', records.Select(record => Convert.ToHexString(MemberRecordCodec.Encode(record))));

@@ -45,7 +45,7 @@ public class RecordedLinkTests
         await toServer.Writer.WriteAsync(Convert.FromHexString(RecordedRead));
         Assert.IsType<ReplicaRead>(PeerResponse.Decode(await ReadAsync(toClient.Reader, FrameKind.Response)));
 
-        Assert.Equal(new ReadReplica(Key.FromText("key")) { SenderId = "self", RingEpoch = 7 }, await received.Task);
+        Assert.Equal(new ReadReplica(Key.FromText("key")) { SenderId = "self", Ring = new(7, Digest: 0) }, await received.Task);
         await cancellation.CancelAsync();
         await served;
     }

@@ -133,7 +133,7 @@ public class RecordedMessageTests
         var read = PeerRequest.Decode(
             (byte[])[0x1A, (byte)(5 + unknown.Length), 0x0A, 3, .. "key"u8, .. unknown, 0x60, 7, .. unknown], "node-1");
 
-        Assert.Equal(new ReadReplica(Core.Ring.Key.FromText("key")) { SenderId = "node-1", RingEpoch = 7 }, read);
+        Assert.Equal(new ReadReplica(Core.Ring.Key.FromText("key")) { SenderId = "node-1", Ring = new(7, Digest: 0) }, read);
     }
 
     [Fact]

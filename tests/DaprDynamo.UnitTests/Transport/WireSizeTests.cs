@@ -103,7 +103,7 @@ public sealed class WireSizeTests
         await client.RequestAsync(request);
         var sentBefore = server.Carrier.SentBytes;
         var receivedBefore = server.Carrier.ReceivedBytes;
-        var received = await client.RequestAsync(request with { SenderId = PeerServer.ClientId, RingEpoch = 1 });
+        var received = await client.RequestAsync(request with { SenderId = PeerServer.ClientId, Ring = new(1, ulong.MaxValue) });
         _sentBytes = server.Carrier.SentBytes - sentBefore;
         _receivedBytes = server.Carrier.ReceivedBytes - receivedBefore;
         return received;

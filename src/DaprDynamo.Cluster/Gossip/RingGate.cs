@@ -6,17 +6,14 @@ using DaprDynamo.Core.Membership;
 namespace DaprDynamo.Cluster.Gossip;
 
 /// <summary>
-/// Rejects peer requests that are based on an unsafe view of the ring. Adjacent steps of a ring change are compatible, so the sender of a
-/// request on behalf of a client may be one ring epoch behind. The gate rejects:
+/// Rejects peer requests that are based on an unsafe view of the ring. A replica serves a request only if the sender's ring is its own, or
+/// an adjacent step of the same change (see <see cref="RingStep"/>), because only then do the quorums of both intersect. The gate rejects:
 /// <list type="bullet">
-/// <item>A sender that is further behind than its kind of request allows, for example after a pause or a network partition. It could count
-/// acknowledgements from replicas that reads no longer use.</item>
-/// <item>Even a sender that is one ring epoch behind, once this node's data is being copied for the ring change (see
+/// <item>A sender with any other ring, for example after a pause or a network partition. It could count acknowledgements from replicas that
+/// reads no longer use, or expect data that this node has never received. Background work needs the same ring.</item>
+/// <item>Even a sender with the ring from just before a change, once this node's data is being copied for that change (see
 /// <see cref="RingEpochTracker"/>). By then, only members that count as down still send such requests.</item>
-/// <item>A read, listing or Paxos request when this node is more than one ring epoch behind the sender. Ring changes may have proceeded
-/// without this node, so it may lack data.</item>
-/// <item>A request to approve the reaping of tombstones, unless both nodes have the same ring epoch and no ring change is in
-/// progress.</item>
+/// <item>A request to approve the reaping of tombstones, while a ring change is in progress.</item>
 /// <item>A sender that has left the cluster, unless it is just finishing a client's request. It could resurrect values that were deleted
 /// after it left.</item>
 /// <item>An unknown sender. It may belong to a different cluster.</item>
@@ -24,10 +21,9 @@ namespace DaprDynamo.Cluster.Gossip;
 /// <item>A request that <see cref="RecordGate"/> rejects, because either node may have been restored.</item>
 /// </list>
 /// </summary>
-internal sealed class RingEpochGate(MemberTable membership, RingEpochTracker epochs)
+internal sealed class RingGate(MemberTable membership, RingEpochTracker epochs)
 {
-    private static readonly PeerFailure OutdatedRing =
-        new(PeerFailureKind.StaleView, "The request is based on an outdated version of the ring.");
+    private static readonly PeerFailure OtherRing = new(PeerFailureKind.StaleView, "The request is based on another version of the ring.");
 
     /// <summary>Checks a request against this node's view.</summary>
     /// <param name="senderId">The sender of the request, or of its bundle.</param>
@@ -55,35 +51,35 @@ internal sealed class RingEpochGate(MemberTable membership, RingEpochTracker epo
             return rejection;
         }
 
-        if (request is ReadReplica or ListKeys or IAcceptorRequest && request.RingEpoch > view.RingEpoch + 1)
-        {
-            // Reject the request, because this node is more than one ring epoch behind the sender. Ring changes may have proceeded without
-            // this node, so it may lack data that the sender expects it to hold.
-            return new PeerFailure(PeerFailureKind.StaleView, $"{membership.SelfId} has not received the latest ring yet.");
-        }
-
-        var isTooOld = request.RingEpoch + request.MaxRingEpochLag < view.RingEpoch
-            || (request.MaxRingEpochLag != uint.MaxValue && epochs.IsFenced(request.RingEpoch))
-            || (request is ConfirmTombstones && (request.RingEpoch != view.RingEpoch || view.Ring.IsChanging));
-        return isTooOld ? OutdatedRing : null;
+        var isReapingDuringChange = request is ConfirmTombstones && view.Ring.IsChanging;
+        return AcceptsRingOf(request, view) && !isReapingDuringChange ? null : OtherRing;
     }
 
     /// <summary>
-    /// Withholds the acknowledgement of a write whose ring epoch was fenced off while it waited for the disk, because the copy may have
-    /// missed it. As after a lost response, the write stays stored but counts towards no quorum.
+    /// Checks a write's ring again once it is durable, because a copy may have begun while it waited for the disk, and missed it. As after
+    /// a lost response, the write then stays stored but counts towards no quorum.
     /// </summary>
     internal async Task<PeerResponse> AcknowledgeUnlessFencedAsync(PeerRequest request, Task<PeerResponse> storing)
     {
         var response = await storing;
-        return epochs.IsFenced(request.RingEpoch) ? OutdatedRing : response;
+        return AcceptsRingOf(request, membership.Current) ? response : OtherRing;
     }
+
+    private bool AcceptsRingOf(PeerRequest request, ClusterView view) =>
+        request.RingRequirement == RingRequirement.None || (request.Ring.RelationTo(view.RingStep), request.RingRequirement) switch
+        {
+            (RingRelation.Same, _) => true,
+            (RingRelation.Next, RingRequirement.AdjacentStep) => true,
+            (RingRelation.Previous, RingRequirement.AdjacentStep) => !epochs.IsPreviousStepFenced(view),
+            _ => false,
+        };
 
     /// <summary>
     /// Returns whether a request comes from a node that has just left the cluster voluntarily and is still finishing a client's request.
-    /// Such a request is safe to serve if it carries none of the sender's stored data, and the sender's ring view is at most one epoch old.
+    /// Such a request is safe to serve if it carries none of the sender's stored data, and its ring is at most one step away.
     /// </summary>
     private static bool IsFinalRequestOfDepartedNode(MemberRecord? sender, PeerRequest request, ClusterView view) =>
         sender is { State: MemberState.Left, IsRemoved: false }
         && request is ReadReplica or CoordinateOperation
-        && request.RingEpoch + 1 >= view.RingEpoch;
+        && request.Ring.RelationTo(view.RingStep) != RingRelation.Unrelated;
 }
