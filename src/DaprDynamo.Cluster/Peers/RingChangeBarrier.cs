@@ -90,17 +90,42 @@ internal sealed class RingChangeBarrier(NodeContext node, FailureDetector detect
         return others.Count == 0 || others.Exists(nodeId => HasPersistedRing(nodeId, view));
     }
 
-    /// <summary>Checks that every partition that must be copied has a current owner that is not down.</summary>
-    /// <returns>The verdict. A denial names the owners of a partition whose owners are all down.</returns>
+    /// <summary>Checks that every partition that must be copied has enough current owners that are not down.</summary>
+    /// <returns>The verdict. A denial names the owners of a partition that are down.</returns>
     internal Approval CheckCopySourcesAreUp(ClusterView view)
     {
-        var downOwners = view.Ring.ReplicaMoves.PartitionsWithNewReplica
-            .Select(partition => view.Ring.OldRing.PreferenceListOf(partition).ReplicaIds)
-            .FirstOrDefault(owners => !owners.IsEmpty && owners.All(IsDown));
-        return downOwners.IsDefault
-            ? Approval.Granted
-            : Approval.Denied($"All replicas of some partitions are down ({string.Join(", ", downOwners)}). "
-                + "Start one of these nodes. If they are permanently lost, force their removal.");
+        foreach (var partition in view.Ring.ReplicaMoves.PartitionsWithNewReplica)
+        {
+            var owners = view.Ring.OldRing.PreferenceListOf(partition).ReplicaIds;
+            if (!owners.IsEmpty && owners.All(IsDown))
+            {
+                return Approval.Denied($"All replicas of some partitions are down ({string.Join(", ", owners)}). "
+                    + "Start one of these nodes. If they are permanently lost, force their removal.");
+            }
+
+            if (CouldOldRingSurvive(view, partition, isSkipped: IsDown))
+            {
+                return Approval.Denied($"A quorum of some partitions' replicas is down ({string.Join(", ", owners.Where(IsDown))}), "
+                    + "and Dynamo:SloppyQuorum is false. Start these nodes. If they are permanently lost, remove or replace them.");
+            }
+        }
+
+        return Approval.Granted;
+    }
+
+    /// <summary>
+    /// Returns whether a copy that skips some old owners would break the guarantee of strict quorums. Those owners set no fence. If they
+    /// are a quorum and include one that loses the partition, they can serve it behind a network partition, apart from its new owners.
+    /// </summary>
+    /// <returns>False for a removal or replacement too, with which the operator declares a member dead.</returns>
+    internal bool CouldOldRingSurvive(ClusterView view, int partition, Func<string, bool> isSkipped)
+    {
+        var skippedIds = view.Ring.OldRing.PreferenceListOf(partition).ReplicaIds.Where(isSkipped).ToList();
+        var skipsOutgoingOwner = skippedIds.Except(view.Ring.NewRing.PreferenceListOf(partition).ReplicaIds).Any();
+        var isForDeadMember =
+            view.ChangingMembers.Any(static record => record is { IsRemoved: true } or { State: MemberState.Pending, Replaces: not null });
+        return !node.Options.SloppyQuorum && !isForDeadMember && skipsOutgoingOwner
+            && view.Settings.Quorum.IsIntersectingQuorum(skippedIds.Count);
     }
 
     /// <summary>

@@ -109,6 +109,12 @@ internal sealed class PartitionCopier(NodeContext node, PeerStatusTable statuses
             return false;
         }
 
+        // The leader aborts the change for the same reason, but it may not see these owners as down.
+        if (!IsRefill && barrier.CouldOldRingSurvive(view, partition, isSkipped: nodeId => !pulls.ContainsKey(nodeId)))
+        {
+            return false;
+        }
+
         // Treat the partition as copied if any owner supplied data. If this node is recovering from a lost disk, also treat it as copied if
         // every other owner reports that it has lost the data too. An owner that is down must be waited for, because it may still have the
         // data, unless the operator has given it up.

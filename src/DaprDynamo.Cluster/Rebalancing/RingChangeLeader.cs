@@ -109,7 +109,7 @@ internal sealed class RingChangeLeader(
 
     /// <summary>
     /// Returns whether a ring change must be aborted because its data cannot be copied. That is the case if a new owner, half of the
-    /// members, all previous owners of a partition or half of the remaining are down. Aborting allows a new plan without those members. The
+    /// members, too many previous owners of a partition or half of the remaining are down. Aborting allows a new plan without them. The
     /// removal of a member is never aborted: it is the remedy for dead members, and several nodes may drive it concurrently and must all
     /// reach the same outcome.
     /// </summary>

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
@@ -57,6 +58,11 @@ internal sealed class QuorumRead
                 AddFallback();
             }
         }
+
+        if (!node.Options.SloppyQuorum && operation.View.WriteGroupsOf(operation.Key) is { Length: > 1 } replicaSets)
+        {
+            AddOtherReplicaSets(replicaSets[1..]);
+        }
     }
 
     internal ReadProgress Progress { get; private set; }
@@ -107,7 +113,7 @@ internal sealed class QuorumRead
                 RecordResponse(nodeId, response);
 
                 // 2. Contact another node if a failure has left too few requests for the quorum, or if all have responded and the result is
-                // still undecided. The latter happens because a fallback's empty response does not prove that the key is absent.
+                // still undecided. The latter happens while the key moves, or because a fallback's empty response proves nothing.
                 var needsMore = _pending.Count == 0 || Progress.Responses.Length + _pending.Count < Progress.RequiredResponses;
                 if (Progress.Verdict == QuorumVerdict.Waiting && needsMore)
                 {
@@ -178,6 +184,18 @@ internal sealed class QuorumRead
     {
         await Task.Delay(ReplicaClient.OverloadRetryDelay, _node.Time, CancellationToken.None);
         return await SendAsync(nodeId, isHedge: false);
+    }
+
+    /// <summary>Requires a quorum of both the old and the new replicas; see <see cref="ReplicaQuorum"/>.</summary>
+    private void AddOtherReplicaSets(ImmutableArray<ImmutableArray<string>> replicaSets)
+    {
+        var settings = _operation.View.Settings.Quorum;
+        var readQuorum = settings.EffectiveQuorum(_operation.Operation.Quorum, settings.ReadQuorum);
+        List<string> addedIds = [.. replicaSets.SelectMany(static replicaIds => replicaIds).Except(_candidates)];
+        var firstSuspect = _candidates.FindIndex(_detector.IsSuspect);
+        _candidates.InsertRange(firstSuspect < 0 ? _candidates.Count : firstSuspect, addedIds);
+        Progress = Progress.WithOtherQuorums(
+            [.. replicaSets.Select(replicaIds => ReplicaQuorum.ForRead(replicaIds, readQuorum, settings.Replicas))], addedIds.Count);
     }
 
     /// <summary>Adds the next fallback node to the list of nodes to read from, ahead of those that are suspected to be down.</summary>

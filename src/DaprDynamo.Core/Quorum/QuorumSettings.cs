@@ -1,4 +1,5 @@
 using System.Globalization;
+using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Core.Quorum;
 
@@ -39,6 +40,10 @@ public sealed record QuorumSettings
     /// <param name="requested">The quorum that the request specifies; null for the default. A value above N means N.</param>
     /// <param name="defaultQuorum">The default, R or W.</param>
     public int EffectiveQuorum(int? requested, int defaultQuorum) => Math.Min(requested ?? defaultQuorum, Replicas);
+
+    /// <summary>Returns whether so many replicas are a quorum that others intersect: a majority, or R or W if R + W &gt; N.</summary>
+    public bool IsIntersectingQuorum(int count) =>
+        count >= Majority.Of(Replicas) || (ReadQuorum + WriteQuorum > Replicas && count >= Math.Min(ReadQuorum, WriteQuorum));
 
     private static void RequireInRange(string name, int value, int max)
     {

@@ -6,7 +6,7 @@ namespace DaprDynamo.Core.Quorum;
 /// <summary>One member's response to a read.</summary>
 /// <param name="NodeId">The ID of the responding member.</param>
 /// <param name="Versions">The member's record of the key; empty if it has none.</param>
-/// <param name="IsReplica">True for one of the key's replicas; false for a fallback.</param>
+/// <param name="IsReplica">True for one of the key's replicas in the ring that serves reads; otherwise false.</param>
 public readonly record struct MemberVersions(string NodeId, DottedVersionVectorSet Versions, bool IsReplica)
 {
     /// <summary>Whether the member holds an accepted but uncommitted Paxos proposal for the key.</summary>
@@ -33,6 +33,9 @@ public sealed record ReadProgress
     /// <summary>The number of responses that the read needs.</summary>
     public int RequiredResponses { get; }
 
+    /// <summary>The further replica sets in which the read needs responses while its key moves; normally none.</summary>
+    public ImmutableArray<ReplicaQuorum> OtherQuorums { get; private init; } = [];
+
     /// <summary>The responses, in order of arrival.</summary>
     public ImmutableArray<MemberVersions> Responses { get; private init; } = [];
 
@@ -47,7 +50,7 @@ public sealed record ReadProgress
     {
         get
         {
-            if (Responses.Length >= RequiredResponses && IsConclusive)
+            if (Responses.Length >= RequiredResponses && IsConclusive && (OtherQuorums.IsEmpty || HasJointQuorum()))
             {
                 return QuorumVerdict.Reached;
             }
@@ -89,20 +92,14 @@ public sealed record ReadProgress
     /// <param name="majority">The size of a majority of the key's replicas.</param>
     public PendingWrite FindPendingWrite(int majority)
     {
-        var replicaCount = 0;
-        var pendingCount = 0;
-        foreach (var response in Responses)
+        // The write may have been acknowledged in any of the replica sets, so the one that demands most decides.
+        var pending = FindPendingWriteIn(replicaIds: default, majority);
+        foreach (var other in OtherQuorums)
         {
-            replicaCount += response.IsReplica ? 1 : 0;
-            pendingCount += response is { IsReplica: true, HasPendingProposal: true } ? 1 : 0;
+            pending = (PendingWrite)Math.Max((int)pending, (int)FindPendingWriteIn(other.ReplicaIds, majority));
         }
 
-        return pendingCount switch
-        {
-            0 => PendingWrite.None,
-            _ when pendingCount < replicaCount => PendingWrite.ReadAgain,
-            _ => pendingCount < majority ? PendingWrite.TryToResolve : PendingWrite.MustResolve,
-        };
+        return pending;
     }
 
     /// <summary>Creates the state of a read that has no responses yet.</summary>
@@ -116,6 +113,11 @@ public sealed record ReadProgress
 
     /// <summary>Adds a fallback as a candidate, to replace a replica that failed.</summary>
     public ReadProgress WithFallbackCandidateAdded() => this with { QueryableNodeCount = QueryableNodeCount + 1 };
+
+    /// <summary>Makes the read need a quorum of further replica sets too. Such a read cannot use fallbacks.</summary>
+    /// <param name="addedCandidateCount">The number of members of those sets that are not candidates yet.</param>
+    public ReadProgress WithOtherQuorums(ImmutableArray<ReplicaQuorum> quorums, int addedCandidateCount) =>
+        this with { OtherQuorums = quorums, QueryableNodeCount = QueryableNodeCount + addedCandidateCount };
 
     /// <summary>Records a member's response. A second response from the same member is ignored.</summary>
     public ReadProgress WithResponse(MemberVersions response)
@@ -135,6 +137,29 @@ public sealed record ReadProgress
     /// <summary>Records a member's failure. It is ignored if the member has already responded.</summary>
     public ReadProgress WithFailure(string nodeId) =>
         FailedNodeIds.Contains(nodeId) || HasResponded(nodeId) ? this : this with { FailedNodeIds = FailedNodeIds.Add(nodeId) };
+
+    private bool HasJointQuorum() => Responses.Count(static response => response.IsReplica) >= RequiredResponses
+        && OtherQuorums.All(other => other.ReplicaIds.Count(HasResponded) >= other.RequiredResponses);
+
+    /// <param name="replicaIds">The replica set; the default for the one that serves reads.</param>
+    private PendingWrite FindPendingWriteIn(ImmutableArray<string> replicaIds, int majority)
+    {
+        var replicaCount = 0;
+        var pendingCount = 0;
+        foreach (var response in Responses)
+        {
+            var isInSet = replicaIds.IsDefault ? response.IsReplica : replicaIds.Contains(response.NodeId);
+            replicaCount += isInSet ? 1 : 0;
+            pendingCount += isInSet && response.HasPendingProposal ? 1 : 0;
+        }
+
+        return pendingCount switch
+        {
+            0 => PendingWrite.None,
+            _ when pendingCount < replicaCount => PendingWrite.ReadAgain,
+            _ => pendingCount < majority ? PendingWrite.TryToResolve : PendingWrite.MustResolve,
+        };
+    }
 
     private bool IsStale(MemberVersions response) => response.IsReplica && !response.Versions.Equals(MergedRecord);
 
