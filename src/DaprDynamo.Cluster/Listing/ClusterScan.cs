@@ -142,7 +142,7 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
         }
 
         var uncertain = Enumerable.Range(0, view.Settings.Space.Count)
-            .Where(partition => pages.GetMembersThatListed(partition).Length < KeyCoverage.RequiredReplicas(view, partition, consistency))
+            .Where(partition => coverage.LacksQuorum(view, pages, partition, consistency))
             .ToImmutableSortedSet();
         var keys = ImmutableArray.CreateBuilder<ListedKey>(found.Count);
         var isTimeUnknown = false;

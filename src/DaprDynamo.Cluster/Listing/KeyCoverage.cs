@@ -3,6 +3,7 @@ using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Scheduling;
+using DaprDynamo.Core.Quorum;
 using DaprDynamo.Core.Ring;
 
 namespace DaprDynamo.Cluster.Listing;
@@ -79,6 +80,30 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
         return Math.Max(minimum, quorum);
     }
 
+    /// <summary>Returns whether too few replicas have listed a partition, so that its keys may be incomplete.</summary>
+    internal bool LacksQuorum(ClusterView view, KeyPageMerger pages, int partition, ListConsistency consistency) =>
+        FindMissing(view, pages, partition, consistency, RequiredReplicas(view, partition, consistency)).RequiredResponses > 0;
+
+    /// <summary>
+    /// Returns a replica set of a partition, and how many more of its members must list it. While the partition moves, a strong list or one
+    /// with strict quorums needs both its old and its new replicas; see <see cref="ReplicaQuorum"/>.
+    /// </summary>
+    /// <param name="wanted">How many of the replicas that serve reads must list it.</param>
+    private ReplicaQuorum FindMissing(ClusterView view, KeyPageMerger pages, int partition, ListConsistency consistency, int wanted)
+    {
+        var (sets, listedIds, settings) = (view.WriteGroupsOf(partition), pages.GetMembersThatListed(partition), view.Settings.Quorum);
+        var missing = new ReplicaQuorum(sets[0], wanted).Without(listedIds);
+        var isJoint = consistency.IsStrong || !node.Options.SloppyQuorum;
+        for (var i = 1; isJoint && i < sets.Length && missing.RequiredResponses <= 0; i++)
+        {
+            var quorum = settings.EffectiveQuorum(consistency.Quorum, settings.ReadQuorum);
+            var minimum = consistency.IsStrong ? Majority.Of(settings.Replicas) : 1;
+            missing = ReplicaQuorum.ForRead(sets[i], Math.Max(minimum, quorum), settings.Replicas).Without(listedIds);
+        }
+
+        return missing;
+    }
+
     /// <summary>
     /// Creates the request for a member that lists some of the partitions. Keys are hashed, so those partitions hold a proportional share
     /// of the page, and asking every member for a whole page would multiply the cost by the size of the cluster. The limit has a margin of
@@ -100,13 +125,18 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
     {
         var candidates = replicas.OrderForRead(view.MemberIds.RemoveAll(failed.Contains));
         List<string> healthy = [.. candidates.Where(nodeId => !detector.IsSuspect(nodeId))];
-        var cover = AssignPartitionsToMembers(view, pages, healthy, WantedReplicas);
+        var cover = AssignPartitionsToMembers(view, pages, healthy, Missing);
         if (cover.Count > 0)
         {
             return cover;
         }
 
-        return AssignPartitionsToMembers(view, pages, candidates, partition => effort == ScanEffort.Quick ? 1 : WantedReplicas(partition));
+        return AssignPartitionsToMembers(view, pages, candidates, effort == ScanEffort.Quick ? MissingForAnyResponse : Missing);
+
+        ReplicaQuorum Missing(int partition) => FindMissing(view, pages, partition, consistency, WantedReplicas(partition));
+
+        ReplicaQuorum MissingForAnyResponse(int partition) =>
+            new ReplicaQuorum(view.WriteGroupsOf(partition)[0], RequiredResponses: 1).Without(pages.GetMembersThatListed(partition));
 
         int WantedReplicas(int partition) => effort == ScanEffort.AllReplicas
             ? view.ReadPlacement.PreferenceListOf(partition).ReplicaIds.Length
@@ -116,11 +146,11 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
     /// <summary>Chooses which members to ask for their keys, for the partitions whose keys too few replicas have returned so far.</summary>
     /// <returns>For each chosen member, the partitions whose keys it must list.</returns>
     private static SortedDictionary<string, ImmutableArray<int>> AssignPartitionsToMembers(
-        ClusterView view, KeyPageMerger pages, IReadOnlyList<string> members, Func<int, int> neededOf)
+        ClusterView view, KeyPageMerger pages, IReadOnlyList<string> members, Func<int, ReplicaQuorum> missingOf)
     {
         var chosen = new SortedDictionary<string, ImmutableArray<int>>(StringComparer.Ordinal);
         var uncovered = Enumerable.Range(0, view.Settings.Space.Count)
-            .Select(partition => (Partition: partition, Missing: neededOf(partition) - pages.GetMembersThatListed(partition).Length))
+            .Select(partition => (Partition: partition, Missing: missingOf(partition).RequiredResponses))
             .Where(part => part.Missing > 0)
             .ToList();
 
@@ -140,7 +170,7 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
 
         IEnumerable<string> UnusedReplicasOf(int partition)
         {
-            foreach (var nodeId in view.ReadPlacement.PreferenceListOf(partition).ReplicaIds)
+            foreach (var nodeId in missingOf(partition).ReplicaIds)
             {
                 var isAssigned = chosen.TryGetValue(nodeId, out var own) && own.AsSpan().BinarySearch(partition) >= 0;
                 if (!isAssigned && !pages.GetMembersThatListed(partition).Contains(nodeId))

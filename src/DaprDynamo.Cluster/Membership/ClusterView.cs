@@ -101,7 +101,10 @@ public sealed class ClusterView
     /// Returns the replica sets in each of which a write of the key must reach its quorum. Normally there is one set. While the key's
     /// partition moves, the old and the new owners each form a set. The set that reads use comes first.
     /// </summary>
-    public ImmutableArray<ImmutableArray<string>> WriteGroupsOf(Key key) => _writeGroups[Settings.Space.PartitionOf(key)];
+    public ImmutableArray<ImmutableArray<string>> WriteGroupsOf(Key key) => WriteGroupsOf(Settings.Space.PartitionOf(key));
+
+    /// <summary>Returns the <see cref="WriteGroupsOf(Key)">replica sets</see> of a partition's keys.</summary>
+    internal ImmutableArray<ImmutableArray<string>> WriteGroupsOf(int partition) => _writeGroups[partition];
 
     /// <summary>Returns whether a member is a replica of a key, either before or after the ring change in progress.</summary>
     public bool IsReplica(string nodeId, Key key) => IsReplica(nodeId, Settings.Space.PartitionOf(key));

@@ -16,12 +16,12 @@ namespace DaprDynamo.Cluster.Rebalancing;
 /// Invariant: an acknowledged write is stored on a write quorum of the replicas that reads use, in every view that is still in use. (With a
 /// sloppy quorum, a fallback's hint counts for an unreachable replica until <see cref="Replication.HintedHandoff"/> delivers it.)
 /// </para>
-/// A change is a series of updates to one member record, which gossip spreads. Each update increments the ring epoch.
+/// A change is a series of updates to one member record, which gossip spreads. Each update is one <see cref="RingStep"/>.
 /// <list type="number">
 /// <item>Propose (<see cref="RingChangeProposer"/>). Every member that is not down computes the same new ring and grants a lease
 /// (<see cref="RingChangeLeases"/>), so only one change runs at a time.</item>
 /// <item>Write to both. The record enters <see cref="ChangePhase.Copying"/>. Reads still use the old owners, but a write now needs a quorum
-/// among the old owners and a quorum among the new ones (<see cref="ClusterView.WriteGroupsOf"/>).</item>
+/// among the old owners and a quorum among the new ones (<see cref="ClusterView.WriteGroupsOf(int)"/>).</item>
 /// <item>Drain, then copy. Each member reports when its requests that use an older view have completed (<see cref="RingEpochTracker"/>).
 /// Once all that are not down have (<see cref="RingChangeBarrier"/>), each new owner copies its partitions from the owners that it replaces
 /// (<see cref="OwnershipTransfer"/>).</item>
@@ -37,7 +37,7 @@ namespace DaprDynamo.Cluster.Rebalancing;
 /// No write is lost, because there are only two cases. A write that used the view from before step 2 completed before the copying began, so
 /// a new owner copies it from the owner that it replaces. A write that used a later view needed a quorum of the new owners anyway. Drains
 /// skip a member that is down, provided that a majority confirms. If that member returns with an outdated view, <see cref="RingGate"/>
-/// rejects its requests.
+/// rejects its requests. See "Ring changes" in protocol.md.
 /// </para>
 /// The phase and the copy progress (<see cref="RecoveryLedger"/>) are persisted, so a change resumes after a restart. If a member fails
 /// during a change:

@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -62,6 +63,18 @@ public sealed class IsolatedOwnersTests : IDisposable
 
         Assert.Equal(OperationStatus.Written, Write(_connected).Status);
         Assert.Equal(OperationStatus.QuorumNotReached, Read(_outgoing).Status);
+    }
+
+    [Fact]
+    public void Replicas_that_have_missed_the_switch_report_their_list_as_incomplete()
+    {
+        JoinAndIsolateAtSwitch();
+        Assert.Equal(OperationStatus.Written, Write(_connected).Status);
+
+        var page = _scenario.Invoke(_outgoing, node => node.Engine!.Keys.ListKeysAsync(
+            new ScanRange(), limit: 10, ScanEffort.Thorough, Deadline.After(TimeSpan.FromSeconds(5), node.Clock!), default));
+
+        Assert.Contains(_scenario.Cluster.Settings.Space.PartitionOf(_key), page.PartitionsBelowReadQuorum);
     }
 
     private void JoinAndIsolateAtSwitch()
