@@ -14,7 +14,7 @@ namespace DaprDynamo.Cluster.Membership;
 internal sealed class RecoveryLedger
 {
     private const string WatermarksName = "disk-marks";
-    private const string TransferName = "transfer";
+    internal const string TransferName = "transfer";
 
     private readonly IRecordStore _store;
     private readonly string _selfId;

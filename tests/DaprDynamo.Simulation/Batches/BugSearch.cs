@@ -33,6 +33,7 @@ internal sealed record BugSearch(InjectedBug Bug, string Checker)
         new(InjectedBug.LetsGoAtSwitch, nameof(ReadsSeeAcknowledgedWrites)),
         new(InjectedBug.AgreesToEveryChange, nameof(ConcurrentRingChangeMonitor)),
         new(InjectedBug.TakesStaleEpochs, nameof(ReadsSeeAcknowledgedWrites)),
+        new(InjectedBug.ComparesRingsByEpoch, nameof(LateWriteMonitor)),
         new(InjectedBug.OverlooksThatItsDiskIsOlder, nameof(NothingIsInvented)),
         new(InjectedBug.AsksAboutTombstonesForEver, nameof(IdleTrafficMonitor)),
         new(InjectedBug.CutsComparisonsShort, nameof(CopyCountMonitor)),

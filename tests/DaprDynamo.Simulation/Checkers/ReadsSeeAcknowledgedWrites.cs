@@ -38,15 +38,15 @@ internal sealed class ReadsSeeAcknowledgedWrites : IChecker
         [.. RequiredWrites(run).Select(pair => pair.Read).Distinct(ReferenceEqualityComparer.Instance).Cast<HistoryEntry>()];
 
     /// <summary>
-    /// Returns whether reads in this run may miss acknowledged writes: a disk was lost, or a member that was partitioned or paused may have
-    /// missed a ring change and used a stale ring view.
+    /// Returns whether reads in this run may miss acknowledged writes: a disk was lost, or sloppy quorums let a ring change proceed without
+    /// a quorum of some key's replicas, which were partitioned or paused.
     /// </summary>
     internal static bool MayReadsMissWrites(CheckedRun run) => ExcuseForMissedWrites(run) is not null;
 
     internal static string? ExcuseForMissedWrites(CheckedRun run) => run switch
     {
         { DisksReplaced: > 0, LostOnlyRemovedMembersDisk: false } => Excuses.DataLoss,
-        { RingChangeCount: > 0, MayIsolateNodes: true } => Excuses.Isolation,
+        { RingChangeCount: > 0, MayIsolateNodes: true, UsesStrictQuorums: false } => Excuses.Isolation,
         _ => null,
     };
 
@@ -62,8 +62,16 @@ internal sealed class ReadsSeeAcknowledgedWrites : IChecker
               where read.IsSuccessfulRead && (run.UsesStrictQuorums || read.IsServedByPrimaries)
               from write in run.Writes[read.Key].Writes
               where WasAcknowledgedBefore(write.Entry, read) && (run.UsesStrictQuorums || write.Entry.IsServedByPrimaries)
-                  && QuorumsIntersect(run.Quorum, write.Entry, read)
+                  && QuorumsIntersect(run.Quorum, write.Entry, read) && !MayUseOldRingAlone(run, write.Entry, read)
               select (read, write);
+
+    /// <summary>A ring change may skip a quorum that is smaller than both a majority and the configured ones.</summary>
+    private static bool MayUseOldRingAlone(CheckedRun run, HistoryEntry write, HistoryEntry read)
+    {
+        var quorum = run.Quorum;
+        var smallest = Math.Min(EffectiveQuorum(quorum, write, quorum.WriteQuorum), EffectiveQuorum(quorum, read, quorum.ReadQuorum));
+        return run is { RingChangeCount: > 0, MayIsolateNodes: true } && !quorum.IsIntersectingQuorum(smallest);
+    }
 
     private static bool WasAcknowledgedBefore(HistoryEntry write, HistoryEntry read) =>
         write.IsAcknowledgedWrite && write.CompletedAt < read.InvokedAt;

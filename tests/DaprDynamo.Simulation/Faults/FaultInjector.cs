@@ -219,6 +219,9 @@ internal sealed class FaultInjector(
             case FaultKind.RequestsFail or FaultKind.SomeRequestsFail or FaultKind.GossipFails:
                 ScheduleUndo(duration, FailRequests(kind, node.NodeId));
                 return true;
+            case FaultKind.CutOff:
+                CutOff(node.NodeId, duration ?? PickDuration());
+                return true;
             case FaultKind.ClockSkew when _skewedNode is null || _skewedNode == node:
                 _skewedNode = node;
                 node.WallClock.Skew = random.Between(TimeSpan.FromSeconds(1), MaxClockSkew) * random.Pick([-1, 1]);
@@ -255,6 +258,17 @@ internal sealed class FaultInjector(
             isFailingByType.TryAdd(type, random.Chance(0.5));
             return isFailingByType[type];
         }
+    }
+
+    private void CutOff(string nodeId, TimeSpan duration)
+    {
+        var earlyPeerIds = cluster.Nodes.Where(_ => random.Chance(0.5)).Select(node => node.NodeId).ToHashSet(StringComparer.Ordinal);
+        ScheduleUndo(duration / 5, BlockLinks((_, _) => true));
+        ScheduleUndo(duration, BlockLinks((peerId, request) => request is SyncMembers || !earlyPeerIds.Contains(peerId)));
+
+        Action BlockLinks(Func<string, PeerRequest, bool> matches) => cluster.Network.Conditions.Block(
+            (from, to, request) => (from == nodeId && matches(to, request)) || (to == nodeId && matches(from, request)),
+            isUnreachable: true);
     }
 
     private void CrashUnlessStopped(SimulatedNode node)

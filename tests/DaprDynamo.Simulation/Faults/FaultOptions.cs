@@ -54,6 +54,12 @@ internal enum FaultKind
 
     /// <summary><see cref="CloneInjector"/> starts a copy of a node beside it.</summary>
     Clone,
+
+    /// <summary>
+    /// A node reaches no other, not even one that joins later. Then its links return, but some later than others and its gossip last, so it
+    /// serves clients with whatever ring it has reached on its own.
+    /// </summary>
+    CutOff,
 }
 
 /// <summary>The kinds and frequency of faults, generated once per run.</summary>
@@ -74,7 +80,7 @@ internal sealed record FaultOptions(IReadOnlyList<FaultKind> Kinds, TimeSpan Int
 
     /// <summary>Whether a running node can lose contact with its peers. A paused node looks partitioned to them.</summary>
     internal bool MayIsolateNodes => Kinds.Any(kind => kind is FaultKind.CutBothWays or FaultKind.CutOneWay or FaultKind.CutSomeLines
-        or FaultKind.Pause or FaultKind.RequestsFail or FaultKind.SomeRequestsFail or FaultKind.GossipFails);
+        or FaultKind.Pause or FaultKind.RequestsFail or FaultKind.SomeRequestsFail or FaultKind.GossipFails or FaultKind.CutOff);
 
     /// <inheritdoc/>
     public override string ToString() =>

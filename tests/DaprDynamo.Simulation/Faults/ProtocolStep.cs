@@ -9,6 +9,9 @@ internal enum ProtocolStep
     /// <summary>The leader of a ring change asks the members to agree to it.</summary>
     RingPrepared,
 
+    /// <summary>A member has saved a step or the abort of its ring change, and has sent no message since.</summary>
+    RingSaved,
+
     /// <summary>Writes begin to go to both the old and the new owners.</summary>
     RingCopying,
 

@@ -39,6 +39,7 @@ internal sealed record StepFaultOptions(IReadOnlyList<StepTrigger> Triggers, int
             [
                 CrashAt(ProtocolStep.RingNew, 0.1),
                 CrashAt(ProtocolStep.RingPrepared, 0.15),
+                new(ProtocolStep.RingSaved, [FaultKind.Crash], Probability: 0.1, maxDowntime),
                 CrashAt(ProtocolStep.RingCopying, 0.5),
                 CrashAt(ProtocolStep.RingSwitched, 0.6),
                 CrashAt(ProtocolStep.RingFinished, 0.5),

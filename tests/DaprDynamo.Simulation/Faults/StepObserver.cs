@@ -18,6 +18,7 @@ internal sealed class StepObserver(Simulator simulator, SimulatedCluster cluster
 
     private readonly Dictionary<string, MemberRecord> _lastMemberRecords = new(StringComparer.Ordinal);
     private readonly Dictionary<string, IReadOnlyList<string>> _donors = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, ulong> _lastStepCounts = new(StringComparer.Ordinal);
     private readonly HashSet<(string LeaderId, ulong Epoch)> _seenPrepares = [];
     private readonly HashSet<(string NodeId, int StartCount)> _seenRestarts = [];
     private bool _isOver;
@@ -72,6 +73,7 @@ internal sealed class StepObserver(Simulator simulator, SimulatedCluster cluster
 
     private void OnRequest(string from, string to, PeerRequest request)
     {
+        DetectSavedStep(from);
         if (cluster.Find(from) is { StartCount: > 1 and var startCount } && !_seenRestarts.Contains((from, startCount)))
         {
             _seenRestarts.Add((from, startCount));
@@ -86,9 +88,26 @@ internal sealed class StepObserver(Simulator simulator, SimulatedCluster cluster
 
     private void OnResponse(string from, PeerRequest request, PeerResponse response)
     {
+        DetectSavedStep(from);
         if (response is AcceptorResponse { IsGranted: true } && StepOf(request) is ProtocolStep.Prepare or ProtocolStep.Accept)
         {
             Report(request is AcceptRequest ? ProtocolStep.Accepted : ProtocolStep.Promised, request.SenderId, [from]);
+        }
+    }
+
+    /// <summary>Detects a step at the first message that could announce it. Polling the member records would be too late.</summary>
+    private void DetectSavedStep(string nodeId)
+    {
+        if (cluster.Find(nodeId) is not { } node || node.RecordOf(node) is not { IsRemoved: false } own)
+        {
+            return;
+        }
+
+        var isNewStep = own.RingChangeStepCount > _lastStepCounts.GetValueOrDefault(nodeId, own.RingChangeStepCount);
+        _lastStepCounts[nodeId] = own.RingChangeStepCount;
+        if (isNewStep)
+        {
+            Report(ProtocolStep.RingSaved, nodeId, []);
         }
     }
 

@@ -77,6 +77,7 @@ internal static class BugWorkloads
             Nodes = 3,
             Quorum = new QuorumSettings(3, 2, 2),
         },
+        InjectedBug.ComparesRingsByEpoch => FaultPairGenerator.Of(seed, PairFocus.HiddenChanges),
         InjectedBug.OverlooksThatItsDiskIsOlder =>
             Baseline(seed).WithWriteWorkload(everyMs: 20, keys: 8, operations: 1_000, blindShare: 0.9)
                 .With(FaultKind.OlderCopy, everyMs: 500, maxForMs: 300) with

@@ -1,4 +1,5 @@
 using System.Globalization;
+using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Simulation.Checkers;
 using DaprDynamo.Simulation.Nodes;
@@ -7,8 +8,8 @@ using DaprDynamo.Simulation.Time;
 namespace DaprDynamo.Simulation.Runs;
 
 /// <summary>
-/// Checks that no node ever sees two concurrent ring changes, in runs without network partitions or process pauses. A change does not count
-/// if its leader is down while the running nodes know only of another: they may have approved that one without knowing of the first.
+/// Checks that no node ever sees two concurrent ring changes, unless one was hidden from the other. That needs both a cause and its effect:
+/// the leader of the hidden change has crashed or may be isolated, and the other change was proposed without asking that leader.
 /// </summary>
 internal sealed class ConcurrentRingChangeMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options) : IMonitor
 {
@@ -16,26 +17,42 @@ internal sealed class ConcurrentRingChangeMonitor(Simulator simulator, Simulated
 
     private readonly List<string> _violations = [];
     private readonly HashSet<ChangeStep> _overtaken = [];
+    private readonly Dictionary<(ChangeStep Start, string ProposerId), Proposal> _latestProposals = [];
     private bool _isOver;
 
     public IReadOnlyList<string> Violations => _violations;
 
-    public string? Excuse => options switch
-    {
-        { Changes.Kinds.Count: 0 } => Excuses.NoRingChanges,
-        { LongPartition: not null } or { Faults.MayIsolateNodes: true } => Excuses.Isolation,
-        _ => null,
-    };
+    public string? Excuse => options.Changes.Kinds.Count == 0 ? Excuses.NoRingChanges : null;
+
+    private bool MayIsolateNodes => options is { LongPartition: not null } or { Faults.MayIsolateNodes: true };
 
     internal void Start()
     {
         if (Excuse is null)
         {
+            cluster.Network.OnRequestSending += RecordProposal;
             simulator.Schedule(PollInterval, null, Poll);
         }
     }
 
     internal void End() => _isOver = true;
+
+    private void RecordProposal(string from, string to, PeerRequest request)
+    {
+        if (request is not PrepareChange prepare)
+        {
+            return;
+        }
+
+        // All voters of one attempt get the same instance.
+        var key = (ChangeStep.Of(prepare.Proposed), from);
+        if (!ReferenceEquals(_latestProposals.GetValueOrDefault(key)?.Request, prepare))
+        {
+            _latestProposals[key] = new(prepare, ProposerId: from, AskedIds: [from]);
+        }
+
+        _latestProposals[key].AskedIds.Add(to);
+    }
 
     private void Poll()
     {
@@ -48,7 +65,7 @@ internal sealed class ConcurrentRingChangeMonitor(Simulator simulator, Simulated
         foreach (var node in cluster.Nodes.Where(node => node.IsUp))
         {
             var changing = node.Engine!.Membership.Current.ChangingMembers;
-            if (changing.Count(record => !_overtaken.Contains(ChangeStep.Of(record))) > 1)
+            if (changing.Any(first => changing.Any(second => first != second && !WasHidden(first, second) && !WasHidden(second, first))))
             {
                 var all = string.Join(", ", changing.Select(record => $"{record.NodeId} {record.State}/{record.RingChangePhase}"));
                 _violations.Add(string.Create(
@@ -62,6 +79,16 @@ internal sealed class ConcurrentRingChangeMonitor(Simulator simulator, Simulated
         simulator.Schedule(PollInterval, null, Poll);
     }
 
+    private bool WasHidden(MemberRecord change, MemberRecord other) => (MayIsolateNodes || _overtaken.Contains(ChangeStep.Of(change)))
+        && ProposalsOf(change).Any(hidden => ProposalsOf(other).Any(proposal => !proposal.AskedIds.Contains(hidden.ProposerId)));
+
+    /// <summary>Returns the last attempt of each node that has proposed the change, which may have advanced since.</summary>
+    private IEnumerable<Proposal> ProposalsOf(MemberRecord change) => _latestProposals
+        .Where(pair => pair.Key.Start.NodeId == change.NodeId && pair.Key.Start.Incarnation == change.Incarnation)
+        .Where(pair => pair.Key.Start.StepCount <= change.RingChangeStepCount)
+        .GroupBy(pair => pair.Key.Start.StepCount, pair => pair.Value)
+        .MaxBy(attempts => attempts.Key)?.AsEnumerable() ?? [];
+
     /// <summary>Returns the changes that crashed nodes had started, if the running nodes know only of other changes.</summary>
     private IEnumerable<ChangeStep> FindOvertakenChanges()
     {
@@ -74,6 +101,8 @@ internal sealed class ConcurrentRingChangeMonitor(Simulator simulator, Simulated
             where own is { RingChangePhase: ChangePhase.Copying, IsRemoved: false } && !known.Contains(ChangeStep.Of(own))
             select ChangeStep.Of(own);
     }
+
+    private sealed record Proposal(PrepareChange Request, string ProposerId, HashSet<string> AskedIds);
 
     private readonly record struct ChangeStep(string NodeId, ulong Incarnation, ulong StepCount)
     {

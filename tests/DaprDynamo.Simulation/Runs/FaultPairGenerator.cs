@@ -23,6 +23,9 @@ internal enum PairFocus
     /// <summary>Restores of one, several or all data directories, in most runs amid ring changes.</summary>
     Restores,
 
+    /// <summary>Joins and leaves whose steps and aborts a crash or a network partition hides from the other members.</summary>
+    HiddenChanges,
+
     /// <summary>Transactions, under the faults of any other focus.</summary>
     Transactions,
 }
@@ -50,7 +53,10 @@ internal static class FaultPairGenerator
     ];
 
     private static readonly ProtocolStep[] RingSteps =
-        [ProtocolStep.RingNew, ProtocolStep.RingPrepared, ProtocolStep.RingCopying, ProtocolStep.RingSwitched, ProtocolStep.RingFinished];
+    [
+        ProtocolStep.RingNew, ProtocolStep.RingPrepared, ProtocolStep.RingSaved, ProtocolStep.RingCopying, ProtocolStep.RingSwitched,
+        ProtocolStep.RingFinished,
+    ];
 
     private static readonly ProtocolStep[] BackgroundSteps =
         [ProtocolStep.Transfer, ProtocolStep.CatchUp, ProtocolStep.Reap, ProtocolStep.Purge, ProtocolStep.Restart];
@@ -73,6 +79,7 @@ internal static class FaultPairGenerator
             PairFocus.Shrinking => ForShrinking(run, random),
             PairFocus.Clocks => ForClocks(run, random),
             PairFocus.Restores => ForRestores(run, random),
+            PairFocus.HiddenChanges => ForHiddenChanges(run, random),
             PairFocus.Transactions => ForTransactions(seed, random),
             _ => throw new ArgumentOutOfRangeException(nameof(focus), focus, "There is no workload for this focus."),
         };
@@ -148,6 +155,29 @@ internal static class FaultPairGenerator
         [
             .. ringTriggers,
             .. PickTriggers(random, [.. RequestSteps, .. BackgroundSteps], PickKinds(random), [0.002, 0.02], maxDurationMs: 300),
+        ]);
+    }
+
+    private static RunOptions ForHiddenChanges(RunOptions run, Random random)
+    {
+        // A fault lasts long enough for its victim to abort its change, and for the others to run one without it.
+        var nodes = random.Pick([4, 4, 5]);
+        OperatorAction[] actions = [OperatorAction.Leave, OperatorAction.Leave, OperatorAction.Leave, OperatorAction.Join];
+        run = run with
+        {
+            Nodes = nodes,
+            Partitions = 32,
+            Engine = run.Engine with { TransferPageSizeBytes = 10_000, MaxTransfers = 4 },
+            Network = run.Network with { OverloadProbability = random.Pick([0.05, 0.15]) },
+            Changes = new(actions, Ms(500), MaxCount: random.Pick([2, 2, 4])) { MaxMembers = nodes + 1 },
+            Clients = run.Clients with { Keys = 40, Operations = 700, ThinkTimeMean = Ms(110), GetShare = 0.3 },
+        };
+        var kinds = random.Pick<FaultKind[]>([[FaultKind.CutOff], [FaultKind.CutOff], [FaultKind.CutOff, FaultKind.Crash]]);
+        return WithTriggers(run, random,
+        [
+            new(ProtocolStep.RingSaved, kinds, Probability: random.Pick([0.5, 1, 1]), Ms(30_000)),
+            new(ProtocolStep.Restart, [FaultKind.CutOff], Probability: 1, Ms(10_000)) { LeaderShare = 1 },
+            .. PickTriggers(random, [ProtocolStep.Transfer, .. RequestSteps], PickKinds(random), [0.002], maxDurationMs: 1_000),
         ]);
     }
 

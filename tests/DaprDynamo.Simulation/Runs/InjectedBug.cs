@@ -69,6 +69,9 @@ internal enum InjectedBug
     /// <summary>A node serves requests with a stale ring epoch instead of rejecting them.</summary>
     TakesStaleEpochs,
 
+    /// <summary>Requests name their ring by its epoch only, so a replica takes hidden steps for those of its own ring change.</summary>
+    ComparesRingsByEpoch,
+
     /// <summary>
     /// A node ignores what its peers remember about its earlier state, and so does not detect that its disk was restored from an older
     /// copy.

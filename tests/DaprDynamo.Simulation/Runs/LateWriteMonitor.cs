@@ -1,6 +1,9 @@
+using System.Collections.Immutable;
 using System.Globalization;
-using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Membership;
+using DaprDynamo.Core.Recovery;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Checkers;
 using DaprDynamo.Simulation.Clients;
 using DaprDynamo.Simulation.Disks;
@@ -10,15 +13,15 @@ using DaprDynamo.Simulation.Time;
 namespace DaprDynamo.Simulation.Runs;
 
 /// <summary>
-/// Checks that a write which is too late for the transfer of its partition is acknowledged only once a majority of the new owners has it.
-/// It checks during the ring change, because the key's next write or repair would hide the gap. It applies to linearizable writes and
-/// strict majority quorums, in runs in which no record or disk is removed.
+/// Checks that a write is acknowledged only once a majority of the newest owners has it, whichever ring its coordinator has used. Those are
+/// the owners that serve reads according to all nodes' member records together, and also the next ones once they have copied the partition.
+/// It checks right after the write, because the key's next write or repair would hide the gap. It applies to linearizable writes and strict
+/// majority quorums, in runs in which no record or disk is removed.
 /// </summary>
 internal sealed class LateWriteMonitor(Simulator simulator, SimulatedCluster cluster, RunOptions options, History history) : IMonitor
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
-    private readonly Dictionary<(ulong Epoch, int Partition, string SourceId), TimeSpan> _copiedAt = [];
     private readonly List<string> _violations = [];
     private bool _isOver;
 
@@ -35,64 +38,67 @@ internal sealed class LateWriteMonitor(Simulator simulator, SimulatedCluster clu
     {
         if (Excuse is null)
         {
-            cluster.Network.OnResponseSending += OnResponse;
-            simulator.Schedule(PollInterval, null, Poll);
+            simulator.Schedule(PollInterval, null, () => Poll(cluster.View));
         }
     }
 
     internal void End() => _isOver = true;
 
-    private void OnResponse(string nodeId, PeerRequest request, PeerResponse response)
-    {
-        // Skip a source that may lack records, as the new owner does. Without enough others, that owner does not vote, and copies again.
-        if (request is PullRecords pull && response is RecordsPulled { IsLastPage: true, MayLackRecords: false }
-            && cluster.View.Ring.IsBeingAcquiredBy(pull.SenderId, pull.Partition))
-        {
-            _copiedAt.TryAdd((pull.Ring.Epoch, pull.Partition, nodeId), simulator.Now);
-        }
-    }
-
-    private void Poll()
+    private void Poll(ClusterView earlier)
     {
         if (_isOver || _violations.Count > 0 || cluster.IsDiskDestroyed)
         {
             return;
         }
 
+        // Merge all views, because the one with the highest epoch may have reached it by steps that are hidden from the others.
+        var newest = cluster.Nodes.Select(node => node.LastView).OfType<ClusterView>()
+            .Aggregate(earlier, static (merged, view) => merged.With(view.Members.Values));
         var since = simulator.Now - PollInterval;
         foreach (var write in history.Entries.Where(entry => entry.CompletedAt >= since && IsAcknowledgedByMajority(entry)))
         {
-            Check(write);
+            Check(write, newest);
         }
 
-        simulator.Schedule(PollInterval, null, Poll);
+        simulator.Schedule(PollInterval, null, () => Poll(newest));
     }
 
     private bool IsAcknowledgedByMajority(HistoryEntry entry) => entry.IsAcknowledgedWrite
         && (entry.IsLinearizableWrite || (!options.Engine.SloppyQuorum && entry.Result!.RequiredResponses * 2 > options.Quorum.Replicas));
 
-    private void Check(HistoryEntry write)
+    private void Check(HistoryEntry write, ClusterView newest)
     {
-        var view = cluster.View;
-        var partition = view.Settings.Space.PartitionOf(write.Key);
-        var isLate = view.Ring.IsChanging && Majority.IsReachedBy(
-            [view.Ring.OldRing.PreferenceListOf(partition).ReplicaIds],
-            nodeId => _copiedAt.GetValueOrDefault((view.RingEpoch, partition, nodeId), TimeSpan.MaxValue) < write.InvokedAt);
-        if (!isLate || WriteIndex.DotOf(write) is not { } dot)
+        if (WriteIndex.DotOf(write) is not { } dot)
         {
             return;
         }
 
-        var newOwners = view.Ring.NewRing.PreferenceListOf(partition).ReplicaIds;
-        if (!Majority.IsReachedBy([newOwners], HasWrite))
+        var partition = newest.Settings.Space.PartitionOf(write.Key);
+        var serving = newest.ReadPlacement.PreferenceListOf(partition).ReplicaIds;
+        var next = newest.Ring.NewRing.PreferenceListOf(partition).ReplicaIds;
+        var gainerIds = next.Except(serving).ToList();
+        var isCopied = gainerIds.Count > 0 && gainerIds.TrueForAll(nodeId => HasCopied(nodeId, newest, partition));
+        ImmutableArray<ImmutableArray<string>> ownerSets = isCopied ? [serving, next] : [serving];
+        if (!Majority.IsReachedBy(ownerSets, nodeId => cluster.Find(nodeId) is { } node && MayCount(node, write, dot, partition)))
         {
+            var owners = string.Join(" or ", ownerSets.Select(ownerIds => $"[{string.Join(", ", ownerIds)}]"));
             _violations.Add(string.Create(
                 CultureInfo.InvariantCulture,
-                $"{nameof(LateWriteMonitor)}: key '{write.Key}': at {simulator.Now.TotalSeconds:F3} s most of the new owners "
-                    + $"[{string.Join(", ", newOwners)}] lack {write}, which began after its partition was copied."));
+                $"{nameof(LateWriteMonitor)}: key '{write.Key}': at {simulator.Now.TotalSeconds:F3} s most of the newest owners "
+                    + $"{owners} lack {write}, although they have copied its partition."));
         }
+    }
 
-        bool HasWrite(string nodeId) => cluster.Find(nodeId) is { } node
-            && StoredPages.RecordOf(node.Disk.DurableStore, write.Key)?.Versions.Context.Contains(dot) == true;
+    private bool HasCopied(string nodeId, ClusterView newest, int partition) => cluster.Find(nodeId)?.Engine is { } engine
+        && engine.Membership.Current.RingStep == newest.RingStep && engine.Admin.HasCompleteCopy(partition);
+
+    /// <summary>An owner that knows its copy to be incomplete may lack the write, because it does not vote.</summary>
+    private static bool MayCount(SimulatedNode owner, HistoryEntry write, Dot dot, int partition)
+    {
+        var store = owner.Disk.DurableStore;
+        var transfer = StoredPages.ResultOf(store.ReadMetadataAsync(RecoveryLedger.TransferName, CancellationToken.None));
+        return StoredPages.RecordOf(store, write.Key)?.Versions.Context.Contains(dot) == true
+            || (write.IsLinearizableWrite && StoredPages.ProposedRecordOf(store, write.Key).Context.Contains(dot))
+            || (transfer is not null && TransferTask.Decode(transfer).IncompleteCopies.ContainsKey(partition));
     }
 }

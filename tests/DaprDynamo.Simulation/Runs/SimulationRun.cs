@@ -214,8 +214,7 @@ internal sealed partial class SimulationRun
         LostOnlyRemovedMembersDisk = _options.Aim == RunAim.TakenOut,
         Quorum = _options.Quorum,
         RingChangeCount = _operator.Counts.Values.Sum(),
-        MayIsolateNodes = _options.LongPartition is not null
-            || (_options.Faults.MayIsolateNodes && !IsIsolationHarmless),
+        MayIsolateNodes = _options.LongPartition is not null || (_options.Faults.MayIsolateNodes && !IsIsolationHarmless),
         Listings = _lister.Listings,
         Mirrors = _mirrors.Log,
         StoredRecordHistory = _mirrors.States,
@@ -227,11 +226,10 @@ internal sealed partial class SimulationRun
     };
 
     /// <summary>
-    /// Whether isolated nodes cannot cause stale reads. That holds if every quorum includes a node that rejects a stale ring view: only one
-    /// node is paused at a time, or the cluster is as small as in the runs with pairs of faults, and no fallback counts.
+    /// Whether isolated nodes cannot cause stale reads even with sloppy quorums. That holds if only one node is paused at a time, so that
+    /// every quorum includes a node that rejects a stale ring view.
     /// </summary>
-    private bool IsIsolationHarmless =>
-        _options is { Faults: { PausesOneNodeAtATime: true, Kinds: [FaultKind.Pause] } } or { Focus: not null, Engine.SloppyQuorum: false }
+    private bool IsIsolationHarmless => _options.Faults is { PausesOneNodeAtATime: true, Kinds: [FaultKind.Pause] }
         && _options is { Quorum: { ReadQuorum: > 1, WriteQuorum: > 1 }, Clients.QuorumOverrideProbability: 0 };
 
     private bool Require(bool met, string otherwise)
