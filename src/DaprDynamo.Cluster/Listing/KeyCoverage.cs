@@ -97,8 +97,9 @@ internal sealed class KeyCoverage(NodeContext node, ReplicaClient replicas, Fail
         for (var i = 1; isJoint && i < sets.Length && missing.RequiredResponses <= 0; i++)
         {
             var quorum = settings.EffectiveQuorum(consistency.Quorum, settings.ReadQuorum);
-            var minimum = consistency.IsStrong ? Majority.Of(settings.Replicas) : 1;
-            missing = ReplicaQuorum.ForRead(sets[i], Math.Max(minimum, quorum), settings.Replicas).Without(listedIds);
+            var required = ReplicaQuorum.ForRead(sets[i], quorum, settings.Replicas).RequiredResponses;
+            var minimum = consistency.IsStrong ? Majority.Of(sets[i].Length) : 1;
+            missing = new ReplicaQuorum(sets[i], Math.Max(minimum, required)).Without(listedIds);
         }
 
         return missing;

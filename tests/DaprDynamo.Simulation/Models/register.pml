@@ -3,6 +3,7 @@
  *
  * Two clients write with the same ETag, so at most one of their values may ever be chosen. Any request may be lost, and a proposer
  * may stop at any step. Node 0 is the member that ring changes skip. Disks never fail, and each proposer uses one ballot.
+ * All nodes' rings lie on one sequence of steps, so an epoch names a ring here. ring.pml checks the views that leave that sequence.
  * A deferred commit is a delayed request here. No accept names a predecessor across ring epochs, so pending.pml checks that rule.
  *
  *   ring epoch   0          1, 2                3          4, 5                6

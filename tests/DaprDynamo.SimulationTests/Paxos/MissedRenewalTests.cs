@@ -59,6 +59,6 @@ public sealed class MissedRenewalTests : IDisposable
         Assert.Equal(_renewedToMs, Scenario.StoredAt(sender).ExpiresAtMs);
 
         PeerResponse Send(PeerRequest request) => _scenario.Invoke(coordinator, at => at.Engine!.HandleAsync(
-            request with { SenderId = sender.NodeId, RingEpoch = at.Engine.Membership.Current.RingEpoch }, Deadline.Never, default));
+            request with { SenderId = sender.NodeId, Ring = at.Engine.Membership.Current.RingStep }, Deadline.Never, default));
     }
 }

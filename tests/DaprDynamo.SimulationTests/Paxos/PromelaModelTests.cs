@@ -3,7 +3,7 @@ using Xunit;
 
 namespace DaprDynamo.SimulationTests.Paxos;
 
-/// <summary>Has Spin explore every interleaving of the models of Paxos and of recovery. Each model's header says what it checks.</summary>
+/// <summary>Has Spin explore every interleaving of the models of Paxos, rings and recovery. Each model's header says what it checks.</summary>
 [Trait("Check", "Release")]
 public class PromelaModelTests
 {
@@ -13,6 +13,8 @@ public class PromelaModelTests
     [InlineData("register.pml")]
     [InlineData("register.pml", "CANCEL_AT=1")]
     [InlineData("register.pml", "CANCEL_AT=4")]
+    [InlineData("ring.pml")]
+    [InlineData("ring.pml", "OUTGOING=2")]
     [InlineData("pending.pml")]
     [InlineData("transaction.pml")]
     [InlineData("recovery.pml")]
@@ -32,6 +34,13 @@ public class PromelaModelTests
     [InlineData("register.pml", "NO_REGISTER_HANDOFF")]
     [InlineData("register.pml", "CANCEL_AT=1", "CANCELLED_COPY_KEPT")]
     [InlineData("register.pml", "CANCEL_AT=4", "CANCELLED_COPY_KEPT")]
+    [InlineData("ring.pml", "EPOCHS_ONLY")]
+    [InlineData("ring.pml", "NO_STEP_COUNTS")]
+    [InlineData("ring.pml", "FENCE_BY_EPOCH")]
+    [InlineData("ring.pml", "NO_RECHECK")]
+    [InlineData("ring.pml", "NO_DRAIN")]
+    [InlineData("ring.pml", "SKIPS_QUORUM")]
+    [InlineData("ring.pml", "SINGLE_READ_SET")]
     [InlineData("pending.pml", "ACK_ON_MAJORITY")]
     [InlineData("pending.pml", "RECORD_BEFORE_MARK")]
     [InlineData("pending.pml", "NO_SECOND_READ")]
