@@ -213,13 +213,13 @@ internal sealed class MemberSync(NodeContext node, ReplicaClient replicas, PeerS
     }
 
     /// <summary>
-    /// Returns whether this node must abort its own ring change because the received member records show that another member has started
-    /// one. This applies only while this node's change is in its copying phase. It happens if this node crashed after persisting its change
-    /// but before announcing it, so that the members approved the other change without knowing of this one.
+    /// Returns whether this node must abort its own ring change because the received member records show that another one has started.
+    /// This applies only while this node's change is in its copying phase. It happens if a crash or a network partition kept this node from
+    /// announcing its change, so that the members approved the other without knowing of this one.
     /// </summary>
     private bool MustAbortOwnRingChange(ClusterView view, ImmutableArray<MemberRecord> records) =>
         view.Members.GetValueOrDefault(node.SelfId) is { RingChangePhase: ChangePhase.Copying, IsRemoved: false }
-        && records.Any(record => record.NodeId != node.SelfId && record is { IsRemoved: false, RingChangePhase: not ChangePhase.None }
+        && records.Any(record => record.NodeId != node.SelfId && record.RingChangePhase != ChangePhase.None
             && record.Supersedes(view.Members.GetValueOrDefault(record.NodeId)));
 
     /// <summary>

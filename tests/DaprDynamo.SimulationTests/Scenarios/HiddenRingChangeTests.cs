@@ -26,7 +26,7 @@ public sealed class HiddenRingChangeTests : IDisposable
         SloppyQuorum = false,
     };
 
-    private readonly Scenario _scenario = Scenario.Start(Engine, nodes: 3);
+    private readonly Scenario _scenario = Scenario.Start(Engine, nodes: 4);
 
     // The join moves the key away from the leaver, which is its first proposer. The other two remain its replicas.
     private readonly Key _key;
@@ -36,9 +36,6 @@ public sealed class HiddenRingChangeTests : IDisposable
 
     public HiddenRingChangeTests()
     {
-        _scenario.Join();
-        _scenario.RunUntil(() => _scenario.Cluster.IsRingStable, "the fourth node has joined");
-        _scenario.Run(TimeSpan.FromSeconds(2));
         var joining = _scenario.PlanJoin();
         _key = Enumerable.Range(0, 1_000).Select(number => Key.FromText($"key-{number}"))
             .First(key => !joining.WriteGroupsOf(key)[^1].Contains(joining.ProposerOrderOf(key)[0]));

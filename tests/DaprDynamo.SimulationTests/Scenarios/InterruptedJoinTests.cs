@@ -1,5 +1,6 @@
 using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Rebalancing;
 using DaprDynamo.Core.Membership;
 using DaprDynamo.Core.Ring;
 using DaprDynamo.Core.Versioning;
@@ -39,6 +40,32 @@ public class InterruptedJoinTests
         scenario.RunUntil(() => scenario.Cluster.IsRingStable, "both nodes have joined");
     }
 
+    /// <summary>Otherwise the copy fills the ring after both changes, but reads switch to that after the removal alone.</summary>
+    [Fact]
+    public void Join_that_was_persisted_but_not_announced_is_withdrawn_if_a_removal_has_started()
+    {
+        using var scenario = Scenario.Start(Engine, nodes: 5);
+        var (member, dead, network) = (scenario.Cluster.Nodes[0], scenario.Cluster.Nodes[4], scenario.Cluster.Network.Conditions);
+        var joiner = scenario.Join();
+        var allowGossip = network.Block((_, _, request) => request is SyncMembers && StateOf(joiner, at: joiner) == MemberState.Pending);
+        scenario.RunUntil(() => StateOf(joiner, at: joiner) == MemberState.Pending, "the node has persisted its join");
+        joiner.Crash();
+        allowGossip();
+        scenario.Destroy(dead);
+        scenario.Run(RingChangeLeases.LeaseDuration);
+        var allowCopying = network.Block((_, _, request) => request is PullRecords);
+        Assert.IsType<RingChangeStarted>(scenario.Remove(member, dead.NodeId));
+
+        joiner.Start();
+        scenario.Run(TimeSpan.FromSeconds(3));
+
+        Assert.All(
+            scenario.Cluster.Nodes,
+            node => Assert.Equal(dead.NodeId, Assert.Single(node.Engine!.Membership.Current.ChangingMembers).NodeId));
+        allowCopying();
+        scenario.RunUntil(() => scenario.Cluster.IsRingStable, "the node has joined");
+    }
+
     /// <summary>The members pull the returning node's record before that node learns of the join that started while it was down.</summary>
     [Theory]
     [Trait("Tier", "Second")]
@@ -48,11 +75,7 @@ public class InterruptedJoinTests
     [InlineData(true, ChangePhase.Switched)]
     public void Unannounced_change_that_surfaces_during_a_join_hides_no_write(bool isLeave, ChangePhase phase)
     {
-        using var scenario = Scenario.Start(Engine with { SloppyQuorum = false }, nodes: 3);
-
-        // In a preformed ring, whose epoch is 0, a new node adds a step. Leave that state, so that both changes start from one epoch.
-        scenario.Join();
-        scenario.RunUntil(() => scenario.Cluster.IsRingStable, "the ring has four members");
+        using var scenario = Scenario.Start(Engine with { SloppyQuorum = false }, nodes: 4);
         var network = scenario.Cluster.Network.Conditions;
         var members = scenario.Cluster.Nodes.Take(isLeave ? 3 : 4).ToList();
         List<Key> written = [.. ManyKeys.Of(32)];
