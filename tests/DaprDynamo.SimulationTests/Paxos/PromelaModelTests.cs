@@ -3,7 +3,7 @@ using Xunit;
 
 namespace DaprDynamo.SimulationTests.Paxos;
 
-/// <summary>Has Spin explore every interleaving of the models of Paxos, rings and recovery. Each model's header says what it checks.</summary>
+/// <summary>Has Spin explore every interleaving of the Promela models. Each model's header says what it checks.</summary>
 [Trait("Check", "Release")]
 public class PromelaModelTests
 {

@@ -34,9 +34,7 @@ public class FaultPairTests
                 DeleteShare = 0.2,
                 Linearizable = baseline.Clients.Linearizable! with { KeyShare = 0.5 },
             },
-            StepFaults = new(
-                [.. steps.Select(step => new StepTrigger(step, [FaultKind.Pause], Probability: 1, FaultInjector.MinDuration))],
-                int.MaxValue),
+            StepFaults = new([.. steps.Select(PauseAt)], int.MaxValue),
         };
 
         // The one join passes each of its steps once, and a step forms a pair only soon after another fault, so one seed may miss it.
@@ -44,6 +42,10 @@ public class FaultPairTests
 
         Assert.All(results, result => Assert.Empty(result.Violations));
         Assert.Empty(steps.Except(results.SelectMany(result => result.FaultPairs).Select(pair => pair.Second.Step)));
+
+        // Pause a peer, because the leader of a ring change is still paused from saving the same step.
+        static StepTrigger PauseAt(ProtocolStep step) =>
+            new(step, [FaultKind.Pause], Probability: 1, FaultInjector.MinDuration) { LeaderShare = 0 };
     }
 
     [Fact]
