@@ -102,9 +102,10 @@ internal sealed class ClusterScan(NodeContext node, RingEpochTracker epochs, Key
     internal async Task<OperationResult> DeleteListedKeyAsync(
         Key key, ListConsistency consistency, Deadline deadline, CancellationToken cancellationToken)
     {
+        var delete = WriteKey.Delete(key, consistency.Quorum, seen: null) with { NotAfterMs = consistency.NotAfterMs };
         while (true)
         {
-            var deleted = await execute(WriteKey.Delete(key, consistency.Quorum, seen: null), deadline, cancellationToken);
+            var deleted = await execute(delete, deadline, cancellationToken);
             if (deleted.Status != OperationStatus.NotFound || IsConfirmedByReplicas(node.Members.Current, key, consistency, deleted))
             {
                 return deleted;

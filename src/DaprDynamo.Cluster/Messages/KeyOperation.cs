@@ -30,10 +30,16 @@ public abstract record KeyOperation(Key Key, int? Quorum)
     public bool MayUseProposer => IsLinearizable || this is WriteKey { Value: null, Seen: null } or ReadKey { ExtendExpiryToMs: not 0 };
 
     /// <summary>
-    /// The cluster time from which a linearizable write must not be proposed, in milliseconds since 1970; 0 for no limit. Unlike a timeout,
-    /// it does not restart when a paused node wakes, so a write that its client has abandoned cannot overtake a later one.
+    /// The cluster time from which the operation must not change its key, in milliseconds since 1970; 0 for no limit. Unlike a timeout, it
+    /// does not restart when a paused node wakes, so a write or renewal that its client has abandoned cannot overtake a later one.
     /// </summary>
     public long NotAfterMs { get; init; }
+
+    /// <summary>
+    /// How long the operation may wait for a transaction's lock; 0 for as long as its deadline allows. With a limit, it does not wait for a
+    /// missing majority either, and ends as <see cref="OperationStatus.StillQueued"/>, so that one key does not hold up its whole batch.
+    /// </summary>
+    public int MaxBlockedMs { get; init; }
 
     /// <summary>Whether the operation is read-only. A read that extends an expiry is not.</summary>
     public bool IsRead => this is ReadKey { ExtendExpiryToMs: 0 };

@@ -63,7 +63,10 @@ public enum OperationStatus
     /// <summary>A step of a transaction was executed, and has its own outcome. Clients never see this status.</summary>
     StepExecuted = 16,
 
-    /// <summary>A step of a transaction has waited long behind others, and should be sent again. Clients never see this status.</summary>
+    /// <summary>
+    /// The operation was not started, and should be sent again: a step of a transaction has waited long behind others, or the key was
+    /// blocked for longer than <see cref="KeyOperation.MaxBlockedMs"/>.
+    /// </summary>
     StillQueued = 17,
 }
 

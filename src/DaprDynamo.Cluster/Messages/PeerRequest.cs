@@ -265,27 +265,31 @@ public abstract record PeerRequest
         };
     }
 
-    /// <summary>Reads or writes the expiry fields of a forwarded quorum operation.</summary>
+    /// <summary>Reads or writes the expiry and the time limit of a forwarded quorum operation.</summary>
     private static CoordinateOperation ExpiryFields(ref FieldCodec f, CoordinateOperation m)
     {
         var write = m.Operation as WriteKey;
         var read = m.Operation as ReadKey;
         var expiresAtMs = f.Number(9, write?.ExpiresAtMs ?? read?.ExtendExpiryToMs);
         var keepsExpiry = f.Flag(10, write?.KeepsExpiry);
-        if (expiresAtMs == 0 && !keepsExpiry)
+        var notAfterMs = f.Number(11, (long?)m.Operation.NotAfterMs);
+        if (expiresAtMs == 0 && !keepsExpiry && notAfterMs == 0)
         {
             return m;
         }
 
         if (write is null)
         {
-            return m with { Operation = read! with { ExtendExpiryToMs = expiresAtMs } };
+            return m with { Operation = read! with { ExtendExpiryToMs = expiresAtMs, NotAfterMs = notAfterMs } };
         }
 
         // A forwarded write that keeps the current value's expiry requires the key to have a value. The message does not carry that
         // condition, so derive it here.
         var expected = keepsExpiry ? Condition.AnyValue : write.Expected;
-        return m with { Operation = write with { ExpiresAtMs = expiresAtMs, KeepsExpiry = keepsExpiry, Expected = expected } };
+        return m with
+        {
+            Operation = write with { ExpiresAtMs = expiresAtMs, KeepsExpiry = keepsExpiry, Expected = expected, NotAfterMs = notAfterMs },
+        };
     }
 
     private static KeyOperation LinearizableOperationFields(ref FieldCodec f, KeyOperation? m)
@@ -299,13 +303,17 @@ public abstract record PeerRequest
             f.LengthDelimitedField(
                 5, renewsIf, CoreTypeCodecs.Condition, absent: Condition.None, isPresent: renewsIf != Condition.None);
         var isOrderedWrite = f.Flag(6, m?.IsOrderedWrite);
+        var renewsNotAfterMs = f.Number(7, (m as ReadKey)?.NotAfterMs);
+        var maxBlockedMs = f.Number(8, m?.MaxBlockedMs);
         var operation = m ?? write ?? (KeyOperation)new ReadKey(key, quorum)
         {
             IsLinearizable = true,
             ExtendExpiryToMs = extendExpiryToMs,
             RenewalCondition = renewsIf,
+            NotAfterMs = renewsNotAfterMs,
         };
-        return m is null && isOrderedWrite ? operation with { IsOrderedWrite = true } : operation;
+        var needsCopy = m is null && (isOrderedWrite || maxBlockedMs > 0);
+        return needsCopy ? operation with { IsOrderedWrite = isOrderedWrite, MaxBlockedMs = maxBlockedMs } : operation;
     }
 
     private static WriteKey LinearizableWriteFields(ref FieldCodec f, WriteKey? m, Key key, int? quorum)

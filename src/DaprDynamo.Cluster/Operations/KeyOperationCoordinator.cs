@@ -96,6 +96,11 @@ internal sealed class KeyOperationCoordinator(
             return found;
         }
 
+        if (LateWrites.RejectionOf(operation.Operation.NotAfterMs, node) is { } late)
+        {
+            return late;
+        }
+
         var outcome = await writes.WriteAsync(operation, (current, _) => new(current.Merge(renewed), found.CausalContext));
         var result = ResultOf(outcome, OperationStatus.Found, found.CausalContext, renewed);
 
@@ -178,6 +183,12 @@ internal sealed class KeyOperationCoordinator(
         if (read is not null && (read.Verdict != QuorumVerdict.Reached || !write.Expected.IsMetBy(found)))
         {
             return ResultOf(operation, read, found, found.IsLive ? OperationStatus.AlreadyExists : OperationStatus.NotFound);
+        }
+
+        // The values that the write replaces are fixed from here on, so it cannot remove a later one, however long this node pauses.
+        if (LateWrites.RejectionOf(write.NotAfterMs, node) is { } late)
+        {
+            return late;
         }
 
         // 2. Change the local record, and replicate it to the write quorum.

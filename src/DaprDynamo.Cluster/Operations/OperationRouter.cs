@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Diagnostics;
 using DaprDynamo.Cluster.Gossip;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Peers;
 using DaprDynamo.Cluster.Records;
 using DaprDynamo.Cluster.Replication;
@@ -198,12 +199,14 @@ internal sealed class OperationRouter(
     /// <returns>Null if the operation may read again.</returns>
     private async Task<AttemptResult?> SettleAsync(RunningOperation operation, MetPendingWrite pending, CancellationToken cancellationToken)
     {
-        var strongRead = operation with { Operation = new ReadKey(operation.Key, Quorum: null) { IsLinearizable = true } };
-        var result = await proposers.RouteAsync(strongRead, cancellationToken);
+        var maxBlockedMs = operation.Operation.MaxBlockedMs;
+        var strongRead = new ReadKey(operation.Key, Quorum: null) { IsLinearizable = true, MaxBlockedMs = maxBlockedMs };
+        var result = await proposers.RouteAsync(operation with { Operation = strongRead }, cancellationToken);
         return result switch
         {
             OperationResult { IsFinal: true } => null,
-            NeedsMemory or OperationResult and ({ IsClusterTimeUnknown: true } or { Status: OperationStatus.Overloaded }) => result,
+            NeedsMemory or OperationResult { IsClusterTimeUnknown: true } => result,
+            OperationResult { Status: OperationStatus.Overloaded or OperationStatus.StillQueued } => result,
             _ => pending.Failure,
         };
     }
@@ -239,6 +242,12 @@ internal sealed class OperationRouter(
         if (!MayServe(operation.View) || IsCutOff(operation))
         {
             return Task.FromResult<AttemptResult>(OperationResult.NotExecuted(OperationStatus.NotServing, node.SelfId));
+        }
+
+        // The coordinator checks the limit again. Rejecting the write here saves forwarding it.
+        if (!operation.Operation.IsRead && LateWrites.RejectionOf(operation.Operation.NotAfterMs, node) is { IsTooLate: true } late)
+        {
+            return Task.FromResult<AttemptResult>(late);
         }
 
         return operation.Operation switch

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using DaprDynamo.Cluster.Membership;
 using DaprDynamo.Cluster.Messages;
-using DaprDynamo.Cluster.Paxos;
 using DaprDynamo.Cluster.Replication;
 
 namespace DaprDynamo.Cluster.Operations;
@@ -14,10 +13,9 @@ internal sealed class ProposerRouter(NodeContext node, CoordinatorSelector selec
 {
     internal async Task<AttemptResult> RouteAsync(RunningOperation operation, CancellationToken cancellationToken)
     {
-        // The proposer checks this again. Rejecting the write here saves forwarding it.
-        if (LateWrites.RejectionOf(operation.Operation.NotAfterMs, node) is { IsTooLate: true } rejection)
+        if (operation.Operation.MaxBlockedMs > 0 && !selector.HasHealthyMajority(operation))
         {
-            return rejection;
+            return OperationResult.NotExecuted(OperationStatus.StillQueued, node.SelfId);
         }
 
         var mayHedge = CoordinatorRules.MayHedge(operation.Operation);

@@ -6,7 +6,7 @@ namespace DaprDynamo.Cluster.Paxos;
 /// <summary>Enforces <see cref="KeyOperation.NotAfterMs"/>.</summary>
 internal static class LateWrites
 {
-    /// <returns>Why this node must not propose a write with this limit; null if it may.</returns>
+    /// <returns>Why this node must not start a change with this limit; null if it may.</returns>
     internal static OperationResult? RejectionOf(long notAfterMs, NodeContext node)
     {
         if (notAfterMs == 0)
@@ -20,7 +20,7 @@ internal static class LateWrites
             return now.LatestMs < notAfterMs ? null : OperationResult.TooLate(node.SelfId);
         }
 
-        // After a suspend, only the wall clock shows the time that has passed. If it is wrong instead, the next proposer takes over.
+        // After a suspend, only the wall clock shows the time that has passed. If it is wrong instead, the next replica takes over.
         var latestMs = Math.Max(now.LatestMs, node.Time.GetUtcNow().ToUnixTimeMilliseconds());
         return latestMs < notAfterMs ? null : OperationResult.ClusterTimeUnknown(node.SelfId);
     }

@@ -105,7 +105,7 @@ internal sealed class ProposalQueue(NodeContext node, ProposerState state)
     {
         if (NextTimeout.HasPassed(node.Time))
         {
-            FailWhere(queued => queued.WaitsUntil.HasPassed(node.Time), static queued => queued.Fail(OperationStatus.QuorumNotReached));
+            FailWhere(queued => queued.WaitsUntil.HasPassed(node.Time), static queued => queued.Fail(queued.StatusWhenOverdue));
         }
     }
 
@@ -139,6 +139,8 @@ internal sealed class ProposalQueue(NodeContext node, ProposerState state)
             }
 
             queued.LendMemory();
+            queued.LimitWaitForLock();
+            _nextTimeout = _nextTimeout.Min(queued.WaitsUntil);
             queued.HasWaited = true;
             queued.InquiryDueAt ??= inquiryDueAt;
 

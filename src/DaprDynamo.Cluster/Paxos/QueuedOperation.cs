@@ -51,8 +51,11 @@ internal sealed class QueuedOperation : TaskCompletionSource<AttemptResult>
     /// <summary>The timestamp at which the operation has reached the proposer.</summary>
     internal long ArrivedAt { get; }
 
-    /// <summary>When the operation fails if it has not left the queue. That is shortly before its deadline.</summary>
-    internal Deadline WaitsUntil { get; }
+    /// <summary>When the operation fails if it has not left the queue. That is at the latest shortly before its deadline.</summary>
+    internal Deadline WaitsUntil { get; private set; }
+
+    /// <summary>The status with which the operation fails at <see cref="WaitsUntil"/>.</summary>
+    internal OperationStatus StatusWhenOverdue { get; private set; } = OperationStatus.QuorumNotReached;
 
     /// <summary>The write; null for a read.</summary>
     internal WriteKey? Write => Operation.Operation as WriteKey;
@@ -135,6 +138,16 @@ internal sealed class QueuedOperation : TaskCompletionSource<AttemptResult>
     /// <inheritdoc cref="Fail"/>
     internal void Reject(OperationResult rejection) =>
         TrySetResult(rejection.After(WasProposed ? OperationEffect.Unknown : OperationEffect.None, Operation.ReplicaCount));
+
+    /// <summary>Enforces <see cref="KeyOperation.MaxBlockedMs"/>. An operation that was proposed keeps waiting for its outcome.</summary>
+    internal void LimitWaitForLock()
+    {
+        if (Operation.Operation.MaxBlockedMs > 0 && !WasProposed)
+        {
+            WaitsUntil = WaitsUntil.Min(Deadline.After(TimeSpan.FromMilliseconds(Operation.Operation.MaxBlockedMs), _node.Time));
+            StatusWhenOverdue = OperationStatus.StillQueued;
+        }
+    }
 
     /// <summary>Gives up the reservation while the operation is blocked.</summary>
     internal void LendMemory()

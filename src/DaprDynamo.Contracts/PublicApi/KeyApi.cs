@@ -166,14 +166,24 @@ public static class KeyApi
     public const string IdempotencyKeyProperty = "idempotencyKey";
 
     /// <summary>
-    /// The request header with the cluster time, in milliseconds since 1970, from which a conditional write, an overwrite or a transaction
-    /// is no longer proposed, and gets <see cref="ProblemTypes.TooLate"/>. Compute it from <see cref="ClusterTimeHeader"/>.
+    /// The request header with the cluster time, in milliseconds since 1970, from which a write, a delete or a renewal is no longer
+    /// started, and gets <see cref="ProblemTypes.TooLate"/>. Compute it from <see cref="ClusterTimeHeader"/>.
     /// </summary>
     public const string NotAfterHeader = "X-Dynamo-Not-After";
 
     /// <summary>
+    /// The response header that accompanies <see cref="ClusterTimeHeader"/>, with the value <see cref="AllWritesLimited"/>, once the
+    /// cluster's upgrade is final. Without it, send <see cref="NotAfterHeader"/> only with linearizable writes.
+    /// </summary>
+    public const string LimitedWritesHeader = "X-Dynamo-Limited-Writes";
+
+    /// <summary>The only value of <see cref="LimitedWritesHeader"/>.</summary>
+    public const string AllWritesLimited = "all";
+
+    /// <summary>
     /// The request header with the longest time, in whole milliseconds, that a transaction may wait for its turn before it gets
-    /// <see cref="ProblemTypes.Overloaded"/>. It can only shorten the node's own limit.
+    /// <see cref="ProblemTypes.Overloaded"/>, or an operation of a batch for a locked key before it gets
+    /// <see cref="ProblemTypes.NotStarted"/>. It can only shorten the node's own limit.
     /// </summary>
     public const string MaxWaitHeader = "X-Dynamo-Max-Wait-Ms";
 

@@ -110,6 +110,11 @@ public static class ProblemTypes
     /// </summary>
     public const string TooLate = Prefix + "too-late";
 
+    /// <summary>
+    /// 423: an operation of a batch with <see cref="KeyApi.MaxWaitHeader"/> would have had to wait for its key. Nothing was changed.
+    /// </summary>
+    public const string NotStarted = Prefix + "not-started";
+
     /// <summary>503: the portal's proxy could not reach any node. Nothing was changed.</summary>
     public const string Unreachable = Prefix + "unreachable";
 

@@ -55,6 +55,6 @@ public enum RequestStatus
     /// <summary>A node runs an older release that does not support the operation. Nothing was changed.</summary>
     NotSupportedYet = 15,
 
-    /// <summary>A read was omitted from a batch because the response had reached its size limit.</summary>
+    /// <summary>An operation was left out of its batch, because the response was full or its key was blocked.</summary>
     LeftOut = 16,
 }

@@ -104,7 +104,7 @@ public static class KeyApiDescription
                 is rejected if it has an unknown parameter or a conditional header such as `If-Match`, or if `start` or `end` does not
                 begin with the prefix.
                 """,
-            Parameters = [.. OptionParameters.Of(KeyEndpoint.DeletePrefix)],
+            Parameters = [.. OptionParameters.Of(KeyEndpoint.DeletePrefix).OrderBy(IsTimeLimit)],
             Responses = [new(200, "The number of keys deleted or counted", ApiSchemas.KeyCount), DiskFull, .. KeyRangeErrorResponses],
         },
     ];
@@ -128,7 +128,10 @@ public static class KeyApiDescription
 
             // Sort If-Match last, as in the OpenAPI documents of earlier releases. Generated clients take positional arguments, so the
             // order must not change.
-            Parameters = [.. OptionParameters.Of(KeyEndpoint.Get).OrderBy(static parameter => parameter.Name == HeaderNames.IfMatch)],
+            Parameters =
+            [
+                .. OptionParameters.Of(KeyEndpoint.Get).OrderBy(IsTimeLimit).ThenBy(static each => each.Name == HeaderNames.IfMatch),
+            ],
             Responses =
             [
                 new(200, "The key's values and their clock. A key can have several values after concurrent writes", ApiSchemas.Values,
@@ -225,4 +228,7 @@ public static class KeyApiDescription
     /// <summary>The operations as the portal serves them, with the proxy's own errors.</summary>
     public static IReadOnlyList<ApiOperation> PortalOperations { get; } =
         [.. NodeOperations.Select(operation => operation with { Responses = [.. operation.Responses, .. ProxyErrors] })];
+
+    /// <summary>Generated clients pass parameters by position, so an operation that has gained this one lists it last.</summary>
+    private static bool IsTimeLimit(ApiParameter parameter) => parameter.Name == KeyApi.NotAfterHeader;
 }

@@ -110,8 +110,8 @@ internal static class OptionParameters
             + "If you resend the write within ten minutes with the same idempotency key and content, it is executed at most once. "
             + "The retry returns the outcome of the first attempt. Other writes ignore this header",
         KeyApi.NotAfterHeader =>
-            "The cluster time, in milliseconds since 1970, from which a conditional write, an overwrite, a patch or a transaction "
-            + "gets 503 (`too-late`) instead of being started. Not valid on other writes. To learn the cluster time, send "
+            "The cluster time, in milliseconds since 1970, from which a write, a delete or a renewal "
+            + "gets 503 (`too-late`) instead of being started. Reads are served at any time. To learn the cluster time, send "
             + $"`{KeyApi.ClusterTimeHeader}: {KeyApi.ClusterTimeQuery}` with any request, and read that header of the response",
         KeyApi.PrefixParameter => "Only keys that start with this prefix (up to 1,024 bytes of UTF-8)",
         KeyApi.AfterParameter => "Only keys after this one, in the order of the list. Use 'next' from the previous response",

@@ -126,7 +126,7 @@ public static class KeyApiOptions
         // The option has no shorter name, because released nodes ignore a property such as 'notAfter', which may be the caller's own data.
         new(KeyApi.NotAfterHeader)
         {
-            HeaderName = KeyApi.NotAfterHeader, EndpointsAcceptingInHeader = Create | Put | Patch | Delete | Batch,
+            HeaderName = KeyApi.NotAfterHeader, EndpointsAcceptingInHeader = Get | Create | Put | Patch | Delete | DeletePrefix | Batch,
         },
         ExpiryOfResponses("expiresAt"),
         ExpiryOfResponses("expiresIn"),

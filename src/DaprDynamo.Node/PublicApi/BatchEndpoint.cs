@@ -105,7 +105,8 @@ internal sealed class BatchEndpoint(
         var renewed = await ExecuteAsync(renewals, scope, context.RequestAborted);
         for (var i = 0; i < pending.Count; i++)
         {
-            all[pending[i].Index] = TimeToLive.SelectResultAfterRenewal(all[pending[i].Index], pending[i].Read!, renewed[i]);
+            var (index, renewal) = pending[i];
+            all[index] = await timeToLive.SelectResultAfterRenewalAsync(all[index], renewal!, renewed[i], scope.Deadline);
         }
 
         return all;

@@ -79,7 +79,7 @@ internal sealed class KeyEndpoints(
         if (renewal is not null)
         {
             var renewed = await running.Node.Keys.ExecuteAsync(renewal, scope.Response, scope.Deadline, context.RequestAborted);
-            result = TimeToLive.SelectResultAfterRenewal(result, renewal, renewed);
+            result = await timeToLive.SelectResultAfterRenewalAsync(result, renewal, renewed, scope.Deadline);
         }
 
         result = poll?.WithoutValuesIfUnchanged(result) ?? result;

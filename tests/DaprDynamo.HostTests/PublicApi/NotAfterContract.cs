@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace DaprDynamo.HostTests.PublicApi;
 
-/// <summary>Tests the time limit of a linearizable write, and the header from which clients compute it.</summary>
+/// <summary>Tests the time limit of a write, and the header from which clients compute it.</summary>
 public abstract class NotAfterContract(IApiUnderTest target, ITestOutputHelper output) : ApiContract(target, output)
 {
     private const string NotAfter = "X-Dynamo-Not-After";
@@ -32,6 +32,37 @@ public abstract class NotAfterContract(IApiUnderTest target, ITestOutputHelper o
         (await Api.GetAsync(_key, "?consistency=strong")).ShouldHaveValues("2");
     }
 
+    [Theory]
+    [InlineData("DELETE /v1/KEY", null)]
+    [InlineData("DELETE /v1?prefix=KEY", null)]
+    [InlineData("GET /v1/KEY?ttl=86400", null)]
+    [InlineData("GET /v1/KEY?ttl=/seconds", null)]
+    [InlineData("POST /v1/KEY-other", """{"value":2}""")]
+    public async Task Late_delete_renewal_or_create_has_no_effect(string line, string? body)
+    {
+        var created = await SendAsync("POST /v1/KEY?ttl=600", """{"value":{"seconds":86400}}""", (ClusterTime, "query"));
+
+        var late = (await SendAsync(line, body, (NotAfter, "1"))).ShouldBeProblem(503);
+
+        Assert.Equal(TooLate, late.Json.GetProperty("type").GetString());
+        Assert.Equal("all", created.Headers["X-Dynamo-Limited-Writes"]);
+        var stored = (await Api.GetAsync(_key, "?consistency=strong")).ShouldBeJson(200);
+        Assert.Equal(created.Json.GetProperty("expiresAt").GetString(), stored.Json.GetProperty("expiresAt").GetString());
+        (await Api.GetAsync(_key + "-other")).ShouldBeProblem(404);
+    }
+
+    [Theory]
+    [InlineData("GET /v1/KEY", null)]
+    [InlineData("GET /v1/KEY?consistency=strong", null)]
+    [InlineData("DELETE /v1?prefix=KEY&dryRun=true", null)]
+    [InlineData("POST /v1", """{"atomic":true,"operations":[{"get":"KEY"},{"get":"KEY-other"}]}""")]
+    public async Task Late_read_is_served(string line, string? body)
+    {
+        await CreateKeyAsync(_key, "1");
+
+        (await SendAsync(line, body, (NotAfter, "1"))).ShouldBeJson(200);
+    }
+
     [Fact]
     public async Task Late_batch_serves_its_reads_and_rejects_its_writes()
     {
@@ -40,7 +71,7 @@ public abstract class NotAfterContract(IApiUnderTest target, ITestOutputHelper o
 
         var results = (await SendAsync("POST /v1", Body, (NotAfter, "0"))).ShouldBeJson(200).Json.GetProperty("results");
 
-        Assert.Equal([200, 503, 400], results.EnumerateArray().Select(result => result.GetProperty("status").GetInt32()));
+        Assert.Equal([200, 503, 503], results.EnumerateArray().Select(result => result.GetProperty("status").GetInt32()));
         Assert.Equal(TooLate, results[1].GetProperty("type").GetString());
         (await Api.GetAsync(_key)).ShouldHaveValues("1");
     }
@@ -51,10 +82,9 @@ public abstract class NotAfterContract(IApiUnderTest target, ITestOutputHelper o
     [InlineData("PUT /v1/KEY?overwrite=true", """{"value":2}""", NotAfter, "99999999999999999999")]
     [InlineData("PUT /v1/KEY?overwrite=true", """{"value":2}""", ClusterTime, FarFuture)]
     [InlineData("POST /v1", """{"operations":[{"delete":"KEY","ifMatch":"*"}]}""", NotAfter, "2030-01-31T12:00:00Z")]
-    [InlineData("POST /v1", """{"operations":[{"get":"KEY"}]}""", NotAfter, FarFuture)]
-    [InlineData("POST /v1", """{"atomic":true,"operations":[{"check":"KEY","ifMatch":"*"}]}""", NotAfter, FarFuture)]
-    [InlineData("DELETE /v1/KEY", null, NotAfter, FarFuture)]
-    public async Task Malformed_or_misplaced_header_gets_400(string line, string? body, string header, string value)
+    [InlineData("DELETE /v1?prefix=KEY", null, NotAfter, "soon")]
+    [InlineData("POST /v1", """{"operations":[{"delete":"KEY"}]}""", "X-Dynamo-Max-Wait-Ms", "soon")]
+    public async Task Malformed_header_gets_400(string line, string? body, string header, string value)
     {
         await CreateKeyAsync(_key, "1");
 

@@ -2,6 +2,7 @@ using DaprDynamo.Cluster.Configuration;
 using DaprDynamo.Cluster.Messages;
 using DaprDynamo.Cluster.Transactions;
 using DaprDynamo.Core.Ring;
+using DaprDynamo.Core.Versioning;
 using DaprDynamo.Simulation.Network;
 using DaprDynamo.Simulation.Scenarios;
 using DaprDynamo.SimulationTests.Scenarios;
@@ -10,7 +11,7 @@ using static DaprDynamo.SimulationTests.Transactions.TransactionScenario;
 
 namespace DaprDynamo.SimulationTests.Paxos;
 
-/// <summary>A write is never proposed after its <see cref="KeyOperation.NotAfterMs"/>.</summary>
+/// <summary>The limits <see cref="KeyOperation.NotAfterMs"/> and <see cref="KeyOperation.MaxBlockedMs"/>.</summary>
 public sealed class LateWriteTests
 {
     [Theory]
@@ -32,6 +33,61 @@ public sealed class LateWriteTests
 
         Assert.Equal((OperationStatus.NotServing, true, OperationEffect.None), (result.Status, result.IsTooLate, result.Effect));
         Assert.Equal(["old", "old"], scenario.ReadAll(keys[..2]));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Delete_or_renewal_that_waits_for_a_lock_beyond_its_limit_has_no_effect(bool isDelete)
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
+        Key[] keys = [.. ManyKeys.Of(2)];
+        var router = scenario.ReplicasOf(keys[0])[1];
+        var nowMs = router.Engine!.ClusterTimeMs!.Value;
+        var write = WriteKey.Linearizable(keys[0], quorum: null, "1"u8.ToArray(), Condition.None) with { ExpiresAtMs = nowMs + 600_000 };
+        var before = scenario.Execute(router, write).Versions.Siblings.Single();
+        scenario.Lock(keys[0], "never", keys[1], scenario.Begin(keys[1]));
+        KeyOperation late = isDelete
+            ? WriteKey.Delete(keys[0], quorum: null, seen: null)
+            : new ReadKey(keys[0], Quorum: null) { ExtendExpiryToMs = nowMs + 900_000 };
+
+        var result = scenario.Execute(router, late with { NotAfterMs = router.Engine.ClusterTimeMs!.Value + 100 });
+
+        Assert.Equal((true, OperationEffect.None), (result.IsTooLate, result.Effect));
+        Assert.Equal(before.ExpiresAtMs, scenario.Execute(router, new ReadKey(keys[0], Quorum: 3)).Versions.Siblings.Single().ExpiresAtMs);
+    }
+
+    [Fact]
+    public void Coordinator_of_a_forwarded_quorum_write_enforces_its_limit()
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 4);
+        var router = scenario.PreferenceList[^1];
+        var create = WriteKey.Create(Scenario.SomeKey, quorum: null, "1"u8.ToArray());
+        var forwardCount = 0;
+        scenario.Cluster.Network.OnRequestSending += (_, _, request) => forwardCount += request is CoordinateOperation ? 1 : 0;
+
+        // The limit passes on the way.
+        var result = scenario.Execute(router, create with { NotAfterMs = router.Engine!.ClusterTimeMs!.Value + 1 });
+
+        Assert.Equal((true, 1), (result.IsTooLate, forwardCount));
+        Assert.Equal(OperationStatus.NotFound, scenario.Get(router, quorum: 3).Status);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Operation_that_may_not_wait_for_a_lock_is_not_started(int routerIndex)
+    {
+        using var scenario = Scenario.Start(new StorageNodeOptions(), nodes: 3);
+        Key[] keys = [.. ManyKeys.Of(2)];
+        scenario.Transact(Put(keys[0], "old"));
+        scenario.Lock(keys[0], "never", keys[1], scenario.Begin(keys[1]));
+        var delete = WriteKey.Delete(keys[0], quorum: null, seen: null) with { MaxBlockedMs = 50 };
+
+        var result = scenario.Execute(scenario.ReplicasOf(keys[0])[routerIndex], delete);
+
+        Assert.Equal((OperationStatus.StillQueued, OperationEffect.None), (result.Status, result.Effect));
+        Assert.Equal(["old"], scenario.ReadAll(keys[..1]));
     }
 
     [Fact]

@@ -84,7 +84,7 @@ internal readonly struct Demand
     internal int KeyLoadOf(KeyOperation operation) => _kind switch
     {
         // One popular key must not hold up a batch, unless the key's proposer would do so anyway.
-        Kind.Batch when !IsSmall || !operation.MayUseProposer => 0,
+        Kind.Batch when !IsSmall || !operation.MayUseProposer || operation.MaxBlockedMs > 0 => 0,
         Kind.Transaction when Transaction.TakesTurns(hasWrites: !operation.IsRead, keyCount: _size) =>
             KeyLoadOfTransactionWithTurn + (operation.ValuesSizeBytes / ValueSizeBytesPerKeyLoad),
         Kind.Transaction when _size > 1 => KeyLoadOfTransaction + (operation.ValuesSizeBytes / ValueSizeBytesPerKeyLoad),

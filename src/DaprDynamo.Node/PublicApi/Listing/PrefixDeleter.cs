@@ -142,8 +142,11 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
     /// <summary>A batch continues if the client disconnects, so that the audit log counts its keys.</summary>
     private async Task<IReadOnlyList<OperationResult>> DeleteBatchAsync(Key[] keys, ListConsistency consistency, Deadline deadline)
     {
-        var deletes = Array.ConvertAll(
-            keys, key => WriteKey.Delete(key, consistency.Quorum, seen: null) with { IsLinearizable = consistency.IsStrong });
+        var deletes = Array.ConvertAll(keys, key => WriteKey.Delete(key, consistency.Quorum, seen: null) with
+        {
+            IsLinearizable = consistency.IsStrong,
+            NotAfterMs = consistency.NotAfterMs,
+        });
         var results = await running.Node.Keys.ExecuteAllAsync(deletes, maxReadSizeBytes: 0, deadline, CancellationToken.None);
 
         // Without a majority, "not found" may come from fallbacks, so those keys need a closer look.
@@ -169,6 +172,8 @@ internal sealed class PrefixDeleter(ListPageReader pages, RunningNode running, A
     {
         OperationStatus.QuorumNotReached when consistency.IsStrong && result.Effect == OperationEffect.None => NoMajority,
         OperationStatus.Overloaded => Problem.Overloaded with { Detail = "The node is overloaded." },
+        OperationStatus.NotServing when result.IsTooLate =>
+            Problem.TooLate with { Detail = $"The cluster time has reached '{KeyApi.NotAfterHeader}'." },
         OperationStatus.NotServing when result.IsClusterTimeUnknown =>
             Problem.ClusterTimeUnknown with { Detail = Problem.ClusterTimeUnknownReason },
         OperationStatus.NotServing => Problem.NotServing(running.Node.NotServingReason ?? running.Node.TransportOutageReason),

@@ -46,8 +46,14 @@ internal sealed record Problem(int Status, string Type, string Detail) : HttpPro
     internal static Problem BadNotAfter { get; } = BadRequest(
         $"'{KeyApi.NotAfterHeader}' must be a single cluster time, in whole milliseconds since 1970. Nothing was changed.");
 
-    internal static Problem NotAfterWithoutLinearizableWrite { get; } = BadRequest(
-        $"'{KeyApi.NotAfterHeader}' is valid only on conditional writes, overwrites and transactions that write. Nothing was changed.");
+    internal static Problem BadMaxWait { get; } =
+        BadRequest($"'{KeyApi.MaxWaitHeader}' must be a single whole number of milliseconds. Nothing was changed.");
+
+    internal static Problem NotStarted { get; } = new(
+        423,
+        ProblemTypes.NotStarted,
+        "A transaction has locked the key, or a majority of its replicas does not respond. Nothing was changed. "
+        + $"To wait for the key, send the operation again without '{KeyApi.MaxWaitHeader}'.");
 
     // It has no Retry-After, so that clients and proxies do not repeat the request with the same limit.
     internal static Problem TooLate { get; } = new(

@@ -33,6 +33,7 @@ internal sealed record BatchRequest(
             OverwritesAllSiblings = own.OverwritesAllSiblings ?? defaultOverwrite,
             TimeToLive = own.TimeToLive ?? defaultTtl,
             NotAfterMs = Defaults.NotAfterMs,
+            MaxWaitMs = Defaults.MaxWaitMs,
             HasExtendedLimits = Defaults.HasExtendedLimits,
         };
     }

@@ -43,7 +43,17 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
             return (null, Problem.BadNotAfter);
         }
 
-        defaults = defaults with { NotAfterMs = notAfterMs, HasExtendedLimits = RequestLimits.AreExtended(context.Request) };
+        if (MaxWaitHeader.Read(context.Request) is not { } maxWaitMs)
+        {
+            return (null, Problem.BadMaxWait);
+        }
+
+        defaults = defaults with
+        {
+            NotAfterMs = notAfterMs,
+            MaxWaitMs = maxWaitMs,
+            HasExtendedLimits = RequestLimits.AreExtended(context.Request),
+        };
         try
         {
             var (body, problem) = await BodyReader.ReadJsonAsync(context.Request, bodies);
@@ -59,9 +69,7 @@ internal sealed class BatchRequestParser(RequestBodyReader bodies, OperationRule
                 return (null, PatchProblems.OptionOfWholeBatch);
             }
 
-            return notAfterMs != 0 && items.All(static item => HttpMethods.IsGet(item.Method))
-                ? (null, Problem.NotAfterWithoutLinearizableWrite)
-                : (new(items, isAtomic, defaults, idempotencyKey, context.GetRights()), null);
+            return (new(items, isAtomic, defaults, idempotencyKey, context.GetRights()), null);
         }
         catch (BadHttpRequestException tooLarge) when (tooLarge.StatusCode == StatusCodes.Status413PayloadTooLarge)
         {

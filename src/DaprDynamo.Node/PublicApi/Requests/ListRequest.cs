@@ -69,7 +69,12 @@ internal sealed record ListRequest(ScanRange Range)
             return (null, problem);
         }
 
-        (var parsed, problem) = Parse(parameters, endpoint, new(options.Quorum, options.IsStrong));
+        if (NotAfterHeader.Read(request) is not { } notAfterMs)
+        {
+            return (null, Problem.BadNotAfter);
+        }
+
+        (var parsed, problem) = Parse(parameters, endpoint, new(options.Quorum, options.IsStrong) { NotAfterMs = notAfterMs });
         if (parsed is null)
         {
             return (null, problem);

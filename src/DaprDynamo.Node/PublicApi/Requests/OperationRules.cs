@@ -21,7 +21,7 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
     /// <param name="method">GET, POST, PUT, PATCH or DELETE.</param>
     /// <param name="operation">The incomplete operation.</param>
     /// <param name="problem">Why the request is invalid.</param>
-    /// <returns>False if the request's conditions contradict its method, or an unconditional write has a time limit.</returns>
+    /// <returns>False if the request's conditions contradict its method.</returns>
     internal static bool TryCreateOperation(
         string method, Key key, OperationOptions options,
         [NotNullWhen(true)] out KeyOperation? operation, [NotNullWhen(false)] out Problem? problem)
@@ -40,11 +40,9 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
             {
                 IsLinearizable = options.IsStrong || renewsIf is not null,
                 RenewalCondition = renewsIf ?? Condition.None,
+                NotAfterMs = options.NotAfterMs,
+                MaxBlockedMs = options.MaxWaitMs,
             };
-        }
-        else if (options.NotAfterMs != 0 && !isLinearizableWrite)
-        {
-            problem = Problem.NotAfterWithoutLinearizableWrite;
         }
         else if (options.Conditions.CombineWith(ConditionImpliedBy(method)) is { } expected)
         {
@@ -52,6 +50,7 @@ internal sealed class OperationRules(CausalContextCodec clocks, TimeToLive timeT
             {
                 IsLinearizable = isLinearizableWrite,
                 NotAfterMs = options.NotAfterMs,
+                MaxBlockedMs = options.MaxWaitMs,
             };
         }
         else

@@ -70,4 +70,7 @@ internal readonly record struct OperationOptions
 
     /// <inheritdoc cref="KeyOperation.NotAfterMs"/>
     internal long NotAfterMs { get; init; }
+
+    /// <summary>The value of <c>X-Dynamo-Max-Wait-Ms</c> on a batch or a transaction; 0 if it was not sent.</summary>
+    internal int MaxWaitMs { get; init; }
 }

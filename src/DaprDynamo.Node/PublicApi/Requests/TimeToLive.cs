@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Core.Patching;
 using DaprDynamo.Core.Versioning;
@@ -11,7 +12,7 @@ using DaprDynamo.Node.PublicApi.Problems;
 namespace DaprDynamo.Node.PublicApi.Requests;
 
 /// <summary>Converts the <c>ttl</c> option into an absolute expiry in cluster time.</summary>
-internal sealed class TimeToLive(RunningNode running, NodeOptions options)
+internal sealed class TimeToLive(RunningNode running, NodeOptions options, TimeProvider time)
 {
     /// <summary>
     /// Sets the granularity of sliding expiration for values that store their own TTL. The new expiry is rounded up to a multiple of the
@@ -109,10 +110,32 @@ internal sealed class TimeToLive(RunningNode running, NodeOptions options)
     /// <summary>
     /// Chooses which result to report when a read was followed by a second read that renews the key's TTL (see <see cref="PlanRenewal"/>).
     /// Normally it is the renewal's result. If the renewal failed, it is the first read's result, unless the request has If-Match: such a
-    /// client relies on the renewal, and must learn of the failure.
+    /// client relies on the renewal, and must learn of the failure. So must one whose renewal its own limits have stopped.
     /// </summary>
-    internal static OperationResult SelectResultAfterRenewal(OperationResult found, ReadKey renewal, OperationResult renewed) =>
-        renewed.Status == OperationStatus.Found || renewal.RenewalCondition != Condition.None ? renewed : found;
+    internal async ValueTask<OperationResult> SelectResultAfterRenewalAsync(
+        OperationResult found, ReadKey renewal, OperationResult renewed, Deadline deadline)
+    {
+        var isToBeRepeated = renewed is { Status: OperationStatus.StillQueued } or { IsTooLate: true };
+        if (renewed.Status == OperationStatus.Found || isToBeRepeated || renewal.RenewalCondition != Condition.None)
+        {
+            return renewed;
+        }
+
+        if (renewed.Effect == OperationEffect.None || renewal.NotAfterMs == 0)
+        {
+            return found;
+        }
+
+        // A success tells the client that it may write the key again, so withhold it while the renewal can still extend that value.
+        var untilTooLate = TimeSpan.FromMilliseconds(Math.Clamp(renewal.NotAfterMs - (running.Node.ClusterTimeMs ?? 0), 0, int.MaxValue));
+        if (untilTooLate > deadline.Remaining(time))
+        {
+            return renewed;
+        }
+
+        await Task.Delay(untilTooLate, time, CancellationToken.None);
+        return found;
+    }
 
     /// <summary>
     /// Returns the expiry time, in milliseconds, for a TTL that starts now. It is rounded up, so that reads in quick succession compute the

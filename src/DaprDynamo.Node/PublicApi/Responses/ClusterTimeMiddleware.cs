@@ -1,5 +1,6 @@
 using System.Globalization;
 using DaprDynamo.Contracts.PublicApi;
+using DaprDynamo.Core.Membership;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Problems;
 
@@ -31,8 +32,13 @@ internal sealed class ClusterTimeMiddleware(RequestDelegate next, RunningNode ru
 
     private Task AddClusterTime(object response)
     {
-        ((HttpResponse)response).Headers[KeyApi.ClusterTimeHeader] =
-            running.Node.ClusterTimeMs?.ToString(CultureInfo.InvariantCulture) ?? KeyApi.ClusterTimeUnknown;
+        var headers = ((HttpResponse)response).Headers;
+        headers[KeyApi.ClusterTimeHeader] = running.Node.ClusterTimeMs?.ToString(CultureInfo.InvariantCulture) ?? KeyApi.ClusterTimeUnknown;
+        if (running.Node.Membership.Current.AllMembersSupport(Feature.Release8))
+        {
+            headers[KeyApi.LimitedWritesHeader] = KeyApi.AllWritesLimited;
+        }
+
         return Task.CompletedTask;
     }
 }

@@ -1,4 +1,5 @@
 using DaprDynamo.Cluster.Messages;
+using DaprDynamo.Cluster.Scheduling;
 using DaprDynamo.Contracts.PublicApi;
 using DaprDynamo.Node.Hosting;
 using DaprDynamo.Node.PublicApi.Admission;
@@ -26,12 +27,8 @@ internal sealed class TransactionHandler(
             return;
         }
 
-        if (MaxWaitHeader.Read(context.Request, time) is not { } waitUntil)
-        {
-            await TransactionProblems.BadMaxWait.WriteAsync(context);
-            return;
-        }
-
+        var maxWait = TimeSpan.FromMilliseconds(request.Defaults.MaxWaitMs);
+        var waitUntil = maxWait > TimeSpan.Zero ? Deadline.After(maxWait, time) : Deadline.Never;
         reported.Operations = parsed.Transaction.Operations;
         List<KeyOperation> operations = [.. parsed.Operations.Select(static each => each.Operation)];
         using var scope = admission.Begin(context);

@@ -22,10 +22,6 @@ internal static class TransactionProblems
     internal static Problem AlreadyExists { get; } = new(
         409, ProblemTypes.AlreadyExists, "The key already has a value. Nothing was changed.");
 
-    internal static Problem BadMaxWait { get; } =
-        Problem.BadRequest($"'{KeyApi.MaxWaitHeader}' must be a single whole number of milliseconds. Nothing was changed.");
-
-    /// <param name="busyKey">The key for which the transaction has waited; null if the whole node is overloaded.</param>
     internal static Problem Overloaded(Key? busyKey) => busyKey is null
         ? Problem.Overloaded
         : Problem.Overloaded with

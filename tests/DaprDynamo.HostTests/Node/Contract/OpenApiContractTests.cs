@@ -152,14 +152,14 @@ public sealed class OpenApiContractTests(ContractNodes nodes) : IAsyncLifetime
     /// Operation IDs and parameter order must not change, because generated clients use them as method names and argument order.
     /// </summary>
     [Theory]
-    [InlineData("getKey", "key quorum encoding consistency ttl wait If-None-Match If-Match")]
+    [InlineData("getKey", "key quorum encoding consistency ttl wait If-None-Match If-Match X-Dynamo-Not-After")]
     [InlineData("createKey", "key quorum encoding ttl If-None-Match Idempotency-Key X-Dynamo-Not-After")]
     [InlineData("putKey", "key quorum encoding overwrite ttl If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After")]
     [InlineData("deleteKey", "key quorum encoding clock If-Match If-None-Match Idempotency-Key X-Dynamo-Not-After")]
     [InlineData(
         "listKeys",
         "prefix after limit values from Last-Event-ID allReplicas quorum consistency delimiter sizes start end reverse changesFrom")]
-    [InlineData("deleteKeys", "prefix after dryRun quorum consistency start end")]
+    [InlineData("deleteKeys", "prefix after dryRun quorum consistency start end X-Dynamo-Not-After")]
     [InlineData("sendBatch", "Idempotency-Key quorum consistency overwrite ttl X-Dynamo-Not-After")]
     public void OpenAPI_operation_keeps_its_released_parameter_names_and_order(string id, string parameters) => Assert.Equal(
         parameters.Split(' '),

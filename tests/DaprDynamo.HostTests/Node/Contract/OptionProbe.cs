@@ -205,8 +205,8 @@ internal sealed partial class OptionProbe(HttpClient http, KeyEndpoint endpoint,
             _query["prefix"] = _prefix + "a";
         }
 
-        // These options apply only to a linearizable write.
-        if (option.Name is "idempotencyKey" or KeyApi.NotAfterHeader && Verb != "get" && endpoint != KeyEndpoint.DeletePrefix)
+        // This option applies only to a linearizable write.
+        if (option.Name is "idempotencyKey" && Verb != "get" && endpoint != KeyEndpoint.DeletePrefix)
         {
             var condition = KeyApiOptions.Find(Verb == "create" ? "ifNoneMatch" : "ifMatch")!;
             var value = Verb == "create" ? "*" : _current["etag"];

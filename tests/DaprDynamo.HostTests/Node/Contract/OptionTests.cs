@@ -35,8 +35,8 @@ public sealed class OptionTests(ContractNodes nodes)
     [InlineData(
         KeyEndpoint.Get,
         "?quorum ?encoding ?consistency ?ttl ?wait If-Match If-None-Match",
-        "?clock Idempotency-Key ?limit ?values ?delimiter .delimiter " + ExpiryAnywhere + SizesAnywhere + PatchOptionsAnywhere
-        + RangeAnywhere + CallAnywhere)]
+        "?clock Idempotency-Key ?limit ?values ?delimiter .delimiter X-Dynamo-Not-After " + ExpiryAnywhere + SizesAnywhere
+        + PatchOptionsAnywhere + RangeAnywhere + CallAnywhere)]
     [InlineData(
         KeyEndpoint.Create,
         ".value ?quorum ?encoding ?ttl If-None-Match Idempotency-Key X-Dynamo-Not-After",
@@ -61,7 +61,7 @@ public sealed class OptionTests(ContractNodes nodes)
         + RangeProperties + CallProperties)]
     [InlineData(
         KeyEndpoint.DeletePrefix,
-        "?quorum ?consistency ?prefix ?after ?dryRun ?start ?end",
+        "?quorum ?consistency ?prefix ?after ?dryRun X-Dynamo-Not-After ?start ?end",
         "Idempotency-Key .delimiter " + ExpiryHeadersAndProperties + " .sizes" + PatchHeadersAndProperties + " .reverse .changesFrom"
         + CallProperties)]
     [InlineData(

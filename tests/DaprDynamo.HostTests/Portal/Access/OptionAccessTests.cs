@@ -36,10 +36,10 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
             deleteKey: key, quorum, encoding, clock, If-Match, If-None-Match, Idempotency-Key, X-Dynamo-Not-After
             patchKey: key, quorum, encoding, ttl, If-Match, If-None-Match, Idempotency-Key, X-Dynamo-Not-After
             patchKey: create, initialTtl
-            deleteKeys: prefix, after, quorum, consistency, start, end
+            deleteKeys: prefix, after, quorum, consistency, start, end, X-Dynamo-Not-After
             sendBatch: X-Dynamo-Not-After, create, put, patch, delete
         reads: everyone
-            getKey: key, quorum, encoding, consistency, wait, If-None-Match, If-Match
+            getKey: key, quorum, encoding, consistency, wait, If-None-Match, If-Match, X-Dynamo-Not-After
             listKeys: prefix, after, limit, values, allReplicas, quorum, consistency, delimiter
             listKeys: sizes, start, end, reverse, changesFrom
             deleteKeys: dryRun
@@ -193,12 +193,6 @@ public sealed partial class OptionAccessTests(AccessFixture fixture)
         // Send allReplicas together with values. Alone it is a bad request for every caller, which shows nothing about their rights.
         query += option == "allReplicas" ? "values=true&" : "";
         query += option == "initialTtl" ? "create=true&" : "";
-        if (option == KeyApi.NotAfterHeader && operation.Id != "sendBatch")
-        {
-            // Only a linearizable write takes a time limit.
-            caller = caller with { Headers = [.. caller.Headers, ("If-None-Match", "\"another\"")] };
-        }
-
         if (operation.Parameters.SingleOrDefault(parameter => parameter.Name == option) is { Name: not "key" } described)
         {
             var sample = SampleOf(option, key, state);

@@ -24,7 +24,7 @@ public static class RequestLabels
         (RequestStatus.Failed, "Failed"),
         (RequestStatus.NotServing, "Node not ready"),
         (RequestStatus.NotSupportedYet, "Not supported yet"),
-        (RequestStatus.LeftOut, "Response too large"),
+        (RequestStatus.LeftOut, "Left out of its batch"),
         (RequestStatus.Unknown, "Unknown"),
     ];
 
